@@ -174,7 +174,7 @@ export class ChatShell implements AccountClient {
   readonly #notices: 'shown' | 'left-out';
   readonly #marks: 'as-bot' | 'nothing';
   readonly #as: 'program' | 'device';
-  /** Messages that were being handled when a loop ended. */
+  /** Messages that were being handled when a loop over `messages` ended. They are acknowledged at the next iteration, or at `close`. */
   #left: PushedMessage[] = [];
 
   constructor(
@@ -194,7 +194,7 @@ export class ChatShell implements AccountClient {
     this.#shell.start();
   }
 
-  /** Lets the methods in other files send commands through this client. */
+  /** The interface through which the methods in other files (rooms, messages, files, people) send commands. */
   get carrier(): CommandSender {
     return {
       done: (line, options) => this.#run(line, options),
@@ -240,7 +240,7 @@ export class ChatShell implements AccountClient {
     assertMessage(options.answers);
     const { signal, answers } = options;
     const reply = await this.#shell.request(line, { signal, answers: answers?.id });
-    // After another login, loops over messages can begin again.
+    // A logout interrupts the inbox. Reopen it, so that loops over `messages` work again after a new login.
     if (reply.code === 'ok' && this.account !== null) this.#inbox.open();
     if (reply.code === 'ok' && loginEffect(line).kind === 'login') this.#loggedIn();
     return reply;

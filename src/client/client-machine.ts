@@ -20,8 +20,9 @@ import { LineDecoder, shouldFailOver, parseServerLine, type ServerLine } from '.
 import type { SavedState } from './saved-state.ts';
 
 /**
- * The client of protocol part 2, as a state machine without I/O that turns inputs into effects. It keeps one connection, and fails over when its node
- * dies. It then resends unanswered commands in order under the same numbers, so every command takes effect once and every message is shown once.
+ * The client side of protocol part 2 (docs/protocol.md), as a state machine without I/O that turns inputs into effects. `ClientShell` runs it. It
+ * keeps one connection, and fails over when its node dies. It then resends unanswered commands in order under the same numbers, so every command
+ * takes effect once and every message is shown once.
  */
 export class ClientMachine {
   readonly #options: ClientMachineOptions;
@@ -32,7 +33,9 @@ export class ClientMachine {
   #clientId: string;
   #as: 'program' | 'device';
   #link: Link = { kind: 'resting' };
+  /** The number of connection attempts, which is also the ID of the latest. */
   #attempts = 0;
+  /** How often the connection was replaced by another one since the last stable connection. */
   #replaced = 0;
   #nowMs = 0;
   #events: ClientEvent[] = [];
@@ -172,11 +175,12 @@ export class ClientMachine {
     this.#sayHello(attempt);
   }
 
-  /** A node of 0.5.1 or earlier rejects `credit` and `flags` with a line that a client ignores. */
+  /** Whether the client uses flow control. A node of 0.5.1 or earlier rejects `credit` and `flags` with a line that the client ignores. */
   get #usesCredit(): boolean {
     return this.#options.catchUp === 'all' && this.#options.as === 'device';
   }
 
+  /** Sends `hello`, which identifies the client and confirms all replies below `floor`. On an open connection, it also serves as a ping. */
   #sayHello(attempt: number): void {
     this.#session.helloSent();
     const device = this.#as === 'device' ? '|device' : '';
@@ -219,6 +223,7 @@ export class ClientMachine {
     }
   }
 
+  /** Restarts the reply timeout. */
   #answered(): void {
     if (this.#link.kind === 'ready') this.#link.answeredAtMs = this.#nowMs;
   }
@@ -228,7 +233,7 @@ export class ClientMachine {
     if (code === 'expired') return this.#applyAction({ kind: 'expired' });
     if (link.kind === 'ready') {
       link.helloPending = 'no';
-      // Otherwise a client that only reads would not notice that its node is cut off.
+      // Without this, a client that only reads would not notice that its node is cut off.
       if (shouldFailOver(code)) this.#tryAnother(text);
     }
     if (link.kind !== 'greeting') return;
@@ -263,7 +268,7 @@ export class ClientMachine {
       case 'replaced':
         return this.#applyAction({ kind: 'replaced' });
       case 'place':
-        // A queued login takes longer than other commands, so this notice resets the reply timeout.
+        // The node reports the position of a queued login. That takes longer than other commands, so restart the reply timeout.
         return this.#answered();
       default:
         return;
@@ -294,14 +299,17 @@ export class ClientMachine {
   }
 
   /**
-   * Switches nodes, because the connection can stay up while its node is cut off or removed. Once all nodes have been tried in a row, the whole
-   * cluster is down, and the client stays.
+   * Switches to another node, because a connection can stay up while its node is cut off or removed. If all nodes have been tried in a row, the whole
+   * cluster is down, and the client keeps this connection.
    */
   #tryAnother(why: string): void {
     if (this.#link.kind === 'ready' && this.#rotation.hasUntried) this.#failOver(why, 'close', 'up');
   }
 
-  /** Handles `replaced`. One of our own abandoned attempts may have connected late. If it happens repeatedly, another program uses this identity. */
+  /**
+   * Handles `replaced`, which means that another connection uses this client ID. That can be an abandoned attempt of this client that connected late.
+   * If it happens repeatedly, it is another program.
+   */
   #replacedByAnother(): void {
     this.#replaced += 1;
     if (this.#replaced > this.#options.maxReplaced)
@@ -315,6 +323,7 @@ export class ClientMachine {
     this.#connect();
   }
 
+  /** Disconnects after `bye`, and reconnects at once if commands are still unanswered. */
   #part(): void {
     this.#hangUp();
     if (this.#session.outbox.unanswered > 0) return this.#connect();
@@ -362,6 +371,7 @@ export class ClientMachine {
     else if (this.#awaitsReply(link)) this.#failOver('it stopped responding', 'close');
   }
 
+  /** Resets the failure counters once a connection has lasted `stableMs`. */
   #noteStability(): void {
     if (this.#link.kind !== 'ready' || this.#nowMs < this.#link.sinceMs + this.#options.stableMs) return;
     this.#rotation.succeeded();
@@ -373,13 +383,14 @@ export class ClientMachine {
   }
 
   /**
-   * Sends what is due, but nothing while a hello is unanswered. A late hello on an abandoned connection moves the client back to that connection.
-   * Commands after it would then run before older ones that the node had refused.
+   * Sends what is due, but nothing while a `hello` is unanswered. A `hello` that arrives late on an abandoned connection moves the client back to
+   * that connection. Commands sent after it would then run before older ones that the node had refused.
    */
   #send(): void {
     const link = this.#link;
     if (link.kind !== 'ready') return;
     if (!this.#awaitsReply(link)) {
+      // The reply timeout starts only when something is outstanding.
       link.answeredAtMs = this.#nowMs;
       if (this.#nowMs >= link.heardAtMs + this.#options.pingMs) this.#sayHelloAgain(link);
     }

@@ -31,7 +31,7 @@ const nothing: LinkAction = { kind: 'none' };
 const GAVE_UP_NOT_DONE = 'Gave up: the service is unavailable. The command did not run.';
 const GAVE_UP_IN_DOUBT = 'Gave up waiting for the reply. The command may have run.';
 
-/** Manages commands and messages: what is sent when, what each reply means, which messages are shown and acknowledged. */
+/** The part of `ClientMachine` that outlives a connection. It decides when commands are sent and retried, and which messages are shown and acknowledged. */
 export class ClientSession {
   readonly #options: ClientMachineOptions;
   readonly #emit: (event: ClientEvent) => void;
@@ -43,6 +43,7 @@ export class ClientSession {
   #firstDeadlineMs = Infinity;
   /** The queued login change for which the preceding acknowledgement has already been sent. */
   #acknowledgedBefore: WaitingCommand | null = null;
+  /** The replies that no `hello` has confirmed yet. It is set to the limit to force a `hello`. */
   #repliesSinceHello = 0;
 
   constructor(options: ClientMachineOptions, emit: (event: ClientEvent) => void) {
@@ -76,6 +77,7 @@ export class ClientSession {
     this.#repliesSinceHello = 0;
   }
 
+  /** Validates a user's command and queues it, or emits `refused`. */
   take(command: WaitingCommand & { readonly ticket: number }): 'taken' | 'refused' {
     const { ticket, line } = command;
     const wrong = validateLine(line, this.#options.maxCommandBytes);
@@ -136,6 +138,7 @@ export class ClientSession {
     }
   }
 
+  /** Emits a pushed message, unless it is a duplicate or must wait until the login is certain. */
   pushed(message: PushedMessage, nowMs: number): void {
     const { id } = message;
     if (isConversationLine(message) && this.#shown.isLoginUncertain) {
@@ -172,7 +175,7 @@ export class ClientSession {
     return demand;
   }
 
-  /** Gives up the command with this ticket, if it is unanswered. */
+  /** Gives up the command with this request ID, if it is unanswered. */
   giveUp(ticket: number, nowMs: number): LinkAction {
     return this.#giveUpAll((command) => command.ticket === ticket, nowMs);
   }
@@ -188,7 +191,10 @@ export class ClientSession {
     this.#firstDeadlineMs = Infinity;
   }
 
-  /** The next time at which to act without an input; Infinity if none. Overdue work waits for the connection or for a reply, not for time. */
+  /**
+   * Returns the next time at which to act without an input; Infinity if none. Past times are ignored, because overdue work is waiting for the
+   * connection or a reply.
+   */
   wakeAtMs(nowMs: number): number {
     const { waitingSinceMs } = this.#shown;
     const acknowledgeAtMs = waitingSinceMs === null ? Infinity : waitingSinceMs + this.#options.ackAfterMs;
@@ -196,6 +202,7 @@ export class ClientSession {
     return Math.min(...times.filter((atMs) => atMs > nowMs));
   }
 
+  /** Returns the next command that may be sent. Resends go before new commands. */
   #next(nowMs: number): NumberedCommand | undefined {
     const room = this.#options.maxInFlight - this.#outbox.inFlight;
     if (room <= 0 || (this.#outbox.inFlight > 0 && this.#loginChangeInFlight())) return undefined;
@@ -221,6 +228,7 @@ export class ClientSession {
     return first !== undefined && this.#mayGo(first.line) ? this.#outbox.numberFirst() : undefined;
   }
 
+  /** A login change waits until nothing is in flight. Deleting an account and `bye` also wait until all replies are confirmed. */
   #mayGo(line: string): boolean {
     if (needsFloor(line) && this.#repliesSinceHello > 0) return false;
     return !changesLogin(line) || this.#outbox.inFlight === 0;
@@ -287,6 +295,7 @@ export class ClientSession {
     this.#heldLines = [];
     const after = this.#shown.loginSettled(outcome, nowMs);
     if (lines.length === 0) return after;
+    // After a switch from one account to another, the lines could belong to either. After a logout, they are dropped.
     if (outcome.kind === 'changed' && before !== null) return outcome.login === null ? 'clear' : 'unclear';
     for (const line of lines) this.pushed(line, nowMs);
     return after;
@@ -308,7 +317,7 @@ export class ClientSession {
     const [code, text] = gaveUp(command);
     this.#outbox.settle(command);
     this.#answer(command, code, text);
-    // Once the cluster has a higher floor, it will never execute this command.
+    // Force a `hello` that confirms this command's number. The cluster will never execute the command after that.
     this.#repliesSinceHello = this.#options.helloAfterReplies;
     if (!changesLogin(command.line)) return 'done';
     const inDoubt = code === 'unknown';

@@ -64,7 +64,7 @@ export interface RequestOptions {
   readonly answers?: number | undefined;
 }
 
-/** Whether every command had its answer when the client ended. */
+/** Whether every command had its reply when the client closed. */
 export type CloseOutcome = 'all-answered' | 'some-unanswered';
 
 interface Waiter {
@@ -73,7 +73,7 @@ interface Waiter {
   readonly stopListening: () => void;
 }
 
-/** Runs a client machine with connections, a timer, storage and promises. Works in Node and in browsers. */
+/** Runs a `ClientMachine`, and performs its I/O: connections, a timer and storage. Each command gets a promise. Works in Node and in browsers. */
 export class ClientShell {
   readonly #options: ShellOptions;
   readonly #platform: ClientPlatform;
@@ -178,7 +178,7 @@ export class ClientShell {
     const ticket = this.#tickets;
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => {
-        // The reply event shows whether the command ran. Its real reply may even have just arrived.
+        // The `give-up` below causes a reply event, which shows whether the command ran. The real reply may also have just arrived.
         this.#waiters.set(ticket, {
           resolve: (reply) => {
             if (isGivenUp(reply)) reject(endedBySignal(reply, signal?.reason, this.#trouble));
@@ -297,6 +297,7 @@ export class ClientShell {
     }
   }
 
+  /** Removes and returns the promise callbacks of a request. */
   #waiter(ticket: number): Waiter | undefined {
     const waiter = this.#waiters.get(ticket);
     this.#waiters.delete(ticket);

@@ -13,7 +13,7 @@ export interface ClientNode {
   readonly secure?: 'tls';
 }
 
-/** Options of a client machine. Times in milliseconds. */
+/** Options of `ClientMachine`, the client's state machine. Times are in milliseconds. */
 export interface ClientMachineOptions extends ClientLimits {
   /** At least one. */
   readonly nodes: readonly ClientNode[];
@@ -31,13 +31,13 @@ export interface ClientMachineOptions extends ClientLimits {
   /** `never`: ignore the addresses that nodes announce, because this client does not reach them by TCP. */
   readonly learnNodes?: 'from-notices' | 'never';
   /**
-   * With `in-queue`, a busy node queues password checks, and reports the position in the notice `place`. Otherwise the client retries until the node
-   * accepts.
+   * With `in-queue`, a busy node queues password checks, and reports the client's position in the `place` notice. Otherwise the client retries until
+   * the node accepts.
    */
   readonly passwords?: 'again-and-again' | 'in-queue';
   /**
-   * For a device that does not load history itself. With `all`, it receives every line that it missed instead of the notice `gap`, throttled by the
-   * input `backlog`.
+   * For a device that does not load history itself. With `all`, it receives every line that it missed, instead of a `gap` notice. The `backlog` input
+   * throttles those lines.
    */
   readonly catchUp?: 'all' | 'with-gap';
   /** Whether lines include `isComment` and `isContinued`. */
@@ -81,7 +81,7 @@ export interface ClientLimits {
   /** Shown messages are acknowledged after this delay, or once this many have accumulated. */
   readonly ackAfterMs: number;
   readonly ackAfterMessages: number;
-  /** After this many replies, the client sends a hello so that the cluster can discard them. */
+  /** After this many replies, the client confirms them with a `hello`, so that the cluster can discard its copies. */
   readonly helloAfterReplies: number;
   /** After this many `!replaced|` with no stable connection in between, the client assumes that another program uses its identity. */
   readonly maxReplaced: number;
@@ -111,7 +111,10 @@ export const defaultLimits: ClientLimits = {
 export type ClientInput =
   /** Connect. */
   | { readonly kind: 'start' }
-  /** A line of protocol part 1, without a tag. Answered by one event, `reply` or `refused`, with this ticket. */
+  /**
+   * A command as an untagged line of protocol part 1. The caller chooses `ticket`, an ID that comes back in the one `reply` or `refused` event for
+   * this command.
+   */
   | {
       readonly kind: 'command';
       readonly ticket: number;
@@ -131,14 +134,14 @@ export type ClientInput =
   | { readonly kind: 'bytes'; readonly attempt: number; readonly bytes: Uint8Array }
   /** The connection failed or ended. `why` is a readable reason, such as `connection refused`. */
   | { readonly kind: 'disconnected'; readonly attempt: number; readonly why: string }
-  /** Time has passed. Due no later than `wakeAtMs()`. */
+  /** Time has passed. The caller must send this no later than `wakeAtMs()`. */
   | { readonly kind: 'tick' }
   /** The current node addresses, for a client that does not learn them from notices. */
   | { readonly kind: 'nodes'; readonly nodes: readonly ClientNode[] }
   /** Stop at once. Unanswered commands are given up, with an event for each. */
   | { readonly kind: 'close' };
 
-/** What a client machine asks its caller to do, in this order. */
+/** An action that the caller of `ClientMachine` must perform. Effects must be performed in the order returned. */
 export type ClientEffect =
   | { readonly kind: 'event'; readonly event: ClientEvent }
   /**
@@ -162,7 +165,7 @@ export type ClientEvent =
     }
   /** Emitted once for each message. */
   | { readonly kind: 'message'; readonly message: PushedMessage }
-  /** Messages that were shown and not read have gone back to the mailbox. They come again after the next login. */
+  /** These messages were shown but not read, and have returned to the mailbox. They are delivered again after the next login. */
   | { readonly kind: 'withdrawn'; readonly ids: readonly number[] }
   /** A `!name|text` notice from a node. */
   | { readonly kind: 'notice'; readonly name: string; readonly text: string }

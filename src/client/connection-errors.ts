@@ -4,7 +4,7 @@ const UNKNOWN_AUTHORITY =
   "its certificate was issued by an unknown authority; set NODE_EXTRA_CA_CERTS to that authority's certificate file";
 const NO_TLS = 'this port does not use TLS; use the TLS port of the node';
 
-/** A retry cannot fix these. */
+/** TLS errors, which a retry cannot fix. */
 const TLS_ERRORS: ReadonlyMap<string, string> = new Map([
   ['ERR_SSL_WRONG_VERSION_NUMBER', NO_TLS],
   ['ERR_SSL_PACKET_LENGTH_TOO_LONG', NO_TLS],
@@ -18,7 +18,7 @@ const TLS_ERRORS: ReadonlyMap<string, string> = new Map([
   ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', UNKNOWN_AUTHORITY],
 ]);
 
-/** The node was not reached at all. */
+/** Errors that mean that the node was not reached at all. */
 const UNREACHED: ReadonlyMap<string, string> = new Map([
   ['ECONNREFUSED', 'connection refused'],
   ['ENOTFOUND', 'unknown host'],

@@ -31,6 +31,7 @@ interface Source {
 
 /** The methods for files. Their bytes go over HTTP, to the node that the client is connected to. */
 export function fileMethods({ done, written }: CommandSender): FileClient {
+  /** Requests a URL on the connected node for an upload of this size. Downloads are addressed relative to it. */
   const ticket = async (bytes: number, options: CommandOptions): Promise<URL> => {
     const { text } = await done(`upload|${bytes}`, options);
     if (URL.canParse(text)) return new URL(text);
@@ -41,7 +42,7 @@ export function fileMethods({ done, written }: CommandSender): FileClient {
     const source = await sourceOf(file);
     let breaks = 0;
     return withRetries(options, async () => {
-      // Get a new ticket for each attempt, because the client may have moved to another node.
+      // Request a new URL for each attempt, because the client may have moved to another node.
       const url = await ticket(source.size, options);
       url.searchParams.set('name', source.name);
       try {

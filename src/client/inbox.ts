@@ -88,7 +88,7 @@ export class Inbox {
     if (this.#state.kind === 'interrupted') this.#state = { kind: 'open' };
   }
 
-  /** Hands out nothing more. Waiting messages stay in the mailbox. */
+  /** Ends all reads. Queued messages are dropped here, but stay in the cluster's mailbox. */
   close(): void {
     this.#state = { kind: 'closed' };
     this.#waiting.clear();

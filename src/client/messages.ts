@@ -141,7 +141,10 @@ export const readReactions = (fields: string): readonly Reaction[] =>
 export const linesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
   lines.flatMap((line) => parseConversationLine(line) ?? []);
 
-/** Fetches pages until it has `limit` lines or there are no more. A page may be empty. `ask` receives the cursor, which is empty at the start. */
+/**
+ * Fetches pages until it has `limit` lines or there are no more. A page may be empty. `ask` fetches the page at a cursor, which is empty for the
+ * first page unless `from` is given.
+ */
 export async function fetchPages(
   ask: (from: string) => Promise<ClientReply>,
   from: number | undefined,

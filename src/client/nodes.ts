@@ -149,7 +149,7 @@ function isSame(one: ClientNode, other: ClientNode): boolean {
   return one.host === other.host && one.port === other.port;
 }
 
-/** `refused`: the node was reached, and refused, with or without a reason. */
+/** `refused` means that the node was reached, but did not serve the client. */
 export type Failure = 'refused' | 'not-reached';
 
 /** Records each node's latest failure since the last successful connection, to explain why no node is available. */
@@ -210,7 +210,7 @@ export interface ReadyLink {
   helloPending: 'yes' | 'no';
   /** When the node last sent anything. */
   heardAtMs: number;
-  /** The start of the reply timeout. It is the time of the last reply, or of the first request after it. */
+  /** When the reply timeout started. That is the time of the last reply, or of the first request after it. */
   answeredAtMs: number;
 }
 

@@ -24,7 +24,7 @@ export type Change =
   | { readonly kind: 'gap'; readonly after: number; readonly upTo: number }
   /** The cluster's version of the rules. Sent after a login and after an upgrade, from version 6 on. */
   | { readonly kind: 'rules'; readonly version: number }
-  /** What the account has read of Activity, and the first messages of its muted threads. From version 6 of the rules on. */
+  /** The account's read marks in Activity, and the first messages of its muted threads. Sent from version 6 of the rules on. */
   | {
       readonly kind: 'activity-marks';
       readonly readUpTo: number;

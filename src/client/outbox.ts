@@ -23,6 +23,7 @@ export type LoginEffect =
   | { readonly kind: 'delete'; readonly id: string }
   | { readonly kind: 'none' };
 
+/** Classifies a command. In the protocol, `1` creates an account, `0` logs in, and `5` deletes an account. An account's ID is its name followed by `123`. */
 export function loginEffect(line: string): LoginEffect {
   const [verb = '', who = '', name = ''] = line.split('|');
   switch (verb.trim()) {
@@ -45,8 +46,8 @@ export function loginEffect(line: string): LoginEffect {
 }
 
 /**
- * Whether a command may change who the client is logged in as, or ends the connection. Such a command is sent alone. Otherwise, if it were refused for the
- * moment, later ones would be executed for the wrong account.
+ * Whether a command may change the login, or ends the connection. Such a command is sent alone. Otherwise, if it were temporarily refused, later
+ * commands would run for the wrong account.
  */
 export function changesLogin(line: string): boolean {
   return loginEffect(line).kind !== 'none';
@@ -57,8 +58,8 @@ export const holdsPassword = (line: string): boolean =>
   changesLogin(line) || /^\s*(?:pass(?:word)?|app)\s*(?:\||$)/.test(line);
 
 /**
- * Whether the client must confirm its received replies before this command. Messages returned by `4` count as read only after that. An account with
- * unread messages cannot be deleted, and after `bye` there may be no other chance.
+ * Whether the client must confirm its received replies with a `hello` before this command. Messages returned by `4` (read the mailbox) count as read
+ * only after that. An account with unread messages cannot be deleted, and after `bye` there may be no other chance.
  */
 export function needsFloor(line: string): boolean {
   const { kind } = loginEffect(line);
@@ -67,7 +68,7 @@ export function needsFloor(line: string): boolean {
 
 /** A user command that was never sent, and so has no number yet. */
 export interface WaitingCommand {
-  /** null for a command restored from an earlier run. */
+  /** The caller's ID for the request; null for a command restored from an earlier run. */
   readonly ticket: number | null;
   readonly line: string;
   /** When to give it up; null: never. */
@@ -136,7 +137,7 @@ export class Outbox {
     this.#waiting = saved.waiting.map((line) => ({ ticket: null, line, deadlineMs: null }));
   }
 
-  /** The `n` of the next hello. All replies below this number have been received. */
+  /** The lowest command number without a final reply. The next `hello` sends it, to confirm all replies below it. */
   get floor(): number {
     for (const number of this.#numbered.keys()) return number;
     return this.#nextNumber;
@@ -231,7 +232,7 @@ export class Outbox {
     command.standing = { kind: 'to-retry', atMs };
   }
 
-  /** Removes a command that has its final reply or was given up, so that the floor can pass it. */
+  /** Removes a command that has its final reply or was given up, so that `floor` can advance past it. */
   settle(command: NumberedCommand): void {
     this.#leaveFlight(command);
     this.#numbered.delete(command.number);

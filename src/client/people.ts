@@ -69,7 +69,7 @@ export interface Person {
   /** The name shown to people, in any script. Empty if there is none. It need not be unique. */
   readonly displayName: string;
   readonly status: string;
-  /** When the status expires, as an ISO-8601 time. From version 6 of the rules on, like the next two. */
+  /** When the status expires, as an ISO-8601 time. This, `picture` and `quietHours` need version 6 of the rules. */
   readonly statusUntil?: string;
   /** The ID of their picture, which nodes serve at `/files/ID/picture`. */
   readonly picture?: string;
@@ -81,7 +81,7 @@ export interface Person {
   readonly isBot: boolean;
 }
 
-/** `ann|online=yes;bot=no|Anna Müller|status|away` */
+/** Parses `ann|online=yes;bot=no|Anna Müller|status|away`. */
 export function readPerson(fields: string): Person {
   const [name = '', facts = '', displayName = '', status = '', away = ''] = fields.split('|');
   const fact = fieldReader(facts);
@@ -98,7 +98,7 @@ export function readPerson(fields: string): Person {
   };
 }
 
-/** `irssi|created=2026-01-31T12:00:00.000Z` */
+/** Parses `irssi|created=2026-01-31T12:00:00.000Z`. */
 export function readAppPassword(fields: string): AppPassword {
   const [name = '', facts = ''] = fields.split('|', 2);
   return { name, created: fieldReader(facts)('created') };

@@ -79,7 +79,7 @@ export class ClientError extends Error {
   }
 }
 
-/* These throw `ClientError` (`BAD_ARGUMENT`), so that an invalid name or text never turns into another command. */
+/* The argument checks below throw `ClientError` (`BAD_ARGUMENT`), so that an invalid name or text never turns into another command. */
 
 const bad = (sentence: string): ClientError =>
   new ClientError('BAD_ARGUMENT', `Invalid argument: ${sentence}`);
@@ -98,7 +98,7 @@ export function assertRoom(value: unknown): void {
     throw bad(`a room name must start with #, as in '#lobby', not ${describeValue(value)}.`);
 }
 
-/** A room, or the name of a person. */
+/** Checks the name of a room or a user. */
 export function assertConversation(value: unknown): void {
   if (typeof value !== 'string' || !/^[^|\r\n]+$/.test(value.trim()))
     throw bad(
@@ -136,7 +136,7 @@ export function assertLine(value: unknown): void {
     );
 }
 
-/** A message, or its ID. */
+/** Checks that a value is a message or a message ID. */
 export function assertMessageRef(value: unknown): void {
   if (typeof value === 'number') assertWhole('the ID of a message', value, 1);
   else assertMessage(value, 'needed');
@@ -239,9 +239,9 @@ export function readSent({ lines }: ClientReply): SentMessage {
   };
 }
 
-/** The reply to `2`. */
+/** Parses the reply to `2`, which lists accounts. */
 export const readNames = ({ text }: ClientReply): readonly string[] => namesInList(text);
 
-/** The reply to `4`: a heading and a line for each message, or a single line if there are none. */
+/** Parses the reply to `4`, which reads a mailbox. It has a heading and a line for each message, or a single line if there are none. */
 export const readKept = ({ lines, text }: ClientReply): readonly KeptMessage[] =>
   [...lines, text].slice(1).map(messageInMailboxLine);

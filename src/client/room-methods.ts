@@ -211,7 +211,7 @@ export function roomMethods({ done, written }: CommandSender): RoomClient {
         assertRoom(name);
         await inRoom('room', room, `|name|${name}`, options);
       }
-      // Last, because a rename clears it.
+      // Set the display name last, because a rename clears it.
       if (displayName !== undefined) {
         assertText('displayName', displayName);
         await inRoom('room', name ?? room, `|display|${displayName.replaceAll(/[\r\n]+/g, ' ')}`, options);

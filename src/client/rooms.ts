@@ -53,7 +53,7 @@ export interface Member {
 export interface Outsider {
   readonly name: string;
   readonly is: 'invited' | 'removed' | 'banned';
-  /** From version 6 of the rules on. */
+  /** Who sent the invitation. From version 6 of the rules on. */
   readonly invitedBy?: string;
 }
 
@@ -102,7 +102,7 @@ export interface Chat {
   readonly talk: readonly string[] | null;
 }
 
-/** `#lobby|entry=open;members=3;role=owner;shows=joining|topic` */
+/** Parses `#lobby|entry=open;members=3;role=owner;shows=joining|topic`. */
 export function readRoom(fields: string): Room {
   const [name = '', facts = ''] = fields.split('|', 2);
   const fact = fieldReader(facts);
@@ -127,7 +127,7 @@ export function readRoom(fields: string): Room {
   };
 }
 
-/** `ann|role=owner;online=yes|Anna Müller` */
+/** Parses `ann|role=owner;online=yes|Anna Müller`. */
 export function readMember(fields: string): Member {
   const [name = '', facts = '', displayName = ''] = fields.split('|', 3);
   const fact = fieldReader(facts);
@@ -137,7 +137,7 @@ export function readMember(fields: string): Member {
   return { name, displayName, role, rank, isSpeaker, isOnline, ...optional('picture', fact('picture')) };
 }
 
-/** `eve|is=invited` */
+/** Parses `eve|is=invited`. */
 export function readOutsider(fields: string): Outsider {
   const [name = '', facts = ''] = fields.split('|', 2);
   const fact = fieldReader(facts);
@@ -149,7 +149,7 @@ export function readOutsider(fields: string): Outsider {
   };
 }
 
-/** `alerts|bot=alerts-bot;by=ann;created=2026-01-31T12:00:00.000Z;used=never` */
+/** Parses `alerts|bot=alerts-bot;by=ann;created=2026-01-31T12:00:00.000Z;used=never`. */
 export function readHook(fields: string): Hook {
   const [name = '', facts = ''] = fields.split('|', 2);
   const fact = fieldReader(facts);
@@ -163,7 +163,7 @@ export function readHook(fields: string): Hook {
   };
 }
 
-/** `#lobby|last=20;at=2026-01-31T12:00:09.000Z;unread=3;read=17;received=20` */
+/** Parses `#lobby|last=20;at=2026-01-31T12:00:09.000Z;unread=3;read=17;received=20`. */
 export function readChat(fields: string): Chat {
   const [name = '', facts = ''] = fields.split('|', 2);
   const fact = fieldReader(facts);
@@ -208,7 +208,7 @@ export function fieldReader(text: string): (name: string) => string {
   return (name) => facts.get(name) ?? '';
 }
 
-/** `role=owner;online=yes` */
+/** Parses a list of fields such as `role=owner;online=yes`. */
 export const parseFields = (text: string): ReadonlyMap<string, string> =>
   new Map(
     text.split(';').map((fact): [string, string] => {

@@ -62,7 +62,7 @@ const isNumber = (value: unknown): boolean => Number.isSafeInteger(value) && (va
 const isListOf = (isOne: (value: unknown) => boolean, value: unknown): boolean =>
   Array.isArray(value) && value.every(isOne);
 
-/** An object with these keys and no others. */
+/** Whether a value is an object with exactly these keys. */
 function hasJust(keys: readonly string[], value: unknown): value is Readonly<Record<string, unknown>> {
   return (
     typeof value === 'object' &&

@@ -1,4 +1,4 @@
-/** Bounds memory. It is far more than a typical mailbox leaves unacknowledged. */
+/** The most message IDs that are remembered. It is far more than a typical mailbox leaves unacknowledged. */
 const MAX_REMEMBERED = 20_000;
 
 /** The outcome of a command that may have changed the login. */
@@ -7,7 +7,7 @@ export type LoginOutcome =
   /** The client is now logged in as this account; null: logged out. */
   | { readonly kind: 'changed'; readonly login: string | null };
 
-/** The content of `6|id`, which confirms that this message and those before it have been shown. */
+/** The content of the command `6|id`, which confirms that this message and those before it have been shown. */
 export interface Acknowledgement {
   readonly id: number;
   /** The messages whose IDs can be forgotten once it is answered. */
@@ -25,9 +25,9 @@ export interface Acknowledgement {
  * that it is delivered again if the program dies.
  */
 export class ShownMessages {
-  /** Shown, and not known to be acknowledged. In order of showing. */
+  /** The IDs of messages that were shown, and are not known to be acknowledged, in the order of showing. */
   readonly #shown: Set<number>;
-  /** Those that may be acknowledged, in the order in which they were pushed. */
+  /** The IDs that may be acknowledged, in the order in which they were pushed. */
   readonly #acknowledgeable = new Set<number>();
   #waitingSinceMs: number | null = null;
   #login: string | null;
@@ -35,7 +35,7 @@ export class ShownMessages {
   #cursor: { readonly login: string | null; readonly last: number };
   /** The messages that arrived while the login was uncertain; null when it is certain. */
   #uncertain: number[] | null = null;
-  /** Shown, and not read yet. */
+  /** The IDs of messages that were shown, but not read yet. */
   readonly #unread = new Set<number>();
   readonly #withdrawn: ((ids: readonly number[]) => void) | null;
 
@@ -70,11 +70,15 @@ export class ShownMessages {
     return this.#uncertain !== null;
   }
 
+  /** The IDs to save, so that a later run does not show these messages again. */
   get remembered(): readonly number[] {
     return [...this.#shown].filter((id) => !this.#unread.has(id));
   }
 
-  /** A device gets lines in order. An older line that arrives after a reconnect was left out on purpose, and is skipped. */
+  /**
+   * Records a line pushed to a device, and returns whether it is new. Lines arrive in order, so an older one after a reconnect was left out on
+   * purpose, and is skipped.
+   */
   pushedToDevice(id: number, nowMs: number): 'new' | 'shown-before' {
     if (id <= this.#cursor.last) this.#shown.add(id);
     else this.#cursor = { ...this.#cursor, last: id };
@@ -142,7 +146,7 @@ export class ShownMessages {
     if (this.#uncertain !== null) this.#uncertain = [];
   }
 
-  /** How many could be acknowledged now. */
+  /** The number of messages that could be acknowledged now. */
   get unacknowledged(): number {
     return Math.max(0, this.#acknowledgeable.size - this.#unread.size);
   }
@@ -152,7 +156,7 @@ export class ShownMessages {
     return this.#waitingSinceMs;
   }
 
-  /** All that can be acknowledged now; null if there is nothing. */
+  /** Returns an acknowledgement of all messages that allow one now; null if there are none. */
   acknowledgement(): Acknowledgement | null {
     const read = this.#readWithoutGap();
     const id = read.at(-1);

@@ -210,10 +210,8 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
 }
 
 /**
- *
- * * Resolves a configuration again from the new contents of its file. A data folder that did not come from the file is kept.
- * * @throws {ConfigError}
- *
+ * Resolves a configuration again from the new contents of its file. A data folder that did not come from the file is kept.
+ * @throws {ConfigError}
  */
 export function readAgain(
   { file, origin, dataDir, dataDirBy }: ClusterConfig,

@@ -6,14 +6,16 @@ import { cleanXmp } from './xmp.ts';
  * intact.
  */
 
+/** The Exif tag that points to the GPS table. */
 const GPS_TABLE = 0x8825;
 const ENTRY_BYTES = 12;
 /** The size of each TIFF value type, indexed by type number. */
 const BYTES_OF_TYPE = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8];
-/** Tables have a few dozen entries. */
+/** A limit against damaged files. Real tables have a few dozen entries. */
 const MAX_ENTRIES = 500;
 /** The limit on entries examined across all tables. A real photo has only a few tables. */
 const MAX_TOTAL_ENTRIES = 100_000;
+/** The signatures of a little-endian and a big-endian TIFF header. */
 const LITTLE = [0x49, 0x49, 0x2a, 0];
 const BIG = [0x4d, 0x4d, 0, 0x2a];
 /** The signature of the Photoshop resource that holds IPTC data. */
@@ -68,10 +70,10 @@ function cleanTables(tiff: Uint8Array, isLittle: boolean, budget: { left: number
     for (let place = 0; place < count; place++) {
       const value = table + 2 + place * ENTRY_BYTES;
       const size = long(value + 4) * (BYTES_OF_TYPE[short(value + 2)] ?? 0);
-      // Longer values are stored elsewhere.
+      // A value of more than four bytes is stored outside the table, and the entry holds its offset.
       if (size > 4 && size < 1_000) tiff.fill(0, long(value + 8), long(value + 8) + size);
     }
-    // This leaves an empty table.
+    // Zeroing the count and the entries leaves a valid, empty table.
     tiff.fill(0, table, table + 2 + count * ENTRY_BYTES);
     return count > 0;
   }

@@ -15,7 +15,7 @@ interface Box extends Range {
 }
 
 const BOX_HEADER_BYTES = 8;
-/** The track types that are always kept: video, audio and timecode. Types that are neither these nor subtitles hold metadata. */
+/** The track types that are always kept: video, audio and timecode. Any other type except subtitles holds metadata. */
 const KEPT_TRACKS = new Set(['vide', 'soun', 'tmcd']);
 const SUBTITLE_TRACKS = new Set(['text', 'sbtl', 'subt', 'clcp']);
 /** Matches the locations that drones write into subtitles. */
@@ -63,6 +63,7 @@ class Boxes {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
+  /** Returns the child boxes of this type. */
   within({ content, end }: Box, name: string): readonly Box[] {
     const found: Box[] = [];
     for (let start = content; start + BOX_HEADER_BYTES <= end;) {
@@ -74,6 +75,7 @@ class Boxes {
     return found;
   }
 
+  /** Reads a four-character code. */
   text(at: number): string {
     return String.fromCharCode(...this.#bytes.subarray(at, at + 4));
   }
@@ -83,6 +85,7 @@ class Boxes {
     const [information] = this.within(media, 'minf');
     const [samples] = information === undefined ? [] : this.within(information, 'stbl');
     if (samples === undefined) return [];
+    // `stsz` has the sample sizes, `stsc` the samples per chunk, and `stco` or `co64` the 32-bit or 64-bit chunk offsets.
     const sizes = this.#table(samples, 'stsz', 8);
     const counts = this.#table(samples, 'stsc', 4);
     const [long] = this.within(samples, 'co64');
@@ -96,7 +99,7 @@ class Boxes {
     for (let chunk = 0; chunk < this.#long(starts.content + 4); chunk++) {
       const at = starts.content + 8 + chunk * width;
       if (at + width > starts.end) break;
-      // A row applies from its first chunk up to the next row's first chunk.
+      // A row of `stsc` applies from its first chunk up to the next row's first chunk.
       while (this.#long(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
       const count = this.#long(counts.content + 8 + row * 12 + 4, counts.end);
       const start = width === 4 ? this.#long(at) : Number(this.#view.getBigUint64(at));
@@ -112,6 +115,7 @@ class Boxes {
     return ranges;
   }
 
+  /** Returns a table's box; null unless it has at least `least` bytes after its version and flags. */
   #table(samples: Box, name: string, least: number): Box | null {
     const [table] = this.within(samples, name);
     return table === undefined || table.content + 4 + least > table.end ? null : table;

@@ -58,6 +58,7 @@ async function findMoov(video: Blob): Promise<Range | null> {
     const header = new DataView(await video.slice(start, start + HEADER_BYTES).arrayBuffer());
     const name = header.getUint32(4);
     const short = header.getUint32(0);
+    // A length of 1 means that a 64-bit length follows. A length of 0 means that the box extends to the end of the file.
     const isLong = short === 1 && header.byteLength === HEADER_BYTES;
     const length = isLong ? Number(header.getBigUint64(8)) : short === 0 ? video.size - start : short;
     const end = start + length;
