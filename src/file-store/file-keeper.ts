@@ -7,7 +7,7 @@ export type FileTask =
   /** Fetch the file from another node. The outcome is `fetched` or `notFetched`. */
   | { readonly kind: 'fetch'; readonly id: string; readonly from: NodeId }
   | { readonly kind: 'remove'; readonly id: string }
-  /** A majority has the file on disk, or the deadline has passed. Emitted once for each `spread`. */
+  /** Ends a `spread` call, once. The outcome is `safe` if a majority has the file on disk, and `failed` after a timeout or a failed upload. */
   | { readonly kind: 'settled'; readonly id: string; readonly outcome: 'safe' | 'failed' };
 
 export interface FileMember {
@@ -17,11 +17,12 @@ export interface FileMember {
 
 /** The progress of copying one file to a majority. */
 interface Spread {
+  /** Nodes that have the file on disk. */
   readonly stored: Set<NodeId>;
   readonly copying: Set<NodeId>;
   /** Nodes that were unreachable or refused the file. */
   readonly failed: Map<NodeId, Retry>;
-  /** Null while the file is still arriving, because an upload may be slow. */
+  /** The deadline. Null while the file is still arriving, because an upload may be slow. */
   dueAtMs: number | null;
 }
 
@@ -55,8 +56,9 @@ const COPY_AGAIN_MS = 250;
 const FETCHES_AT_ONCE = 2;
 /** The pause after a full disk. Without it, the node would try thousands of missing files in a loop. */
 const NO_ROOM_REST_MS = 2_000;
-/** A file that was sent so recently may still be on its way to the last nodes. */
+/** For this long after its message was sent, a file may still be in transit to the last nodes. */
 export const RECENT_MS = 60_000;
+/** The longest pause between two rounds of fetching a missing file. */
 const LONGEST_WAIT_MS = 60_000;
 /** How long a file without a message is kept, because its message may still come. */
 export const UNNAMED_FOR_MS = 24 * 3_600_000;
@@ -64,8 +66,11 @@ export const UNNAMED_FOR_MS = 24 * 3_600_000;
 export const SENT_WITHIN_MS = UNNAMED_FOR_MS / 2;
 
 /**
- * Decides which files this node copies, fetches and removes. A file is *named* if a message in the log refers to it. This class does no I/O: it
- * receives events and emits `FileTask`s.
+ * Decides which files this node copies, fetches and removes. File contents are not in the Raft log: an upload is first copied to a majority, and a
+ * message in the log then refers to it by ID.
+ *
+ * A file is *named* if such a message exists, and *held* if it is complete on this node's disk. This class does no I/O. It receives events and emits
+ * `FileTask`s.
  */
 export class FileKeeper {
   readonly #self: NodeId;
@@ -286,6 +291,7 @@ export class FileKeeper {
     return this.#members.filter(({ id }) => id !== this.#self);
   }
 
+  /** Records the file as missing, unless it is on this disk. */
   #miss(id: string): void {
     if (!this.#held.has(id) && !this.#missing.has(id))
       this.#missing.set(id, { tries: 0, notBeforeMs: 0, absent: 0 });
@@ -322,6 +328,7 @@ export class FileKeeper {
     this.#act({ kind: 'settled', id, outcome });
   }
 
+  /** Starts fetches up to the concurrency limit, urgent files first. Each retry of a file goes to the next node. */
   #fetch(nowMs: number): void {
     const others = this.#others;
     if (others.length === 0 || nowMs < this.#restsUntilMs) return;

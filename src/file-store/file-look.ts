@@ -3,7 +3,7 @@ import { fileTypeFromBuffer } from 'file-type';
 import probe from 'probe-image-size/sync.js';
 import { UNKNOWN_FILE_INFO, type FileInfo } from './upload.ts';
 
-/* The worker thread of `FileInspector`. Decoders can be slow on uploaded files, or never return. */
+/* The worker thread of `FileInspector`, which detects an upload's type and dimensions. It is a thread because a decoder can be slow, or never return. */
 
 const { avif, bmp, gif, jpeg, png, webp } = probe.parsers;
 /** The parsers of picture dimensions, for the types that browsers show. */
@@ -33,7 +33,7 @@ function withoutEnd(start: Uint8Array): Uint8Array {
 /** From this Exif orientation on, width and height are swapped. */
 const FIRST_TURNED = 5;
 
-/** Detects the type and dimensions. No content makes it throw. */
+/** Detects the type and dimensions from a file's first bytes. Never throws, whatever the content. */
 export async function inspectBytes(start: Uint8Array): Promise<FileInfo> {
   const type = await typeOf(start);
   return { type, ...sizeOf(type, start) };

@@ -1,4 +1,4 @@
-/* Pictures and files on one node. `file-keeper.ts` decides who copies, fetches and removes what; this file carries it out. */
+/* The uploaded files on one node. `file-keeper.ts` decides what to copy, fetch and remove, and this file does the I/O. */
 
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
@@ -34,7 +34,7 @@ const TICK_MS = 250;
 const SWEEP_EVERY_MS = 3_600_000;
 /** How often the folder is listed, to notice files that were removed by hand. */
 const LIST_EVERY_MS = 300_000;
-/** A removed folder is noticed sooner, because `conclave status` counts copies. */
+/** How often to check whether the whole folder was removed or replaced. This is frequent because `conclave status` counts copies. */
 const POLL_EVERY_MS = 2_000;
 const SCRUB_EVERY_MS = 24 * 3_600_000;
 const MAX_ARRIVALS = 64;
@@ -47,13 +47,19 @@ function recentUntil(sentMs: number, nowMs: number): number | null {
   return Math.abs(nowMs - sentMs) < RECENT_MS ? nowMs + RECENT_MS : null;
 }
 
-/** Stores the files of one node. It receives uploads, replicates them, fetches missing files, and removes those whose message is gone. */
+/**
+ * Stores the files of one node. It receives uploads, replicates them, fetches missing files, and removes those whose message is gone.
+ *
+ * A file is *named* once a message in the log refers to it, and *unsent* until then. It is *held* if it is complete on this node's disk.
+ */
 export class FileStore {
   readonly #options: FileStoreOptions;
   readonly #keeper: FileKeeper;
   readonly #copies: Copies;
   readonly #scrubber: Scrubber;
+  /** Client uploads in progress, by file ID. */
   readonly #arrivals = new Map<string, { readonly arrival: Arrival; readonly account: number }>();
+  /** Callbacks that wait for a file to reach a majority, by file ID. */
   readonly #settled = new Map<string, ((outcome: 'safe' | 'failed') => void)[]>();
   readonly #unsent = new UnsentUploads();
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
@@ -66,6 +72,7 @@ export class FileStore {
   #sweptAtMs = 0;
   #listedAtMs = 0;
   #lookedAtMs = 0;
+  /** The identity of the folder at the last listing, to detect its replacement. */
   #folder = '';
   #scrubbedAtMs = 0;
   #state: 'open' | 'closed' = 'open';
@@ -224,7 +231,7 @@ export class FileStore {
     }
   }
 
-  /** Stores a copy from another node. @throws {UploadError | FileFolderError} */
+  /** Stores a copy from another node. @param known returns the file's metadata, or null until it has arrived. @throws {UploadError | FileFolderError} */
   take(id: string, body: AsyncIterable<Uint8Array>, known: () => Upload | null): Promise<void> {
     return this.#track(this.#take(id, body, known));
   }
@@ -298,6 +305,7 @@ export class FileStore {
     return { upload, body: createReadStream(folder.fileOf(id)) };
   }
 
+  /** Returns the file if a message in the log refers to it, otherwise null. */
   #find(id: string): NamedFile | null {
     return this.#options.named()?.find(id) ?? null;
   }
@@ -340,7 +348,7 @@ export class FileStore {
     const named = this.#options.named();
     const news = named?.takeNews();
     if (named === null || news === undefined) return;
-    // Files from before the start never count as recent, because their disk may have been lost.
+    // Files sent before this node caught up never count as recent, because the node may lack them after losing its disk.
     const isNew = this.#isCaughtUp;
     this.#isCaughtUp = this.#options.isCurrent();
     if (news.kind === 'everything') {
@@ -364,6 +372,7 @@ export class FileStore {
     if (folder !== this.#folder || isGone) await this.#list();
   }
 
+  /** Lists the folder, updates the record of held files, and repairs files of the wrong size. */
   async #list(): Promise<readonly HeldFile[]> {
     this.#listedAtMs = Date.now();
     const { folder } = this.#options;
@@ -455,6 +464,7 @@ export class FileStore {
     if (named !== null) this.#inBackground(this.#copies.mend(named));
   }
 
+  /** Resolves with the outcome of copying the file to a majority. */
   #settlement(id: string): Promise<'safe' | 'failed'> {
     if (this.#state === 'closed') return Promise.resolve('failed');
     return new Promise((resolve) => this.#settled.set(id, [...(this.#settled.get(id) ?? []), resolve]));

@@ -51,7 +51,7 @@ export class Scrubber {
     }
   }
 
-  /** @returns its checksum; null if it is gone. */
+  /** Hashes a file, yielding after each piece. Returns its checksum, or null if it cannot be opened. */
   async *#read(id: string): AsyncGenerator<void, string | null> {
     const handle = await open(this.#folder.fileOf(id), 'r').catch(() => null);
     if (handle === null) return null;

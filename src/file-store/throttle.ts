@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Timers are too imprecise for shorter pauses. */
 const LEAST_REST_MS = 10;
-/** After writing files, the disk is left to the log for this many times as long. */
+/** The pause after a write, as a multiple of the time that the write took. It leaves the disk to the log. */
 const RESTS = 4;
 /** Caps the pause, so that uploads continue after a disk has stalled for seconds. */
 const LONGEST_REST_MS = 250;

@@ -1,7 +1,7 @@
 /** Limits of unsent uploads on one node. The chat page sends each file as soon as it is uploaded. */
 const MAX_BYTES_OF_ACCOUNT = 250 * 2 ** 20;
 const MAX_BYTES_IN_ALL = 2 ** 30;
-/** The minimum that a file counts as, because of its metadata file and folder entries. */
+/** Each file counts as at least this many bytes, to cover its metadata file and folder entries. */
 const LEAST_OF_FILE = 8_192;
 /** An account may use this share of the remaining space, so a few accounts cannot take all of it. */
 const SHARE = 1 / 3;
@@ -18,7 +18,7 @@ export class UnsentUploads {
   readonly #byAccount = new Map<number, number>();
   #all = 0;
 
-  /** @param of the file's ID, or its `Arrival`. @param bytes received so far. */
+  /** Counts an upload, or updates its size. @param of the file's ID, or its `Arrival`. @param bytes received so far. */
   add(of: unknown, account: number, bytes: number): void {
     this.forget(of);
     const held = { account, bytes: Math.max(bytes, LEAST_OF_FILE) };

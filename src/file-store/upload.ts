@@ -49,6 +49,7 @@ function parsed(json: string): Readonly<Record<string, unknown>> {
   }
 }
 
+/** `broken-off`: the transfer was interrupted. `not-spread`: the file did not reach a majority of the nodes. */
 export type UploadFault = 'too-large' | 'broken-off' | 'sent-already' | 'not-spread' | 'too-many';
 
 /** An upload was refused or interrupted. */
@@ -94,6 +95,7 @@ export interface NamedFiles {
   all(): Iterable<NamedFile>;
   /** When its message was sent, in milliseconds since 1970; 0 if that is not known. */
   sentMs(id: string): number;
+  /** Returns the IDs that were added and removed since the last call. `everything` means that the caller must reread `all`. */
   takeNews():
     | { readonly kind: 'everything' }
     | { readonly kind: 'some'; readonly came: readonly string[]; readonly went: readonly string[] };
@@ -104,7 +106,7 @@ export type FileSource = AsyncGenerator<Uint8Array, Upload>;
 
 /** File transfers with other nodes. Every method rejects if the node is unreachable or refuses. */
 export interface FilePeers {
-  /** Resolves once the other node has the file on its disk. */
+  /** Sends a file to another node. Resolves once that node has it on disk. */
   bring(to: NodeId, id: string, source: FileSource): Promise<void>;
   /** Whether the other node has the file, and no message there refers to it. @param checksum the expected one, if known. */
   holdsUnsent(at: NodeId, id: string, checksum: string | null): Promise<boolean>;

@@ -110,7 +110,7 @@ export const IDENTITY_FILE = 'identity.json';
 /** The settings of a node that joined a running cluster. Operators may edit it. */
 export const JOINED_FILE = 'joined.json';
 
-/** The subfolder of a data folder for small files that get replaced. Files in the data folder itself are guarded, and no release looks into subfolders. */
+/** The subfolder of a data folder for small files that get replaced. `GuardedDisk` and all releases ignore subfolders when they scan a data folder. */
 export const NOTES_FOLDER = 'notes';
 
 const codes: ReadonlyMap<string, DiskErrorCode> = new Map([

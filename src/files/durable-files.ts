@@ -157,7 +157,7 @@ export function adoptTree(path: string, like: string): void {
 
 const idsOf = ({ uid, gid }: Owner): [number, number] => [uid, gid];
 
-/** Some file systems have no owners, and on others root has no special rights. */
+/** Ignores a refused change of owner. Some file systems have no owners, and on others root has no special rights. */
 function ignoringRefusal(give: () => void): void {
   try {
     give();

@@ -27,7 +27,10 @@ const THERE: FolderState = { kind: 'there' };
 
 /**
  * A disk that detects when its folder is deleted, moved or replaced while in use. Otherwise that would go unnoticed until the next start, and all
- * data would be lost. After `guard`, each `look` checks the folder and restores deleted files.
+ * data would be lost.
+ *
+ * `guard` keeps each data file open ("holds" it), so that its content survives deletion. Each `look` then checks the folder and restores deleted
+ * files.
  */
 export class GuardedDisk implements Disk {
   readonly #disk: NodeDisk;
@@ -229,7 +232,7 @@ export class GuardedDisk implements Disk {
   }
 }
 
-/** Whether the identity file at `path` belongs to a different folder than `held`. An older copy of the same folder does not count. */
+/** Whether the identity file at `path` names a different folder than the identity text `held`. An older copy of the same folder does not count. */
 function isOtherFolder(path: string, held: string): boolean {
   try {
     return folderIdIn(fs.readFileSync(path, 'utf8')) !== folderIdIn(held);

@@ -4,6 +4,7 @@ import { RecentMap, SLAB_BYTES } from '../base/memory.ts';
 import type { RawFile } from './unnamed-file.ts';
 
 export interface HistoryFileSizes {
+  /** The size of a slab, which is a block of messages outside the JavaScript heap. */
   readonly slabBytes: number;
   readonly warmBytes: number;
   /** The unit of allocation, checksums and caching. */
@@ -22,7 +23,7 @@ const SIZES: HistoryFileSizes = {
 const MAX_READS = 2;
 /** Above this many queued writes, `put` blocks until one is written. That bounds the memory while a snapshot is loaded. */
 const MAX_QUEUED = 32;
-/** Bytes that nobody has retained for this many sweeps are released. Until then, a reader that began before can still finish. */
+/** Bytes are released after this many sweeps without a `retain` call. The delay lets a reader that is already running finish. */
 const GRACE_SWEEPS = 6;
 
 /** A read of the history file failed or returned wrong bytes. */
@@ -58,11 +59,12 @@ class Extent {
   bytes: Uint8Array | null;
   /** The first page; null until a write begins. */
   first: number | null = null;
-  /** One for each page. They stay in memory, so they also detect lost and misdirected writes. */
+  /** One checksum for each page. They stay in memory, so they also detect lost and misdirected writes. */
   checksums: readonly number[] = [];
+  /** The number of sweeps since the last `retain` call. */
   idleSweeps = 0;
   isReleased = false;
-  /** Undefined once a reader has received `bytes`, because it may keep them. */
+  /** Called once `bytes` are written and their buffer can be reused. Undefined once a reader has received `bytes`, because it may keep them. */
   onFree: (() => void) | undefined;
 
   constructor(bytes: Uint8Array, onFree?: () => void) {
@@ -93,9 +95,9 @@ export class HistoryFile implements ColdStore {
   readonly #onFailure: (error: HistoryReadError) => void;
   readonly #extents = new Set<Extent>();
   readonly #collected = new FinalizationRegistry<Extent>((extent) => this.#release(extent));
-  /** The first pages of overwritten extents, by their number of pages. */
+  /** Space for reuse. Maps a length in pages to the first pages of released and zeroed extents of that length. */
   readonly #free = new Map<number, number[]>();
-  /** By the page's number in the file. */
+  /** Cached pages, keyed by their number in the file. */
   readonly #cache: RecentMap<number, DataView>;
   /** Extents to write, and released ones to overwrite with zeros. */
   readonly #writes = new Set<Extent>();
@@ -158,7 +160,7 @@ export class HistoryFile implements ColdStore {
     return Promise.resolve();
   }
 
-  /** A method of its own, so that the closures do not keep the bytes of `put` in memory. */
+  /** Builds the handle that `put` returns. This is a separate method so that the closures do not keep the `bytes` argument of `put` in memory. */
   #handleOf(extent: Extent): ColdBytes {
     const handle: ColdBytes = {
       window: (at, bytes) => this.#window(extent, at, bytes),
@@ -265,6 +267,7 @@ export class HistoryFile implements ColdStore {
 
   // ---- reading ----
 
+  /** Returns a view that contains the range. Blocks on uncached pages, and copies a range that spans several pages. */
   #window(extent: Extent, at: number, bytes: number): ColdWindow {
     if (extent.bytes !== null) return { view: viewOf(extent.bytes), start: at };
     const size = this.#pageBytes;
@@ -309,6 +312,7 @@ export class HistoryFile implements ColdStore {
     throw error;
   }
 
+  /** Queues reads for the uncached pages of the range. Returns true if the whole range is already in memory. */
   #prefetch(extent: Extent, at: number, bytes: number, pending: PendingReads): boolean {
     if (extent.bytes !== null) return true;
     let isCached = true;
@@ -321,7 +325,7 @@ export class HistoryFile implements ColdStore {
         continue;
       }
       isCached = false;
-      // Callers ask in ascending or descending order, so neighbours join the last read.
+      // Callers request pages in ascending or descending order, so an adjacent page is merged into the last queued read.
       const last = this.#reads.at(-1);
       if (last?.extent === extent && last.isForCache && page >= last.from - 1 && page <= last.to) {
         last.from = Math.min(last.from, page);

@@ -216,6 +216,7 @@ export class NodeDisk implements Disk {
     });
   }
 
+  /** Runs an asynchronous operation on the file's cached descriptor, which stays open until the operation ends. */
   #run(
     verb: string,
     name: string,
@@ -286,6 +287,7 @@ function writeChunks(file: number, offset: number, chunks: readonly Uint8Array[]
   }
 }
 
+/** Returns what remains of the chunks after their first `written` bytes. */
 function after(chunks: readonly Uint8Array[], written: number): readonly Uint8Array[] {
   let left = written;
   let at = 0;

@@ -9,7 +9,7 @@ import { TLSSocket, connect, createSecureContext, type SecureContextOptions } fr
 export interface ClusterKeys {
   /** At least one. A node accepts connections with any of them, and tries them in this order when it connects. */
   readonly secrets: readonly string[];
-  /** Whether nodes may still connect without a secret. That is allowed while a cluster introduces its first secret. */
+  /** Whether nodes may still connect without a secret (`taken` means accepted). That is allowed while a cluster introduces its first secret. */
   readonly plainPeers: 'taken' | 'refused';
   /** The operators who may change the cluster, besides users who can read the secret itself. */
   readonly operators: readonly Operator[];
@@ -66,9 +66,10 @@ interface KnownOperator {
 /** Looks up an operator by key identity. Returns null if the identity is unknown or the key was revoked. */
 export type FindOperator = (identity: string) => KnownOperator | null;
 
+/** Matches the identity of a `holderKey`, and captures `USER@HOST` and the secret's ID. */
 const HOLDER = /^conclave holder ([A-Za-z0-9._-]{1,32}@[A-Za-z0-9._-]{1,32}) ([0-9a-f]{8})$/;
 
-/** The key of an operator, derived from the secret: only the operator has to store it. */
+/** Derives an operator's key from the secret. Nodes can derive it too, so only the operator has to store it. */
 export function operatorKey(secret: string, { name, id }: Pick<Operator, 'name' | 'id'>): SharedKey {
   return {
     identity: `conclave operator ${name} ${id} ${secretId(secret)}`,
@@ -77,7 +78,7 @@ export function operatorKey(secret: string, { name, id }: Pick<Operator, 'name' 
 }
 
 /**
- * The key of a user who can read the secret itself, as on a machine of the cluster.
+ * Derives the key of a *holder*, which is a user who can read the secret itself, as on a machine of the cluster.
  * @param user and `host` are self-reported, and only used for logging.
  */
 export function holderKey(secret: string, user: string, host: string): SharedKey {
@@ -183,7 +184,7 @@ const PSK_OPTIONS: SecureContextOptions = {
   secureOptions: constants.SSL_OP_NO_TICKET,
 };
 
-/** Without a certificate, so the key is the only way in. */
+/** The server has no certificate, so a handshake can only succeed with a pre-shared key. */
 const asServer = createSecureContext(PSK_OPTIONS);
 
 /** The diagnostics channel that publishes each TLS socket wrapped around another socket, like Node's `net.client.socket` for plain ones. */
@@ -220,6 +221,7 @@ export function acceptPsk(
   channel(SECURED).publish({ socket: secured });
   secured.on('error', () => socket.destroy());
   secured.once('secure', () => {
+    // TLS 1.3 reports a handshake with a pre-shared key as a resumed session.
     if (secured.isSessionReused()) proved({ socket: secured, identity: named });
     else secured.destroy();
   });

@@ -44,7 +44,7 @@ export interface FolderChat extends SavedChat {
   readonly problem: string | null;
 }
 
-/** The last entry of a data folder. The folder with the latest one has the most data. */
+/** The last log entry in a data folder. Of several folders, the one with the latest entry has the most data. */
 export interface FolderEnd {
   readonly term: number;
   readonly index: number;
@@ -140,6 +140,7 @@ async function withDisk<Read>(path: string, read: (disk: NodeDisk) => Promise<Re
 
 /** The result of copying a chat's files. */
 export interface RestoredFiles {
+  /** The number of files that were copied or linked. */
   readonly brought: number;
   /** The names of the files that were not copied. */
   readonly missing: readonly string[];
@@ -208,7 +209,7 @@ async function copyDurably(from: string, to: string): Promise<void> {
   }
 }
 
-/** Shorter than a client waits for the first byte. */
+/** How long a backup waits for this node to catch up with the leader. It is shorter than the client's timeout for the first byte. */
 const CURRENT_WITHIN_MS = 5_000;
 
 /** Wraps a snapshot file so that `onRead` is called when its last byte has been read. */

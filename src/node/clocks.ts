@@ -15,13 +15,13 @@ interface ClockError {
 
 /** The readings kept per peer. Each is late by its transit time, so the least delayed one is used. */
 const MAX_READINGS = 8;
-/** The offset from which a clock counts as wrong. Synchronized clocks differ by much less, but a slow machine receives readings late. */
+/** A clock counts as wrong above this offset. Synchronized clocks differ by much less, but a slow machine receives readings late. */
 const WRONG_FROM_MS = 2_000;
 /** Timestamps pause instead of going back, for at most this long. A larger gap means that the earlier ones were wrong. */
 const MAX_STALL_MS = 600_000;
 /** How long the median is cached, because every message needs it. */
 const CACHE_MS = 50;
-/** A clock that shows an earlier time is certainly wrong. */
+/** A clock that shows a time before this date is certainly wrong. */
 const EARLIEST_MS = Date.UTC(2026, 0, 1);
 
 /**
@@ -44,7 +44,7 @@ export class CommonClock {
     this.#lastSentMs = lastSentMs;
   }
 
-  /** Records a reading of a peer's clock. A greeting discards earlier readings, because the clock may have been set since. */
+  /** Records a reading of a peer's clock. A reading from a connection's greeting replaces earlier ones, because the clock may have been set since. */
   heard(node: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void {
     const before = by === 'greeting' ? [] : (this.#readings.get(node) ?? []);
     this.#readings.set(node, [...before, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));

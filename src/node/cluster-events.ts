@@ -23,6 +23,7 @@ interface ClusterEventsParts {
   /** The version of the program, such as `0.5.0`. */
   readonly version: string;
   readonly tickMs: number;
+  /** The milliseconds of elapsed ticks that the core has not processed yet. */
   readonly uncountedMs: () => number;
   /** Counts the commands in an entry's payload. */
   readonly countCommands: (payload: Uint8Array) => number;
@@ -53,6 +54,7 @@ export class ClusterEvents implements EventStream {
   #leader: string | null = null;
   /** Whether the next commit is the first of this leader's term. */
   #leaderTerm: 'new' | 'other' = 'other';
+  /** Whether the members have changed since subscribers last received them in an `about` message. */
   #members: 'changed' | 'told' = 'told';
 
   constructor(parts: ClusterEventsParts) {
@@ -143,6 +145,7 @@ export class ClusterEvents implements EventStream {
     );
   }
 
+  /** Sends a message to all subscribers. Samples are `replaceable`, because the next one supersedes them. */
   #send(message: StreamMessage, worth: 'needed' | 'replaceable'): void {
     if (this.#readers.size === 0) return;
     const json = JSON.stringify(message);

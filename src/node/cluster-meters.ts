@@ -11,7 +11,7 @@ interface WatchParts {
   readonly countCommands: (payload: Uint8Array) => number;
 }
 
-/** Aggregates events that are too frequent to send individually. It exists only while the stream has subscribers. */
+/** Aggregates the Raft events that are too frequent to send individually on `/events`. It exists only while that stream has subscribers. */
 export class EventAggregator {
   readonly meters: Meters;
   readonly traffic = new Traffic();

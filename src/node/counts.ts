@@ -29,7 +29,7 @@ export class RaftCounts {
         this.snapshotsFailed += 1;
         return;
       default:
-      // The effects of other events show in the status.
+      // The metrics for other events are read from the status.
     }
   }
 

@@ -7,7 +7,7 @@ const MAX_UNWRITTEN_BYTES = 2 * 2 ** 20;
 
 export interface HistoryKeeperParts {
   readonly file: Pick<HistoryFile, 'retry' | 'sweep' | 'status'>;
-  /** The cold messages of the current state. It is a function because a snapshot can replace the state. */
+  /** Returns the cold messages, which are those stored in the history file. It is a function because a snapshot can replace the state. */
   readonly messages: () => ColdMessages;
   readonly prepare: PrepareSearch;
   readonly sweepEveryMs: number;
@@ -15,7 +15,10 @@ export interface HistoryKeeperParts {
   readonly isSnapshotOpen?: () => boolean;
 }
 
-/** The background work on the history file: retries writes, erases deleted text, and prepares searches. Works on one slab at a time. */
+/**
+ * Runs the background work on the history file. It retries writes, erases deleted text, and prepares searches. It works on one slab (a block of
+ * messages) at a time. A periodic *sweep* frees the file's space that the state no longer uses.
+ */
 export class HistoryKeeper {
   readonly #parts: HistoryKeeperParts;
   #sweptAtMs: number | null = null;
@@ -53,7 +56,7 @@ export class HistoryKeeper {
   /** Begins the work on one slab. Returns false if there is none to do now. */
   #begin(): boolean {
     const { file, messages, prepare } = this.#parts;
-    // Both tasks add bytes that stay in memory until they are written.
+    // Erasing and preparing searches both add bytes that stay in memory until they are written.
     const { writeError, unwrittenBytes } = file.status;
     if (writeError !== null || unwrittenBytes > MAX_UNWRITTEN_BYTES) return false;
     const goOn = (number: number): void => {

@@ -36,7 +36,7 @@ export function listenHostsFor(
   };
 }
 
-/** @returns the address with the actual port. */
+/** Opens the pipe protocol's port on each of the hosts. @returns the address with the actual port. */
 export async function listenForClients(
   pipe: PipeServer,
   address: Address,
@@ -135,7 +135,7 @@ export async function openTlsListeners(
 
 /** The time for the TLS handshake. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-/** The most connections in their handshake. Beyond that the oldest is closed. */
+/** The limit for concurrent handshakes. Beyond it, the oldest connection is closed. */
 const MAX_HANDSHAKES = 512;
 
 interface TlsListenerOptions {
@@ -251,7 +251,7 @@ async function lookUp(name: string): Promise<readonly LookupAddress[]> {
   return Promise.race([addressesOf(name).catch(() => []), tooLate]);
 }
 
-/** All of 127.0.0.0/8 is local, though only its first address is listed. */
+/** Whether an address belongs to this machine. All of 127.0.0.0/8 does, though the interfaces list only 127.0.0.1. */
 const isOfThisMachine = (address: string): boolean =>
   address.startsWith('127.') || listed().includes(address);
 

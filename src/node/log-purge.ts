@@ -3,7 +3,7 @@ import type { DiskLogStore } from '../raft/storage/stores.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-/** Two purges fit into the week within which deleted text must be gone. */
+/** The time between purges. Deleted text must be gone within a week, and this allows two purges in that time. */
 const EVERY_MS = 72 * HOUR_MS;
 /** The time for followers to get the last entries of the ended segment, so that they need no snapshot. */
 const SETTLE_MS = 10 * MINUTE_MS;

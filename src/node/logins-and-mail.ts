@@ -26,7 +26,7 @@ interface LoginsAndMailParts {
 const EXPIRE_EVERY_MS = 3_600_000;
 /** The delay before the next batch, because one command logs out a limited number of users. */
 const MORE_AFTER_MS = 5_000;
-/** The shortest time between two warnings of a kind. Each kind has its own, so that retries never hide a lost email. */
+/** The shortest time between two warnings of a kind. The kinds are limited separately, so that warnings about retries never hide a lost email. */
 const WARN_AGAIN_MS = { waits: 600_000, lost: 600_000, 'sign-in': 1_000 } as const;
 type Warning = keyof typeof WARN_AGAIN_MS;
 
@@ -83,6 +83,7 @@ export class LoginsAndMail {
     else this.#missed.look();
     const nowMs = performance.now();
     if ((people?.provider ?? people?.mailServer ?? null) !== null) this.#makeKey(nowMs);
+    // Once an hour, the leader expires old single sign-on logins. The command for that is called `rest`.
     if (role === 'other' || people === null || people.provider === null || nowMs < this.#expireAtMs) return;
     this.#expireAtMs = nowMs + EXPIRE_EVERY_MS;
     if (!people.someRest) return;
@@ -91,7 +92,10 @@ export class LoginsAndMail {
     });
   }
 
-  /** Creates the shared key that tickets need. Nodes usually create it for the first client, but a browser may request `/login` earlier. */
+  /**
+   * Creates the cluster's key for signing tickets, the tokens used in logins and email links. Nodes usually create it for the first client, but a
+   * browser may request `/login` earlier.
+   */
   #makeKey(nowMs: number): void {
     if (this.#parts.views.files()?.uploadKey !== null || nowMs < this.#keyAgainMs) return;
     this.#keyAgainMs = nowMs + MORE_AFTER_MS;
@@ -114,7 +118,10 @@ export class LoginsAndMail {
     });
   }
 
-  /** Returns the confirmation page and the command for an email link; null if the link is invalid or expired. */
+  /**
+   * Returns the confirmation page and the command for an email link, or null if the link is invalid or expired. A `confirm` link confirms an address,
+   * and an `end` link unsubscribes.
+   */
   linked(what: 'confirm' | 'end', ticket: string, words: MailWords) {
     if (what === 'end') {
       const account = this.accountMail.ended(ticket);

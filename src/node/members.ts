@@ -114,7 +114,7 @@ export class MembershipMonitor {
     if (now.length > 0) tellClients(now);
   }
 
-  /** Warns about an even number of nodes. It is only advice, because a running cluster has an even number during membership changes. */
+  /** Warns a new cluster about an even number of nodes. It is not an error, because every cluster has an even number during membership changes. */
   #adviseAgainstEven(): void {
     const { config, logger } = this.#parts;
     const count = config.nodes.length;

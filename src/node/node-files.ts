@@ -111,6 +111,7 @@ export class NodeFiles implements FileService {
     return randomBytes(32).toString('base64url');
   }
 
+  /** Issues an upload ticket, a signed token that lets this account upload one file under a new ID. Or returns the reason for refusing it. */
   ticketFor(account: AccountIndex, bytes: number, done: (answer: TicketAnswer) => void): void {
     const key = this.#context?.views.files()?.uploadKey ?? null;
     if (key === null)
@@ -132,6 +133,7 @@ export class NodeFiles implements FileService {
     return key === null ? null : writeTicket(key, { id, account, untilMs });
   }
 
+  /** Ensures that a majority has the upload. Passes null to `done` if that fails, or if the account cannot send this upload. */
   secure(id: string, account: AccountIndex, done: (upload: Upload | null) => void): void {
     this.store.secure(id, account).then(done, (error: Error) => {
       this.#warn(error.message);

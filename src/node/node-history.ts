@@ -48,7 +48,7 @@ interface NodeHistoryParts {
   readonly halt: (error: Error) => void;
 }
 
-/** The history file of a running node, with its keeper and the thread that prepares searches. */
+/** The history file of a running node, which stores old messages, with its background work and the thread that prepares searches. */
 export class NodeHistory {
   readonly file: HistoryFile;
   readonly #parts: NodeHistoryParts;
@@ -74,7 +74,7 @@ export class NodeHistory {
 
   get status(): HistoryStatus | null {
     const machine = this.#parts.machine();
-    // Anybody may ask for the status, so the figures of a large chat are computed once a minute, and when its limits change.
+    // Any client can request the status, so the figures of a large chat are recomputed only once a minute, or when its limits change.
     const { messages } = machine.counts();
     const age = messages < LARGE_MESSAGES ? performance.now() : Math.floor(performance.now() / MINUTE_MS);
     const key = JSON.stringify([age, machine.limits, machine.conversations()?.limits]);
@@ -105,7 +105,7 @@ export class NodeHistory {
   }
 }
 
-/** Runs `search-thread.ts` while there is work for it. Takes one slab at a time. */
+/** Runs `search-thread.ts` while there is work for it. It processes one slab (a block of messages) at a time. */
 class SearchThread {
   #worker: Worker | null = null;
   #idle: NodeJS.Timeout | undefined;

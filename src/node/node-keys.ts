@@ -72,7 +72,7 @@ class NodeKeys {
 
   readonly findOperator: FindOperator = (identity) => this.#find(identity);
 
-  /** The key that is named like this account: `anna` or `anna-laptop` for Anna. */
+  /** Returns the name of the operator key that matches an account's name, such as `anna` or `anna-laptop` for Anna. */
   operatorKeyOf(account: string): string | undefined {
     const wanted = account.toLowerCase();
     return this.#operators.find(({ name }) => name === wanted || name.split(/[._-]/).includes(wanted))?.name;
@@ -121,6 +121,7 @@ const isOpenToOthers = ({ peer, client, http, clientTls, https, publicUrl }: Nod
 const waysOf = ({ secrets, plainPeers }: ClusterKeys): readonly Credentials[] =>
   credentialsFor(secrets.map(peerKey), plainPeers);
 
+/** Summarizes the keys for `/status`. `file` is a fingerprint for comparing the secret files of nodes without revealing them. */
 export function keysStatusOf(keys: ClusterKeys): KeysStatus {
   const { secrets, plainPeers, operators } = keys;
   const [newest = ''] = secrets;
@@ -132,7 +133,7 @@ export function keysStatusOf(keys: ClusterKeys): KeysStatus {
 /** How often the key file is checked, because its folder may be deleted while the node runs. */
 const POLL_EVERY_MS = 5_000;
 
-/** The secret that a node keeps in its data folder while its cluster has none. */
+/** The secret that a node keeps in its data folder while its cluster has none. Whoever can read it is accepted as an operator. */
 export class FolderKey {
   readonly #file: string;
   readonly #secret: string;

@@ -30,7 +30,7 @@ export interface StatusParts {
   /** Changes in the configuration file that have no effect yet, or never will. */
   readonly settings?: {
     readonly waiting: readonly WaitingSetting[];
-    /** A sentence with the command to run instead. */
+    /** A sentence with the command that applies the edited limits. Null if none is needed. */
     readonly toType: string | null;
   };
   readonly tickMs: number;
@@ -164,7 +164,7 @@ function damagedLog({ unreadableLogAt }: NodeSnapshot): readonly string[] {
 const lags = (id: string): string =>
   `${id} cannot become a voter yet: ten attempts to catch up took longer than an election timeout. Check its machine and network, or remove it: npx --no conclave members remove ${id}`;
 
-/** The other nodes whose disks are full: the log store reports this node's own. */
+/** Warns about other nodes whose disks are full. The log store reports this node's own disk. */
 function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly string[] {
   const others = shortOfRoom.filter((id) => id !== node);
   if (others.length === 0) return [];
@@ -193,6 +193,7 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
 
 const shownMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
 
+/** Warns while push notifications, webhooks, single sign-on or email are off and await an operator's decision. */
 function undecided(views: ChatViews): readonly string[] {
   const outside = views.outside();
   const text = outside === null ? null : undecidedText(outside.undecided);

@@ -127,7 +127,7 @@ export class Alarms {
   }
 }
 
-/** More than any cluster has nodes. Further refused names are not real peers, and warnings about them could fill the disk. */
+/** How many refused peers are tracked. No cluster is this large, so further names are not real peers, and warnings about them could fill the disk. */
 const MAX_REFUSED = 16;
 
 /** Logs the events of peer connections, and raises a warning while a peer refuses this node. */
@@ -285,6 +285,7 @@ const NO_LEADER_POLLS = 5;
 export class RaftLogLines {
   readonly #self: NodeId;
   readonly #logger: Logger;
+  /** `being-read` while the node replays the entries from before its start. */
   #log: 'being-read' | 'read' = 'being-read';
   #pollsWithoutLeader = 0;
 
@@ -294,7 +295,7 @@ export class RaftLogLines {
   }
 
   tell(event: RaftEvent): void {
-    // Entries after this process's incarnation are new.
+    // An incarnation is one run of a node, as recorded in the log. Entries after this run's record are new.
     if (event.kind === 'incarnation-began') this.#log = 'read';
     if (this.#log === 'being-read' && IN_THE_LOG.has(event.kind)) return;
     // This node's own full disk already has a warning.
@@ -415,7 +416,7 @@ function logRaftEvent(logger: Logger, event: RaftEvent): void {
       logger.debug({ incarnation: event.incarnation }, 'this process is registered in the log');
       return;
     case 'incarnation-ended':
-      // Only `debug`, because this recurs at every start for each one in the log. The leader's `node-silent` warning reports new ones.
+      // Only `debug`, because every start replays this for each past incarnation. The leader's `node-silent` warning reports new ones.
       logger.debug(
         { of: event.node, incarnation: event.incarnation },
         `the client sessions on ${event.node} have ended`,

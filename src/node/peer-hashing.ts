@@ -19,7 +19,7 @@ const OFFER_VALID_MS = 5_000;
 const PROBE_EVERY_MS = 1_000;
 const MAX_OFFERED_THREADS = 64;
 
-/** Without a job, it only asks for an offer. */
+/** A request without a job only asks how many threads the node offers. */
 const Request = z.object({
   job: z.object({ password: z.string(), salt: z.base64(), cost: z.unknown() }).optional(),
 });
@@ -37,7 +37,10 @@ export function sharePasswordHashing(self: NodeId, { node, scrypt }: Replication
   });
 }
 
-/** Answers another node's request. Declines costs other than this version's, which bounds the time and memory of a job. Rejects if it is malformed. */
+/**
+ * Handles another node's request, and rejects if it is malformed. Declines a job whose scrypt cost differs from this version's, to bound its time and
+ * memory.
+ */
 export async function hashForPeer(pool: ScryptPool, body: string): Promise<string> {
   const { job } = Request.parse(JSON.parse(body));
   const key = await new Promise<Buffer | null>((resolve) => {

@@ -7,6 +7,7 @@ import type { NodeCommands, OutsideCommand, TaskDone } from '../transport/pipe/s
 import type { Replication } from './replication.ts';
 import { CURRENT_WITHIN_MS } from '../transport/http/admin-answers.ts';
 
+/** `unsay` is the stored name of both the operator's purge order and the commands that carry it out. */
 type PurgeMessages = Extract<Order, { readonly kind: 'unsay' }>;
 type Removal = Extract<OutsideCommand, { readonly kind: 'unsay' }>;
 type Ended = Removal['ended'][number];
@@ -27,8 +28,8 @@ type Parts = Pick<Replication, 'isCurrentWithin'> & {
 };
 
 /**
- * Purges an account's messages. This node finds them in its own replica, and lists them in commands. The order is recorded in the journal before
- * anything is removed. If the node crashes midway, repeating the order removes the rest.
+ * Purges an account's messages on an operator's order. This node finds them in its own replica, and submits commands that list them. The order is
+ * recorded in the audit journal before anything is removed. If the node crashes midway, repeating the order removes the rest.
  */
 export async function purgeMessages(parts: Parts, by: string, order: PurgeMessages): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CURRENT_WITHIN_MS))) return ['refused'];
@@ -76,8 +77,10 @@ async function find({ machine }: Parts, { name, room, sinceMs }: PurgeMessages):
 
 /**
  * Splits a purge into commands. Undelivered messages go first, so that nobody receives them. The rest follow, newest first.
- * A conversation's last command removes its oldest message, and adds a line for the range from that message to `last`, the newest message of all. So
- * the line covers all removed messages, even if the order is interrupted and repeated.
+ *
+ * Each conversation gets one history line that records the purge (see `ended`). It is added by the command that removes the conversation's oldest
+ * message. It covers the range from that message to `last`, the chat's newest message, and so includes all removed messages even if the order is
+ * interrupted and repeated.
  */
 export function* commandsFor(
   account: AccountIndex,
@@ -94,7 +97,7 @@ export function* commandsFor(
       const isLast = which === 'received' || received.length === 0;
       for (const [place, id] of ids.entries()) {
         messages.push(id);
-        // The remains of a message that was in flight need no second line.
+        // Add the history line with the conversation's final ID. A later round that only finds leftovers of in-flight messages adds no second line.
         if (isLast && (texts > 0 || round === 1) && place === ids.length - 1) {
           const first = messageId(Math.min(id, it.waiting[0] ?? id));
           ended.push({ conversation, first, last, isSeen: received.length > 0 });

@@ -7,7 +7,10 @@ const MAX_LINE_LENGTH = 8_000;
 
 const fileIn = (nodeFolder: string): string => join(nodeFolder, NOTES_FOLDER, 'last-log.jsonl');
 
-/** Excludes lines with an `event`. They are about clients, contain names and addresses, and anybody can cause any number of them. */
+/**
+ * Whether a log line is at `info` or above, and has no `event` field. Event lines contain clients' names and addresses, and any client can cause any
+ * number of them.
+ */
 export const isAboutNode = (line: string): boolean =>
   /^\{"level":[3-6]0,/.test(line) && !line.includes('"event":"');
 

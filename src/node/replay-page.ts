@@ -14,7 +14,7 @@ export function replayPage({ file, dataDir }: ClusterConfig): Promise<string> {
   const options = { timeout: TIMEOUT_MS, maxBuffer: MAX_BYTES, env: { ...process.env, CONCLAVE_KEY: '' } };
   return new Promise((resolve, reject) => {
     execFile(process.execPath, args, options, (error, page, complaints) => {
-      // The command fails after an illegal step, but still prints a page that shows the step.
+      // The command exits with an error if a recorded step violates Raft's rules, but still prints a page that shows the step.
       if (page.endsWith('</html>\n')) resolve(page);
       else
         reject(

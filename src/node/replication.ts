@@ -69,7 +69,7 @@ const ASK_AGAIN_MS = 500;
 /** The settings that determine the address of a client behind a proxy. */
 const PROXIES = ['strangers.httpProxies', 'strangers.trustedProxies'];
 
-/** The core of a node. It connects Raft, the chat state and the pipe service, and drives them with ticks and turns. */
+/** Connects a node's Raft, chat state and client service, and drives them with ticks (Raft's timer) and turns (batches of work on the event loop). */
 export class Replication {
   readonly machine: ChatMachine;
   readonly history: NodeHistory;
@@ -264,7 +264,7 @@ export class Replication {
     });
   }
 
-  /** Whether this process's incarnation has been applied and the node is voting. All entries from before its start have been applied then. */
+  /** Whether this node is voting, and has applied the log record of its current run (its incarnation), and so all entries from before its start. */
   get isCurrent(): boolean {
     const { incarnation, standing } = this.node.snapshot();
     return incarnation !== null && standing === 'voting';

@@ -15,7 +15,7 @@ import { replayPage } from './replay-page.ts';
 import { purgeMessages } from './purge-messages.ts';
 import type { ImportSource } from '../transport/http/import-routes.ts';
 
-/** The parts of the node that several services need. */
+/** The components of a node from which this file builds the backends of the admin and import HTTP routes. Other services use them too. */
 export interface NodeParts {
   readonly settings: SettingsFile;
   readonly config: ClusterConfig;

@@ -1,4 +1,4 @@
-/* The thread that prepares search texts: gets the bytes of a slab, and posts its texts back. */
+/* The worker thread that prepares messages for searching. It receives a slab (a block of messages), and posts back its search texts. */
 
 import { parentPort } from 'node:worker_threads';
 import { searchTextsOf } from '../chat/state/search-texts.ts';

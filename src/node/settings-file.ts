@@ -40,7 +40,7 @@ export class SettingsFile {
   #lastValid: string | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isSaved = false;
-  /** The last valid contents of the file, if a restart would apply more of them. */
+  /** The last valid contents of the file if some of them need a restart, otherwise null. */
   #next: ClusterConfig | null = null;
   /** Contents to retry, because they name a key file that may not have been copied yet. */
   #readAgain: Uint8Array | null = null;
@@ -89,7 +89,7 @@ export class SettingsFile {
     this.#listeners.push(listener);
   }
 
-  /** Call once the node has started. Saves its settings now, after each valid change, and again if the saved file disappears. Checks that a pending restart would work. */
+  /** Call once the node has started. Saves the settings, and keeps the saved copy up to date. Also checks periodically that a restart would work. */
   begin(): void {
     if (this.#watched === null) return;
     const saved = savedSettingsFile(nodeDataDir(this.started, this.#self));
@@ -154,6 +154,7 @@ export class SettingsFile {
     if (this.#timer !== undefined) this.#checkRestart();
   }
 
+  /** Warns about edits of the file that have no effect, because a shared setting from the log overrides them. */
   #warnOfIgnored(written: ClusterConfig): void {
     if (this.#shared === null) return;
     const before = new Map(ignoredIn(this.#written, this.#shared).map((it) => [it.name, it.inFile]));
@@ -165,7 +166,7 @@ export class SettingsFile {
   #apply(written: ClusterConfig): void {
     const next = effectiveConfig(this.inForce, written, this.#self);
     const changes = differences(this.inForce, next, this.#self);
-    // Other nodes' addresses are not reported as pending, because they only wait for this node's own.
+    // Other nodes' addresses are not reported as pending. They are only held back while a change of this node's own address is pending.
     const waiting = differences(next, written, this.#self).filter(
       ({ key }) => !isOfOther(key, next, this.#self),
     );
@@ -192,7 +193,7 @@ export class SettingsFile {
     for (const listener of this.#listeners) listener(keys);
   }
 
-  /** Some programs remove a file for a moment when they replace it. */
+  /** Reports an unreadable file from the second failure on, because some programs remove a file for a moment when they replace it. */
   #failed(error: Error): void {
     this.#failures += 1;
     const { file, origin } = this.inForce;

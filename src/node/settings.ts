@@ -53,7 +53,7 @@ export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftS
   };
 }
 
-/** Node's thread pool has four threads unless the operator sets its size. Two are left to the disk. */
+/** How many passwords are hashed concurrently. Node's thread pool has four threads unless the operator sets its size, and two are left for disk I/O. */
 export const passwordsAtOnce = (poolSize = ''): number =>
   Math.max(2, Math.min(1_024, Number.parseInt(poolSize, 10) || 4) - 2);
 
@@ -79,7 +79,7 @@ export function pipeOptions(
     connectionsPerAddress: limits.connectionsPerAddress,
     ownMachine: limits.connectionsPerAddress === CONNECTIONS_PER_ADDRESS ? 'any-number' : 'as-others',
     clientLimits: strangers,
-    // Each node counts on its own, and an attacker may try them all.
+    // Each node counts wrong passwords separately, and an attacker may try all nodes, so the allowance is divided among them.
     freeGuesses: Math.ceil(strangers.wrongPasswords / Math.max(1, nodes.length)),
     passwordsAtOnce: passwordsAtOnce(process.env['UV_THREADPOOL_SIZE']),
     commandsPerSecond: limits.commandsPerSecond,
@@ -126,7 +126,7 @@ const CHANGED_LATER = ['mailboxMessages', 'storedMessages', 'accounts'] as const
 const CHANGED_BY_COMMAND = ['historyDays', 'historyLines', 'rooms', 'roomMembers'] as const;
 
 const DEFAULT_LIMITS = LimitsSchema.parse({});
-/** Nodes that joined under release 0.5.2 or earlier have these in their files. */
+/** The defaults of release 0.5.2 and earlier. Nodes that joined under those releases have them in their files. */
 const EARLIER_DEFAULTS = {
   ...DEFAULT_LIMITS,
   historyDays: 365,
@@ -154,7 +154,7 @@ export function limitsCommandHint(
 ): string | null {
   const keys = [...CHANGED_BY_COMMAND, ...CHANGED_LATER].filter((key) => {
     const [inFile, actual = inFile] = [limits[key], inForce[key]];
-    // After a restart, nothing shows that the file was edited, except a raised value.
+    // After a restart, `atStart` includes the edit. It then shows only as a value that is not a default and exceeds the limit in force.
     const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile !== EARLIER_DEFAULTS[key] && inFile > actual;
     return inFile !== actual && (inFile !== atStart[key] || isRaised);
   });

@@ -87,8 +87,10 @@ function jsonIn(text: string): unknown {
 }
 
 /**
- * Applies the shared settings from the log. If the cluster has none yet, the leader copies them there from its file.
- * A copy in the data folder is used at startup. Until the node has caught up, its log has older values or none, which might be less restrictive.
+ * Applies the shared settings, which are stored in the Raft log and override each node's configuration file. If the cluster has none yet, the leader
+ * copies them into the log from its file.
+ *
+ * At startup a copy in the data folder is used. Until the node has caught up, its log has older values or none, which might be less restrictive.
  */
 export class SharedSettings {
   readonly #parts: SharedSettingsParts;
@@ -121,6 +123,7 @@ export class SharedSettings {
     if (nowMs >= this.#saveAtMs) this.#saveAtMs = this.#save() ? Infinity : nowMs + SAVE_AGAIN_MS;
   }
 
+  /** Submits the order that copies this node's file settings into the log. `MOVED_FROM` records that this was done, and by which node. */
   #move({ operate }: SettingsReplica, nowMs: number): void {
     const { node, file, logger } = this.#parts;
     const values = Object.entries({ ...sharedIn(file.written), [MOVED_FROM]: node }).map(([name, value]) => ({

@@ -122,6 +122,7 @@ async function openServices(
   self: NodeConfig,
   { folder, halt, alarms, watch, open }: Opened,
 ): Promise<RunningNode> {
+  // Settings, keys and connection limits.
   const settings = new SettingsFile(read, self.id, logger, alarms);
   open.push(settings);
   const folderPath = nodeDataDir(read, self.id);
@@ -147,6 +148,7 @@ async function openServices(
     if (changed.has('strangers.httpProxies')) alarms.proxiesChanged();
     if (keys === null) warnIfOpen(config, alarms);
   });
+  // Attached files, peer connections and replication.
   const files = new NodeFiles({
     self: self.id,
     folderPath,
@@ -194,6 +196,7 @@ async function openServices(
   const { node, pipe, service } = replication;
   sharePasswordHashing(self.id, replication, files);
 
+  // The client port, and the sources of `/status`.
   const listenHosts = listenHostsFor(
     others.map(({ peer }) => peer.host),
     logger,
@@ -264,6 +267,7 @@ async function openServices(
   files.peerServer.takers.set(RESETS_PATH, (body) =>
     replication.loginsAndMail.accountMail.resets.receive(body),
   );
+  // The IRC, HTTP and TLS listeners.
   const ircContext = ircContextOf(parts);
   files.peerServer.takers.set(IRC_NEWS_PATH, (body) => takeNews(ircContext, body));
   irc = new IrcServer({
@@ -351,6 +355,7 @@ async function openServices(
     { pid: process.pid, config: config.file },
     `Conclave ${release.version} listens for clients at ${formatAddress(client)}, for HTTP at ${formatAddress(http.address)} and for other nodes at ${formatAddress(links.address)}; its data folder is ${folderPath}`,
   );
+  // All ports are open, so start the background work.
   settings.begin();
   replication.begin();
   await files.begin({

@@ -5,9 +5,9 @@ import { reject, type TraceEntry, type TraceLine, type TraceMessage } from './tr
 /** Tracks the history of all nodes, and checks the safety properties in Figure 3 of the Raft paper. */
 export class ClusterModel {
   readonly #leaders = new Map<number, string>();
-  /** By term: the log with which its leader was elected. */
+  /** For each term, the log with which its leader was elected. */
   readonly #elected = new Map<number, TermLog>();
-  /** By term: its first entry, and the term of the entry before. */
+  /** For each term, the index and term of the entry just before its first one, as text. */
   readonly #starts = new Map<number, string>();
   /** The index range known to be committed, by the entries' term. */
   readonly #committed = new Map<number, { from: number; upTo: number }>();
@@ -22,20 +22,20 @@ export class ClusterModel {
     return this.#commit;
   }
 
-  /** Election Safety. */
+  /** Records a term's leader, and checks Election Safety (at most one leader per term). */
   isLedBy(line: TraceLine, term: number, leader: string): void {
     const other = this.#leaders.get(term) ?? leader;
     if (other !== leader) reject(line, `Election Safety: both ${other} and ${leader} lead term ${term}`);
     this.#leaders.set(term, leader);
   }
 
-  /** Leader Completeness. It is checked again at each commit, so the order of different nodes' steps does not matter. */
+  /** Records an election, and checks Leader Completeness. Each commit repeats the check, so the order of different nodes' steps does not matter. */
   elects({ log, term }: NodeModel, line: TraceLine): void {
     this.#elected.set(term, log);
     for (const [inTerm, entry] of this.#committedIn) if (inTerm < term) assertHas(line, term, log, entry);
   }
 
-  /** Log Matching. One leader appends all entries of a term, so it is enough to check that each term starts at the same place in all logs. */
+  /** Checks Log Matching. One leader appends all entries of a term, so it is enough that each term starts at the same position in all logs. */
   hasLog({ log }: NodeModel, line: TraceLine): void {
     for (const [place, [term]] of log.runs.entries()) {
       const before = log.runs[place - 1];
@@ -47,12 +47,16 @@ export class ClusterModel {
     }
   }
 
-  /** State Machine Safety, for the entries after `after` up to the node's commit index. `inTerm`: null if the term of the commit is unknown. */
+  /**
+   * Records the commit of the entries after `after` up to the node's commit index, and checks State Machine Safety. `inTerm` is the term in which
+   * they were committed, or null if unknown.
+   */
   commits({ log, commit }: NodeModel, line: TraceLine, after: number, inTerm: number | null): void {
     let from = Math.max(after + 1, log.base);
     for (const [term, end] of log.runs) {
       const upTo = Math.min(end, commit);
       if (upTo < from) continue;
+      // Terms never decrease along a log, so committed ranges of earlier terms must end before this one, and later ones must start after it.
       for (const [other, known] of this.#committed)
         if (other < term ? known.upTo >= from : other > term && known.from <= upTo)
           reject(
@@ -76,7 +80,7 @@ export class ClusterModel {
     if (!known.includes(terms)) this.#sent.set(key, [...known, terms]);
   }
 
-  /** Also matches a prefix of the sent entries, because a receiver with a full disk may accept only the first ones. */
+  /** Whether the message was sent. A prefix of the sent entries also matches, because a receiver with a full disk may accept only the first ones. */
   wasSent(message: TraceMessage): boolean {
     const [key, terms] = keyOf(message);
     return this.#sent.get(key)?.some((sent) => sent.startsWith(terms)) === true;

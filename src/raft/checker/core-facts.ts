@@ -7,14 +7,14 @@ import type { Resumed } from './trace-file.ts';
 import type { Raft } from '../core/raft.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
-/** The observable state of a core between two steps. */
+/** The observable state of a Raft core between two steps. `Tracer` turns it into the trace that `TraceChecker` verifies. */
 export interface CoreFacts {
   readonly term: number;
   readonly vote: NodeId | null;
   readonly commit: number;
   readonly role: RoleName;
   readonly leader: NodeId | null;
-  /** Length of the log, and of the part of it that is on this node's disk. */
+  /** `log` is the log's last index, and `durable` is the last index that is on this node's disk. */
   readonly log: number;
   readonly durable: number;
   /** The index and term just before the log's first entry. A snapshot covers everything up to there. */
@@ -48,7 +48,9 @@ export interface CoreStart {
   readonly terms: readonly number[];
   /** The last index that its snapshot covers. */
   readonly snapshot: number;
+  /** The memberships in its snapshot and log, oldest first. */
   readonly confs: readonly { readonly index: number; readonly voters: readonly NodeId[] }[];
+  /** The volatile state, if the trace begins while the core is running. */
   readonly resumes?: Resumed;
 }
 
@@ -70,7 +72,7 @@ export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
   };
   if (age === 'new') return start;
   const resumes: Resumed = {
-    // An acceptance that waits for the disk outlives the role in which its entries were compared.
+    // An acceptance may still wait for the disk after the node has left the follower role in which it compared those entries.
     verified: Math.max(
       role.kind === 'follower' ? role.comparedIndex : 0,
       ...gate.map(({ message }) => (message.kind === 'append-entries-accepted' ? message.matchIndex : 0)),

@@ -14,12 +14,12 @@ export class TraceChecker {
   readonly #cluster = new ClusterModel();
   readonly #isComplete: boolean;
 
-  /** `partial`: nodes or periods are missing, so a message or a snapshot may come from a step that is not in the trace. */
+  /** In a `partial` trace, nodes or periods are missing, so a message or a snapshot may come from a step that is not in it. */
   constructor(trace: 'complete' | 'partial') {
     this.#isComplete = trace === 'complete';
   }
 
-  /** Throws `TraceRejected`. */
+  /** Checks the next step, and updates the models. Throws `TraceRejected` if Raft does not allow the step. */
   take(step: TraceStep): void {
     const { cause, events, nid } = step;
     for (const event of events)
@@ -74,7 +74,7 @@ export class TraceChecker {
     this.#cluster.commits(node, line, 0, null);
   }
 
-  /** Term, vote and role (§5.1, §5.2). */
+  /** Checks and records the step's changes of term, vote and role (§5.1, §5.2). */
   #changesRole(node: NodeModel, { cause, events }: TraceStep): void {
     const { term, vote } = cause.state;
     const campaigns = events.some(({ name }) => name === 'BecomeCandidate');
@@ -111,7 +111,7 @@ export class TraceChecker {
     this.#cluster.elects(node, line);
   }
 
-  /** `expected`: the log that the rules for receivers demand. */
+  /** Checks and records the step's log changes. `expected` is the log that Raft's rules for receivers require, see `checkReceive`. */
   #changesLog(node: NodeModel, { cause, events }: TraceStep, expected: TermLog | null): void {
     const changes = events.filter(({ name }) => CHANGES.has(name));
     for (const change of changes) {
@@ -132,6 +132,7 @@ export class TraceChecker {
       reject(cause, `its voters are ${cause.conf[0].join()}, and the latest in its log are ${voters.join()}`);
   }
 
+  /** Checks a new commit index. A leader needs a majority, and a follower needs a snapshot or the leader's announcement. */
   #commits(node: NodeModel, cause: TraceLine, leads: boolean): void {
     const { commit } = cause.state;
     const { log, voters, commit: before } = node;
@@ -213,7 +214,10 @@ function proposesVoters(node: NodeModel, line: TraceLine, voters: readonly strin
   if (changed.length > 1) reject(line, `it adds or removes ${changed.length} voters at once`);
 }
 
-/** A leader's snapshot may become durable before the writes that follow from it: it then replaces the log, and may raise the term. */
+/**
+ * Whether a restarted node's state matches a possible disk of its previous process. A received snapshot may become durable before the writes that
+ * follow from it. It then replaces the log, and may raise the term.
+ */
 function couldRestart({ possibleDisks }: NodeModel, { log, term, vote, commit }: NodeModel): boolean {
   return possibleDisks.some((disk) => {
     if (disk === null) return true;

@@ -9,14 +9,14 @@ interface OnDisk {
   readonly vote: string | null;
 }
 
-/** An unconfirmed write. `disk` is the disk's content after it, or null if the write was requested before the trace began. */
+/** An unconfirmed write. `ticket` is its sequence number. `disk` is the disk's content after it, or null if it was requested before the trace began. */
 interface Write {
   readonly ticket: number;
   upTo: number;
   readonly disk: OnDisk | null;
 }
 
-/** The model of one process of a server, built from the trace. */
+/** The checker's model of one run of a node, built from the trace. */
 export class NodeModel {
   readonly nid: string;
   readonly server: string | undefined;
@@ -37,6 +37,7 @@ export class NodeModel {
   /** The nodes that granted it a pre-vote, as `voter@term`. */
   readonly preVotes: Set<string>;
   reads: ReadModel;
+  /** While it leads, the highest index that each follower has accepted (`matchIndex`). */
   readonly match: Map<string, number>;
   /** The index up to which its log is known to match that of the leader of `term`. */
   verified: number;
@@ -44,6 +45,7 @@ export class NodeModel {
   readonly upToDate: Set<string>;
   #disk: OnDisk | null;
   #writes: Write[];
+  /** The ticket of the write that makes the term and vote durable; 0 once it is confirmed. */
   #voteTicket: number;
   /** The first write of the current term: 0 once it is confirmed, null before it is requested. */
   #termTicket: number | null = 0;
@@ -117,6 +119,7 @@ export class NodeModel {
     this.#termTicket ??= ticket;
   }
 
+  /** Records that the disk has confirmed all writes up to this ticket. */
   confirms(ticket: number): void {
     const last = this.#writes.findLast((write) => write.ticket <= ticket);
     if (last === undefined) return;

@@ -17,9 +17,12 @@ interface Asked {
   readonly round: number;
 }
 
-/** The reads of one node in one term (ReadIndex, dissertation §6.4). Reads from before the trace began are not checked. */
+/**
+ * Models the reads of one node in one term (ReadIndex, dissertation §6.4). A leader may serve a read once a majority has confirmed a *round* of
+ * heartbeats that began after the read arrived. Reads from before the trace began are not checked.
+ */
 export class ReadModel {
-  /** By `node/id`. A repeated request counts from its first arrival. */
+  /** The received reads, keyed by `node/id`. A repeated request counts from its first arrival. */
   readonly #asked = new Map<string, Asked>();
   /** The newest round that each node has confirmed. */
   readonly #confirmed = new Map<string, number>();
@@ -40,7 +43,7 @@ export class ReadModel {
       this.#confirmed.set(msg.from, Math.max(this.#confirmed.get(msg.from) ?? 0, msg.readSeq ?? 0));
   }
 
-  /** Checks a consequence of `cause`. `leads`: the node leads at some moment of this step. */
+  /** Checks one event that followed from `cause`. `leads` is true if the node is the leader at some moment of this step. */
   checks(node: Reader, line: TraceLine, cause: TraceLine, leads: boolean): void {
     const { name, msg } = line;
     if (name === 'SendHeartbeatRequest') this.#round = Math.max(this.#round, msg?.readSeq ?? 0);

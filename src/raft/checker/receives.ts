@@ -31,7 +31,7 @@ export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
     case 'ReceiveAppendEntriesRequest':
       return isCurrent ? appended(node, msg) : log;
     case 'ReceiveHeartbeatRequest':
-      // A heartbeat commits only what its sender knows to be on this node's disk.
+      // A heartbeat's commit index never exceeds what this node has accepted, so the logs match up to there.
       if (isCurrent) node.verified = Math.max(node.verified, msg.commit ?? 0);
       return log;
     case 'ReceiveRequestVoteResponse':
@@ -46,7 +46,7 @@ export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
   }
 }
 
-/** AppendEntries, rules 2 to 4 of Figure 2. Entries that a snapshot covers are committed, so they match. */
+/** Returns the log after AppendEntries (Figure 2, rules 2 to 4). Entries that a snapshot covers are committed, so they match. */
 function appended(node: NodeModel, { index = 0, logTerm = 0, entries = [] }: TraceMessage): TermLog {
   const { log, base } = node;
   if (index >= base && log.termAt(index) !== logTerm) return log;
@@ -57,7 +57,7 @@ function appended(node: NodeModel, { index = 0, logTerm = 0, entries = [] }: Tra
   return log.changed(index + conflict, terms);
 }
 
-/** InstallSnapshot, rules 6 and 7 of Figure 13. */
+/** Returns the log after InstallSnapshot (Figure 13, rules 6 and 7). */
 function installed({ log, commit, role }: NodeModel, { index = 0, logTerm = 0 }: TraceLine): TermLog {
   const isRetained = role === 'leader' || index <= commit || log.termAt(index) === logTerm;
   return isRetained ? log : TermLog.after(index, logTerm);

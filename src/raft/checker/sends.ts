@@ -1,7 +1,7 @@
 import type { NodeModel } from './node-model.ts';
 import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
 
-/** Checks a message that a node sends. `leads`: it leads at some moment of this step. */
+/** Checks a message that a node sends against Raft's rules. `leads` is true if the node is the leader at some moment of this step. */
 export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, leads: boolean): void {
   if (msg.from !== node.nid) reject(line, `it sends as ${msg.from}`);
   if (msg.term !== node.term) reject(line, `it sends for term ${msg.term}`);
@@ -32,7 +32,7 @@ export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, l
       if (!leads) reject(line, 'it does not lead');
       if (commit > node.commit) reject(line, `it announces commit index ${commit}, and has ${node.commit}`);
       for (const [place, entry] of [{ index, term: logTerm }, ...(msg.entries ?? [])].entries()) {
-        // A leader may probe for a sent snapshot whose last entry it has compacted away since.
+        // After sending a snapshot, a leader may probe at its last index, even if it has compacted that entry away since.
         if (place === 0 && index < node.base && msg.entries?.length === 0) continue;
         if (entry.index !== index + place || log.termAt(entry.index) !== entry.term)
           reject(line, `its log has no entry ${entry.index} of term ${entry.term}`);

@@ -1,11 +1,11 @@
 /** Consecutive entries of one term, with the index of the last one. */
 type Run = readonly [term: number, upTo: number];
 
-/** A log as the terms of its entries, from `base` on. Immutable; its size grows with the number of terms only. */
+/** A log reduced to the terms of its entries, from `base` on. It is immutable, and run-length encoded, so its size grows only with the number of terms. */
 export class TermLog {
   /** Terms before this index are not known. */
   readonly base: number;
-  /** The first one includes `base`. */
+  /** The runs in log order. The first run includes `base`. */
   readonly runs: readonly Run[];
 
   private constructor(base: number, runs: readonly Run[]) {
@@ -13,6 +13,7 @@ export class TermLog {
     this.runs = runs;
   }
 
+  /** Returns an empty log that follows the entry with this index and term. */
   static after(index: number, term: number): TermLog {
     return new TermLog(index, [[term, index]]);
   }
@@ -29,7 +30,7 @@ export class TermLog {
     return index < this.base ? undefined : this.runs.find(([, upTo]) => upTo >= index)?.[0];
   }
 
-  /** Keeps the entries up to `keep`, and appends entries of these terms. */
+  /** Returns a new log that keeps the entries up to `keep`, followed by entries of these terms. */
   changed(keep: number, terms: readonly number[]): TermLog {
     const runs = this.runs.filter(([, upTo]) => upTo < keep);
     runs.push([this.termAt(keep) ?? 0, keep]);

@@ -31,7 +31,7 @@ export interface TraceConf {
 
 /** The volatile state of a node whose trace begins while it runs. */
 export interface Resumed {
-  /** How far it has compared its log with its leader's. */
+  /** The index up to which its log is known to match its leader's. */
   readonly verified: number;
   readonly match: Readonly<Record<string, number>>;
   readonly votes: readonly string[];
@@ -39,14 +39,15 @@ export interface Resumed {
   readonly preVotes: readonly string[];
   /** Other nodes' reads that wait for a round, as `node/id`. */
   readonly reads: readonly string[];
-  /** Unconfirmed writes, and how much of the log each makes durable. */
+  /** Unconfirmed writes. Each has a sequence number (`ticket`), and makes the log durable up to `upTo`. */
   readonly writes: readonly { readonly ticket: number; readonly upTo: number }[];
-  /** The write that makes term and vote durable; 0 if they are. */
+  /** The ticket of the write that makes the term and vote durable; 0 if they already are. */
   readonly voteTicket: number;
   /** Requests that it has granted, as `type/candidate@term`, whose response waits for the disk. */
   readonly granted: readonly string[];
 }
 
+/** One event of a step. It carries the node's state after the whole step. `nid` is the node's name, and `log` is its last log index. */
 export interface TraceLine {
   readonly step: number;
   readonly name: string;

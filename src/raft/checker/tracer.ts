@@ -31,7 +31,7 @@ export class Tracer {
     return this.#step(nid, facts, { name: 'InitState', ...start, baseTerm: facts.baseTerm, confs: named });
   }
 
-  /** Null if the node was not running. */
+  /** Traces a crash. Returns null if the node was not running. */
   crash(nid: string, why: string): TraceStep | null {
     const facts = this.#last.get(nid);
     const step = facts === undefined ? null : this.#step(nid, facts, { name: 'Crash', why });
@@ -81,7 +81,7 @@ export class Tracer {
     return { voters: votersOf(this.#readMembership(payload)) };
   }
 
-  /** No state exists between an input and the end of its step, so every line carries the state after the step. */
+  /** Builds a step's lines. A step is atomic, so every line carries the state after the whole step. */
   #step(nid: string, facts: CoreFacts, cause: TraceEvent, events: readonly TraceEvent[] = []): TraceStep {
     this.#steps += 1;
     this.#last.set(nid, facts);

@@ -33,7 +33,7 @@ const kindOfCode: ReadonlyMap<number, EntryKind> = new Map(
   (Object.keys(codeOfKind) as EntryKind[]).map((kind) => [codeOfKind[kind], kind]),
 );
 
-/** Memory for locally sealed entries. Slabs suit them, because the log drops entries in order. */
+/** Memory for the entries that this node encodes as the leader. Slab allocation suits them, because the log drops entries in order. */
 const ownEntries = new SlabAllocator();
 
 /** Encodes a proposal as the entry with this term and index. This is the only time that the leader copies the payload. */
@@ -140,7 +140,7 @@ const KIND = {
 export const isAppendEntries = (kind: number | undefined): boolean => kind === KIND['append-entries'];
 
 const SMALL_MESSAGE_BYTES = 40;
-/** Memory for received entries. Slabs suit them, because the log drops entries in order. */
+/** Memory for received entries. Slab allocation suits them, because the log drops entries in order. */
 const receivedEntries = new SlabAllocator();
 
 /** Encodes a message. Entries are copied unchanged, because their leader has already encoded and checksummed them. */
@@ -303,8 +303,8 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): A
 }
 
 /**
- * Writes the standing byte that releases 0.1 and 0.2 expect, where 1 means a trusted disk. It is always 1, because a node with an untrusted disk has
- * a new folder ID and is not a member.
+ * Writes a legacy status byte that releases 0.1 and 0.2 expect, where 1 means a trusted disk. It is always 1, because a node with an untrusted disk
+ * has a new folder ID and is not a member.
  */
 function writeStanding(writer: ByteWriter): ByteWriter {
   return writer.u8(1);

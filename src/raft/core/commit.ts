@@ -18,6 +18,7 @@ export function advanceCommitIndex(state: RaftState, role: Leader): void {
   const durableOnMajority = reachedByMajority(durable);
   if (durableOnMajority <= state.commitIndex) return;
   if (state.log.termAt(durableOnMajority) === role.term) state.commitTo(durableOnMajority);
+  // Remember which voters formed this majority. Sending to the others may be deferred.
   role.quickest = state.membership.inForce.voters.filter(
     (_, place) => (durable[place] ?? NO_INDEX) >= durableOnMajority,
   );

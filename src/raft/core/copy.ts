@@ -4,19 +4,19 @@ import type { LogIndex, Term } from './ids.ts';
 import { ReadRounds } from './read-rounds.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
-/** A log as its base, and the last index of each term after that. */
+/** A summary of a log, made of its base and the last index of each term after that. */
 export interface LogOutline {
   readonly base: LogPosition;
   readonly terms: readonly (readonly [term: Term, upTo: LogIndex])[];
 }
 
-/** The replacer for `JSON.stringify`. */
+/** The replacer for `JSON.stringify`, which encodes maps and sets. */
 export function jsonReplacer(_key: string, value: unknown): unknown {
   if (value instanceof Map) return { map: [...value] };
   return value instanceof Set ? { set: [...value] } : value;
 }
 
-/** The reviver for `JSON.parse`. */
+/** The reviver for `JSON.parse`, which restores maps, sets and `ReadRounds`. */
 export function jsonReviver(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   if ('map' in value) return new Map(value.map as [unknown, unknown][]);

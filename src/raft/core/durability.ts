@@ -26,8 +26,8 @@ interface Staged {
 const NO_TICKET = ticket(0);
 
 /**
- * Tracks which writes were requested and which the disk has confirmed. Confirmations are matched by ticket, never by index or term, so that an old
- * confirmation cannot count for entries that were overwritten later.
+ * Tracks which writes were requested and which the disk has confirmed. Each write has a *ticket*, an increasing sequence number. Confirmations are
+ * matched by ticket, never by index or term, so that an old confirmation cannot count for entries that were overwritten later.
  */
 export class Durability {
   #issued = NO_TICKET;
@@ -115,7 +115,7 @@ export class Durability {
     staged.hardState = hardState;
   }
 
-  /** Entries from `from` on no longer count as durable from this moment, though the disk still holds them. */
+  /** Stages a truncation. Entries from `from` on stop counting as durable immediately, though the disk still holds them. */
   stageTruncation(from: LogIndex): void {
     const staged = this.#stage();
     if (staged.entries.length > 0) broken('one step appended entries and then cut the log');
@@ -123,7 +123,7 @@ export class Durability {
     this.#lower(logIndex(from - 1));
   }
 
-  /** No entry counts as durable until this write is confirmed. Then the log is durable up to its new base (Figure 13, step 7). */
+  /** Stages a reset of the log (Figure 13, step 7). No entry counts as durable until this write is confirmed. Then the log is durable up to `base`. */
   stageReset(base: LogPosition): void {
     const staged = this.#stage();
     if (staged.entries.length > 0 || staged.truncateFrom !== null)
@@ -172,6 +172,7 @@ export class Durability {
     return this.#staged;
   }
 
+  /** Caps the durable index, and the `upTo` of every open write, at `kept`. */
   #lower(kept: LogIndex): void {
     if (this.#durableIndex > kept) this.#durableIndex = kept;
     for (const write of this.#open) if (write.upTo > kept) write.upTo = kept;

@@ -38,7 +38,7 @@ export type ChangeRefusal =
   | 'transferring'
   /** An earlier change is not committed yet, and only one is allowed at a time (dissertation §4.1). */
   | 'another-change-under-way'
-  /** No entry of this leader's term is committed yet (the bug of 2015 in single-server changes). */
+  /** No entry of this leader's term is committed yet, which makes a change unsafe (see `refusalOf`). Or too few voters have responded to it yet. */
   | 'leader-too-new'
   /** More than one voter would be added or removed (dissertation §4.1). */
   | 'too-many-at-once'

@@ -1,6 +1,6 @@
 import type { RaftOptions } from './options.ts';
 
-/** Runs while a node does not lead (§5.2). */
+/** The election timer, which runs while a node is not the leader (§5.2). */
 export interface ElectionTimer {
   elapsedTicks: number;
   readonly timeoutTicks: number;
@@ -26,8 +26,8 @@ export function drawRetryTimer(options: RaftOptions, roundsBefore: number): Elec
 }
 
 /**
- * Returns a candidate's timer while the leader is suspected. It starts short, because two simultaneous candidates may split the votes. Each failed
- * election doubles it, up to an election timeout, because with distant voters or slow disks a short election is never won.
+ * Returns a candidate's timer while the leader is suspected to be down. It starts short, so that a split vote between two candidates is retried
+ * quickly. Each failed election doubles it, up to an election timeout, because with distant voters or slow disks a short election is never won.
  */
 export function drawHintedTimer(options: RaftOptions, electionsBefore: number): ElectionTimer {
   const { heartbeatTicks, electionTicks, random } = options;

@@ -10,7 +10,7 @@ import { isElectedBy, mayCampaign } from './voters.ts';
 
 /** Elections (§5.2, §5.4.1). The pre-vote phase is in `pre-vote.ts`. */
 
-/** Enters the next term and votes for itself. Only once that vote is durable is it counted and are the requests sent. */
+/** Starts an election. The node enters the next term and votes for itself. That vote is counted, and the requests are sent, only once it is durable. */
 export function campaign(state: RaftState, reason: RequestVote['reason']): void {
   state.enterTerm(term(state.term + 1), state.id);
   const role: Candidate = {

@@ -25,7 +25,7 @@ export class EntryChunks {
   /** The bytes of command entries up to this index were released from memory. */
   #released: number;
 
-  /** Empty: the first entry will follow `base`. */
+  /** Creates an empty store, whose first entry will follow `base`. */
   constructor(base: number) {
     this.#base = base;
     this.#last = base;

@@ -3,10 +3,10 @@ import type { LogIndex, Term } from './ids.ts';
 /**
  * What an entry is for.
  * - `noop`: the first entry of a leader's term (§8).
- * - `commands`: a batch of numbered commands of one node.
- * - `incarnation`: a node's process begins, or is ended.
- * - `members`: who the members are (dissertation §4). The first entry of every log is one. The core reads these, and no others.
- * - `version`: from here on the cluster writes, or behaves, by a later version of the program.
+ * - `commands`: a batch of numbered commands from one node.
+ * - `incarnation`: records the start or end of one run of a node.
+ * - `members`: the cluster's membership (dissertation §4). Every log starts with such an entry. It is the only kind whose payload the core reads.
+ * - `version`: from here on, the cluster uses a later version of the data format or the rules.
  */
 export type EntryKind = 'noop' | 'commands' | 'incarnation' | 'members' | 'version';
 

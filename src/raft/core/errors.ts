@@ -11,8 +11,8 @@ export class RaftInvariantError extends Error {
 export class DiskForgotError extends RaftInvariantError {}
 
 /**
- * This log may differ from the cluster's at the same index and term, because a disk lost a vote or a term that its node had led. Or this log has
- * entries that the cluster lost. The node must stop, and restart with an empty log.
+ * This log may differ from the cluster's at the same index and term, or has entries that the cluster lost. A difference arises when a disk loses a
+ * vote, or a term that its node had led. The node must stop, and restart with an empty log.
  */
 export class DifferentHistoryError extends DiskForgotError {}
 

@@ -5,7 +5,7 @@ import type { Message } from './messages.ts';
 /** Above this many withheld messages, read requests and responses are dropped, as a network might drop them. The reader retries. */
 const MAX_WITHHELD_WITH_READS = 10_000;
 
-/** A message that waits for the disk. */
+/** A message that waits until the disk confirms the write with this ticket (sequence number). */
 interface Withheld {
   readonly ticket: Ticket;
   readonly to: NodeId;
@@ -14,7 +14,7 @@ interface Withheld {
 
 /**
  * Withholds outgoing messages until the write that they depend on is durable (dissertation §3.8). This is inside the core, so that no driver can send
- * one too early. All of them belong to the current term, and a new term clears the gate.
+ * a message too early. All withheld messages belong to the current term, and a new term discards them.
  */
 export class Gate {
   #withheld: Withheld[] = [];
@@ -31,7 +31,7 @@ export class Gate {
     else this.#withheld[rival] = { ticket, to, message: theLater(this.#withheld[rival]?.message, message) };
   }
 
-  /** The messages contain no entries, because a leader's term is durable and its messages never wait. */
+  /** Returns the withheld messages. They contain no entries, because a leader's term is durable and its messages never wait. */
   toJSON(): readonly Withheld[] {
     return this.#withheld;
   }

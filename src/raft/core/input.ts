@@ -41,7 +41,7 @@ export type Input =
     }
   /** The driver gave up sending a snapshot to this peer. Success is reported by the peer itself. */
   | { readonly kind: 'snapshot-not-sent'; readonly to: NodeId }
-  /** Replicate the log to these non-members too, until they are omitted from this list or become members. */
+  /** Replicate the log to these guests (future members) too, until they are omitted from this list or become members. */
   | { readonly kind: 'guests'; readonly ids: readonly NodeId[] }
   /**
    * A hint that the leader's process is down, because its connection was reset and a new one was refused. Until the leader's next message, this node

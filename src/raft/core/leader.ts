@@ -67,7 +67,7 @@ export function heardFrom(role: Leader, from: NodeId): Peer | undefined {
   return peer;
 }
 
-/** Counts the response for the read rounds. It also shows that the link works, so replication resumes in case messages were lost. */
+/** Counts a heartbeat response toward confirming pending reads. It also shows that the link works, so replication resumes in case messages were lost. */
 export function onHeartbeatResponse(
   state: RaftState,
   role: Leader,
@@ -86,6 +86,7 @@ export function onHeartbeatResponse(
   else replicateTo(state, role, peer);
 }
 
+/** Runs once per heartbeat interval. Sends heartbeats, and probes followers whose entries have gone unacknowledged for two intervals. */
 function beat(state: RaftState, role: Leader): void {
   role.ticksSinceHeartbeat = 0;
   beginWaitingRound(role);

@@ -19,7 +19,7 @@ export class Log implements LogView {
   #entries: EntryChunks;
   readonly #measured: (value: number) => number;
 
-  /** `baseTimeMs`: cluster time of the entry at the base, in milliseconds. `measured`: see `RaftOptions`. */
+  /** `baseTimeMs` is the cluster time of the entry at the base, in milliseconds. For `measured`, see `RaftOptions`. */
   constructor(
     entries: readonly Entry[],
     base: LogPosition = ORIGIN,

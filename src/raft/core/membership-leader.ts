@@ -92,14 +92,14 @@ function refusalOf(state: RaftState, role: Leader, payload: Uint8Array): ChangeR
   if (comeOrGo.length > 1) return 'too-many-at-once';
   const needed = majorityOf(after.length);
   if (countHeard(state, role, after) < needed) return 'too-few-would-count';
-  // This leader does not know which nodes were down before its election.
+  // A new leader counts every peer as recently seen, even one that was down before the election. So require an actual response.
   const areThere = after.filter((id) => id === state.id || role.peers.get(id)?.hasAnswered === true);
   return areThere.length < needed ? 'leader-too-new' : null;
 }
 
 /** Updates the peers after a membership change. Removed nodes stay peers until they have learned of their removal. */
 function followMembership(state: RaftState, role: Leader): void {
-  // The previous majority no longer applies.
+  // Forget which voters formed the last majority, because the voters have changed.
   role.quickest = [];
   const { others, inForce } = state.membership;
   for (const id of others) {
