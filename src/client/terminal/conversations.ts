@@ -17,18 +17,19 @@ const SAID: ReadonlySet<string> = new Set(['text', 'edited', 'notice']);
 
 /** The terminal's conversation state: the current conversation, unread messages, and the user's last message. */
 export class Conversations {
+  /** The open conversation, a room or a user name, to which typed text is sent. */
   partner: string | null = null;
-  /** By conversation: how many messages are unread, and the last of them. */
+  /** For each conversation, the number of unread messages and the ID of the last one. */
   readonly #unread = new Map<string, { readonly count: number; readonly last: number }>();
-  /** By conversation in lowercase: all lines from `oldest` to `newest` were on the screen. */
+  /** For each conversation (in lowercase), the range of line IDs that was displayed without gaps. */
   readonly #onScreen = new Map<string, { readonly oldest: number; readonly newest: number }>();
-  /** By conversation in lowercase: the first line that was unread when the user opened it. */
+  /** For each conversation (in lowercase), the first line that was unread when the user opened it. */
   readonly #firstUnread = new Map<string, number>();
-  /** The last message that was typed here. `id`: 0 if it was not sent. */
+  /** The last message that was typed in this terminal. Its `id` is 0 if it was not sent. */
   last: { readonly id: number; readonly text: string } | null = null;
   /** The account's name in its original case. */
   name: string | null = null;
-  /** The text that was last shown for each line, by ID, as edits do not repeat the old text. */
+  /** The displayed lines by ID, with their latest text. They are cached because an edit does not repeat the old text. */
   readonly #shown = new Map<number, ShownLine>();
   /** Who had reacted to each message when its reactions were last shown. */
   readonly #reacted = new Map<number, ReadonlySet<string>>();
@@ -94,7 +95,10 @@ export class Conversations {
     return mentions(text, me) || (answered !== undefined && isSame(answered.from, me));
   }
 
-  /** Finds the ID of a displayed message. `word` is an ID, or a time or author in the current conversation. null selects that conversation's last message. */
+  /**
+   * Finds the ID of a displayed message. `word` is a message ID, or a time or an author in the current conversation. If it is null, that
+   * conversation's last message is selected.
+   */
   find(word: string | null, by: 'anybody' | 'others', me: string | null): number | undefined {
     if (word !== null && this.#shown.has(Number(word))) return Number(word);
     const author = word === null ? null : (bareName(word) ?? '');
@@ -131,13 +135,13 @@ export class Conversations {
     return this.#muted.has(conversation.toLowerCase());
   }
 
-  /** The conversation was read up to this line, here or on another device. */
+  /** Clears the unread count if the conversation was read up to its last unread line, here or on another device. */
   read(conversation: string, upTo = Infinity): void {
     for (const [name, { last }] of this.#unread)
       if (isSame(name, conversation) && last <= upTo) this.#unread.delete(name);
   }
 
-  /** The user has opened a conversation. `firstUnread`: 0 if all of it is read. */
+  /** Records that the user opened a conversation. `firstUnread` is 0 if all of it is read. */
   opened(conversation: string, firstUnread: number): void {
     this.#firstUnread.set(conversation.toLowerCase(), firstUnread);
   }
@@ -172,7 +176,7 @@ export class Conversations {
     else this.#onScreen.delete(conversation.toLowerCase());
   }
 
-  /** `anna → #lobby (unread: bert, #den)> ` */
+  /** Builds the input prompt, such as `anna → #lobby (unread: bert, #den)> `. */
   prompt(me: string | null, columns: number): string {
     const who = me === null ? '' : `${me}${this.partner === null ? '' : ' → '}`;
     const names = this.unread.map(([name]) => name);
@@ -182,7 +186,7 @@ export class Conversations {
       names.length < 2 ? '' : ` (unread: ${names[0]} +${names.length - 1})`,
       names.length === 0 ? '' : ` (${names.length})`,
     ].map(waiting);
-    // On a narrow terminal there must be room to type.
+    // Choose the longest form that leaves half of the terminal's width for typing.
     return candidates.find((it) => it.length * 2 <= columns) ?? waiting('');
   }
 }
@@ -210,7 +214,7 @@ export function formatReply(reply: ClientReply, talks: Conversations): string {
   if (reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command')
     return `This cluster does not know "${word}" yet. Ask an operator to upgrade it.`;
   if (reply.code !== 'ok') return text;
-  // Only this client knows the secret that it generated.
+  // The reply does not contain the secret that this client generated, so take it from the command.
   if (word === 'hook')
     return safeLine(
       `To post to ${first} as ${second}, send a request to /hooks/${third} at a node's http address`,
@@ -230,7 +234,7 @@ type Ask = (line: string) => Promise<ClientReply | null>;
 export const linesIn = (reply: ClientReply): readonly ConversationLine[] =>
   reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
 
-/** A page without its edit and deletion lines, as the messages show their present text. */
+/** Removes the edit and deletion lines from a page, because the messages already show their current text. */
 export const withoutChanges = (reply: ClientReply): ClientReply => ({
   ...reply,
   lines: reply.lines.filter(

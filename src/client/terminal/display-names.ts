@@ -11,10 +11,10 @@ interface Waiting {
   readonly show: () => void;
 }
 
-/** Looks up the display names of authors, and holds their lines back meanwhile. */
+/** Looks up and caches the display names of authors. Their lines wait for the lookup, and keep their order. */
 export class DisplayNames {
   readonly #ask: (line: string) => Promise<ClientReply>;
-  /** By account name. Empty: the account has no display name. */
+  /** Display names by account name. An empty string means that the account has none. */
   readonly #known = new Map<string, string>();
   readonly #waiting: Waiting[] = [];
   #state: 'idle' | 'asking' | 'overdue' = 'idle';

@@ -53,6 +53,7 @@ export type Input =
 
 /** Separates pasted text from typed keys, even if a paste marker is split across chunks. */
 export class PastedKeys {
+  /** The end of the previous chunk, if it may be the start of a paste marker. */
   #held = '';
   /** The text pasted so far; null outside a paste. */
   #paste: string | null = null;
@@ -231,6 +232,7 @@ export class Keyboard {
     const readline = this.#readline;
     if (readline === null) return;
     this.#pending = `${this.#pending ?? ''}${readline.line}${text}`;
+    // Ctrl-E and Ctrl-U clear the input line.
     readline.write(null, { ctrl: true, name: 'e' });
     readline.write(null, { ctrl: true, name: 'u' });
     const count = this.#pending.split('\n').length;

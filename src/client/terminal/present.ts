@@ -36,7 +36,7 @@ export function presentDelivery(reply: ClientReply, partner: string): string {
 export const wentToMailbox = (reply: ClientReply): boolean =>
   reply.lines.some((line) => SEND_FACTS.exec(line)?.[2] === 'kept');
 
-/** ID of the line that a command has added to a conversation; 0: none. */
+/** Returns the ID of the line that a command added to a conversation, or 0 if it added none. */
 export const sentId = (reply: ClientReply): number =>
   Number(reply.lines.map((line) => SEND_FACTS.exec(line)?.[1]).find((found) => found !== undefined) ?? 0);
 
@@ -64,6 +64,7 @@ export function isAnswered({ code }: ClientReply): boolean {
   return !['unavailable', 'unknown', 'expired', 'kept'].includes(code);
 }
 
+/** Whether a reply line is the machine-readable delivery status. In a mailbox listing (command `4`), such a line is message text. */
 function isFacts(reply: ClientReply, line: string): boolean {
   return reply.code === 'ok' && !reply.line.startsWith('4|') && SEND_FACTS.test(line);
 }
@@ -160,11 +161,11 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) =
   },
 };
 
-/** The account's name comes first, because anyone can choose any display name. */
+/** Formats `name (display name)`. The account name comes first, because anyone can choose any display name. */
 export const withDisplayName = (name: string, displayName: string): string =>
   displayName === '' || displayName === name ? name : `${name} (${safeLine(displayName)})`;
 
-/** `👍 ann, bob and 3 others  🎉 ann` */
+/** Formats reactions as `👍 ann, bob and 3 more  🎉 ann`. */
 const presentReactions = (reactions: readonly Reaction[]): string =>
   reactions
     .map(({ emoji, count, by }) => {
@@ -223,7 +224,7 @@ export function presentSaid(
   return `${when} to ${conversation}, ${what}`;
 }
 
-/** `ann on "lunch at 12?": yes` */
+/** Returns the part after the author that marks a reply, as in `ann on "lunch at 12?": yes`. Empty if the line is not a reply. */
 const answering = ({ about }: ConversationLine, before: string | undefined): string =>
   about === 0 ? '' : before === undefined ? ' in reply' : ` on ${quoted(before)}`;
 

@@ -47,7 +47,7 @@ export interface KnownForm extends TerminalForm<TerminalAction | OwnAction> {
   readonly since: number;
 }
 
-/** All slash commands, in declaration order. */
+/** All slash commands, in declaration order. Most are declared with the protocol command that they send, in its `terminal` field. */
 const FORMS: readonly KnownForm[] = [
   ...SPOKEN.flatMap(({ since, spoken }) => formsOf(spoken.terminal).map((it) => ({ since, ...it }))),
   ...OWN.map((it) => ({ ...it, since: 1 })),
@@ -56,7 +56,7 @@ const FORMS: readonly KnownForm[] = [
 /** Returns the command word, such as `/invite` for `/invite NAME`. */
 const verbOf = ({ typed }: Pick<TerminalForm, 'typed'>): string => typed.split(' ', 1)[0] ?? '';
 
-/** In alphabetical order. */
+/** The words of all slash commands, in alphabetical order. */
 export const SLASH_WORDS: readonly string[] = [...new Set(FORMS.map(verbOf))].toSorted();
 
 /** Looks up a command such as `/create`; undefined if it is unknown. `rest` distinguishes `/create ann` from `/create #den`. */
@@ -161,7 +161,7 @@ async function rooms(
     .filter((name) => name.toLowerCase().startsWith(word.toLowerCase()));
 }
 
-/** People mostly mention members of the room. */
+/** Completes a mention from the members of a room, because people mostly mention those. */
 async function members(
   room: string,
   word: string,

@@ -8,7 +8,7 @@ export type TextStyle = 'bold' | 'dim' | 'italic' | 'strikethrough' | 'underline
 /** Wraps a text in the escape sequences of a style. */
 export type Paint = (style: TextStyle, text: string) => string;
 
-/** Longer cells are not aligned, so that one of them cannot multiply the output. */
+/** The maximum width of a table column. Longer cells are not aligned, so that one of them cannot multiply the size of the output. */
 const MAX_COLUMN = 30;
 
 const STYLES = { bold: 'bold', italic: 'italic', struck: 'strikethrough' } as const;
@@ -93,6 +93,7 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
   return texts
     .map((text, at) => {
       const isApart = at > 0 && parts.slice(at - 1, at + 1).some(isBlock);
+      // A block must start and end on a line of its own.
       return isApart && !text.startsWith('\n') && texts[at - 1]?.endsWith('\n') !== true ? `\n${text}` : text;
     })
     .join('');

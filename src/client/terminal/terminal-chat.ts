@@ -116,7 +116,7 @@ export async function interactiveChat(
 
   showPrompt();
 
-  /** The meaning of a line depends on the outcome of earlier lines, so they are processed in order. */
+  /** Runs an action after all earlier ones, because the meaning of a line depends on the outcome of earlier lines. */
   function inTurn(act: () => Promise<LineOutcome>): Promise<LineOutcome> {
     typedUnanswered += 1;
     const outcome = before.then(act).finally(() => (typedUnanswered -= 1));
@@ -128,6 +128,7 @@ export async function interactiveChat(
     const isRepeated = typed.trim() === typedBefore;
     typedBefore = typed.trim();
     if (/^\/(help|quit|exit|bye)\s*$/i.test(typed)) return chat.enter(typed);
+    // Before a login, a line without a slash is the user's name.
     if (client.login === null && typedUnanswered === 0 && /^\s*[^\s/]/.test(typed))
       return enteredName(typed.trim());
     const question = passwordQuestion(typed, { login: client.login, isRepeated });
@@ -197,7 +198,7 @@ export async function interactiveChat(
 
   /** Prints a line, unless it was typed here and so is on the screen already. */
   function showLine(line: ConversationLine, where: 'here' | 'elsewhere'): void {
-    // Skip duplicates. Removals by the user appear in the room, and the reply to a join confirms it.
+    // Skip the user's own removals and joins. A removal also appears in the room, and the reply to a join has confirmed it.
     const isTold = ['removal', 'joined'].includes(line.kind) && isSame(line.from, me());
     const isKnown = talks.wasSaidHere(line.id) || isTold;
     const isUnwanted = where === 'elsewhere' && talks.isMuted(line.conversation);

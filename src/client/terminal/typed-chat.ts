@@ -34,7 +34,7 @@ import { readTypedLine, type TypedLine } from './typed-line.ts';
 
 /** Where output goes: a terminal, or the two outputs of a script. */
 export interface ChatOutput {
-  /** A person may have mistyped, and must confirm what cannot be undone. For a script, each line is a command. */
+  /** A person must confirm what cannot be undone, because they may have mistyped. A script is never asked. */
   readonly who: 'person' | 'script';
   /** Replies and messages. */
   print(text: string): void;
@@ -44,7 +44,7 @@ export interface ChatOutput {
   explain(text: string): void;
   /** Asks for a password without echo; null if the user cancels. */
   askPassword(question: string): Promise<string | null>;
-  /** How to show lines by these authors. Without it, they are plain. */
+  /** Returns the style for lines by these authors. Without this method, lines are shown plain. */
   lookFor?(authors: readonly string[]): Promise<Look>;
 }
 
@@ -78,7 +78,7 @@ export class TypedChat {
   /** The account whose deletion the next line can confirm. */
   #toDelete: string | null = null;
   #typedBefore = '';
-  /** The recipient of the last text, if that went to a mailbox. */
+  /** The recipient of the last message, if they were offline. */
   #offline: string | null = null;
 
   constructor(client: LineSender, audience: ChatOutput, talks = new Conversations()) {
@@ -92,7 +92,7 @@ export class TypedChat {
     return this.talks.partner;
   }
 
-  /** Carries out one line. Resolves when it has been answered and that was printed. */
+  /** Runs one typed line. Resolves when its reply has been printed. */
   async enter(typed: string): Promise<LineOutcome> {
     const { who } = this.#audience;
     const isRepeated = typed.trim() === this.#typedBefore;
@@ -111,7 +111,7 @@ export class TypedChat {
     return this.#carryOut(wanted, toDelete);
   }
 
-  /** Sends a text of several lines to the partner, as one message. */
+  /** Sends a text of several lines to the current conversation, as one message. */
   say(text: string): Promise<LineOutcome> {
     if (this.partner !== null) return this.#send(`3|${this.partner}|${text}`, 'delivery');
     this.#audience.explain(
@@ -240,6 +240,7 @@ export class TypedChat {
     const reply = await this.#ask(`history|${name}|${firstUnread === 0 ? CONTEXT_LINES : UNREAD_LINES}`);
     if (reply !== null && reply.code !== 'ok' && name.startsWith('#')) return reply;
     if (reply?.code !== 'ok') return null;
+    // Start at the first unread line, or earlier if that would show fewer than `CONTEXT_LINES`.
     const unreadAt = linesIn(reply).findIndex(({ id }) => id >= firstUnread);
     const from = Math.min(Math.max(0, unreadAt), Math.max(0, reply.lines.length - CONTEXT_LINES));
     const page = { ...reply, lines: reply.lines.slice(from) };
@@ -251,7 +252,7 @@ export class TypedChat {
       return line === undefined || !this.talks.wasOnScreen(line);
     });
     if (lines.length > 0) this.#audience.print(presentFields({ ...page, lines }, known) ?? '');
-    // The name may be an ID, or the former name of a room.
+    // Record both names, because the typed one may be an account ID or the former name of a room.
     for (const called of new Set([name, first.conversation])) {
       this.#paged(called, page);
       this.talks.opened(called, firstUnread);
@@ -342,7 +343,7 @@ export class TypedChat {
     return this.#client.login?.replace(/123$/, '') ?? null;
   }
 
-  /** Changes the last message that was typed here. `text`: null deletes it. */
+  /** Edits the last message that was typed here, or deletes it if `text` is null. */
   async #rewrite(line: string, text: string | null): Promise<LineOutcome> {
     const { last } = this.talks;
     const reply = await this.#askEscaped(line);
@@ -353,7 +354,7 @@ export class TypedChat {
     return 'answered';
   }
 
-  /** A person's password is never shown, and never taken from a line. */
+  /** Creates an account. The password is read at a hidden prompt, never from the typed line. */
   async #create(name: string): Promise<LineOutcome> {
     const password = await this.#audience.askPassword(`Password for ${name} (Enter: none): `);
     if (password === null) {

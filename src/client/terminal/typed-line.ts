@@ -47,7 +47,7 @@ export function passwordQuestion(
   return wanted.kind === 'login' ? `Password for ${wanted.id.replace(/123$/, '')} (Enter: none): ` : null;
 }
 
-/** A person who has an account already probably wants a room, and has left out the `#`. */
+/** Whether `/create NAME` is probably a mistake. A person who is logged in more likely wants a room, and has left out the `#`. */
 const mayMeanRoom = ({ login, isRepeated = false }: Pick<ParseContext, 'login' | 'isRepeated'>): boolean =>
   login !== null && !isRepeated;
 
@@ -147,20 +147,20 @@ interface ArgumentContext {
   readonly partner: string | null;
   /** The ID of the logged-in account. */
   readonly login: string | null;
-  /** The last message that was typed here, if there is one. `id`: 0 if it was not sent. */
+  /** The last message that was typed here, if there is one. Its `id` is 0 if it was not sent. */
   readonly last?: { readonly id: number } | null;
   /** Resolves a reference to a message into its ID; undefined if none matches. */
   readonly find: FindMessage;
 }
 
 /**
- *
+ * Returns the ID of a displayed message; undefined if none matches.
  * @param word a message ID, or a user name for that author's last message; null for the last message.
  * @param by whether the user's own messages count.
  */
 export type FindMessage = (word: string | null, by: 'anybody' | 'others') => number | undefined;
 
-/** `parts`: what to send, to be joined by `|`. `explain`: what is missing. */
+/** Either the fields of the protocol line, to be joined by `|`, or an error message for the user. */
 export type Meaning = { readonly parts: readonly string[] } | { readonly explain: string };
 
 /** An error for a missing argument. The command's usage is appended to `missing`, while `explain` is complete. */
@@ -191,7 +191,7 @@ const WORDS: Readonly<Record<string, string>> = {
   PAGE: 'Which page',
 };
 
-/** The placeholders that take the rest of the line. For `WORDS`, `-` means empty. */
+/** The placeholders that take the rest of the line. For the WORDS placeholder, a typed `-` means an empty text. */
 const TEXTS = new Set(['TEXT', 'WORDS']);
 
 /** The placeholders that need no typed argument. */
@@ -266,6 +266,7 @@ function readForm(
   const left = new Words(rest);
   const parts: string[] = [word];
   let room: string | null = null;
+  // The room is the current one, unless the user typed an extra last word that names another.
   if (placeholders.includes('ROOM')) {
     const isNamed = !asked.some((placeholder) => TEXTS.has(placeholder)) && left.count > asked.length;
     const named = isNamed && (asked.length === 0 || left.last.startsWith('#')) ? left.takeLast() : null;
@@ -322,7 +323,7 @@ function readMessage(
   later: readonly string[],
   by: 'anybody' | 'others',
 ): string | Missing {
-  // Later arguments need their words first. `/reply ann` replies with the text "ann".
+  // The first word names a message only if enough words remain for the later arguments. `/reply ann` replies with the text "ann".
   const named = left.count > later.length ? find(left.first, by) : undefined;
   if (named !== undefined) left.take();
   else if (left.count > 0 && later.length === 0)
@@ -389,6 +390,7 @@ class Words {
     return all;
   }
 
+  /** Takes the rest as the value of a setting, where `-` clears it. */
   takeSetting(): string {
     const all = this.takeAll();
     this.wasCleared = all === '-';
