@@ -40,6 +40,7 @@ export const safeLines = (text: string): string =>
         .map((line) => escapeLine(line, '\t'))
         .join('\n');
 
+/** Escapes unprintable characters, except for regional flags (the only long matches), the character `kept`, and harmless ones. */
 function escapeLine(line: string, kept: string): string {
   if (PLAIN.test(line)) return line;
   const directions = harmlessDirections(line);
@@ -64,9 +65,10 @@ function harmlessDirections(line: string): ReadonlySet<number> {
   const harmless = new Set<number>();
   const open: { readonly sign: string; readonly at: number }[] = [];
   let isolates = 0;
-  /** The last letter so far is before this offset. */
+  /** No letter so far is at or after this offset. */
   let letters = 0;
   let from = 0;
+  /** Closes the innermost `count` controls, and records the harmless ones. `open` means that the line ended without their terminator. */
   const end = (count: number, how: 'ended' | 'open'): void => {
     for (const { sign, at } of open.splice(open.length - count)) {
       if (ISOLATES.includes(sign)) isolates -= 1;
@@ -100,7 +102,7 @@ export const echo = (text: string): string => {
   return `${visibleText(characters.slice(0, ECHO_CHARACTERS).join(''))}…`;
 };
 
-/* Texts of devices may have newlines and tabs. A protocol line cannot hold them, so they are escaped with a backslash in both directions. */
+/* Devices (clients that sync a whole account) may use newlines and tabs. A protocol line cannot hold them, so they are escaped in both directions. */
 
 const ESCAPED = /[\\\n\t\u2028\u2029]/g;
 /** U+2028 and U+2029 become newlines, because some programs end lines with them. */
@@ -195,7 +197,7 @@ export function accountName(wanted: readonly string[], isTaken: (name: string) =
   }
 }
 
-/** What is wrong with the display name of a room; null if nothing is. Only group conversations have a `~` in their name. */
+/** Returns why a room's display name is invalid, or null. `~` is reserved for the names of group conversations. */
 export const displayNameFault = (text: string): string | null =>
   text.includes('~') ? 'the name of a room cannot have a ~' : profileFault('name', text);
 

@@ -7,23 +7,23 @@ import { nameKey } from '../state/people.ts';
 import { namesIn } from '../text/links.ts';
 import { isText } from './who-sees.ts';
 
-/** A text costs one unit of work, plus one for each this many characters. */
+/** A text costs one unit of work, plus one for every 200 characters. */
 const CHARACTERS_PER_UNIT = 200;
 export const scanCost = (text: string): number => 1 + Math.floor(text.length / CHARACTERS_PER_UNIT);
 
-/** Lines read in one turn. */
+/** Lines read in one turn of the event loop. */
 const LINES_PER_TURN = 250;
 /** An index begins this many lines before the newest one, which bounds its memory and the time to build it. */
 const INDEXED_LINES = 1_000_000;
 /** For an account in more threads, all replies are scanned, because merging that many lists would take too long. */
 const MANY_THREADS = 500;
-/** An index with fewer lines is never rebuilt, however many of them are gone. */
+/** An index with fewer lines is never rebuilt, even if all of them were removed. */
 const FEW_LINES = 10_000;
 /** Messages per block of the thread table. A single table would be copied whenever it grows. */
 const BLOCK = 1_024;
 
 export interface Thread {
-  /** The message that started it. */
+  /** The message that started the thread. */
   readonly first: MessageId;
   readonly answers: IdList;
   /** The first message that each account wrote there. */
@@ -47,7 +47,9 @@ export class ActivityIndexer {
   }
 
   /**
-   * Reads the new lines, without blocking on the history file. Does not yield if they are few and in memory. All callers share the progress.
+   *
+   * Indexes the new lines and returns the index, without blocking on the history file. Does not yield if they are few and in memory. All callers
+   * share the progress.
    * @returns null if `isLate` stopped it.
    */
   *current(
@@ -75,7 +77,7 @@ export class ActivityIndexer {
   }
 }
 
-/** Returns the ID after which this many stored lines follow, or 0 if there are no more than that. */
+/** Returns the ID just before the newest `lines` stored lines, by binary search. Returns 0 if no more than that many are stored. */
 function lastBefore({ messages }: ChatState, lines: number): number {
   if (messages.live <= lines) return 0;
   const follow = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
@@ -108,11 +110,12 @@ export function* loadWithSubjects(
 }
 
 /**
- * Indexes the mentions and threads in all rooms. It is not part of the state. A node builds it on first use, and then adds new lines. Callers must
- * check each hit, because its text may have changed or be hidden from the account.
+ * Indexes the mentions and threads in all rooms, for Activity (a user's feed of mentions and thread replies). It is not part of the replicated state.
+ * A node builds it on first use, and then adds new lines. Callers must check each hit, because its text may have changed or be hidden from the
+ * account.
  */
 export class ActivityIndex {
-  /** Everything up to this line has been read. */
+  /** All lines up to this ID are indexed. */
   upTo: number;
   /** How many room lines were indexed, including those removed since. */
   taken = 0;
@@ -129,7 +132,7 @@ export class ActivityIndex {
     this.upTo = after;
   }
 
-  /** Reads the next lines; fewer of them if they are long. */
+  /** Indexes these lines in order. Stops early once one turn's work is done, which happens if they are long. */
   read(state: ChatState, ids: readonly MessageId[]): void {
     let looked = 0;
     for (const id of ids) {
@@ -148,7 +151,7 @@ export class ActivityIndex {
     return lists.filter((it) => it !== undefined);
   }
 
-  /** The replies in all threads in which an account has written, and perhaps others. */
+  /** Returns the replies in all threads in which an account has written. Beyond `MANY_THREADS`, returns the replies of every thread. */
   answersFor(account: AccountIndex): readonly IdList[] {
     const threads = this.#threadsBy.get(account) ?? [];
     return threads.length > MANY_THREADS ? [this.#answers] : threads.map((it) => it.answers);

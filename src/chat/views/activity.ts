@@ -11,7 +11,7 @@ import { idsFrom, inOrder, type ViewCaches } from './history-views.ts';
 import { MAX_UNREAD_COUNT, countMentions } from './unread-texts.ts';
 import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
-/** Lines checked in one turn. Finding code and URLs in a long text takes a millisecond. */
+/** Lines checked in one turn of the event loop. Finding code and URLs in a long text takes a millisecond. */
 const LINES_PER_TURN = 50;
 /** After this many lines, the scan stops and returns a cursor to continue from. */
 const MAX_SCANNED = 100_000;
@@ -19,9 +19,9 @@ const MAX_LINES = 50;
 /** Replies that are listed with each thread, and how many are checked to find them. */
 const LAST_REPLIES = 3;
 const REPLIES_CHECKED = 10;
-/** A count of mentions waits for the index for this many turns. The index keeps its progress for the next question. */
+/** Counting mentions waits at most this many turns for the index. The index keeps its progress for the next request. */
 const MAX_INDEX_TURNS = 1_000;
-/** Possible mentions that are checked in one room. Only deleted, quoted and blocked ones can use this up. */
+/** The most candidate mentions checked in one room. Only deleted, quoted and blocked ones can exhaust this limit. */
 const MAX_CANDIDATES = 2_000;
 
 export interface ActivityEntry extends Line {
@@ -29,6 +29,7 @@ export interface ActivityEntry extends Line {
   readonly thread: MessageId | 0;
 }
 
+/** One page of an account's Activity, which is its feed of mentions and of replies in its threads. */
 export interface Activity {
   readonly lines: readonly ActivityEntry[];
   /** The cursor. Everything from this ID up was scanned. 0 if the scan is complete. */
@@ -38,12 +39,13 @@ export interface Activity {
 export interface ActivityQuery {
   /** `entries`: mentions, and replies in threads in which the account had written. `threads`: those threads, each with its first and its last lines. */
   readonly of: 'entries' | 'threads';
+  /** Only lines below this ID. */
   readonly below: number;
   /** Returns true if the scan should stop early and return its cursor. */
   readonly isLate?: () => boolean;
 }
 
-/** Lists an account's Activity in all its rooms, newest first. Each `yield` lets others change the state. */
+/** Lists an account's Activity in all its rooms, newest first. The state may change at each `yield`. */
 export function* activityOf(
   state: ChatState,
   { edits, activity }: ViewCaches,
@@ -116,7 +118,7 @@ class ActivityReader {
     );
   }
 
-  /** The work since the last call; at least 1. */
+  /** Returns the units of work done since the last call, at least 1, and resets the count. */
   takeLooks(): number {
     const looks = Math.max(1, this.#looks);
     this.#looks = 0;
@@ -133,7 +135,7 @@ class ActivityReader {
     return thread !== 0 && activityMarksOf(this.#state, this.#account).muted.includes(thread);
   }
 
-  /** The line, if it is an entry. */
+  /** Returns the line if another user wrote it, and it mentions the account or replies in one of its unmuted threads. Otherwise returns nothing. */
   entry(id: MessageId): readonly ActivityEntry[] {
     const why = this.#index.concerns(this.#account, id);
     const isOfOther = why !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
@@ -153,7 +155,7 @@ class ActivityReader {
     return replies.length === 0 ? [] : [...this.#text(first, first), ...replies];
   }
 
-  /** The line, if it is a text that the account sees, and not a further file of a message. */
+  /** Returns the line if it is a text that the account may see. Skips continuation lines, which carry a message's additional files. */
   #text(id: MessageId, thread: MessageId | 0): readonly ActivityEntry[] {
     const line = textSeenBy(this.#state, this.#edits, this.#account, id);
     this.#looks += scanCost(line?.text ?? '');
@@ -202,7 +204,7 @@ export function* withOlderMentions(
     for (const id of ids) {
       const line =
         state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
-      // Comments and further files do not count in their room.
+      // Thread-only replies and continuation lines (additional files) have flags. They do not count as unread in the room.
       if (line !== null && (line.flags ?? 0) === 0) mentions += countMentions(state, account, [id]);
       looked += scanCost(line?.text ?? '');
       if (looked < LINES_PER_TURN) continue;

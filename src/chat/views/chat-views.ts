@@ -10,7 +10,7 @@ import { currentClient } from '../state/presence.ts';
 
 /** What a node may read of the chat state to serve its own connections. Everything here is derived from the state. */
 export interface ChatViews {
-  /** The cluster's current version of the rules. */
+  /** The cluster's current version of the rules, the code that decides commands. */
   readonly rulesVersion: number;
   /** Returns a connection's state. Undefined if it has never logged in or sent `hello`, or has ended. */
   connection(node: NodeId, connection: ConnectionNumber): ConnectionView | undefined;
@@ -19,7 +19,7 @@ export interface ChatViews {
    * After a snapshot, it returns all. Deliveries and acknowledgements that the node itself reported do not count as changes.
    */
   takeTouched(node: NodeId): readonly ConnectionNumber[];
-  /** The client (protocol part 2) whose connection this is, if it is one's. */
+  /** Returns the key of the client that uses this connection, if it has sent `hello` (protocol part 2). */
   clientAt(node: NodeId, connection: ConnectionNumber): ClientKey | undefined;
   /**
    * Returns the stored result of a client's numbered command, if exactly that command has taken effect. A node needs this if its replica skipped
@@ -30,9 +30,9 @@ export interface ChatViews {
   client(client: ClientKey): ClientView | undefined;
   /** Returns the credentials of the account with this ID (`wayne123`), ignoring case. */
   credentialById(id: string): CredentialView | undefined;
-  /** Whether this program was last logged in as this account. */
+  /** Whether this client was last logged in as this account. */
   isOwnClient(client: ClientKey, account: AccountIndex): boolean;
-  /** The plain connection that is logged in as this account, on any node. */
+  /** Returns the plain connection (one without `hello`) that is logged in as this account, on any node. */
   plainLoginOf(account: AccountIndex): ConnectionRef | null;
   /** Returns a snapshot of all names in order of creation. Later commands do not change it. */
   freezeNames(): FrozenNames;
@@ -54,22 +54,22 @@ export interface ChatViews {
   room(): { readonly usedBytes: number; readonly limitBytes: number };
 }
 
-/** A client that numbers its commands, as its node may see it. */
+/** The state of a client, a program that numbers its commands and keeps its identity across connections. */
 export interface ClientView {
-  /** The lowest number that it has not used. */
+  /** The lowest command number that the client has not used. */
   readonly next: number;
   /** Whether the client has expired. A `hello` with its key gets the reply `expired`. */
   readonly isForgotten: boolean;
   readonly isConnected: boolean;
   /** Its position in the least-recently-used order of clients. */
   readonly lastUse: number;
-  /** For a device, the message up to which it has received everything of its account. */
+  /** For a device, the ID up to which it has received all of its account's lines. Null for other clients. */
   readonly receivedUpTo: MessageId | null;
 }
 
-/** A message on its way to a connection. */
+/** A message that is being delivered to a connection, and is not yet acknowledged. */
 export interface InFlight {
-  /** Counts what was ever in flight to this connection, from 1. */
+  /** The sequence number among all deliveries to this connection, from 1. */
   readonly ordinal: number;
   readonly by: 'push' | 'collect';
   readonly message: Message;
@@ -101,7 +101,7 @@ export class ConnectionView {
   readonly app: string;
   /** `current`: the connection belongs to a client. `replaced`: that client has moved to another connection. */
   readonly client: 'none' | 'current' | 'replaced';
-  /** For a device, the message up to which it has received everything of its account. */
+  /** For a device, the ID up to which it has received all of its account's lines. Null for other connections. */
   readonly receivedUpTo: MessageId | null;
   readonly #state: ChatState;
   readonly #connection: Readonly<Connection>;

@@ -8,10 +8,10 @@ import type {
 } from '../state/conversation.ts';
 import type { LineKind } from '../state/message-codec.ts';
 
-/** A line as one account sees it. */
+/** One item of a conversation's history, a message or an event, as one account sees it. */
 export interface Line {
   readonly id: MessageId;
-  /** What the account calls the conversation: `#room`, a name, or `name~number` if that account is deleted. */
+  /** The conversation's name for this account: `#room`, the other user's name, or `name~number` if that user is deleted. */
   readonly conversation: string;
   readonly from: string;
   readonly wallTimeMs: number;
@@ -23,7 +23,7 @@ export interface Line {
   readonly flags?: number;
 }
 
-/** A part of a conversation's history, in the order of time. */
+/** A page of a conversation's history, oldest line first. */
 export interface Page {
   readonly lines: readonly Line[];
   /** Whether there are more lines in this direction. */
@@ -32,7 +32,7 @@ export interface Page {
   readonly hiddenTo?: number;
 }
 
-/** Which part of a conversation's history is wanted. */
+/** Selects a page of a conversation's history. */
 export interface PageQuery {
   readonly direction: 'before' | 'after';
   /** The message next to which the page begins, exclusive. */
@@ -40,7 +40,7 @@ export interface PageQuery {
   readonly max: number;
 }
 
-/** A conversation in the list of an account that is in it. */
+/** One entry in an account's list of conversations. */
 export interface ChatSummary {
   readonly name: string;
   /** Only for a room that has a display name. */
@@ -75,6 +75,7 @@ export interface RoomSummary {
   readonly displayName?: string | undefined;
   /** Who sent the caller's open invitation, if that is known. */
   readonly invitedBy?: string | undefined;
+  /** Whether the room is open to everyone, or by invitation only. */
   readonly entry: RoomEntry;
   /** Whether new members see the room's earlier history. */
   readonly shows: HistoryVisibility;
@@ -84,10 +85,13 @@ export interface RoomSummary {
   readonly role: 'owner' | 'member' | 'invited' | 'none';
   /** The caller's rank in the room. */
   readonly rank: 'operator' | 'banned' | null;
+  /** Who may post. */
   readonly writes: RoomWriters;
+  /** Who may set the topic. */
   readonly topics: TopicSetters;
   /** Whether the caller may post even if posting is restricted to room operators. */
   readonly speaks: boolean;
+  /** The other participants of a group conversation. Null for an ordinary room. */
   readonly talk: ChatSummary['talk'];
 }
 
@@ -146,9 +150,9 @@ export interface OutsiderSummary {
 /** A webhook of a room. */
 export interface HookSummary {
   readonly name: string;
-  /** Its account, which posts. */
+  /** The name of the bot account that the webhook posts as. */
   readonly bot: string;
-  /** Who made it. */
+  /** The name of the webhook's creator. */
   readonly by: string;
   readonly createdMs: number;
   /** When it last posted; 0 if never. */

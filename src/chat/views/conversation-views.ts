@@ -89,6 +89,7 @@ export class ConversationViews {
     return this.#state === state;
   }
 
+  /** The cluster's current version of the rules, the code that decides commands. */
   get rules(): number {
     return this.#state.rules;
   }
@@ -97,12 +98,12 @@ export class ConversationViews {
     return this.#state.conversations.limits;
   }
 
-  /** Whether the leader should submit a `trim` command. */
+  /** Whether the leader should submit a `trim` command, which deletes history beyond the limits. */
   get needsTrimming(): boolean {
     return needsTrimming(this.#state);
   }
 
-  /** Whether the leader should submit a `depart` command. */
+  /** Whether the leader should submit a `depart` command, which continues the cleanup after deleted accounts. */
   get hasDepartures(): boolean {
     return this.#state.people.departures.size > 0;
   }
@@ -112,7 +113,7 @@ export class ConversationViews {
     return messageId(this.#state.messages.length);
   }
 
-  /** What may have changed since this node's last call, besides lines. */
+  /** Returns what may have changed since this node's last call, except for new lines. */
   takeNews(node: NodeId): ChangeSet | null {
     return this.#state.news.take(node);
   }
@@ -132,7 +133,7 @@ export class ConversationViews {
     return this.#linesOf(account).load(after, query);
   }
 
-  /** Runs other views of this class, and yields while they need the disk. `view` may run several times. */
+  /** Runs `view`, a function that calls this class's synchronous methods, and yields while they need the disk. `view` may run several times. */
   read<Result>(view: () => Result): Generator<Pause, Result> {
     return this.#state.messages.cold.read(view);
   }
@@ -258,12 +259,12 @@ export class ConversationViews {
     return this.#state.appsOf.of(account).toSorted((a, b) => a.createdMs - b.createdMs);
   }
 
-  /** People by a part of a name. */
+  /** Searches for people by a part of their name. */
   findPeople(query: PeopleQuery): Generator<undefined, FoundPeople> {
     return findPeople(this.#state, query);
   }
 
-  /** One person, by name or ID. */
+  /** Returns a user's public profile, by name or ID. */
   card(name: string): PersonCard | null {
     return cardCalled(this.#state, name);
   }
@@ -273,7 +274,7 @@ export class ConversationViews {
     return threadOf(this.#state, this.#caches.edits, account, query);
   }
 
-  /** The account's Activity in all its rooms. Yields about every millisecond. */
+  /** Lists the account's Activity (mentions and thread replies) in all its rooms. Yields about every millisecond. */
   activity(account: AccountIndex, query: ActivityQuery): Generator<Pause, Activity> {
     return activityOf(this.#state, this.#caches, account, query);
   }
@@ -306,7 +307,7 @@ export class ConversationViews {
     return searchStep(this.#state, this.#caches, account, query, looks);
   }
 
-  /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden from accounts that have no entry in their `places`. */
+  /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden from accounts that have no entry in the room's `places`. */
   knowsRoom(account: AccountIndex, room: string): boolean {
     return knowsRoom(this.#state, account, room);
   }
@@ -342,7 +343,7 @@ export class ConversationViews {
     return reactionsTo(this.#state, this.#caches.edits, account, message);
   }
 
-  /** Reactions to messages between two numbers, or to the newest ones. */
+  /** Returns the reactions to a range of message IDs, or to the newest messages if `between` is null. */
   reactions(
     account: AccountIndex,
     conversation: string,
@@ -361,6 +362,7 @@ export class ConversationViews {
     return pinnedIn(this.#state, this.#caches.edits, account, conversation);
   }
 
+  /** The names of the users whom the account currently blocks. */
   blocked(account: AccountIndex): readonly string[] {
     const lasting = blocksOf(this.#state, account).filter(({ upTo }) => upTo === null);
     return lasting.flatMap(({ whom }) => this.nameOf(whom) ?? []);

@@ -12,11 +12,11 @@ const ENOUGH_LINES = 1_000;
 /** The most lines counted in conversations that are at their limit. */
 const MAX_COUNTED = 200_000;
 
-/** How much history a chat has, and what its limits delete. Estimates for operators; no decision depends on them. */
+/** Statistics on the size of history, and on what its limits delete. They are estimates for operators, and no command depends on them. */
 export interface HistoryFigures {
-  /** Stored lines, without those that wait in a mailbox. */
+  /** Stored lines, except for undelivered direct messages. */
   readonly lines: number;
-  /** About how many more fit before the oldest are deleted, and which limit is reached first. */
+  /** Roughly how many more lines fit before the oldest are deleted. `limitedBy` is the limit that is reached first. */
   readonly linesLeft: number;
   readonly limitedBy: 'memoryMB' | 'storedMessages';
   readonly historyDays: number;
@@ -29,7 +29,7 @@ export interface HistoryFigures {
   readonly deletedPerDay: number;
 }
 
-/** Takes a few milliseconds for ten million lines. */
+/** Computes the statistics. Takes a few milliseconds for ten million lines. */
 export function historyFigures(state: ChatState): HistoryFigures {
   const { conversations, messages } = state;
   const { historyDays, historyLines } = conversations.limits;
@@ -43,6 +43,7 @@ export function historyFigures(state: ChatState): HistoryFigures {
   const isOldEnough = (conversations.hours[0]?.hour ?? nowHour) <= nowHour - GROWTH_DAYS * HOURS_A_DAY;
   const yesterday = firstOfLast(1);
   let fullConversations = 0;
+  // In a full conversation, each line added in the last day displaced an old one.
   let displaced = 0;
   for (let at = 1; at <= conversations.ever; at++) {
     const index = conversationIndex(at);
@@ -63,7 +64,7 @@ export function historyFigures(state: ChatState): HistoryFigures {
   };
 }
 
-/** Mirrors `exceededLimit` in retention.ts. Less than a thousandth of the lines counts as none: a full chat hovers just below its limit. */
+/** Mirrors `exceededLimit` in retention.ts. Space for less than 0.1% more lines counts as none, because a full chat hovers just below its limit. */
 function spaceLeft(state: ChatState): Pick<HistoryFigures, 'linesLeft' | 'limitedBy'> {
   const { limits, messages, exemptBytes } = state;
   const { messages: lines, bytes } = state.conversations.history;

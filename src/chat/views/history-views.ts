@@ -14,14 +14,14 @@ import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
 import type { LineHead } from '../state/message-codec.ts';
 
-/** A node's caches of lookups. No decision depends on them. */
+/** A node's local caches for views. They are not replicated, and no command's result depends on them. */
 export class ViewCaches {
   readonly edits = new LastEdits();
   readonly unread = new UnreadTexts();
   readonly activity = new ActivityIndexer();
 }
 
-/** A page of a conversation, next to a message. */
+/** Returns a page of history before or after a message. Gives up after skipping about `looks` hidden lines. */
 export function pageOf(
   state: ChatState,
   { edits }: ViewCaches,
@@ -50,7 +50,7 @@ export function pageOf(
   }
 }
 
-/** Reads the lines of that page from the disk, so that `pageOf` does not block. */
+/** Loads the lines of a page from the disk, so that `pageOf` does not block. */
 export function* loadPage(
   state: ChatState,
   account: AccountIndex,
@@ -76,7 +76,7 @@ export function firstSince(
     : firstLineSince(state, conversation.index, wallTimeMs);
 }
 
-/** A conversation in a list; null if the account does not take part in it. */
+/** Builds a conversation's entry in the account's list. Returns null if the account does not take part in it. */
 export function summaryOf(
   state: ChatState,
   { edits, unread: counts }: ViewCaches,
@@ -107,7 +107,7 @@ export function summaryOf(
   };
 }
 
-/** The summary without the messages that the account has seen and marked as unread. */
+/** Like `summaryOf`, but does not count messages that the account has already seen and then marked as unread. */
 export function unseenSummaryOf(
   state: ChatState,
   remembered: ViewCaches,
@@ -117,7 +117,7 @@ export function unseenSummaryOf(
   const marks = marksIn(conversation, account);
   if (marks === null || marks.unreadFrom === 0) return summaryOf(state, remembered, account, conversation);
   const readUpTo = messageId(Math.max(marks.readUpTo, marks.unreadFrom));
-  // The shared counts assume the account's real marks.
+  // The shared cache holds counts for the account's real read marks, so bypass it.
   const uncached = { edits: remembered.edits, activity: remembered.activity, unread: new UnreadTexts() };
   return summaryOf(state, uncached, account, conversation, { ...marks, readUpTo, unreadFrom: 0 });
 }
@@ -142,7 +142,7 @@ function receivedUpTo(
   return state.conversations.noteReceipt(index, account, upTo);
 }
 
-/** Returns a message from before conversations existed as a line. Its conversation is assumed to be the one with its sender. */
+/** Converts a direct message from before version 2 of the rules to a line. The conversation is assumed to be the one with its sender. */
 export function readOldMail(state: ChatState, id: MessageId): Line | null {
   const message = state.messages.get(id);
   if (message === undefined) return null;
@@ -284,7 +284,7 @@ const MAX_LINES = 100;
 
 export interface ThreadQuery {
   readonly message: MessageId;
-  /** Only lines above this ID; 0: all, the message itself included. */
+  /** Only lines above this ID. With 0, the result includes the first message itself. */
   readonly after: number;
   /** Returns true if the scan should stop early and return its cursor. */
   readonly isLate?: () => boolean;
@@ -342,7 +342,7 @@ export function* threadOf(
   return { lines, upTo: at };
 }
 
-/** Which messages belong to a thread. */
+/** Determines which messages belong to a thread, by following their reply chains. Caches the results. */
 class ThreadMembership {
   readonly #state: ChatState;
   readonly #first: MessageId;

@@ -11,6 +11,7 @@ import type { AppPassword } from '../state/people.ts';
 import type { OwnFacts, PersonCard } from './people-views.ts';
 import { safeLine, toDevice } from '../text/visible-text.ts';
 
+/* Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people get readable text, mostly in brackets. */
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 /** Formats a text as one line for a person. */
 const shown = (text: string): string => safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
@@ -28,8 +29,8 @@ export const fieldsOf = (it: Line, withFlags = false): string =>
 export const devicePushLine = (it: Line, withFlags = false): string => `@${fieldsOf(it, withFlags)}\n`;
 
 /**
- * Formats a room's line for a person: `mason in #room: hello`. Nothing else looks like it, because a direct message begins with a name and a colon,
- * and everything else here with a bracket.
+ * Formats a room's line for a person, as in `mason in #room: hello`. The form is unambiguous, because a direct message begins with a name and a
+ * colon, and all other lines begin with a bracket.
  */
 export const roomPushLine = (it: Line): string =>
   isSaid(it) ? `${it.from} in ${it.conversation}: ${shown(it.text)}\n` : `[${eventText(it)}]\n`;
@@ -92,7 +93,7 @@ export const reactionFields = ({ reactions }: MessageReactions): string =>
 export const reactionLine = ({ id, reactions }: MessageReactions): string =>
   `[${id} ${reactions.map(({ emoji, count, names }) => `${emoji} ${count}${names.length === 0 ? '' : ': '}${names.join(', ')}`).join('; ')}]`;
 
-/** A conversation in a list: for programs, or for people. */
+/** Formats an entry of the list of conversations, for a program or a person. */
 export const chatLine = (it: ChatSummary, reader: 'program' | 'person'): string =>
   reader === 'program'
     ? `${it.name}|last=${it.last};at=${iso(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${notificationsOf(it)}${marksOf(it)}${writersOf(it)}${talkersOf(it)}${displayOf(it)}`
@@ -108,7 +109,7 @@ const talkersOf = ({ talk }: Pick<ChatSummary, 'talk'>): string =>
 export const fieldIf = (name: string, value: string | undefined): string =>
   value === undefined ? '' : `;${name}=${value}`;
 
-/** Percent-encoded, because it may contain `;` and `=`. */
+/** The `display` field. The name is percent-encoded, because it may contain `;` and `=`. */
 const displayOf = ({ displayName }: Pick<ChatSummary, 'displayName'>): string =>
   fieldIf('display', displayName && encodeURIComponent(displayName));
 
@@ -204,7 +205,7 @@ export const personLine = (
   return `[${words.join(', ')}]`;
 };
 
-/** A webhook of a room. */
+/** Formats a webhook in a list. */
 export const hookLine = ({ name, bot, by, createdMs, usedMs }: HookSummary, reader: 'program' | 'person') => {
   const used = usedMs === 0 ? 'never' : iso(usedMs);
   return reader === 'program'

@@ -11,17 +11,18 @@ export interface LinesQuery {
   readonly of: 'all' | 'rooms';
   /** The most lines to scan, including those that the account may not see. */
   readonly looks: number;
-  /** The read ends once its texts are this long together. */
+  /** The read stops once the total length of its texts reaches this number. */
   readonly characters?: number;
 }
 
-/** Lines that come next for a connection. */
+/** The next lines to push to a connection. */
 export interface NextLines {
   readonly lines: readonly Line[];
   /** Everything up to this ID was scanned. */
   readonly upTo: number;
 }
 
+/** `isBehind` scans at most this many lines, including hidden ones, for each visible line that it allows. */
 const LOOKS_FOR_A_LINE = 5;
 /** Lines that are read from the disk together. */
 const LOAD_BATCH = 256;
@@ -38,6 +39,7 @@ export class AccountLines {
     this.#account = account;
   }
 
+  /** Returns the visible lines above an ID, in order, within the query's limits. */
   after(after: number, { max, of, looks, characters = Infinity }: LinesQuery): NextLines {
     const lines: Line[] = [];
     let [upTo, looked, length] = [after, 0, 0];
@@ -75,6 +77,7 @@ export class AccountLines {
     return shown > max;
   }
 
+  /** Returns one line as the account sees it, or null if it is not pushed to the account. */
   read(id: MessageId): Line | null {
     if (id < this.#state.conversations.firstLine) return readOldMail(this.#state, id);
     const viewer = this.#viewerOf(id);

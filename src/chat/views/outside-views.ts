@@ -51,6 +51,7 @@ export class OutsideViews {
     return this.#state === state;
   }
 
+  /** Whether push notifications are enabled. */
   get isOn(): boolean {
     return isPushOn(this.#state);
   }
@@ -60,12 +61,12 @@ export class OutsideViews {
     return this.#state.settings.get(PUSH) !== undefined;
   }
 
-  /** What an operator has to decide on since the chat was restored. */
+  /** The decisions that an operator still has to make after a restore from a backup. */
   get undecided(): Undecided {
     return undecided(this.#state);
   }
 
-  /** The cluster's private key for push services; null: none was made yet. */
+  /** The cluster's private key for push services, or null if none was generated yet. */
   get key(): string | null {
     return pushKey(this.#state);
   }
@@ -79,7 +80,7 @@ export class OutsideViews {
     return pushServices(this.#state);
   }
 
-  /** Whether a webhook has a code with this digest. */
+  /** Whether a webhook exists whose secret code has this digest. */
   hasHook(key: string): boolean {
     return this.#state.hooksByKey.count(key) > 0;
   }
@@ -94,7 +95,7 @@ export class OutsideViews {
     return noticeOf(this.#state, account, id, concern);
   }
 
-  /** When the account's notification pause or quiet hours end, in displayed time. 0 if it has neither. */
+  /** When the account's notification pause or quiet hours end, in wall-clock time. 0 if it has neither. */
   quietUntilMs(account: AccountIndex, wallTimeMs: number): number {
     const { quietUntilMs, quietHours } = this.#state.people.personOf(account);
     return Math.max(quietUntilMs, endOfQuietHours(quietHours, wallTimeMs));
@@ -157,7 +158,7 @@ function noticeOf(
 /** How far up a chain of replies a muted thread is looked for. */
 const MAX_DEPTH = 100;
 
-/** The account's level in the conversation, lowered for comments, further files of a message, and replies in muted threads. */
+/** Returns the account's notification level for a line. The conversation's level is lowered for thread-only replies, additional files, and muted threads. */
 function levelForLine(
   state: ChatState,
   conversation: Readonly<Conversation>,
@@ -180,7 +181,10 @@ function levelForLine(
   return (flags & FLAG.thread) === 0 ? level : 'mentions';
 }
 
-/** Writing in a conversation marks earlier messages as read, and replying marks only that thread. A room's read mark does not cover comments. */
+/**
+ * Whether the account has read the line. Writing in a conversation marks earlier messages as read, and replying marks only that thread. A room's read
+ * mark does not cover thread-only replies.
+ */
 function hasRead(
   state: ChatState,
   conversation: Readonly<Conversation>,
@@ -253,7 +257,7 @@ export class FileViews {
     return fileLimits(this.#state);
   }
 
-  /** The key that signs upload tickets; null: no node has made it yet. */
+  /** The key that signs upload tickets, which authorize uploads. Null if no node has generated it yet. */
   get uploadKey(): string | null {
     return this.#state.settings.get(UPLOAD_KEY)?.value ?? null;
   }
@@ -266,7 +270,7 @@ export class FileViews {
     return this.#state.files.bytes;
   }
 
-  /** Null if it is neither a message's file nor a user's picture, or not any more. */
+  /** Returns a file by ID, or null if no message or profile picture currently uses it. */
   find(id: string): StoredFile | null {
     return fileWithId(this.#state, id);
   }
@@ -279,7 +283,7 @@ export class FileViews {
     for (const { file } of this.#state.pictures.values()) yield file;
   }
 
-  /** When its message was sent, in milliseconds since 1970; 0 if no message has it. */
+  /** Returns when the file's message was sent, in milliseconds since 1970. Returns 0 if no message has the file. */
   sentMs(id: string): number {
     const message = this.#state.files.messageWith(id);
     return message === undefined ? 0 : (this.#state.messages.line(message)?.wallTimeMs ?? 0);

@@ -50,15 +50,16 @@ export interface WebhookSummary extends HookSummary {
   readonly ban?: string;
 }
 
-/** An account and its owner, for an operator. */
+/** An account and its profile, as shown to an operator. */
 export interface PersonSummary extends Person {
   readonly name: string;
   readonly isOnline: boolean;
-  /** How many clients are logged in: its devices, and at most one other. */
+  /** The number of logins. An account has any number of devices, and at most one other session. */
   readonly logins: number;
   readonly password: 'none' | 'own' | 'to-choose';
-  /** Unread messages: those to the account, and those that it sent. */
+  /** The number of undelivered messages to the account. */
   readonly kept: number;
+  /** The number of undelivered messages from the account. */
   readonly unreadByOthers: number;
   /** The memory that the messages in `unreadByOthers` take. */
   readonly unreadBytes: number;
@@ -66,7 +67,7 @@ export interface PersonSummary extends Person {
   readonly browsers: readonly Subscription[];
 }
 
-/** What operators may see about people. Derived from the state; read it at once. */
+/** Read-only access to accounts, invitations, webhooks and the audit log, for operators. Use the results before the next command is applied. */
 export class PeopleViews {
   readonly #state: ChatState;
 
@@ -79,7 +80,7 @@ export class PeopleViews {
     return this.#state.rules;
   }
 
-  /** Null before the version of the rules that has them. */
+  /** The cluster-wide settings. Null if the cluster's version of the rules does not support them. */
   get sharedSettings(): ReadonlyMap<string, string> | null {
     return this.rules < VERSION_WITH_SHARED_SETTINGS ? null : sharedSettings(this.#state);
   }
@@ -109,7 +110,7 @@ export class PeopleViews {
     return this.#state.nameList.length;
   }
 
-  /** All webhooks, by their rooms. */
+  /** All webhooks, sorted by room and name. */
   get webhooks(): readonly WebhookSummary[] {
     return this.#summaries(this.#state.hooks.ascending());
   }
@@ -161,7 +162,7 @@ export class PeopleViews {
   /** Accounts that may get an email about missed messages. They are offline, and have had no such email since they were last online. */
   awayWithMail(
     wallTimeMs: number,
-    /** What the caller has recorded as emailed, but could not send yet. */
+    /** Returns the `mailedUpTo` value that the caller has recorded for an email that it could not send yet, or null. */
     unsent: (account: AccountIndex) => number | null = () => null,
   ): readonly AccountIndex[] {
     const { people, presence } = this.#state;
@@ -242,7 +243,7 @@ export interface PersonCard {
   readonly isOnline: boolean;
 }
 
-/** The details that only an account's owner sees. Times are in displayed time, and 0 if not set. */
+/** The details that only an account's owner sees. Times are wall-clock times, and 0 if not set. */
 export interface OwnFacts {
   /** When the notification pause ends. */
   readonly quietUntilMs: number;
@@ -250,7 +251,7 @@ export interface OwnFacts {
   readonly quietHours: string;
   /** Empty if there is none. */
   readonly mail: string;
-  /** The last single sign-on, if such logins expire. */
+  /** The time of the last single sign-on, if such logins expire. */
   readonly companyMs: number;
   /** When all logins end, unless the user signs in through the provider again. */
   readonly lapsesMs: number;
@@ -262,7 +263,7 @@ export function ownFacts(state: ChatState, account: AccountIndex): OwnFacts {
   const person = state.people.personOf(account);
   const nowMs = wallTimeNow(state);
   const untilMs = loginUntilMs(state, person);
-  /** Converts cluster time, by which logins expire, to displayed time. */
+  /** Converts cluster time, by which logins expire, to wall-clock time. */
   const shown = (timeMs: number): number => nowMs + timeMs - state.atMs;
   return {
     quietUntilMs: person.quietUntilMs > nowMs ? person.quietUntilMs : 0,
@@ -277,7 +278,7 @@ export function ownFacts(state: ChatState, account: AccountIndex): OwnFacts {
 export interface PeopleQuery {
   /** Normalized by `folded`. Matches a part of any of a user's names. With a leading `@`, it is the full name of one account. */
   readonly words: string;
-  /** Only accounts that were created after this one, by its number. */
+  /** Only accounts with a higher index than this. */
   readonly after: number;
 }
 
@@ -288,7 +289,7 @@ export interface FoundPeople {
 }
 
 const MAX_FOUND = 100;
-/** The most accounts that one answer scans. The next question continues from there. */
+/** The most accounts that one request scans. The next request continues from there. */
 const MAX_SCANNED = 10_000;
 /** Accounts scanned in one turn. */
 const ACCOUNTS_PER_TURN = 250;
@@ -344,16 +345,17 @@ const LINES_PER_TURN = 1_000;
 /** The stored lines that one account wrote in one conversation. */
 export interface Written {
   readonly conversation: ConversationIndex;
-  /** Ascending. Nobody has received these. */
+  /** The undelivered lines, in ascending order. */
   readonly waiting: readonly MessageId[];
   readonly received: readonly MessageId[];
+  /** How many of the lines are texts, rather than events or deleted messages. */
   readonly texts: number;
 }
 
 interface WrittenQuery {
   /** The name or ID of an account. */
   readonly name: string;
-  /** Only in this room; empty: everywhere. */
+  /** Limits the search to this room. Empty for all conversations. */
   readonly room: string;
   readonly sinceMs: number;
 }

@@ -7,13 +7,13 @@ import type { ConversationViews } from './conversation-views.ts';
 import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './lines.ts';
 
-/** The context of a question: the account that asks, and the views that answer it. */
+/** The context of a question (a read-only request): the calling account, and the views that answer it. */
 export interface Asker {
-  /** The present state: after a `yield` it may have changed. */
+  /** The current state. It may change at each `yield`. */
   readonly views: ConversationViews;
   readonly account: AccountIndex;
   readonly reader: 'program' | 'person';
-  /** Whether the kinds of lines carry their flags. */
+  /** Whether each line's kind is followed by its flags, as in `text+thread`. */
   readonly wantsFlags?: boolean;
   /** Returns the line with its file address made absolute. */
   readonly readable: (line: Line) => Line;
@@ -21,11 +21,11 @@ export interface Asker {
   readonly isLate: () => boolean;
   /** Turns presence updates for the connection on or off. */
   readonly watchPeople: (wanted: 'on' | 'off') => void;
-  /** From now on, a device is sent its new entries of Activity. */
+  /** Subscribes a device to new entries in its Activity (mentions and thread replies). */
   readonly watchActivity: () => void;
 }
 
-/** `words` is the last line for people. `end` replaces it for programs, where they parse it. */
+/** A reply or a refusal. `words` is the reply's closing summary for people. If `end` is set, programs get it instead, because they parse it. */
 export type Answer =
   | { readonly lines: Iterable<string>; readonly words: string; readonly end?: string }
   | { readonly refused: Refusal; readonly subject: string };
@@ -35,6 +35,7 @@ export type Answering = Answer | Generator<Pause, Answer>;
 
 type AnswerTo<Asked> = (asker: Asker, asked: Asked) => Answering;
 
+/** The options of `question`. */
 interface Declared<Asked> {
   /** The syntax of the request, with the placeholders of `declare/line.ts`. */
   readonly line: string;
@@ -53,6 +54,7 @@ export interface Question<Asked = unknown> {
   readonly kind: string;
   readonly since: number;
   readonly answer: AnswerTo<Asked> | 'by-node';
+  /** The request's syntax and help in the pipe protocol. */
   readonly spoken: {
     readonly line: string;
     readonly read: LineReader<Asked>;
@@ -62,6 +64,7 @@ export interface Question<Asked = unknown> {
   };
 }
 
+/** Declares a question. Its parser is derived from `line`, unless `read` is given. */
 export function question<const Kind extends string, Asked extends object = object>(
   kind: Kind,
   { line, read = lineReader(line) as LineReader<Asked>, since, help, terminal, answer }: Declared<Asked>,
@@ -80,6 +83,7 @@ export function question<const Kind extends string, Asked extends object = objec
   };
 }
 
+/** Formats a count with its noun, as in `1 room` or `2 rooms`. */
 export const counted = (count: number, one: string, several = `${one}s`): string =>
   `${count} ${count === 1 ? one : several}`;
 

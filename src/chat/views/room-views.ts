@@ -97,7 +97,7 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
     writes,
     topics,
     speaks,
-    // Computed on demand: it is most of the cost of a long list, whose lines are written in portions.
+    // A getter, because this is most of the cost of a long list, and the list's lines are written in batches.
     get talk() {
       return participantsIn(state, room, account);
     },
@@ -236,7 +236,7 @@ function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'
   return place?.kind === 'member' && place.rank === 'operator' && room.owner !== account ? 'operator' : null;
 }
 
-/** How many names are listed for one emoji, except where a single message is asked for. */
+/** The most names listed for one emoji. A request for a single message lists them all. */
 const MAX_NAMES = 5;
 /** The most lines scanned by default. */
 const MAX_SCANNED = 1_000;
@@ -304,7 +304,7 @@ function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): Message
   return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summary) };
 }
 
-/** Stands for each person who reacted in an imported chat and has no account here. */
+/** A placeholder for each person who reacted in an imported chat and has no account here. */
 const WITHOUT_ACCOUNT = 0 as AccountIndex;
 
 /** A cache keyed by a message's immutable array of reactions. `deleted` is the number of deleted accounts when the entry was computed. */

@@ -16,11 +16,14 @@ import { seen, seesText, viewerIn, withFileStatus, type Viewer } from './who-see
 export interface SearchQuery {
   /** A conversation, or null for all of the account's. */
   readonly conversation: string | null;
-  /** Words in the form of `folded`. A line must have them all. */
+  /** Words normalized by `folded`. A line must contain them all. */
   readonly words: readonly string[];
   /** Only lines below this ID. */
   readonly below: number;
-  /** Only lines from one of these lower-case names. A name without an account maps to its `from:` term, and lines that contain the term match too. */
+  /**
+   * Only lines from one of these lower-case names. An account's name maps to null. Any other name maps to the literal `from:name`, and lines that
+   * contain that text match too.
+   */
   readonly from?: ReadonlyMap<string, string | null>;
   readonly hasFile?: boolean;
   /** Limits the search to these conversations, and to a range of lines in each. */
@@ -64,7 +67,7 @@ export function* queryFor(
   return { ...query, spans };
 }
 
-/** The lines that a query covers, from the newest on. */
+/** Returns the IDs of the lines that a query covers, newest first. */
 function linesToSearch(
   state: ChatState,
   account: AccountIndex,
@@ -77,7 +80,7 @@ function linesToSearch(
   return merged(state, where, below, 'before', spans);
 }
 
-/** Narrows the next lines of a search by their search texts, and reads the rest from the disk. Undefined if all messages are in memory. */
+/** Preselects the next candidates by one word of the query, and loads them from the disk. Returns undefined if all messages are in memory. */
 export function* shortlistFor(
   state: ChatState,
   account: AccountIndex,
@@ -93,10 +96,10 @@ export function* shortlistFor(
   return yield* cold.shortlist(lines, word);
 }
 
-/** Each this many characters, for each word tried, cost as much as one more line. */
+/** Searching this many characters for one word costs one unit of work, the same as visiting a line. */
 const CHARACTERS_PER_UNIT = 200;
 
-/** Looks for lines with all words, from the newest on. */
+/** Finds lines that contain all words, newest first. Stops after `looks` units of work, and returns a cursor. */
 export function searchStep(
   state: ChatState,
   { edits }: ViewCaches,

@@ -13,7 +13,7 @@ const BATCH = 32;
 /** The most cached counts, one per account and conversation, each with up to 100 texts. Evicted ones are counted again. */
 const MAX_CACHED = 100_000;
 
-/** What an account has not read of a conversation. */
+/** An account's unread counts in one conversation. */
 interface Unread {
   readonly texts: number;
   /** How many of them mention the account, or reply to it. */
@@ -51,7 +51,7 @@ interface CachedCount {
   readonly upTo: number;
   /** Unread texts of others, the newest first. */
   readonly texts: readonly MessageId[];
-  /** `more`: there may be further ones below the last of them. */
+  /** `more` means that the scan stopped early, so there may be unread texts older than the last of `texts`. */
   readonly below: 'more' | 'nothing';
   /** The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the read mark or at `MAX_UNREAD_COUNT`. */
   readonly answer: MessageId | 0;
@@ -95,6 +95,7 @@ export class UnreadTexts {
     return unread;
   }
 
+  /** Returns the account's cached counts and marks them as recently used. Evicts the least recently used accounts while the cache is full. */
   #of(account: AccountIndex): Map<ConversationIndex, CachedCount> {
     const known = this.#known.get(account) ?? new Map<ConversationIndex, CachedCount>();
     this.#known.delete(account);
@@ -140,7 +141,7 @@ const isSame = (one: Basis, other: Basis): boolean =>
 const isReusable = ({ blocks, answer }: CachedCount, viewer: Viewer): boolean =>
   blocks === viewer.blocks && (answer === 0 || viewer.state.messages.has(answer));
 
-/** Scans down from the newest line until the rest is read, or `MAX_UNREAD_COUNT` is reached. Lines that were counted before are not scanned again. */
+/** Scans from the newest line down to the first one that is read, or until `MAX_UNREAD_COUNT` is reached. Reuses the previous scan, `before`. */
 function count(
   viewer: Viewer,
   { readUpTo: mark, unreadFrom }: Marks,
@@ -155,6 +156,7 @@ function count(
     texts.push(id);
     if (seesText(viewer, id, head)) unread.push(id);
   };
+  /** Collects the unread texts between two IDs, both exclusive. Returns whether older ones may exist. */
   const look = (from: number, downTo: number): CachedCount['below'] => {
     for (const id of linesBelow(viewer, from, Math.max(downTo, readUpTo))) {
       const head = state.messages.lineHead(id);
@@ -165,13 +167,14 @@ function count(
         answer = id;
         return 'nothing';
       }
-      // A comment stays in its thread, and several files count once.
+      // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
       if (head.flags !== 0) continue;
       if (head.kind !== 'deleted' && isWrittenFor(viewer, id, head.sender)) take(id, head);
       if (unread.length === MAX_UNREAD_COUNT) return 'more';
     }
     return downTo > readUpTo ? 'more' : 'nothing';
   };
+  // Scan the new lines first, then recheck the cached texts, and scan older lines only if the count is still incomplete.
   let below = look(Infinity, before?.upTo ?? 0);
   if (before !== undefined && below === 'more' && unread.length < MAX_UNREAD_COUNT) {
     for (const id of before.texts) {
@@ -189,6 +192,7 @@ function count(
   return { upTo, texts, below, answer, unread };
 }
 
+/** Returns the newest line that the viewer can see, or 0. */
 function lastSeen(viewer: Viewer, before: CachedCount | undefined): MessageId | 0 {
   const isSeen = (id: MessageId): boolean => {
     const head = viewer.state.messages.lineHead(id);

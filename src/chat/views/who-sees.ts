@@ -28,11 +28,11 @@ import { fileIn, withFileGone } from '../text/file-address.ts';
 /** One account's view of one conversation. */
 export interface Viewer {
   readonly state: ChatState;
-  /** Null for the rules, which must not depend on a replica's caches. */
+  /** Null when a command is being decided, because its result must not depend on a replica's caches. */
   readonly edits: LastEdits | null;
   readonly account: AccountIndex;
   readonly conversation: Readonly<Conversation>;
-  /** The first message that it may read. */
+  /** The first message that the account may read. */
   readonly readsFrom: number;
   /** The first line that is pushed to the account's devices. Earlier history of a room must be requested. */
   readonly shownFrom: number;
@@ -42,7 +42,7 @@ export interface Viewer {
 
 const NO_BLOCKS: readonly Block[] = [];
 
-/** Null if the account does not take part in the conversation. */
+/** Builds the account's `Viewer`. Returns null if the account does not take part in the conversation. */
 export function viewerOf(
   state: ChatState,
   edits: LastEdits | null,
@@ -131,7 +131,7 @@ export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: Lin
   return isWrittenFor(viewer, about, sender) && (kind !== 'edit' || viewer.state.messages.has(about));
 }
 
-/** The line as the viewer sees it; null if it sees nothing of it. */
+/** Returns the line as the viewer sees it, or null if it is hidden. */
 export function seen(viewer: Viewer, id: MessageId): Line | null {
   const { state, account, conversation, blocks } = viewer;
   const line = state.messages.line(id);
@@ -172,7 +172,7 @@ export function withFileStatus(state: ChatState, text: string): string {
   // Few texts have a file.
   if (!text.includes('/files/')) return text;
   const found = fileIn(text);
-  // Its address may have been copied from another message.
+  // The address may have been copied from another message, so look the file up by its ID.
   if (found === null || found.file.isGone || state.files.messageWith(found.file.id) !== undefined)
     return text;
   return withFileGone(text, found.file);

@@ -34,7 +34,7 @@ export interface WholePerson {
   readonly isBot: boolean;
   readonly isWebhook: boolean;
   readonly isBanned: boolean;
-  /** The address that an operator or an import gave. Empty if there is none, or if the user entered it. */
+  /** The email address that an operator or an import set. Empty if there is none, or if the user entered it. */
   readonly givenMail: string;
 }
 
@@ -44,24 +44,24 @@ export interface WholeLine extends StoredLine {
   readonly isPinned: boolean;
 }
 
-/** The facts about a cluster that an import needs before it begins. */
+/** What an import needs to read from a cluster before it begins: capabilities, limits, and existing accounts and rooms. */
 export interface ImportFacts {
   /** Whether the cluster supports imports, which need version 5 of the rules. */
   readonly takes: boolean;
   /** Present if the text of history does not count against `stateBytes`. */
   readonly isTextExempt?: true;
-  /** Present if the cluster supports late lines, revocations, display names and reactions without an account. */
+  /** Present if the cluster supports late lines (messages that a repeated import adds), revocations, display names and reactions without an account. */
   readonly takesUpdates?: true;
   readonly people: readonly KnownPerson[];
   readonly rooms: readonly KnownRoom[];
   /** The URL of the chat page. It does not come from the state. */
   readonly page?: string | null;
-  /** How many messages are history. They may take half of `storedMessages`. */
+  /** The number of messages in history. They may take half of `storedMessages`. */
   readonly history: number;
   /** The total size of all stored files. */
   readonly fileBytes: number;
   readonly limits: {
-    /** Lines that are kept of one conversation, and for how many days. */
+    /** The most lines kept per conversation. `historyDays` is their maximum age. */
     readonly historyLines: number;
     readonly historyDays: number;
     readonly storedMessages: number;
@@ -71,7 +71,7 @@ export interface ImportFacts {
     readonly rooms: number;
     /** Nodes before 0.5.2 omit it. */
     readonly roomMembers?: number;
-    /** Bytes of one file, of all, and of those that one person has sent. */
+    /** Limits in bytes: for one file, for all files, and for one sender's files. */
     readonly file: number;
     readonly files: number;
     readonly filesOfSender: number;
@@ -84,7 +84,7 @@ export interface KnownPerson {
   readonly name: string;
   /** The source chat and the ID there. Empty if the account was not imported. */
   readonly origin: string;
-  /** Nodes before 0.5.2 omit this and the next field. */
+  /** Nodes before 0.5.2 omit `mail` and `isBanned`. */
   readonly mail?: string;
   readonly isBanned?: boolean;
 }
@@ -95,7 +95,10 @@ export interface RoomAccess extends Pick<Room, 'entry' | 'writes'> {
   /** Without webhooks, which only post. */
   readonly members: readonly number[];
   readonly invited: readonly number[];
-  /** The members and invited users who were invited here, and by whom. This and the next fields are missing before version 6 of the rules. */
+  /**
+   * The users who were invited in this chat rather than by the import, with their inviters. Like `operators` and `speakers`, it is missing before
+   * version 6 of the rules.
+   */
   readonly invitedBy?: readonly (readonly [account: number, by: number])[];
   readonly operators?: readonly number[];
   readonly speakers?: readonly number[];
@@ -107,7 +110,7 @@ export interface ImportedLines {
   readonly times: readonly number[];
   /** The names of the people who joined after the import. */
   readonly joined: readonly string[];
-  /** What was changed about the room here. Older nodes omit it. */
+  /** The changes that were made to the room in this chat. Older nodes omit it. */
   readonly events?: readonly RoomEvent[];
   /** The `after` of the next page. Null on the last one. */
   readonly next: number | null;
@@ -124,7 +127,10 @@ export interface KnownRoom {
   readonly lastMs: number;
   /** The time of the last imported line, or 0. */
   readonly broughtMs: number;
-  /** The original time of the last imported line, after which late lines continue. Missing if the cluster does not support them, or if that line is gone. */
+  /**
+   * The original time of the last imported line. A repeated import adds the lines after it. Missing if the cluster does not support that, or if the
+   * line is gone.
+   */
   readonly lateMs?: number;
   readonly displayName?: string;
   /** Whether the room's import is incomplete, so that it has no members yet. */
@@ -213,7 +219,7 @@ export class WholeViews {
     return threads;
   }
 
-  /** What people and programs wrote in a conversation, the oldest first. */
+  /** Yields a conversation's messages, oldest first, without events and deleted messages. */
   *textsIn(conversation: ConversationIndex): Generator<WholeLine> {
     for (const id of this.#state.conversations.lines.of(conversation)) {
       const line = this.text(id);
