@@ -91,6 +91,6 @@ export async function openRaftFolder(options: RaftFolderOptions): Promise<RaftFo
     settledMembersIndex: 0,
     rememberSettledMembers: () => undefined,
   };
-  // A program may take the commands from `recovered`, or use a store that cannot read them back.
+  // Keep all commands in memory, because a program may take them from `recovered`, or use a store that cannot read them back.
   return { ...(await open(options, 'all')), ...former };
 }

@@ -68,7 +68,7 @@ export interface AppendEntriesAccepted {
   readonly standing?: Standing;
 }
 
-/** The consistency check failed (§5.3). Carries what lets the leader skip a whole term at once (end of §5.3). */
+/** The consistency check failed (§5.3). The conflict fields let the leader skip back a whole term at once (end of §5.3). */
 export interface AppendEntriesRejected {
   readonly kind: 'append-entries-rejected';
   readonly term: Term;
@@ -86,7 +86,7 @@ export interface Heartbeat {
   readonly term: Term;
   /** min(commitIndex, matchIndex of this follower): never past what was verified there. */
   readonly commitIndex: LogIndex;
-  /** The newest read round; the answer echoes it (dissertation §6.4). */
+  /** The leader's newest read round (see `ReadRounds`). The response echoes it (dissertation §6.4). */
   readonly readSeq: number;
 }
 

@@ -20,7 +20,7 @@ export function assertOptions(options: RaftOptions): void {
   assertSnapshotFits(options);
 }
 
-/** The log must continue from the snapshot or overlap it. `alignLogWithSnapshot` ensures that. */
+/** Throws unless the log continues from the snapshot or overlaps it. `alignLogWithSnapshot` ensures that beforehand. */
 function assertSnapshotFits({ snapshot, base, log }: RaftOptions): void {
   const covered = snapshot?.index ?? NO_INDEX;
   if (base.index > covered) broken(`the log begins after ${base.index}, beyond the snapshot at ${covered}`);

@@ -20,9 +20,9 @@ export interface RaftOptions {
   readonly heartbeatTicks: number;
   /** The core's only source of randomness, usually `seededRandom`. */
   readonly random: Random;
-  /** `sealEntry`, unless entries are encoded by a program of your own. */
+  /** Builds an encoded log entry from a proposal. Pass `sealEntry`, unless you encode entries yourself. */
   readonly seal: SealEntry;
-  /** Reads the `members` entries that were proposed. */
+  /** Decodes the payload of a `members` entry. */
   readonly readMembership: ReadMembership;
   /** The term and vote found on disk. The membership comes only from the log and the snapshot. */
   readonly hardState: HardState;
@@ -34,7 +34,7 @@ export interface RaftOptions {
   readonly log: readonly Entry[];
   /** Resumes from this result of `Raft.copy`. `log`, `base`, `snapshot` and `hardState` must match it. */
   readonly copy?: StateCopy;
-  /** Called with each input before the core processes it. */
+  /** Called with each input before the core processes it, so that the input can be recorded. */
   readonly hears?: (input: Input) => void;
   /** Called with every number that depends on entry sizes. The core uses the returned value. A recording stores these values, and a replay supplies them. */
   readonly measured?: (value: number) => number;

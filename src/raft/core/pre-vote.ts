@@ -50,6 +50,7 @@ export function onPreVote(state: RaftState, from: NodeId, message: PreVote): voi
   });
   const { role } = state;
   if (role.kind !== 'pre-candidate' || !state.membership.otherVoters.includes(from)) return;
+  // The sender is a competing pre-candidate.
   if (!granted) askAgain(state, role, from);
   else if (goesFirst(state, from, message)) becomeFollower(state, state.term, null, 'election-lost');
 }
@@ -60,8 +61,9 @@ function askAgain(state: RaftState, role: PreCandidate, voter: NodeId): void {
 }
 
 /**
- * Breaks the tie between two simultaneous pre-candidates, which would otherwise both campaign and split the votes. The more up-to-date log goes
- * first, or the lower ID if the logs are equal. The other node waits for its timer.
+ * Whether the sender wins the tie between two simultaneous pre-candidates, which would otherwise both campaign and split the votes. The more
+ * up-to-date log wins, or the lower ID if the logs are equal. The other node waits for its timer.
+ * Called only after the pre-vote was granted, so a log that differs from this node's is more up to date.
  */
 function goesFirst(state: RaftState, from: NodeId, { lastLogTerm, lastLogIndex }: PreVote): boolean {
   const { lastTerm, lastIndex } = state.log;
@@ -110,7 +112,7 @@ function countPreVote(state: RaftState, role: PreCandidate, voter: NodeId): void
   if (isElectedBy(state, role.votes)) campaign(state, 'timeout');
 }
 
-/** The timer expired on a node that may not campaign. It forgets its leader, and restarts the timer. */
+/** Handles the election timeout of a node that may not campaign. The node clears its leader, and restarts the timer. */
 function stopWaiting(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   const idle = role.kind === 'follower' && role.leader === null;
   const follower = idle ? role : becomeFollower(state, state.term, null, 'leader-lost');
@@ -119,7 +121,10 @@ function stopWaiting(state: RaftState, role: Follower | PreCandidate | Candidate
 
 const isOver = (timer: ElectionTimer): boolean => timer.elapsedTicks >= timer.timeoutTicks;
 
-/** A node with a stalled disk could not lead, so it waits instead of raising the term again and again. */
+/**
+ * Whether this node's vote is durable, and no write has been pending for an election timeout. A node with a stalled disk could not lead, so it waits
+ * instead of raising the term again and again.
+ */
 function diskKeepsUp(state: RaftState): boolean {
   const { durability } = state;
   const voteIsDurable = durability.isConfirmed(durability.voteTicket);

@@ -27,11 +27,11 @@ export interface Peer {
   progress: Progress;
   /** The index of the entry that removed the follower, or null. It keeps receiving the log until it has learned of its removal. */
   leavingAt: LogIndex | null;
-  /** It is not a member yet, and receives the log in advance. */
+  /** True for a "guest", which is a node that receives the log before it becomes a member. */
   isGuest: boolean;
-  /** The highest commit index sent to it. */
+  /** The highest commit index sent to the follower. */
   commitTold: LogIndex;
-  /** The newest read round that it has confirmed. */
+  /** The newest read round that the follower has confirmed. */
   readSeq: number;
   /** Ticks since its last message, or since this leader began to track it. */
   ticksSinceHeard: number;
@@ -82,10 +82,10 @@ export const awaitsFirstAnswer = ({ progress }: Peer): boolean =>
 const inflightAfter = ({ progress, matchIndex }: Peer): LogIndex =>
   progress.kind === 'optimistic' ? progress.from : matchIndex;
 
-/** Something was sent to it and not yet acknowledged. */
+/** Whether entries were sent to the follower and are not yet acknowledged. */
 export const hasInflight = (peer: Peer): boolean => peer.nextIndex > inflightAfter(peer) + 1;
 
-/** Bytes that were sent to it and not yet acknowledged. */
+/** Returns the bytes that were sent to the follower and are not yet acknowledged. */
 export const inflightBytes = (peer: Peer, log: Log): number =>
   log.bytesBetween(inflightAfter(peer), logIndex(peer.nextIndex - 1));
 
@@ -135,8 +135,8 @@ export function backtrack(peer: Peer, rejection: AppendEntriesRejected, log: Log
 }
 
 /**
- * Between conflictIndex and prevLogIndex the follower has only conflictTerm. If the leader has that term there
- * too, the logs may agree up to its last such entry; if not, at best just before conflictIndex.
+ * Estimates `nextIndex` from a rejection. All the follower's entries from `conflictIndex` to `prevLogIndex` have `conflictTerm`. If the leader has
+ * entries of that term there too, the logs may match up to the last of them. Otherwise they match at best up to the entry before `conflictIndex`.
  */
 function guessNextIndex({ conflictTerm, conflictIndex }: AppendEntriesRejected, log: Log): number {
   const lastOfTerm = log.lastIndexOfTerm(conflictTerm);

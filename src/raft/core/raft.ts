@@ -102,7 +102,7 @@ export class Raft {
     return this.#state.term;
   }
 
-  /** Whom it voted for in this term (Figure 2). */
+  /** The candidate that this node voted for in this term (Figure 2). */
   get votedFor(): NodeId | null {
     return this.#state.votedFor;
   }
@@ -112,7 +112,7 @@ export class Raft {
     return this.#state.role.kind;
   }
 
-  /** How far its timer has run. */
+  /** The progress of the election timer, or of the heartbeat timer on a leader. */
   get timer(): TimerView {
     return timerOf(this.#state);
   }
@@ -122,7 +122,7 @@ export class Raft {
     return ticksUntilDue(this.#state);
   }
 
-  /** Who leads the current term, this node included; null if unknown. */
+  /** The leader of the current term, which may be this node. Null if unknown. */
   get leader(): NodeId | null {
     return this.#state.leader;
   }
@@ -186,7 +186,7 @@ export class Raft {
     return this.#followers.filter(({ isGuest }) => !isGuest).map(progressOf);
   }
 
-  /** The non-members that receive the log. */
+  /** On a leader, the nodes that receive the log before they become members. */
   get guests(): readonly PeerProgress[] {
     return this.#followers.filter(({ isGuest }) => isGuest).map(progressOf);
   }

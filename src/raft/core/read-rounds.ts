@@ -14,7 +14,7 @@ export interface PendingRead {
   readonly seq: number;
 }
 
-/** Reads above this number are refused: memory stays bounded even while no node confirms. */
+/** Further reads are refused, so that memory stays bounded while no round is confirmed. */
 const MAX_PENDING_READS = 10_000;
 
 /**
@@ -49,7 +49,7 @@ export class ReadRounds {
     return this.#pending.length >= MAX_PENDING_READS;
   }
 
-  /** A round has begun and is not confirmed. */
+  /** Whether a round has begun and is not confirmed yet. */
   get isUnderWay(): boolean {
     return this.#newestSeq > this.#confirmedSeq;
   }

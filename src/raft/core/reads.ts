@@ -13,7 +13,7 @@ import type { RaftState } from './state.ts';
 
 const MAX_FORWARDED_READS = 10_000;
 
-/** The driver asks for a ReadIndex. */
+/** Handles the driver's request for a ReadIndex, which is the index to apply before a linearizable read. */
 export function read(state: RaftState, id: ReadId): void {
   const { role } = state;
   switch (role.kind) {
@@ -32,7 +32,7 @@ export function read(state: RaftState, id: ReadId): void {
   }
 }
 
-/** A follower asks for a ReadIndex. */
+/** Handles a follower's request for a ReadIndex. */
 export function onReadIndexRequest(state: RaftState, from: NodeId, request: ReadIndexRequest): void {
   if (state.role.kind !== 'leader') refuseReadIndexRequest(state, from, request);
   else {
@@ -58,7 +58,7 @@ export function onReadIndexResponse(state: RaftState, from: NodeId, answer: Read
   else state.emit({ kind: 'read-ready', id: waiting.id, index: answer.readIndex });
 }
 
-/** Counts the answers to the read rounds, and serves what a majority has confirmed. */
+/** Serves the reads whose round a majority has confirmed. Then starts the next round, if reads are waiting for one. */
 export function confirmReads(state: RaftState, role: Leader): void {
   while (role.reads.isUnderWay) {
     const confirmed = role.reads.confirm(confirmedByMajority(state, role));

@@ -54,8 +54,9 @@ export function onArriving(state: RaftState, from: NodeId): void {
 }
 
 /**
- * Acceptances go only to a term's leader, and the term was durable before it led. So an acceptance with a higher term proves that this disk lost that
- * term, and this node must not vote in it. A vote for a lost term is harmless, because its candidate is gone.
+ * Throws if a message with a higher term proves that this node's disk lost that term. Acceptances go only to a term's leader, which made the term
+ * durable before it led. So an acceptance with a higher term is such a proof, and this node must not vote in that term.
+ * A vote received for a lost term is harmless, because that candidacy is over.
  */
 function assertTermNotForgotten(state: RaftState, from: NodeId, message: Message): void {
   if (message.kind !== 'append-entries-accepted') return;

@@ -25,7 +25,7 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
     assertNotForgotten(follower, conflict);
     takeFrom(state, conflict, entries);
   }
-  // Only what this message verified: entries beyond it may be left over from an earlier leader.
+  // Commit only as far as this message verified the log. Later entries may be left over from an earlier leader.
   const verified = logIndex(prevLogIndex + entries.length);
   if (verified > follower.comparedIndex) follower.comparedIndex = verified;
   state.commitTo(leaderCommit < verified ? leaderCommit : verified);
@@ -33,7 +33,7 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
   accept(state, from, isCovered && verified < state.commitIndex ? state.commitIndex : verified);
 }
 
-/** Sends an acceptance. The gate withholds it until everything up to `matchIndex` is durable. */
+/** Sends an acceptance. `RaftState.send` withholds it until everything up to `matchIndex` is durable. */
 export function accept(state: RaftState, leader: NodeId, matchIndex: LogIndex): void {
   state.send(leader, { kind: 'append-entries-accepted', term: state.term, matchIndex });
 }
@@ -73,14 +73,14 @@ function followerOf(state: RaftState, from: NodeId): Follower {
   return role;
 }
 
-/** Drops a conflicting entry with all that follow it, and appends what is new. What agrees, or is committed, is never touched. */
+/** Truncates the log at `conflict`, and appends the leader's entries from there. Matching and committed entries are never changed. */
 function takeFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[]): void {
   if (conflict <= state.commitIndex && !state.membership.isVoter(state.id)) lacksCommitted(state, conflict);
   if (conflict <= state.log.lastIndex) state.truncateFrom(conflict);
   state.append(entries.filter((entry) => entry.index >= conflict));
 }
 
-/** Throws if the log differs at an index that this leader has already seen confirmed, which means that the disk was rolled back. */
+/** Throws if the log differs at an index that this node had already acknowledged to this leader. That means that the disk was rolled back. */
 function assertNotForgotten({ leader, knownIndex }: Follower, differsAt: LogIndex): void {
   if (differsAt > knownIndex) return;
   forgotten(
@@ -103,8 +103,8 @@ function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendE
 }
 
 /**
- * A leader cannot lack a committed entry (§5.4) unless disks have lost it, as when a sole voter keeps leading after data loss. A learner that still
- * has the entry restarts from scratch, because no majority depends on it. A voter stops permanently.
+ * Throws because the leader lacks a committed entry. That is impossible (§5.4) unless disks have lost the entry, as when a sole voter keeps leading
+ * after data loss. A learner that still has the entry restarts from scratch, because no majority depends on it. A voter stops permanently.
  */
 function lacksCommitted({ term, log, membership, id }: RaftState, index: LogIndex): never {
   const what = `the leader of term ${term} lacks the committed entry ${index} of term ${log.termAt(index)}`;

@@ -26,7 +26,7 @@ import { continueTransfer } from './transfer.ts';
  * of the log.
  */
 
-/** Appends the driver's proposals, either all of them or none. */
+/** Appends the driver's proposals, either all of them or none. `awaited` is `here` if no client of another node waits for them. */
 export function propose(
   state: RaftState,
   proposals: readonly Proposal[],
@@ -180,7 +180,7 @@ export function probeAfterSnapshot(state: RaftState, role: Leader, peer: Peer): 
   if (progress.kind === 'snapshot') sendAppend(state, role, peer, progress.sent, []);
 }
 
-/** The driver gave up sending a snapshot. It is sent again after the follower's next heartbeat response, not immediately. */
+/** Handles a snapshot transfer that the driver abandoned. It is retried after the follower's next heartbeat response, not immediately. */
 export function onSnapshotNotSent(state: RaftState, to: NodeId): void {
   const peer = state.role.kind === 'leader' ? state.role.peers.get(to) : undefined;
   if (peer?.progress.kind === 'snapshot') peer.progress = { kind: 'probe', awaitsAnswer: true };
@@ -224,6 +224,7 @@ function sendAppend(
     entries,
     leaderCommit: state.commitIndex,
   });
+  // The follower commits only as far as this message verifies its log.
   const verified = prev.index + entries.length;
   const told: LogIndex = verified < state.commitIndex ? logIndex(verified) : state.commitIndex;
   if (told > peer.commitTold) peer.commitTold = told;

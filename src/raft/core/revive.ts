@@ -5,7 +5,7 @@ import type { RaftOptions } from './options.ts';
 import { Raft } from './raft.ts';
 import type { StateCopy } from './state.ts';
 
-/** No node holds a longer log in memory. */
+/** The limit for the length of a restored log. No node holds a longer one in memory. */
 const MAX_ENTRIES = 20_000_000;
 const NO_BYTES = new Uint8Array();
 
@@ -27,6 +27,7 @@ export function revive(
   });
 }
 
+/** Builds empty placeholder entries with the recorded terms, because a copy holds no entry contents. */
 function entriesOf({ base, terms }: LogOutline): readonly Entry[] {
   const entries: Entry[] = [];
   for (const [term, upTo] of terms) {

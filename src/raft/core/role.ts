@@ -16,7 +16,7 @@ export interface Follower {
   readonly reads: Map<number, ForwardedRead>;
   /** The index up to which this log was verified to match the leader's. */
   comparedIndex: LogIndex;
-  /** The highest commit index from this leader's heartbeats. The leader knows that this node's disk matches its log up to there. */
+  /** The highest commit index from this leader's heartbeats. It never exceeds what this node has acknowledged, so a mismatch up to there proves data loss. */
   knownIndex: LogIndex;
 }
 
@@ -52,7 +52,7 @@ export interface Leader {
   readonly term: Term;
   /** The first entry of its term (§8). The leader does not know the commit index until this entry is committed. */
   readonly noopIndex: LogIndex;
-  /** All other members, plus guests, and removed nodes until they are notified. */
+  /** All other members, the guests (see `Peer.isGuest`), and the removed nodes that have not been notified yet. */
   readonly peers: Map<NodeId, Peer>;
   readonly reads: ReadRounds;
   /** The voters that formed the last commit's majority. See `mayDefer`. Empty before the first commit. */

@@ -36,6 +36,7 @@ export class RaftState {
   readonly log: Log;
   readonly membership: MembershipTracker;
   readonly durability: Durability;
+  /** Holds outgoing messages until the writes that they depend on are durable. */
   readonly gate = new Gate();
   role: Role;
   commitIndex: LogIndex;
@@ -67,7 +68,7 @@ export class RaftState {
     this.#announcedMembership = { inForce: this.membership.inForce, committed: this.membershipCommitted };
     // Start at a random ID, so that a late response to a request from before a restart cannot confirm a new read.
     this.#nextReadRequest = options.random.below(2 ** 31) * 2 ** 21;
-    // A leader's snapshot may have become durable before the term in which it came.
+    // A leader's snapshot may have become durable before its term did.
     if (snapshot !== null && snapshot.term > this.#term) this.enterTerm(snapshot.term, null);
     if (options.copy !== undefined) this.#restore(options.copy);
   }
@@ -166,7 +167,7 @@ export class RaftState {
     this.#effects.push(effect);
   }
 
-  /** Sends at once, or as soon as all that the message depends on is on disk. */
+  /** Sends a message at once, or withholds it until the write that it depends on is durable. A ticket is the sequence number of a write. */
   send(to: NodeId, message: Message): void {
     const ticket = requiredTicket(message, this.durability);
     if (this.durability.isConfirmed(ticket)) this.emit({ kind: 'send', to, message });

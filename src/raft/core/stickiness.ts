@@ -2,9 +2,9 @@ import type { NodeId } from './ids.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * Leader stickiness (dissertation §4.2.3): whether this node refuses to unseat a live leader. That is so if it leads itself, or had a message from
- * its leader within the shortest election timeout. It does not apply if the leader itself campaigns, and so has stepped down, or is suspected to be
- * down.
+ * Whether this node has a live leader, and so refuses to support `campaigner` (leader stickiness, dissertation §4.2.3). True if this node leads, or
+ * had a message from its leader within the shortest election timeout. False if that leader is suspected to be down, or is the campaigner and so has
+ * stepped down.
  */
 export function hasLiveLeader(state: RaftState, campaigner: NodeId): boolean {
   const { role } = state;

@@ -1,7 +1,7 @@
 import { hasDeferred } from './replication-leader.ts';
 import type { RaftState } from './state.ts';
 
-/** What a server waits for, in ticks: a follower or a candidate for its election timeout, a leader for its next heartbeat (§5.2). */
+/** A server's current timer, in ticks. A follower or candidate waits for its election timeout, and a leader for its next heartbeat (§5.2). */
 export interface TimerView {
   readonly elapsedTicks: number;
   readonly timeoutTicks: number;
@@ -29,6 +29,8 @@ export function ticksUntilDue(state: RaftState): number {
     return Math.max(1, Math.min(role.timer.timeoutTicks - role.timer.elapsedTicks, readTicks));
   }
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) return 1;
+  // A leader's deadlines are the next heartbeat, the transfer timeout, a stalled disk write, and each follower's silence reaching an election
+  // timeout.
   const silences = [...role.peers.values()]
     .map(({ ticksSinceHeard }) => electionTicks - ticksSinceHeard)
     .filter((ticks) => ticks > 0);

@@ -33,7 +33,7 @@ export function tickTransfer(state: RaftState, role: Leader): void {
   if (role.transfer.elapsedTicks >= state.options.electionTicks) role.transfer = null;
 }
 
-/** Any transfer in progress satisfies a request that names no node. */
+/** Whether a transfer to `to` is already in progress. Any transfer satisfies a request that names no node. */
 function isUnderWay({ transfer }: Leader, to: NodeId | null): boolean {
   return transfer !== null && (to === null || to === transfer.wished);
 }

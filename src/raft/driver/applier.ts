@@ -29,7 +29,7 @@ import type { Replica } from './replica.ts';
 export interface ApplyVisitor<Result> {
   /** A command of some node took effect. */
   command(node: NodeId, incarnation: Incarnation, seq: number, index: LogIndex, result: Result): void;
-  /** A node has a new incarnation, held by the process with this nonce. */
+  /** A node has a new incarnation. `nonce` identifies the process that holds it. */
   incarnationChanged(node: NodeId, incarnation: Incarnation, nonce: Nonce): void;
   versionRaised(versions: Versions): void;
 }
@@ -50,7 +50,10 @@ interface Comparable {
   readonly sessions: Sessions;
 }
 
-/** Applies committed entries to the replicated state, each command exactly once. That state consists of the sessions, the versions and the state machine. */
+/**
+ * Applies committed entries to the replicated state, each command exactly once. That state consists of the state machine, the cluster's versions, and
+ * the sessions, which record each node's last applied command.
+ */
 export class Applier<Result> {
   readonly #machine: StateMachine<Result>;
   readonly #program: Program;
@@ -102,7 +105,7 @@ export class Applier<Result> {
     return this.#bytesSinceSnapshot;
   }
 
-  /** See `StateMachine.takeConcerned`. */
+  /** Returns the nodes that have output for their clients since the last call. See `StateMachine.takeConcerned`. */
   takeConcerned(): Iterable<NodeId> {
     return this.#machine.takeConcerned?.() ?? [];
   }
@@ -123,7 +126,7 @@ export class Applier<Result> {
         break;
       case 'members':
         members = entry.payload;
-        // The first one founds the cluster; those that follow change who belongs to it.
+        // The first `members` entry founds the cluster. Later ones only change the membership.
         if (entry.index === 1) this.#machine.genesis(decodeMembers(entry.payload).genesis);
         break;
       case 'commands':
@@ -144,7 +147,7 @@ export class Applier<Result> {
     this.#bytesSinceSnapshot += recordBytes(entry.bytes.byteLength);
   }
 
-  /** The whole replicated state as of `appliedIndex`. */
+  /** Returns a point-in-time snapshot of the whole replicated state as of `appliedIndex`. */
   freeze(): FrozenReplica {
     if (this.isMidEntry)
       throw new Error(`entry ${this.appliedIndex + 1} is partly applied: no snapshot can be taken`);
@@ -165,7 +168,7 @@ export class Applier<Result> {
     this.msSinceSnapshot = 0;
   }
 
-  /** The session records how far a batch was applied, so a partly applied batch resumes like any overlapping batch. */
+  /** Applies a batch's new commands until `time` runs out. The session records how far it got, so the next call skips those commands as duplicates. */
   #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
     const batch = this.#program.batches.decode(entry.payload);
     const standing = this.#sessions.standing(batch);
@@ -268,7 +271,7 @@ export class ApplyTurn<Result> {
     this.#time = time;
   }
 
-  /** The read may be served once this index has been applied here. */
+  /** Queues a read until `index` has been applied here. */
   readReady(id: ReadId, index: LogIndex): void {
     this.#readsReady.push({ id, index, waitedTicks: 0 });
   }

@@ -25,8 +25,9 @@ interface BacklogParts {
  * Supplies the committed entries that are not applied yet. On a node that applies more slowly than the majority commits, they would fill the memory.
  * So the excess is evicted like applied entries, and read back from disk when needed. The node keeps following, voting and acknowledging.
  *
- * The backlog tracks the sessions at the end of the evicted entries, so the node can lead at once. That is impossible while a snapshot is loading. If
- * the node is elected before it has applied the entries that arrived meanwhile, it transfers leadership.
+ * A leader needs each node's last sequence number in the log (its `Session`). The backlog computes the sessions before it evicts entries, so that the
+ * node can lead at once. That is impossible while a snapshot is loading. If the node is elected before it has applied the entries that arrived
+ * meanwhile, it transfers leadership.
  */
 export class Backlog {
   readonly #parts: BacklogParts;

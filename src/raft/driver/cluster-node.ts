@@ -360,8 +360,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   /**
-   * Refuses a second process while the member of that name is connected, or the two would displace each other forever. A leader treats a long-silent
-   * member as gone, even if its connection is still open. Of two processes on copies of one folder, the later one stays.
+   * Refuses a second process while the member of that name is connected. Otherwise the two would displace each other forever. A leader treats a
+   * long-silent member as gone, even if its connection is still open. If two processes run on copies of one folder, the newer process wins.
    */
   #admitUnlessDuplicate(replica: Replica<Result>, greeting: Greeting): Admission {
     const { from, folderId } = greeting;
@@ -395,7 +395,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     );
   }
 
-  /** While the folder is empty, a peer's frame may identify this node's cluster. */
+  /** Handles a frame that arrives while the folder is empty. The frame may identify the cluster that this node is to join. */
   #takeFrameWhileFounding(from: NodeId, bytes: Uint8Array): void {
     try {
       const cluster = clusterIn(this.#parts.self, bytes);
@@ -441,6 +441,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     });
   }
 
+  /** Starts the replica. `noted` is the cluster ID stored in the folder, which is used if the log has no membership yet. */
   #run(noted: string | null, start: ReplicaStart): void {
     const { self, observer, doubt } = this.#parts;
     const run = { submitter: this.#submitter, peers: this.#peers, listener: this.#listener };

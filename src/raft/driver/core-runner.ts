@@ -23,14 +23,14 @@ type Persist = Extract<Effect, { kind: 'persist' }>;
 /** The effects that `Replica` carries out, because they need more than the disk and the network. */
 export type OtherEffect = Exclude<Effect, { kind: 'send' | 'persist' | 'commit' }>;
 
-/** Steps the core, and merges a turn's effects into one disk batch and one write per peer. */
+/** Steps the core, and merges a turn's effects into one disk batch and one write per peer. A turn is one pass over the queued inputs (see `Replica`). */
 export class CoreRunner<Result> {
   readonly #replica: Replica<Result>;
   readonly #parts: ReplicaParts<Result>;
   readonly #outbox = new Outbox();
   readonly #gathering = new PersistGathering();
   readonly #stored: StoredSends;
-  /** The last ticket passed to the store, and the last one that it confirmed. */
+  /** The last ticket passed to the store, and the last one that it confirmed. A ticket is the sequence number of a write. */
   #asked = 0;
   #confirmed = 0;
   /** Whether anything was written since the last tick. */
@@ -64,13 +64,13 @@ export class CoreRunner<Result> {
     this.#outbox.flush(this.#parts.network);
   }
 
-  /** A large command is copied several times within one turn, and no tick passes meanwhile. A leader sends heartbeats between the copies. */
+  /** Resends a leader's heartbeats if `bytes` is large. A large command is copied several times within one turn, and no tick passes meanwhile. */
   betweenCopies(bytes: number): void {
     const { core, network } = this.#parts;
     if (bytes >= LONG_COPY_BYTES && core.role === 'leader') this.#outbox.repeatHeartbeats(network, core.term);
   }
 
-  /** Drops the frames queued for this peer, which may be another server by now. */
+  /** Drops the frames queued for this peer, which may have reconnected with another data folder. */
   forget(peer: NodeId): void {
     this.#outbox.forget(peer);
     this.#stored.forget(peer);
@@ -164,7 +164,7 @@ export class CoreRunner<Result> {
         for (const { bytes } of effect.entries) this.betweenCopies(bytes.byteLength);
         return;
       case 'commit':
-        // Applied in this turn's one pass.
+        // `ApplyTurn` applies the committed entries later in this turn.
         this.#parts.observer(effect);
         return;
       case 'role-changed':
@@ -241,6 +241,7 @@ type AppendEntries = Extract<Message, { kind: 'append-entries' }>;
 
 /** Failed reads of the same entries before they count as damaged. A disk error may be transient. */
 const MAX_READ_ATTEMPTS = 4;
+/** The size at which the table of failed reads is cleared. */
 const MAX_FAILURES = 100;
 
 /**

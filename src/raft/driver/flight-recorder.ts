@@ -6,7 +6,7 @@ import { Tape, type Recorded } from './tape.ts';
 /** Changes when an earlier release could no longer read a recording. */
 export const RECORDING_FORMAT = 1;
 
-/** A stretch of a recording, with the core's state at its start, the inputs, and the resulting state. */
+/** One part of a recording. It holds the core's state at its start, the inputs, and the resulting state. */
 export interface Segment {
   /** Counted from the start of the process. A missing number was dropped. */
   readonly number: number;
@@ -27,7 +27,7 @@ export interface Recording {
   readonly segments: readonly Segment[];
 }
 
-/** The recorder keeps the newest segments, and those around the last change of term, however long ago that was. */
+/** How many segments are kept: the newest ones, and those before and after the last change of term, however long ago that was. */
 const NEWEST = 8;
 const BEFORE_CHANGE = 1;
 const AFTER_CHANGE = 2;
@@ -55,7 +55,7 @@ export class FlightRecorder {
   #stepping: Tape | null = null;
   #term = 0;
   #afterChange = AFTER_CHANGE;
-  /** The time of this turn, and whether the tape has it. */
+  /** The start time of this turn, and whether the tape has recorded it. */
   #turnMs = 0;
   #isTimeRecorded = false;
 
@@ -70,7 +70,7 @@ export class FlightRecorder {
     this.#term = core.term;
   }
 
-  /** All inputs of a turn get its time, so recording never reads the clock. */
+  /** Sets the timestamp for all inputs of this turn, so that recording never reads the clock. */
   turnBegins(atMs: number): void {
     this.#turnMs = atMs;
     this.#isTimeRecorded = false;
@@ -88,7 +88,7 @@ export class FlightRecorder {
     this.#stepping = tape;
   };
 
-  /** Records a number that the core gets from outside during a step: a random draw, or a size. */
+  /** Records and returns a number that the core gets from outside during a step, such as a random draw or a size. */
   readonly answer = (value: number): number => {
     this.#stepping?.number(value);
     return value;

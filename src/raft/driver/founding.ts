@@ -23,7 +23,7 @@ export interface NodeSelf {
   readonly nodes: readonly MemberAddresses[];
   /** True if it only joins an existing cluster, and never founds one. */
   readonly joining: boolean;
-  /** True if its folder held a cluster's log that was set aside. It then takes no part in founding another cluster. */
+  /** True if its folder held a cluster's log that was set aside (renamed and no longer used). It then takes no part in founding another cluster. */
   readonly forgotCluster: boolean;
 }
 
@@ -112,9 +112,10 @@ export function admitToFounding(self: NodeSelf, greeting: Greeting): Admission {
 }
 
 /**
- * Decides whether a node of an existing cluster admits a peer. A peer with this cluster's ID is always admitted, because it is or was a member. This
- * node may not know it yet, or it may not know that it was removed. Its folder ID determines separately whether it counts. A refusal is shown on both
- * nodes. `members` is the membership in force, or null if there is none yet.
+ * Decides whether a node of an existing cluster admits a peer. A peer with this cluster's ID is always admitted, because it is or was a member. It
+ * may have been added or removed by an entry that one of the two nodes still lacks. Whether its vote counts depends on its folder ID, and is decided
+ * elsewhere.
+ * A refusal is shown on both nodes. `members` is the membership in force, or null if there is none yet.
  */
 export function admitToCluster(
   clusterId: string,
@@ -180,11 +181,11 @@ function clusterFoundedBy(self: NodeSelf, bytes: Uint8Array): ClusterFound {
 }
 
 /**
- * Returns the frame for a peer that greeted with an empty folder. That is the first entry, if it names the peer's folder and is still in the log.
+ * Returns the frame that lets a peer with an empty folder join. That is the first entry, if it names the peer's folder and is still in the log.
  * Otherwise it is the membership, or null for a non-member.
  *
- * Without a leader nothing could fill a wiped folder, so its node gets no frame and joins no cluster. If most folders are lost, it stays free to join
- * the cluster that an operator recovers. A founder gets the frame regardless, because its vote counts.
+ * While there is no leader, a node with a wiped folder gets no frame, because no node could send it the log. If most folders are lost, it thus stays
+ * free to join the cluster that an operator recovers. A founder gets the frame even then, because its vote counts.
  */
 export function frameForEmptyNode(
   { log, commitIndex, leader }: Raft,

@@ -34,7 +34,7 @@ export type Frame =
   | { readonly kind: 'cluster'; readonly news: MembershipReport }
   | { readonly kind: 'snapshot-chunk'; readonly chunk: SnapshotChunk }
   | { readonly kind: 'snapshot-progress'; readonly progress: SnapshotProgress }
-  /** Whether the sender's disk has room for more. */
+  /** Whether the sender's disk is full. `room` means disk space here, not a chat room. */
   | { readonly kind: 'room'; readonly room: Room };
 
 /** A membership with the sender's commit index. The one with the higher index wins. */
@@ -126,7 +126,10 @@ export function encodeFrame(frame: Frame): Uint8Array {
   }
 }
 
-/** All of Raft's messages but AppendEntries are short, and none depends on the arrival of an earlier one. */
+/**
+ * Whether a frame may be sent ahead of queued ones. True for all Raft messages except AppendEntries, because they are short and independent of
+ * earlier ones.
+ */
 export const mayOvertake = (frame: Uint8Array): boolean =>
   frame[0] === TAGS.raft && !isAppendEntries(frame[1]);
 
@@ -351,13 +354,14 @@ export class Outbox {
   }
 
   /**
-   * Nothing is held back in a turn with a tick. Its heartbeat checks that the peer is alive and is answered at once, whereas the response to an
-   * AppendEntries in its place would wait for the peer's disk.
+   * Whether these frames wait for the next frame or tick. Nothing is held back in a turn with a tick, because that turn's heartbeat checks that the
+   * peer is alive. A heartbeat is answered at once, whereas an AppendEntries that replaced it would wait for the peer's disk.
    */
   #isHeldBack(to: NodeId, frames: readonly Frame[]): boolean {
     return this.#next === 'all-but-held-back' && this.#onlyPassesCommitOn(to, frames);
   }
 
+  /** Whether the only queued frame is a heartbeat that differs from the last one at most in its commit index. */
   #onlyPassesCommitOn(to: NodeId, [first, second]: readonly Frame[]): boolean {
     if (second !== undefined || first?.kind !== 'raft' || first.message.kind !== 'heartbeat') return false;
     const told = this.#lastHeartbeats.get(to);
@@ -378,7 +382,7 @@ function supersedes(newer: Message, older: Message): boolean {
   );
 }
 
-/** All entries of a term come from one log, so two messages with the same first entry and the same count hold the same entries. */
+/** Whether two messages are equal. All entries of a term come from one log, so comparing the first entry and the count is enough. */
 function isSameAppend(one: AppendEntries, other: AppendEntries): boolean {
   return (
     one.term === other.term &&

@@ -39,6 +39,7 @@ export class LeaderDuties<Result> {
   #lagging: readonly NodeId[] = [];
   #proposalRefusal: ProposalRefusal | null = null;
   #changeRefusal: ChangeRefusal | null = null;
+  /** The operator's `raise-version` request whose entry has not been applied yet. */
   #raising: { readonly writes: number; readonly done: AdminDone } | null = null;
   #ticksToHandOver = 0;
   /** How long this leader has been unable to accept commands, because its state machine is loading or far behind. */
@@ -162,6 +163,7 @@ export class LeaderDuties<Result> {
     this.#proposalRefusal = null;
     const awaited = from.size === 1 && from.has(this.#parts.id) ? 'here' : 'anywhere';
     this.#runner.step({ kind: 'propose', proposals, awaited });
+    // `step` may have set this field through `proposalRefused`, which the type checker cannot see.
     const refusal = this.#proposalRefusal as ProposalRefusal | null;
     if (refusal === null) {
       this.#intake?.appended();
@@ -219,7 +221,7 @@ export class LeaderDuties<Result> {
       this.#parts.observer({ kind: 'node-silent', node });
   }
 
-  /** Ends the sessions of nodes that are no longer members, and with them the connections of their clients. */
+  /** Ends the incarnations of nodes that are no longer members, which also ends their clients' connections. */
   #endNonMembers(intake: LeaderIntake): void {
     const { core } = this.#parts;
     if (!core.membershipCommitted) return;
@@ -228,6 +230,7 @@ export class LeaderDuties<Result> {
       if (!members.has(node)) this.#endIncarnation(node, intake);
   }
 
+  /** Proposes the next membership change that the policy chooses, if any. Called on every tick. */
   #changeMembers(policy: MembershipPolicy): void {
     const { core, id, folderId, peers } = this.#parts;
     const members = this.#members.inForce;
@@ -238,6 +241,7 @@ export class LeaderDuties<Result> {
       this.#lagging = [];
       return;
     }
+    // First send the log to voters that came back with a new folder. They are "guests" until they have copied it (see `NewFolders`).
     const folders = new Map<NodeId, string>([[id, folderId]]);
     for (const [peer, greeting] of peers.greetings) folders.set(peer, greeting.folderId);
     const matchesOf = (some: typeof core.peers) => new Map(some.map((peer) => [peer.id, peer.matchIndex]));
@@ -267,7 +271,7 @@ export class LeaderDuties<Result> {
     else policy.refused(refusal);
   }
 
-  /** Before a sole voter adds another, its folder must record that it no longer votes alone. See `rememberVoters`. */
+  /** Whether the change may be proposed. Before a sole voter adds another, its folder must record that it no longer votes alone. See `rememberVoters`. */
   #mayGrow(now: MembersPayload, wanted: MembersPayload): boolean {
     const voters = votersOf(wanted);
     if (votersOf(now).length > 1 || voters.length === 1) return true;
@@ -304,7 +308,10 @@ export class LeaderDuties<Result> {
     return members.every(isSettled);
   }
 
-  /** Counts this turn's accepted bytes too, because all nodes may send their windows at once. One batch always fits, however low the limit. */
+  /**
+   * Whether the batch would exceed `maxUncommittedBytes`. This turn's accepted bytes count too, because all nodes may send at once. One batch always
+   * fits, however low the limit.
+   */
   #isFullWith(intake: LeaderIntake, { payload }: CommandBatch): boolean {
     const { core, settings } = this.#parts;
     const before = core.uncommittedBytes + intake.gatheredBytes;

@@ -26,7 +26,7 @@ interface Gathered {
  * retries do not grow the log. A duplicate that slips through has no effect when applied. One instance lasts for one leadership.
  */
 export class LeaderIntake {
-  /** Each node's session, including the payloads that are not appended yet. */
+  /** Each node's session (its incarnation and last sequence number), including the payloads that are not appended yet. */
   #sessions: Sessions;
   /** Each node's session at the end of the log. */
   #inLog: Sessions;
@@ -125,7 +125,7 @@ export class LeaderIntake {
 
 /** How long a node has been silent, and how long its log has been stalled. */
 interface Watched {
-  /** Ticks since its last message that shows that it is serving. */
+  /** Ticks since its last message other than a pre-vote. */
   ticksUnheard: number;
   /** Ticks since its log last grew, while it is behind the commit index. */
   ticksStanding: number;

@@ -151,11 +151,11 @@ export interface ClusterNodeParts<Result> {
   readonly random: Random;
   /** Generates IDs. Unlike the values of `random`, these must be unique. */
   readonly randomBytes: (count: number) => Uint8Array;
-  /** Durably stores the cluster ID in the folder. Called once the log's first record of it is durable. */
+  /** Durably stores the cluster ID in the folder. Called once the log's first record is durable. */
   readonly rememberCluster: (clusterId: string) => void;
   /**
-   * Durably stores the voters in the folder, if there is space. A sole voter may continue from a log that has lost its tail. Without this callback,
-   * the folder takes the voters from its log.
+   * Durably stores the voters' names in the folder, if there is space. They are needed at startup, because only a sole voter may continue from a log
+   * that has lost its tail. Without this callback, the folder takes the voters from its log.
    */
   readonly rememberVoters?: (voters: readonly NodeId[]) => 'noted' | 'no-room';
   /**
@@ -193,7 +193,7 @@ export type ReplicaStore = Pick<
   'append' | 'dropUpTo' | 'markEnd' | 'readEntries' | 'roomBytes' | 'reserveBytes' | 'lacks'
 >;
 
-/** What all parts of a replica share. */
+/** The dependencies that the components of a `Replica` share. */
 export interface ReplicaParts<Result> extends Pick<
   ClusterNodeParts<Result>,
   | 'store'

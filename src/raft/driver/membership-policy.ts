@@ -79,6 +79,7 @@ export class MembershipPolicy {
   #underWay: PendingRequest | null = null;
   /** The request whose change `tick` returned last. */
   #asked: PendingRequest | null = null;
+  /** Ticks until the next proposal, after a refusal. */
   #holdTicks = 0;
   /** The moved members and their addresses as one string, and for how many ticks that has been unchanged. */
   #moved = { who: '', ticks: 0 };
@@ -155,6 +156,7 @@ export class MembershipPolicy {
     settled?.done({ kind: 'done', what: successMessage(settled.wish) });
   }
 
+  /** Returns the membership for the oldest valid request. Refuses the invalid requests before it. */
   #requested({ members }: PolicyFacts): MembersPayload | null {
     for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
       const change = changeFor(first.wish, members);

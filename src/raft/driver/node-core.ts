@@ -28,9 +28,10 @@ interface NodeCoreOptions extends RaftOptions {
 }
 
 /**
- * Wraps the Raft core, and translates between node names and the core's servers. A server is a name plus a data folder, because its promises are on
- * its disk. A node that comes back with another folder is a new server that has promised nothing. The driver, the network and people use only names.
- * Messages for a folder that is no longer connected are dropped.
+ * Wraps the Raft core, and translates between node names and the core's server IDs. A server ID is a node name plus a data folder ID, because a
+ * server's votes and acknowledgements are stored in its folder. A node that comes back with another folder is a new server, which has neither voted
+ * nor acknowledged anything.
+ * The driver, the network and operators use only names. Messages for a folder that is no longer connected are dropped.
  */
 export class NodeCore extends Raft {
   readonly #folders: PeerFolders;
@@ -112,6 +113,7 @@ export class NodeCore extends Raft {
     return super.guests.map(withName);
   }
 
+  /** Replaces the node names in an input with server IDs. */
   #withServers(input: Input): Input {
     switch (input.kind) {
       case 'receive':
@@ -148,7 +150,10 @@ export class NodeCore extends Raft {
     }
   }
 
-  /** Cancels a snapshot for a server whose node is connected with another folder. The core asks again when that server responds. */
+  /**
+   * Cancels a snapshot transfer to a server whose node is now connected with another folder, and returns whether it did. The core retries when that
+   * server responds.
+   */
   #cancelIfStale(effect: Effect): boolean {
     if (effect.kind !== 'send-snapshot' || this.#isHere(effect.to)) return false;
     super.step({ kind: 'snapshot-not-sent', to: effect.to });
@@ -156,12 +161,13 @@ export class NodeCore extends Raft {
     return true;
   }
 
-  /** False only if the node is connected with another folder. A disconnected node is assumed to still have this one. */
+  /** Whether the server's node still uses this folder. A disconnected node is assumed to do so. */
   #isHere(server: NodeId): boolean {
     const here = this.#outgoingServer(nodeOf(server));
     return here === null || here === server;
   }
 
+  /** Replaces the server IDs in an effect with node names. Drops a message to a folder that is no longer connected. */
   #withNames(effect: Effect): readonly Effect[] {
     switch (effect.kind) {
       case 'send':
@@ -190,7 +196,7 @@ export class NodeCore extends Raft {
     return { term: super.term, leader: super.leader, log: super.log };
   }
 
-  /** The server to which the log is sent under this name. */
+  /** Returns the server to which the leader sends the log under this node name. */
   #follower(node: NodeId): NodeId {
     const here = this.#outgoingServer(node);
     return here !== null && [...super.guests, ...super.peers].some(({ id }) => id === here)
@@ -218,7 +224,7 @@ const serversIn = ({ members }: Membership): Membership => ({
   members: members.map(({ id, folderId, role }) => ({ id: serverOf(id, folderId), folderId, role })),
 });
 
-/** Builds a server ID such as `n1@0c1f…`, which votes name, also on disk. Earlier releases wrote only the name, which now matches no server. */
+/** Builds a server ID such as `n1@0c1f…`. Votes store this ID, also on disk. Earlier releases stored only the name, which now matches no server. */
 const serverOf = (node: NodeId, folderId: string): NodeId => nodeId(`${node}@${folderId}`);
 
 /** Cache for `nodeOf`. There are few servers, and every message needs lookups. */
@@ -254,9 +260,9 @@ interface TermView {
 }
 
 /**
- * Detects two leaders of one term. A term has one leader (§5.2), so an index and a term identify an entry (§5.3), but only if no disk loses a vote. A
- * lost vote can elect two leaders, whose different entries Raft would treat as equal. So each term's no-op names its leader. A server that holds
- * another leader's entries stops, because its log is not the cluster's.
+ * Detects two leaders of one term. Raft relies on one leader per term (§5.2), so that an index and a term identify an entry (§5.3). A disk that loses
+ * a vote can cause two leaders, whose different entries Raft would treat as equal.
+ * To detect that, each term's no-op names its leader. A server that holds another leader's entries stops, because its log is not the cluster's.
  */
 class TermLeaders {
   #log: LogView | null = null;
@@ -288,9 +294,9 @@ class TermLeaders {
   }
 
   /**
-   * Whether the core should receive this message. While this server has a leader, possibly itself, it ignores any other leader of that term.
-   * Check-quorum then deposes the leader that too few follow. After that, throws `DifferentHistoryError` if this server's entries of that term are
-   * not the cluster's.
+   * Whether the core should receive this message. While this server has a leader, possibly itself, it ignores any other leader of that term. The
+   * leader without a majority then steps down through check-quorum.
+   * Once this server has no leader, throws `DifferentHistoryError` if its entries of that term came from another leader than the sender.
    */
   heeds(from: NodeId, message: Message, { term, leader, log }: TermView): boolean {
     if (message.kind !== 'append-entries' && message.kind !== 'heartbeat' && message.kind !== 'timeout-now')

@@ -18,7 +18,7 @@ export type RaftEvent =
   | Extract<Effect, { kind: 'role-changed' | 'persist' | 'commit' }>
   /** The membership in force changed, or was committed. */
   | Extract<Effect, { kind: 'membership-changed' }>
-  /** The cluster began or ceased to recognize this node's folder. `readmitted` or `recovering` follows. */
+  /** The cluster has started or stopped recognizing this node's data folder. `readmitted` or `recovering` follows. */
   | { readonly kind: 'standing-changed'; readonly standing: Standing }
   | { readonly kind: 'sent'; readonly to: NodeId; readonly message: Message }
   | { readonly kind: 'received'; readonly from: NodeId; readonly message: Message }

@@ -10,6 +10,7 @@ export class PassedTicks {
   /** Null if the driver is called for every tick. */
   readonly #tickMs: number | null;
   #countedUpToMs: number;
+  /** The number of ticks from the last counted tick to the planned wake-up. */
   #planned = 1;
 
   constructor(tickMs: number | undefined, nowMs: number) {

@@ -114,7 +114,7 @@ declare const nonceBrand: unique symbol;
 /** 8 random bytes in hex that uniquely identify one process of a node. */
 export type Nonce = string & { readonly [nonceBrand]: true };
 
-/** The nonce of no process. The last incarnation has ended, and no new one has begun. */
+/** The nonce that marks an ended incarnation. It belongs to no process, and stays until the node's next incarnation begins. */
 export const ENDED = '0000000000000000' as Nonce;
 
 export function nonceOf(bytes: Uint8Array): Nonce {
@@ -150,7 +150,7 @@ export interface BatchFormat {
   decode(payload: Uint8Array): CommandBatch;
 }
 
-/** Starts an incarnation with the process's own `nonce`, or ends one with `ENDED`. A compare-and-set on `replaces`. */
+/** Starts an incarnation with the process's own `nonce`, or ends one with `ENDED`. It takes effect only if `replaces` is the node's current incarnation. */
 export interface IncarnationPayload {
   readonly node: NodeId;
   readonly replaces: Incarnation;
@@ -365,7 +365,7 @@ export function assertReadable({ reads, behaviour }: Program, inForce: Versions)
   );
 }
 
-/** `version 1`, `versions 1 to 3`. */
+/** Formats a range as `version 1` or `versions 1 to 3`. */
 export function formatRange({ lowest, highest }: VersionRange): string {
   return lowest === highest ? `version ${lowest}` : `versions ${lowest} to ${highest}`;
 }

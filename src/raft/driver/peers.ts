@@ -162,10 +162,12 @@ export class Peers implements PeerFolders {
     this.#short.delete(peer);
   }
 
+  /** Returns the folder ID on the peer's incoming connection. */
   speaking(peer: NodeId): string | undefined {
     return this.#incomingFolders.get(peer);
   }
 
+  /** Returns the folder ID on the outgoing connection to the peer. */
   listening(peer: NodeId): string | undefined {
     return this.#greetings.get(peer)?.folderId;
   }
@@ -274,8 +276,8 @@ export class MembershipNotifier<Result> {
   }
 
   /**
-   * True if this node was removed, so its commands and reads will never be answered. A node that joins or rejoins first sees older memberships
-   * without it. It is not left out, because it was never a member or has a leader.
+   * True if this node was removed, so its commands and reads will never be answered. A node that joins or rejoins first copies older memberships that
+   * lack it. That does not count, because such a node was never a member or has a leader.
    */
   get isLeftOut(): boolean {
     const { core, applier } = this.#parts;
@@ -283,7 +285,10 @@ export class MembershipNotifier<Result> {
     return core.leader === null && this.#wasMember && hasAll && this.isRemoved;
   }
 
-  /** Explains why this node does not vote. A joining node copies older memberships without it, but has a leader, so it does not count as removed. */
+  /**
+   * This node's voting status, as input for `whyRecovering`. A joining node copies older memberships that lack it, but has a leader, so it does not
+   * count as removed.
+   */
   get ownPlace(): { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean } {
     const { core, id } = this.#parts;
     const own = this.#members.inForce?.members.find((member) => member.id === id);
@@ -314,6 +319,7 @@ export class MembershipNotifier<Result> {
     });
   }
 
+  /** Handles a peer's membership report. Ignores it unless the peer's commit index is ahead of this node's. */
   heard(from: NodeId, { commitIndex, members }: MembershipReport): void {
     const { core, observer } = this.#parts;
     if (commitIndex <= core.commitIndex) return;
@@ -447,8 +453,8 @@ export class DiskSpace<Result> {
   }
 
   /**
-   * A node with a full disk accepts commands only from before the leader's term. They precede the leader's no-op, and no read is answered until that
-   * is committed (§8). They go into the rest of the last segment while it has space.
+   * Whether the entry can be stored, and if so reserves its space. A node with a full disk accepts commands only from before the leader's term. They
+   * precede the leader's no-op, and no read is answered until that is committed (§8). They go into the rest of the last segment while it has space.
    */
   #fits({ kind, index, term, bytes: { byteLength } }: Entry, leaderTerm: Term): boolean {
     if (kind !== 'commands' || this.take(byteLength) === 'taken') return true;

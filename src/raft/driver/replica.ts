@@ -13,7 +13,7 @@ import { OwnSession, type LeaderMessage } from './sessions.ts';
 import type { ReplicaInput, ReplicaParts } from './make-replica.ts';
 import { Snapshots } from './snapshots.ts';
 
-/** A leader that is silent for this share of the shortest election timeout is late. It sends at least three heartbeats per timeout. */
+/** A leader counts as late after this fraction of the shortest election timeout without a message. It sends at least three heartbeats per timeout. */
 const ON_TIME_SHARE = 2 / 3;
 
 /**
@@ -26,7 +26,7 @@ export class Replica<Result> {
   #inbox: ReplicaInput[] = [];
   #leader: NodeId | null = null;
   #stopping: Stopping | null = null;
-  /** The standing last reported to the observer. */
+  /** The voting status last reported to the observer. */
   #standing: Standing;
   /** Whether a tick has passed in this turn. */
   #hasTicked = false;
@@ -69,7 +69,7 @@ export class Replica<Result> {
 
   /**
    * Ticks until the next possible work. The process may sleep until then, and deliver the elapsed ticks together. A follower whose leader is late
-   * asks for every single tick, so it counts the leader's silence only while it is awake itself.
+   * wakes for every tick, so that it counts the leader's silence only while it is running itself.
    */
   get ticksUntilDue(): number {
     if (this.#needsNextTick) return 1;
@@ -85,7 +85,7 @@ export class Replica<Result> {
     this.#parts.schedule();
   }
 
-  /** Called on a new connection to this peer. Discards what was held back for the old one, which may have led to another server. */
+  /** Called on a new connection to this peer. Discards the frames queued for the old one, because the peer may have another data folder now. */
   connected(peer: NodeId): void {
     this.runner.forget(peer);
     this.give({ kind: 'peer-connected', peer });
@@ -156,7 +156,10 @@ export class Replica<Result> {
     );
   }
 
-  /** Marks the log's end only in turns with a tick. Usually the next batch is written before that, and carries the mark more cheaply. */
+  /**
+   * Records on disk how far the log is durable (the "mark"), but only in turns with a tick. Usually the next batch is written sooner, and includes
+   * the mark more cheaply.
+   */
   #markEnd(): void {
     if (!this.#hasTicked) return;
     this.#hasTicked = false;
@@ -281,6 +284,7 @@ export class Replica<Result> {
     }
   }
 
+  /** Passes a Raft message to the core, without the entries that do not fit on disk. Frees the memory of entries that were not appended. */
   #takeMessage(from: NodeId, received: Message): void {
     const message = this.room.fitting(received);
     if (message !== null) this.runner.step({ kind: 'receive', from, message });
@@ -337,13 +341,13 @@ export class Replica<Result> {
     }
   }
 
-  /** Stores the voters in the folder. A sole voter keeps its identity whatever its disk has lost, or no node would be left to lead. */
+  /** Stores the voters' names in the folder. A sole voter must keep its identity even after data loss, or no node would be left to lead. */
   #noteVoters(membership: Membership): void {
     const voters = votersOf(membership);
     if (voters.length > 0) this.#parts.rememberVoters?.(voters);
   }
 
-  /** Reports a change of standing, which is whether the cluster recognizes this node's folder. */
+  /** Reports to the observer when the cluster starts or stops recognizing this node's folder. */
   #reportStanding(): void {
     const { standing } = this.#core;
     if (standing === this.#standing) return;

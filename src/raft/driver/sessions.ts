@@ -9,7 +9,10 @@ import type { Submitter } from './submitter.ts';
 
 /** The replicated record of one node that makes each of its commands take effect exactly once. */
 export interface Session {
-  /** Increases by one when a new process of the node starts, and when the other nodes end its incarnation. 0 before the first. */
+  /**
+   * The number of the node's current run. It increases by one when a new process of the node starts, and when the other nodes end its incarnation. 0
+   * before the first.
+   */
   readonly incarnation: Incarnation;
   /** The random nonce of the process that holds the incarnation, or `ENDED`. */
   readonly nonce: Nonce;
@@ -224,7 +227,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#reportChange(change, incarnation);
   }
 
-  /** Called for every applied command. Notifies the submitting node at once, and reports this node's own results to the listener. */
+  /** Called for every applied command. Marks the submitting node to be sent the commit index at once, and reports this node's own results to the listener. */
   command(node: NodeId, incarnation: Incarnation, seq: number, index: LogIndex, result: Result): void {
     this.#replica.runner.concern(node);
     if (node !== this.#id || incarnation !== this.#own.current) return;
@@ -319,7 +322,7 @@ class OwnIncarnation {
     return 'ended';
   }
 
-  /** Called with this node's incarnation in an installed snapshot. The changes before the snapshot were not observed. */
+  /** Updates the state from this node's incarnation in an installed snapshot. This process did not observe the changes that the snapshot covers. */
   jumpedTo(incarnation: Incarnation, nonce: Nonce): OwnChange | 'still-ours' {
     const { current } = this;
     if (nonce === this.#nonce) return current === null ? this.changed(incarnation, nonce) : 'still-ours';

@@ -12,7 +12,7 @@ import { describeValue } from '../../base/arguments.ts';
 /** Bytes of snapshot pieces produced per turn, if time allows. With one piece per turn, the turns would cost more than the pieces. */
 const WRITE_BYTES = 256 * 1024;
 
-/** The replicated state at one moment, in pieces. The driver's `SnapshotHead` comes first. */
+/** The replicated state at one moment, as a sequence of byte chunks ("pieces"). The driver's `SnapshotHead` comes first. */
 export interface FrozenReplica {
   readonly meta: SnapshotMeta;
   readonly pieces: Iterator<Uint8Array, undefined>;
@@ -163,7 +163,7 @@ interface Loading {
   head: SnapshotHead | null;
   /** Pieces that wait to be processed. */
   waiting: Uint8Array[];
-  /** The result of the following read. Null `pieces` without an error mean the end of the file. */
+  /** The result of the read-ahead, or null while it is pending. Null `pieces` without an error mean the end of the file. */
   arrived: { readonly error: Error | null; readonly pieces: readonly Uint8Array[] | null } | null;
 }
 
@@ -236,7 +236,7 @@ export class SnapshotLoader<Result> {
     } while (this.#parts.time.mayDoMore);
   }
 
-  /** Runs at least one step of `restore.derive`, and more while the turn has time. */
+  /** Runs at least one step of `restore.derive`, and more while the turn has time. That is the work after the last piece, such as building indexes. */
   #derive({ head, restore }: Loading): 'more' | 'done' {
     if (head === null) return 'done';
     while (restore.derive?.() === 'more') {
@@ -247,7 +247,10 @@ export class SnapshotLoader<Result> {
     return 'done';
   }
 
-  /** Checks the versions before the state machine gets any piece, because it could misread a later release's data. */
+  /**
+   * Parses a piece of the head, and returns the head once it is complete. Checks the versions first, because the state machine could misread a later
+   * release's data.
+   */
   #readHead({ headReader }: Loading, piece: Uint8Array): SnapshotHead | null {
     const { versions, whole } = headReader.add(piece);
     assertReadable(this.#parts.program, versions);
@@ -355,8 +358,8 @@ const isCount = (value: unknown): value is number => Number.isSafeInteger(value)
 const isNonce = (value: unknown): value is Nonce => typeof value === 'string' && NONCE.test(value);
 
 /*
- * A state machine yields pieces of any size, but a stored piece has at most 64 KiB. A larger piece is stored as an announcement of its length,
- * followed by its parts. So is a piece that itself looks like an announcement. All other pieces are stored unchanged, as in earlier releases.
+ * A state machine yields pieces of any size, but a stored piece has at most 64 KiB. A larger piece is stored as a header with its length, followed by
+ * its parts. A piece that happens to look like such a header is stored that way too. All other pieces are stored unchanged, as in earlier releases.
  */
 const MARK = new TextEncoder().encode('conclave: parts\n');
 const ANNOUNCEMENT_BYTES = MARK.byteLength + 8;

@@ -92,7 +92,7 @@ export class SnapshotOutbox {
     this.#parts.schedule();
   }
 
-  /** `caughtUp` returns whether a follower has all committed entries. Due resends are sent by the `turn` that processes this tick. */
+  /** Advances the timers. `caughtUp` returns whether a follower has all committed entries. Due resends are sent by the `turn` that processes this tick. */
   tick(caughtUp: (peer: NodeId) => boolean): void {
     for (const { sender } of this.#transfers.values()) sender.tick();
     for (const [peer, ticks] of this.#arrived) {
@@ -290,7 +290,7 @@ export class SnapshotReceiver {
   /** The last complete snapshot, whose chunks may arrive again. */
   #whole: StoredSnapshot | null = null;
   #idleTicks = 0;
-  /** Ticks since the disk refused a snapshot; null once another may be begun. */
+  /** Ticks since a snapshot could not be stored. Null once another transfer may start. */
   #ticksSinceFailure: number | null = null;
   /** The last failure, which is reported once however often it repeats. Null after a success. */
   #failure: DiskErrorCode | null = null;
@@ -303,6 +303,7 @@ export class SnapshotReceiver {
     return this.#partial !== null;
   }
 
+  /** Handles a chunk from the leader. The numbered rules in this class are those of Figure 13. */
   chunk(from: NodeId, chunk: SnapshotChunk, current: TermView): void {
     const { file } = chunk;
     // Rule 1: reply immediately if term < currentTerm. The reply shows the sender that it is no longer the leader.

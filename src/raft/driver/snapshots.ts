@@ -32,7 +32,7 @@ export class Snapshots<Result> {
   #requests: AdminDone[] = [];
   /** A stored snapshot that turned out to be damaged. It no longer matters once there is a newer one. */
   #damaged: StoredSnapshot | null = null;
-  /** Entries up to here cannot all be read back from the log. */
+  /** Some entry up to this index cannot be read back from the log on disk. */
   #unreadableLogAt: LogIndex | null = null;
   /** After a failed snapshot, the ticks until the retry, which does not wait for the usual thresholds. */
   #ticksToRetry: number | null = null;
@@ -89,7 +89,7 @@ export class Snapshots<Result> {
     return this.#loader.isBusy;
   }
 
-  /** A snapshot is being taken or loaded, so a state other than the current one is in use. */
+  /** True while a snapshot is being taken or loaded, so that a state other than the current one is in use. */
   get isBusy(): boolean {
     return this.#taker.isBusy || this.#loader.isBusy;
   }
@@ -106,8 +106,9 @@ export class Snapshots<Result> {
   }
 
   /**
-   * Called when an entry up to `upTo`, which a follower needs, cannot be read from disk. Its effect is in this node's state. Once a snapshot covers
-   * it, the log is dropped up to there, and the follower is sent the snapshot.
+   * Replaces an unreadable part of the log with a snapshot. Called when a follower needs an entry up to `upTo` that cannot be read from disk. This
+   * node's state includes the entry's effect. Once a snapshot covers the entry, the log is dropped up to there, and the follower is sent the
+   * snapshot.
    */
   standInForLog(upTo: LogIndex): void {
     const { core, snapshots, observer, schedule } = this.#parts;

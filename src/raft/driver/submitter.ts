@@ -189,6 +189,7 @@ export class Submitter {
     return format.encode(this.#node, this.#incarnation, firstSeq, pieces.commands, pieces.finish());
   }
 
+  /** Moves the oldest waiting command into the window, which gives it a sequence number. Returns undefined if none waits or the window is full. */
   #number(): KeptCommand | undefined {
     if (this.#window.length >= this.#limits.windowCommands) return undefined;
     if (this.#windowBytes >= this.#limits.waitingBytes) return undefined;
@@ -218,7 +219,10 @@ const OPEN_BATCHES = 1;
 /** This many commands are sent without waiting. They justify a batch's cost, and the nodes process them while the last batch is synced. */
 const ENOUGH_COMMANDS = 128;
 
-/** `gather` waits until a batch is applied or more commands arrive. `next-input` waits for one more input of any kind. */
+/**
+ * Whether to send a batch. `go` sends now. `gather` waits until a batch is applied or more commands arrive. `next-input` waits for one more input of
+ * any kind.
+ */
 type Pace = 'go' | 'gather' | 'next-input';
 
 export interface BatchLimits {
@@ -243,7 +247,7 @@ export class BatchPacing {
   readonly #limits: BatchLimits;
   /** The batches in flight. */
   #open: OpenBatch[] = [];
-  /** The commands expected soon, which are those waiting plus one per command of the last batch. 0 after waiting for them once. */
+  /** How many commands the next batch is expected to have: those waiting, plus one per command of the last batch. Reset to 0 after waiting for them once. */
   #expected = 0;
 
   constructor(limits: BatchLimits) {
@@ -315,7 +319,7 @@ export class CommandPool {
   #slab = newSlab(SLAB_BYTES);
   #used = 0;
 
-  /** Copies the bytes. */
+  /** Copies a command into the current slab, after its length. */
   keep(id: SubmissionId, command: Uint8Array): KeptCommand {
     const from = this.#allocate(LENGTH_BYTES + command.length);
     const slab = this.#slab;

@@ -4,9 +4,9 @@ import type { Membership, ReadMembership } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
 
 /**
- * The core's inputs encoded as numbers, because thousands of long-lived objects would make garbage collection the main cost. Any other value is a
- * "word", encoded as -1 minus its index in `words`. Each input begins with a word. The numbers between an input and the next word are those that the
- * core read from outside during that step.
+ * The core's inputs encoded as numbers, because thousands of long-lived objects would make garbage collection the main cost. A value that is not a
+ * number is called a "word". It is stored once in `words`, and encoded as -1 minus its index there.
+ * Each input begins with a word. The numbers between an input and the next word are those that the core read from outside during that step.
  */
 export interface Recorded {
   readonly numbers: readonly number[];
@@ -33,11 +33,11 @@ const FIELDS: Fields = {
 
 const TIME = 'time';
 const LENGTH = 16_384;
-/** Usually enough for one step. A tape grows for a step that needs more. */
+/** The free slots at which a tape counts as full. They are usually enough for one step, and a tape grows if they are not. */
 const MARGIN = 1_024;
 const NO_BYTES = new Uint8Array();
 
-/** Reads the payloads that `TapeReader` makes. */
+/** Decodes the `members` payloads that `TapeReader` produces. */
 export const readRecordedMembership: ReadMembership = (payload) =>
   payload.length === 0 ? { members: [] } : (JSON.parse(new TextDecoder().decode(payload)) as Membership);
 
@@ -161,7 +161,7 @@ export class TapeReader {
     return this.#atMs;
   }
 
-  /** The next number that the core read from outside. */
+  /** Returns the next recorded number. */
   number(): number {
     const value = this.#recorded.numbers[this.#place] ?? -1;
     if (value < 0) throw new Error('the core asked for more numbers than were recorded');

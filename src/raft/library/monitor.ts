@@ -7,10 +7,10 @@ export interface ReplicaCounters {
   readonly leaderChanges: number;
   /** Elections in which it was a candidate. */
   readonly elections: number;
-  /** Raft messages. */
+  /** Raft messages sent and received. */
   readonly messagesSent: number;
   readonly messagesReceived: number;
-  /** An entry holds one or more commands. */
+  /** Log entries applied. An entry holds one or more commands. */
   readonly entriesApplied: number;
   /** Synced writes to the log, and the milliseconds that they took together. */
   readonly diskWrites: number;
@@ -58,7 +58,10 @@ export class Monitor {
     this.#hasEnded = true;
   }
 
-  /** The listener is called after the turn, so that neither its calls nor its errors happen inside the replica. */
+  /**
+   * Reports a warning, unless it repeats the last one with this code. The listener runs after the turn, so that neither its calls nor its errors
+   * happen inside the replica.
+   */
   warn(code: ReplicaWarning['code'], message: string): void {
     if (this.#hasEnded || this.#warned.get(code) === message) return;
     this.#warned.set(code, message);

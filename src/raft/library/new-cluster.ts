@@ -49,6 +49,7 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
   // Without a trailing slash, which would put the new folder inside the old one.
   const folder = resolve(options.folder);
   if (!existsSync(folder)) throw new ReplicaOptionsError(`There is no folder ${folder} to recover from.`);
+  // Throws if a process still uses the folder.
   lockFolder(folder).release();
   const fresh = `${folder}.recovered`;
   if (existsSync(fresh))

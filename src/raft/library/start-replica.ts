@@ -127,6 +127,7 @@ export function startReplica<Result>(options: ReplicaOptions<Result>): Promise<R
   return startOn(THIS_PROCESS, options);
 }
 
+/** Starts a replica on the given platform, which is either this process or a simulation. */
 export async function startOn<Result>(
   platform: Platform,
   options: ReplicaOptions<Result>,
@@ -206,6 +207,7 @@ function partsOf<Result>(
   };
 }
 
+/** Connects a `ClusterNode` to its folder, network and timers, and returns the replica's public interface. */
 async function run<Result>(
   platform: Platform,
   options: ReplicaOptions<Result>,
@@ -310,7 +312,7 @@ async function run<Result>(
 /** `drained()` resolves at or below this pressure. */
 const DRAINED = 0.5;
 
-/** Callers that wait until a queue is half empty. */
+/** Implements `drained()`, which waits until the command queue is at most half full. */
 class Drain {
   readonly #pressure: () => number;
   #waiting: (() => void)[] = [];

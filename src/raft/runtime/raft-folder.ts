@@ -48,13 +48,13 @@ import { SnapshotFolder } from '../storage/snapshot-folder.ts';
 export interface RaftFolder extends OpenedFolder {
   /** The newest membership that the folder knows, committed or not; null if it knows none. */
   readonly members: MembersPayload | null;
-  /** Counts the files that are currently set aside. */
+  /** Counts the files that are set aside, which means renamed to `aside-…` after damage was found. */
   aside(): AsideFiles;
   /** Checks that the folder is in place, rewrites it if it was removed, and retries writes that lacked space. Call it about once a second. */
   tend(): void;
   /** Whether the folder is missing from its path. Data written now may be lost when the process ends. */
   isGone(): boolean;
-  /** See `ClusterNodeParts`. */
+  /** Stores a recording of the core in the folder. See `ClusterNodeParts.keepRecording`. */
   readonly keepRecording?: (json: string) => string | null;
   /** Closes the files and releases the lock. The log's remaining operations are refused without calling `onFailure`. */
   close(): Promise<void>;
@@ -106,7 +106,7 @@ export async function openRaftFolder(
   }
 }
 
-/** A node that fails at every start keeps its first two recordings and its latest. */
+/** Writes a recording, and returns its path or null. A node that fails at every start keeps its first two recordings and its latest. */
 function writeRecording(folder: string, json: string): string | null {
   const fileOf = (number: number): string => join(folder, `recording-${number}.json`);
   const file = [1, 2].map(fileOf).find((path) => !existsSync(path)) ?? fileOf(3);
@@ -139,6 +139,7 @@ interface FolderMonitorOptions {
 /** Monitors a data folder while it is in use, and reports each change of its state once. */
 class FolderMonitor {
   readonly #options: FolderMonitorOptions;
+  /** The message of the current `folder-gone` alarm, or null while the folder is present. */
   #told: string | null = null;
 
   constructor(options: FolderMonitorOptions) {
@@ -181,7 +182,7 @@ class FolderMonitor {
     this.#options.onAlarm({ code: 'folder-there-again', about: 'folder', state: 'over', message });
   }
 
-  /** Reports a failure and returns null if another process now writes there. Continuing would damage the data of both. */
+  /** Returns the folder's state. If another process now writes there, reports a failure and returns null, because continuing would damage the data of both. */
   #look(): FolderState | null {
     try {
       return this.#options.disk.look();
@@ -268,7 +269,7 @@ export interface SavedState {
 /** An unlimited time budget, because there is no other work to yield to. */
 const UNLIMITED_TIME = { mayDoMore: true } as const;
 
-/** For commands that are applied without a caller. */
+/** A visitor that discards all results, for applying entries without a running node. */
 export const IGNORE_RESULTS: ApplyVisitor<unknown> = {
   command: () => undefined,
   incarnationChanged: () => undefined,

@@ -72,7 +72,10 @@ export class Ticker {
 /** How long `scheduleLater` waits for an input, at most. */
 const LATER_MS = 1;
 
-/** Schedules turns. Any number of requests lead to one turn, which runs after the inputs that are already waiting. */
+/**
+ * Schedules turns, in which a node processes its queued inputs. Any number of requests lead to one turn, which runs after the inputs that are already
+ * waiting.
+ */
 export class Turns {
   readonly #turn: () => void;
   #asked: NodeJS.Immediate | null = null;

@@ -8,7 +8,7 @@ import { majorityOf } from '../core/quorum.ts';
 import { isSnapshotFileName } from './snapshot-file.ts';
 import type { FolderOptions } from './open-folder.ts';
 
-/** `format` and `check` keep their meaning in all future formats, so that a flipped digit is not mistaken for a later format. */
+/** The format of identity.json. `format` and `check` keep their meaning in all future formats, so that a flipped digit is not mistaken for a later format. */
 const FORMAT = 2;
 const PUT_BACK = `Nothing was changed. Restore the file; ${OR_NAME_OTHERS}`;
 const HEX_ID = /^[0-9a-f]{32}$/;
@@ -16,7 +16,7 @@ const HEX_ID = /^[0-9a-f]{32}$/;
 /** The contents of identity.json, which records the folder's node and cluster. */
 export interface Identity {
   readonly nodeId: string;
-  /** The folder's random ID, 32 hex digits. A folder gets a new one when it is emptied or found in doubt. */
+  /** The folder's random ID, 32 hex digits. A folder gets a new one when it is emptied, or may have lost acknowledged data. */
   readonly folderId: string;
   /** The folder's earlier IDs, oldest first. Segments written under them are still accepted. */
   readonly pastFolderIds: readonly string[];
@@ -24,9 +24,9 @@ export interface Identity {
   readonly clusterId: string | null;
   /** The names of the last known voters, or empty if unknown. */
   readonly voters: readonly string[];
-  /** True if the folder held a cluster's data that was set aside. Its node then never founds another cluster. */
+  /** True if the folder held a cluster's data that was set aside (renamed to `aside-…`). Its node then never founds another cluster. */
   readonly forgotCluster: boolean;
-  /** A problem whose repair is not finished. */
+  /** A problem with the folder's data whose repair is not finished, or null. See `Doubt`. */
   readonly doubt: StoredDoubt | null;
 }
 
@@ -42,7 +42,7 @@ export interface StoredDoubt extends Doubt {
   readonly setsAllAside?: boolean;
 }
 
-/** Releases 0.1 and 0.2 refuse an identity without these. */
+/** Obsolete fields. Releases 0.1 and 0.2 refuse an identity file without them. */
 const FOR_EARLIER_RELEASES = { formerFolderIds: [], membersIndex: 0, settledMembersIndex: 0 };
 
 /** Generates a unique folder ID. */
@@ -122,14 +122,14 @@ function isStoredDoubt(value: unknown): value is StoredDoubt {
 
 /**
  * Why a folder may lack data that this node has acknowledged.
- * - `suspect`: the log ends before its mark, so the disk lost its tail.
+ * - `suspect`: the log ends before its mark, which records how far it was durable. So the disk lost its tail.
  * - `damaged`: data is damaged or missing in the middle of the log, or in the snapshot that the log continues from.
  * - `lost`: the folder belongs to a cluster, and its log is gone.
  * - `foreign`: the folder is another node's.
  */
 export type DoubtKind = 'suspect' | 'damaged' | 'lost' | 'foreign';
 
-/** A problem found when a folder was opened. The folder has since been made usable, without deleting anything. */
+/** A sign of lost data that was found when a folder was opened. The folder has since been made usable, without deleting anything. */
 export interface Doubt {
   readonly kind: DoubtKind;
   /** A message for the operator with the problem, how far the log is intact, and what was set aside. */
@@ -144,8 +144,8 @@ const DOUBT_KINDS: readonly DoubtKind[] = ['suspect', 'damaged', 'lost', 'foreig
 
 /**
  * Returns the folder's identity, and creates one if the folder is empty. If the folder belongs to another or an unknown node, its files are set
- * aside. This node then starts empty and in doubt, because any data that it acknowledged is missing. Throws `IdentityError` instead if the other
- * configured nodes are no majority. Throws `LogFormatError` for an identity of an unknown version.
+ * aside. This node then starts empty and with a `Doubt`, because any data that it acknowledged is missing. Throws `IdentityError` instead if the
+ * other configured nodes are not a majority. Throws `LogFormatError` for an identity of an unknown version.
  *
  * The identity is replaced last. After a crash, the next start finds the old identity again, and sets aside the remaining files.
  */
@@ -263,13 +263,13 @@ function newIdentity(
 }
 
 /*
- * A doubt never deletes data. Files that are cut or no longer belong to the log stay in the folder, under names such as
- * `aside-0001-damaged-log-0000000003.seg`. A running node ignores them. All files of one doubt share a number. The operator removes them when they
- * are no longer needed.
+ * Repairing a folder never deletes data. Files that are truncated or no longer belong to the log are "set aside". They stay in the folder under names
+ * such as `aside-0001-damaged-log-0000000003.seg`, and a running node ignores them. All files of one repair share a number. The operator removes them
+ * when they are no longer needed.
  */
 const NAME = /^aside-(\d{4,})-/;
 
-/** `aside-0001-suspect-log-0000000003.seg` */
+/** Returns the name under which a file is set aside, such as `aside-0001-suspect-log-0000000003.seg`. */
 export function asideName(number: number, why: DoubtKind, name: string): string {
   return `aside-${String(number).padStart(4, '0')}-${why}-${name}`;
 }
@@ -329,6 +329,7 @@ export function copyAside(disk: Disk, number: number, why: DoubtKind, name: stri
   disk.replaceFile(aside, bytes);
 }
 
+/** Whether `kept` contains every non-zero byte of `bytes` at the same offset. */
 const holds = (kept: Uint8Array, bytes: Uint8Array): boolean =>
   bytes.every((byte, at) => byte === 0 || byte === kept[at]);
 

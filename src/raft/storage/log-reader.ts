@@ -92,7 +92,7 @@ export class TermRuns {
 export class LogReplay {
   readonly entries: Entry[] = [];
   readonly terms: TermRuns;
-  /** Whether commands stay in memory. They are on the disk, too. */
+  /** Whether replayed commands stay in memory. If not, they must be read back from disk. */
   keepsCommands = true;
   #hardState: HardState | null = null;
   /** True if earlier records were dropped, so a truncation may reach below the base. */
@@ -152,7 +152,7 @@ const detached = (entry: Entry): Entry =>
 const withoutCommands = (entry: Entry): Entry =>
   entry.kind === 'commands' ? stored(entry) : detached(entry);
 
-/** Terms never fall, and a vote is never changed within its term (§5.2). */
+/** Returns `after`. Throws if the term has decreased, or the vote has changed within a term (§5.2). */
 function successor(before: HardState, after: HardState): HardState {
   if (after.term < before.term)
     throw new RaftInvariantError(`term ${after.term} cannot follow term ${before.term}`);
@@ -179,7 +179,7 @@ export class ReusedFileBuffer {
   }
 }
 
-/** One complete batch, as found in a segment. */
+/** One complete batch, as found in a segment. A batch is the records of one synced write, and batches have increasing numbers. */
 export interface FoundBatch {
   readonly batch: number;
   readonly previousBatch: number;
@@ -197,7 +197,7 @@ export interface SegmentReading {
   readonly highestBatch: number;
   /** Why reading stopped at `end`. */
   readonly why: string;
-  /** A record after `end` whose preceding batch can no longer be read. */
+  /** The first record after `end` that follows an unreadable batch, or null. */
   readonly later: { readonly offset: number; readonly batch: number } | null;
 }
 
@@ -274,8 +274,8 @@ function none(why: string): BatchReading {
 /** Identifies an entry. The term is needed because truncations can leave several records with the same index on disk. */
 export type EntryId = Pick<Entry, 'index' | 'term'>;
 /**
- * Receives the entries, or null if they cannot be read. `for-now` means that they were dropped meanwhile, or that the disk lacks a resource. Without
- * it, they are permanently damaged.
+ * Receives the entries, or null if they cannot be read. The failure is temporary (`for-now`) if they were dropped meanwhile, or if the disk lacks a
+ * resource. Otherwise the entries are permanently damaged.
  */
 export type EntriesRead = (entries: readonly Entry[] | null, hindrance?: 'for-now') => void;
 
@@ -339,6 +339,7 @@ export class EntryReader {
     });
   }
 
+  /** Reads a segment block by block from `place`, until all wanted entries are found or its records end. */
   #scan(
     place: ReadPosition,
     wanted: readonly EntryId[],
@@ -382,6 +383,7 @@ function failRead(done: EntriesRead, error: DiskError | null): void {
   else done(null);
 }
 
+/** The result of scanning one block of a segment. */
 interface Piece {
   readonly entries: readonly Entry[];
   /** The offset of the first record that was not examined. */

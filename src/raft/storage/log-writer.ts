@@ -43,7 +43,7 @@ export function openLog(options: LogOptions): OpenedLog {
   return startLog(options, recoverLog({ disk, folderIds: [folderId, ...pastFolderIds], snapshot }));
 }
 
-/** Facts about a log's history that are not in the log itself. */
+/** What the caller has found out about a log's possible data loss. The log itself does not record it. */
 interface LogHistory {
   /** True if the log may just have been truncated, so that even its zeros may not be durable. */
   readonly isInDoubt: boolean;
@@ -81,8 +81,9 @@ export function startLog(options: LogOptions, found: FoundLog, past: LogHistory 
 }
 
 /**
- * Rewrites the bytes that no mark covers. A failed sync can leave pages in the system's cache that count as written but never reached the disk. They
- * read normally, and no later sync writes them.
+ * Rewrites the bytes that no mark covers. A mark is a segment's record of how far the log is durable.
+ * A failed sync can leave pages in the system's cache that count as written but never reached the disk. They read normally, and no later sync writes
+ * them.
  */
 function writeAgain(disk: Disk, name: string, { from, to }: FoundLog['unmarked']): void {
   for (let at = from; at < to; at += REWRITE_BLOCK_BYTES) {
@@ -281,6 +282,7 @@ class LogWriter implements DiskLogStore {
     return this.lacks === 'nothing' ? this.reserveBytes : 0;
   }
 
+  /** The bytes still available for commands, including the rest of the last segment when the disk is full. */
   get reserveBytes(): number {
     const spareBytes = this.#reserver.readyBytes;
     if (this.#state === 'failed' || this.#refused !== null) return 0;
@@ -412,6 +414,7 @@ class LogWriter implements DiskLogStore {
     write();
   }
 
+  /** Returns a write callback. It calls `next` on success and `refused` on a resource shortage. Any other error fails the log. */
   #then(next: () => void, refused: (lack: Lack) => void): DiskDone {
     return (error) => {
       if (this.#state === 'failed') return;
