@@ -10,7 +10,7 @@ import { operatorCredentials } from './credentials.ts';
 /** An HTTP request to a node's admin API. */
 export interface AdminRequest {
   readonly method: 'POST' | 'DELETE';
-  /** `/members` */
+  /** The route, such as `/members`. */
   readonly path: string;
   readonly body?: Readonly<Record<string, unknown>>;
 }
@@ -53,6 +53,7 @@ export async function administer(
   }
 }
 
+/** Sends the request and follows redirects. If the named leader is unreachable, returns `no-leader` so that the caller retries, unless `isLast` is set. */
 async function askLeader(
   http: string,
   request: AdminRequest,

@@ -12,6 +12,7 @@ import { namedKey, readerCredentials } from './credentials.ts';
 /** How a command finds its cluster: by a configuration, or by the HTTP address of any one node. */
 export interface ClusterOptions {
   readonly config?: string;
+  /** The value of `--ask`, which is the HTTP address of any node. */
   readonly ask?: string;
   /** The data folder of the local nodes, if it differs from the configuration. */
   readonly data?: string;
@@ -68,6 +69,7 @@ export async function askFrom(
   const asked = new Set(begin.map(({ id, http }) => `${id} ${formatAddress(http)}`));
   for (;;) {
     const members = membersOf(answers);
+    // Query each member that is not up and was not yet tried at this address. A member without an address is reported once.
     const more = members.filter(
       ({ id, http }) =>
         !isUp(id, answers) && !asked.has(`${id} ${http}`) && !(http === '' && isAmong(id, answers)),
@@ -108,6 +110,7 @@ function memberIndex({ node }: NodeAnswer, members: readonly MemberStatus[]): nu
   return members.findIndex(({ id }) => id === node);
 }
 
+/** Whether to report a node. Nodes that are down and no longer members are left out. */
 function belongs(answer: NodeAnswer, members: readonly MemberStatus[]): boolean {
   return answer.kind === 'up' || members.length === 0 || members.some(({ id }) => id === answer.node);
 }

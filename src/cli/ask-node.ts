@@ -21,7 +21,7 @@ export type NodeAnswer =
 
 /** Why a request got no response. */
 export interface NoAnswer {
-  /** The end of a sentence that begins with the node's name. */
+  /** The reason, worded to follow the node's name in a sentence. */
   readonly why: string;
   /** The server failed to prove that it belongs to the cluster, so the request was not sent. */
   readonly isUnproved?: true;
@@ -177,7 +177,7 @@ export class RequestError extends Error {
   /** Whether the server may have read it. */
   readonly wasSent: boolean;
 
-  /** `why` ends a sentence that begins with the address. */
+  /** `why` is worded to follow the node's address in a sentence. */
   constructor(why: string, wasSent: boolean, options?: ErrorOptions) {
     super(why, options);
     this.name = 'RequestError';
@@ -209,6 +209,7 @@ export async function askHttp(at: string, path: string, asked: HttpRequest): Pro
   }
 }
 
+/** Sends one request with one credential. On failure, the `RequestError` records whether the request may have reached the node. */
 function ask(at: string, path: string, asked: HttpRequest, credential: Credentials): Promise<HttpReply> {
   const { method = 'GET', body, timeoutMs, mostBytes = MAX_BYTES } = asked;
   return new Promise((resolve, reject) => {

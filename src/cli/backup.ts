@@ -169,6 +169,7 @@ export async function backupFiles(
   let bytes = 0;
   for (const file of files) {
     const target = join(folder, file.id);
+    // Keep a file that is already complete. Otherwise reuse it from another backup, or download it.
     if (
       (await sizeOf(target)) === file.bytes ||
       (await takeFrom(others, file, target)) ||
@@ -201,7 +202,7 @@ async function listFrom(at: string, credentials: readonly Credentials[]): Promis
   throw new CliError(`the messages were saved, but their files were not: ${at} ${why}. Try again.`);
 }
 
-/** Returns the files folders of other backups in the same folder. */
+/** Returns the `.files` folders of the other backups in the same directory. */
 async function siblings(folder: string): Promise<readonly string[]> {
   const place = dirname(folder);
   const names = await readdir(place);

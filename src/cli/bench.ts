@@ -50,7 +50,7 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
   return result.refused + result.unanswered === 0 ? EXIT.ok : EXIT.failed;
 }
 
-/** The leader alone, or all nodes beginning with it. Throws a `CliError` if there is no leader. */
+/** Returns the nodes to connect to: the leader, or with `--spread` all nodes, leader first. Throws a `CliError` if there is no leader. */
 async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promise<readonly NodeConfig[]> {
   const credentials = readerCredentials(options);
   const answers = await Promise.all(config.nodes.map(({ id, http }) => askNode(id, http, credentials)));
@@ -232,7 +232,7 @@ export class Latencies {
     this.#sorted = false;
   }
 
-  /** The time that a share `q` (0 to 1) of the operations did not exceed, in milliseconds. NaN if there were none. */
+  /** Returns the latency at quantile `q` (0 to 1), in milliseconds. NaN if there are no samples. */
   quantile(q: number): number {
     if (this.#count === 0) return Number.NaN;
     if (!this.#sorted) this.#ms.subarray(0, this.#count).sort();

@@ -1,4 +1,7 @@
-/* `conclave doctor --bundle`. It reads only sources that hold no messages, and `redacted` removes secrets and personal data that slipped in. */
+/*
+ * `conclave doctor --bundle` writes a diagnostic file for support requests. It reads only sources that hold no messages, and `redacted` removes any
+ * secrets and personal data that remain.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -46,7 +49,7 @@ export async function bundleCommand(file: string, options: DoctorOptions): Promi
 
 interface Contents {
   readonly sections: readonly (readonly [title: string, body: string])[];
-  /** The recordings, in the form that `conclave replay --from` reads. */
+  /** The recordings (recent inputs of each node's Raft core), in the form that `conclave replay --from` reads. */
   readonly attachment: string;
 }
 
@@ -70,7 +73,7 @@ async function collect(options: DoctorOptions): Promise<Contents> {
   };
 }
 
-/** The parsed settings, and not the text of the file, in which a comment or a misspelled key could hold anything. */
+/** Returns the parsed settings. The file's text is not used, because a comment or a misspelled key in it could hold anything. */
 function localSettings(config: ClusterConfig): object {
   const { dataDir, secretFile, tls } = config;
   const nodes = config.nodes.map((node) => ({
@@ -181,7 +184,7 @@ function replayText(recordings: Recordings): string {
 }
 
 const REDACTIONS: readonly (readonly [RegExp, string])[] = [
-  // What an error quotes from the configuration.
+  // Configuration values that error messages quote.
   [/(?<=, not )\\?["[{].*?(?=\. The last valid|$)/gm, '[removed]'],
   [/(?<=, column \d{1,9}: ).{1,200}?(?= is not valid here)/g, '[removed]'],
   // A user and password in a URL, and its query.

@@ -18,7 +18,7 @@ interface ButtonsServerOptions {
   readonly tokens: LinkTokens;
   /** Returns each node's HTTP address (`host:port`), for reading its event stream. */
   readonly streams: () => readonly { readonly id: string; readonly http: string }[];
-  /** The page of `conclave replay`. Rejects with a message for the operator. */
+  /** Renders the page of `conclave replay`. Rejects with a message for the operator. */
   readonly replay: () => Promise<string>;
   readonly findSite: () => Promise<Site>;
   /** Called when a one-time link has been used. */
@@ -36,7 +36,7 @@ const RETRY_MS = 300;
 const TokenBody = z.strictObject({ token: z.string().max(100) });
 const Action = z.enum(CONTROL_ACTIONS);
 
-/** Serves the cluster page with its buttons, to browsers on this machine only. */
+/** Starts the local web server of `conclave up`. It serves the cluster page, whose buttons control the nodes, to browsers on this machine only. */
 export async function startButtonsServer(options: ButtonsServerOptions): Promise<ButtonsServer> {
   const app = buildButtonsApp(options);
   const url = await app.listen({ host: '127.0.0.1', port: 0 });
@@ -221,6 +221,7 @@ class StreamRelay {
 
   #pass(event: string, source: Source): void {
     const json = event.slice('data: '.length);
+    // An `about` event lists the cluster's members, which may include new nodes.
     if (json.startsWith('{"kind":"about"'))
       for (const { id, http } of (JSON.parse(json) as About).members) this.follow(id, http);
     if (this.#output.write(json)) return;

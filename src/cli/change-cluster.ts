@@ -1,3 +1,4 @@
+/* The subcommands that change a running cluster: `members`, `transfer`, `upgrade`, `snapshot` and `limits`. */
 /*
  * To add a subcommand, follow `snapshotCommand`:
  * 1. Declare it in `buildProgram` (`commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its code lazily, so that others start quickly.

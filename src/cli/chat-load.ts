@@ -16,7 +16,7 @@ interface ChatLoadOptions {
   readonly textLength: number;
 }
 
-/** Classifies the replies to command `3`. Anything but an acknowledgement is a refusal. */
+/** Classifies the replies to command `3`, which sends a direct message. Anything but an acknowledgement is a refusal. */
 const judgeReply = classifyByPrefix([
   ['message from ', 'acknowledged'],
   ['Sender ', 'acknowledged'],
@@ -85,7 +85,10 @@ export class ChatLoad {
     return this.#nameOf(place, 'm');
   }
 
-  /** Returns an account name. It ends with a letter, because a name like `x1123` would collide with the ID of the account `x1`. */
+  /**
+   * Returns an account name. Its last letter is `t` for a sender, `l` for an online recipient, and `m` for an offline one. A last digit would not do,
+   * because a name like `x1123` collides with the ID of the account `x1`.
+   */
   #nameOf(place: number, what: 't' | 'l' | 'm'): string {
     return `${this.prefix}n${place}${what}`;
   }
@@ -130,7 +133,10 @@ interface SenderEvents {
 /** The delay before the next message after a refusal, so that a busy node is not made busier. */
 const AFTER_REFUSAL_MS = 5;
 
-/** One sender of a closed-loop benchmark. It keeps a fixed number of messages in flight, and replaces those answered in one chunk with one write. */
+/**
+ * One sender of a closed-loop benchmark. It keeps a fixed number of messages in flight. For each chunk of replies, it sends as many new messages in
+ * one write.
+ */
 export class LoadSender {
   readonly #connection: SenderConnection;
   readonly #events: SenderEvents;
@@ -224,7 +230,7 @@ export type LineMeaning = 'acknowledged' | 'refused' | 'other';
 /** Classifies the line from `start` to `end`, without its newline. */
 type LineClassifier = (bytes: Uint8Array, start: number, end: number) => LineMeaning;
 
-/** A node sends no longer line, so a longer one comes from another program. */
+/** The limit for one line. Nodes never exceed it, so a longer line comes from another program. */
 const MAX_LINE_BYTES = 16 * 2 ** 20;
 
 /** Classifies the lines of a socket without decoding them, because the load generator must cost little. */

@@ -45,7 +45,10 @@ export function differentSettings(
   });
 }
 
-/** Lists shared settings that are still in configuration files: under `toDo` if the value differs from the one in force, else under `known`. Pure. */
+/**
+ * Reports cluster-wide settings that are still in configuration files, where they are ignored. A value that differs from the one in force goes to
+ * `toDo`, and an equal one to `known`. Pure.
+ */
 export function ignoredSettings(
   all: readonly SettingsOf[],
 ): Readonly<Record<'toDo' | 'known', readonly string[]>> {
@@ -118,6 +121,7 @@ function wouldReport(values: ReadonlyMap<string, string>, path: string): boolean
   return isAdvertised(group) && [...values.keys()].some((it) => it.startsWith(`${group}.`));
 }
 
+/** Flattens settings into pairs of a dotted path and a printable value. */
 function leavesOf(value: unknown, key: string): readonly (readonly [string, string])[] {
   if (value === null) return [[key, NOT_SET]];
   // The order of proxies has no effect.

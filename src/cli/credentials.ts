@@ -98,6 +98,7 @@ export function readerCredentials({
   }
 }
 
+/** `plain` is `taken` if the command may fall back to an unauthenticated connection. */
 const credentialsForKey = ({ identity, key }: NamedKey, plain: 'taken' | 'refused'): readonly Credentials[] =>
   credentialsFor([{ identity, key: Buffer.from(key, 'base64url') }], plain);
 

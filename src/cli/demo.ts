@@ -156,6 +156,7 @@ async function createUsers(config: ClusterConfig): Promise<readonly Speaker[]> {
   return speakers;
 }
 
+/** Sends a final marker message, reads the recipient's mailbox up to it, and compares the result with what was sent. */
 async function verifyDelivery(
   speakers: readonly Speaker[],
   nodes: readonly ClientNode[],
@@ -398,6 +399,7 @@ export class Reader {
 
   /** Logs in, and resolves once the last sent message, which has this text, is received. */
   async readUntil(lastText: string): Promise<void> {
+    // The login takes an account's ID, which is its name followed by `123`.
     await this.#must(`0|${this.#name}123`);
     await new Promise<void>((resolve) => {
       this.#onNews = () => {

@@ -47,7 +47,10 @@ export interface Diagnosis {
   readonly findings: Findings;
 }
 
-/** @param scope `nodes-only` skips webhooks, sign-on and email, whose findings name users. */
+/**
+ * Collects the configuration and the status of all nodes, and runs the checks.
+ * @param scope `nodes-only` skips webhooks, sign-on and email, whose findings name users.
+ */
 export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-only'): Promise<Diagnosis> {
   const faults: string[] = [];
   const config = configHere(options, (fault) => faults.push(fault.message));
@@ -143,7 +146,7 @@ export interface Examination {
   readonly nowMs: number;
 }
 
-/** The results of the checks, one sentence each: problems to fix, open questions, and information. */
+/** The results of the checks, one sentence each. `toDo` has the problems to fix, `unknown` what cannot be checked yet, and `known` plain information. */
 export interface Findings {
   readonly toDo: readonly string[];
   readonly unknown: readonly string[];
@@ -175,9 +178,9 @@ export function examine(examination: Examination): Findings {
   const known = [
     ...parts.flatMap((part) => part.known ?? []),
     ...historySize(up),
-    // Some companies must delete messages.
+    // Retention is information and not a problem, because some companies must delete messages.
     ...historyRetention(up),
-    // A node that lags behind may not have the decision yet.
+    // All nodes must report it, because a lagging node may not have applied the operator's decision yet.
     ...(up.length > 0 && up.every(({ pushUndecided }) => pushUndecided) ? [PUSH_UNDECIDED] : []),
     // This is only information, because the exit code must not change with the date.
     ...groupByMessage(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),

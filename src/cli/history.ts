@@ -12,7 +12,7 @@ const KEEP = 'npx --no conclave limits history=keep';
 const count = (value: number): string => value.toLocaleString('en');
 const about = (value: number): string => count(Number(value.toPrecision(2)));
 
-/** The node that has applied the most. Undefined if all run a release that does not report history. */
+/** Returns the status with the highest applied index. Undefined if all nodes run a release that does not report history. */
 function newest(up: readonly NodeStatus[]): (NodeStatus & { readonly history: HistoryStatus }) | undefined {
   return up
     .flatMap((status) => (status.history ? [{ ...status, history: status.history }] : []))
@@ -78,7 +78,7 @@ export function historyFull(up: readonly NodeStatus[], days = WARN_DAYS): readon
   ];
 }
 
-/** The lines of `status` about history. `upgrade` shows only what is deleted. */
+/** Returns the lines about history that `status` prints. `upgrade` passes `deletions`, which omits the size. */
 export function historyReport(
   answers: readonly NodeAnswer[],
   size: 'with-size' | 'deletions' = 'with-size',
@@ -87,7 +87,7 @@ export function historyReport(
   return [...(size === 'with-size' ? historySize(up) : []), ...historyRetention(up), ...historyFull(up, 0)];
 }
 
-/** The changes that `limits history=keep` stands for, given the limits in force. It lowers none, and leaves out those that the cluster cannot change yet. */
+/** Expands `limits history=keep` into changes to the current limits. It never lowers a limit, and omits those that the cluster cannot change yet. */
 export function keepChanges(inForce: Readonly<Record<string, unknown>>): Readonly<Record<string, number>> {
   return Object.fromEntries(
     Object.entries(KEEP_HISTORY).flatMap(([name, limit]) => {

@@ -102,7 +102,7 @@ function folderFor({ data }: InitOptions): string {
   return isClone || hasTrialData ? resolve(SUBFOLDER) : process.cwd();
 }
 
-/** Makes paths absolute. On the command line they are relative to the current folder, but in a configuration to its own. */
+/** Makes paths absolute. On the command line they are relative to the current folder, but in a configuration they are relative to the file. */
 function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
   const given = Object.entries({ data, cert, key }).flatMap(([name, path]) =>
     path === undefined ? [] : [[name, /^[~$]/.test(path) ? path : resolve(path)] as const],
@@ -199,7 +199,7 @@ async function askForHosts(): Promise<readonly string[]> {
 }
 
 const PORTS = { peer: 7001, client: 6666, http: 8001, clientTls: 6696, https: 8443, ircTls: 6697 } as const;
-/** IRC clients look for this port, and for 6697 with TLS. */
+/** The default port of IRC clients without TLS. */
 const IRC_PORT = 6667;
 const MAX_NODES = 7;
 

@@ -17,6 +17,7 @@ import { isThisMachine } from './preflight.ts';
 import { programFile } from '../config/folders.ts';
 import { inWords } from '../node/in-words.ts';
 
+/* `conclave secret` manages the cluster's shared secret. `conclave keys` manages the operator keys that are derived from it. */
 const ABOUT =
   'An operator key for a Conclave cluster. Anyone who has this file can administer the cluster remotely. To use it, set CONCLAVE_KEY to its path.';
 
@@ -243,7 +244,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   );
 }
 
-/** Each try waits a second. */
+/** How often the status is requested. Each attempt times out after a second. */
 const TRIES = 10;
 
 /** Fetches the nodes' status, and retries while a node times out, because it may be running with the old secret. */
@@ -276,7 +277,7 @@ export function steps(all: readonly (readonly [string, readonly string[]])[]): r
     .slice(0, -1);
 }
 
-/** The cluster's secret as this machine has it. */
+/** This machine's copy of the secret file, and the configuration that names it. */
 interface OwnKeys {
   readonly config: ClusterConfig;
   readonly file: string;

@@ -254,7 +254,7 @@ function killAll(processes: readonly NodeProcess[]): void {
 /** A node that is in the configuration, but is not a member according to the log. */
 export interface UnlistedNode {
   readonly id: NodeId;
-  /** `removed`: it has a cluster ID, so it was a member. `unknown`: it may be a new node that was not added yet. */
+  /** `removed` if the node has a cluster ID, and so was once a member. Otherwise it may be a new node that was not added yet. */
   readonly past: 'removed' | 'unknown';
 }
 
@@ -274,7 +274,7 @@ function unlistedAmong(nodes: readonly NodeId[], asked: ClusterAnswers): readonl
     });
 }
 
-/** What to do about a node that is not a member, as the end of a sentence that begins with its name. */
+/** Returns advice about a node that is not a member, worded to follow the node's name in a sentence. */
 export function unlistedAdvice({ id, past }: UnlistedNode, config: ClusterConfig, folder: string): string {
   const file = shellPath(config.file, folder);
   if (past === 'removed') return `is no longer in the cluster: remove it from ${file}`;

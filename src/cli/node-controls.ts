@@ -9,7 +9,7 @@ interface NodeControlsOptions {
   readonly cluster: Pick<LocalCluster, 'process' | 'start'>;
   /** Whether any process responds as this node, however it was started. */
   readonly isUp: (node: NodeConfig) => Promise<boolean>;
-  /** Reports each action, as the end of a sentence that begins with the node's name. */
+  /** Reports each action. `what` is worded to follow the node's name in a sentence. */
   readonly tell: (node: NodeId, what: string) => void;
 }
 
@@ -21,7 +21,7 @@ export type ControlAnswer =
 const DONE: ControlAnswer = { kind: 'done' };
 const refused = (why: string): ControlAnswer => ({ kind: 'refused', why });
 
-/** Kills, pauses, cuts off and brings back the nodes that `up` has started, and no others. */
+/** Implements the cluster page's buttons, which kill, pause, disconnect and restore nodes. It controls only the nodes that `conclave up` started. */
 export class NodeControls {
   readonly #options: NodeControlsOptions;
   /** The processes that are paused or cut off. */

@@ -61,7 +61,7 @@ export function formatLogLine(line: string, paint: Colours): string {
   return [head, message, fields].filter((part) => part !== '').join(' ');
 }
 
-/** Whether a line of a node's log is below a warning. */
+/** Whether a log line's level is below `warn`. */
 export const isRoutine = (line: string): boolean => Number(parseRecord(line)?.['level']) < 40;
 
 function parseRecord(line: string): Readonly<Record<string, unknown>> | null {
@@ -106,7 +106,7 @@ function isLoggedError(value: unknown): value is { readonly message: string } {
   );
 }
 
-/** Replaces control characters, which could command the terminal or start a second line. */
+/** Replaces control characters, which could control the terminal or start a second line. */
 function sanitized(text: string): string {
   return text.replace(/\p{C}/gu, '?');
 }

@@ -62,8 +62,8 @@ export async function nodeCommand(
 }
 
 /**
- * Nodes that all start in empty folders would found a new chat, without the bans and sign-up rules of the old one. The old folder is not used instead,
- * because it may be an outdated copy.
+ * Throws if `dataDir` seems mistyped, because the node has data in another folder. Nodes that all start in empty folders would create a new chat,
+ * without the old one's bans and sign-up rules. The old folder is not used automatically, because it may be an outdated copy.
  */
 function refuseMisspelledDataDir(config: ClusterConfig, node: NodeId): void {
   const abandoned = config.dataDirBy === 'file' ? abandonedFolder(config, node) : null;
@@ -114,7 +114,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
   return setupFrom(own === null ? config : { ...own, dataDirBy }, id, notices);
 }
 
-/** The last valid settings, if the file has changed the path of the secret or the certificate to one that cannot be used. */
+/** Falls back to the last valid settings if the file has changed the path of the secret or the certificate to an unusable one. */
 function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig {
   const saved = savedConfig(config, node);
   const fault = saved?.origin === 'file' ? movedKeyFileError(saved, config) : null;
@@ -155,6 +155,7 @@ interface Run {
   readonly release: Release;
 }
 
+/** Starts the node, and resolves with the exit code once it has been stopped or has failed. */
 async function runNode(run: Run, parent: ParentChannel | null): Promise<number> {
   const { logger } = run;
   let running: RunningNode | null = null;
@@ -193,6 +194,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
   return code;
 }
 
+/** Starts the node. If it cannot listen on an address, the error names that address's key in the configuration. */
 async function startWithKey({ config, node, logger, recent, release }: Run): Promise<RunningNode> {
   const { startNode } = await import('../node/start-node.ts');
   try {
@@ -237,7 +239,7 @@ const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoExc
 /** An IPC message from a node to the `up` or `demo` process that started it. */
 export type NodeMessage =
   | { readonly kind: 'started'; readonly addresses: NodeAddresses }
-  /** It could not start, or had to stop; it exits with this code next. */
+  /** The node could not start, or had to stop. It exits with this code next. */
   | { readonly kind: 'failed'; readonly sentence: string; readonly exitCode: number };
 
 /** The addresses that a node actually listens on. */
@@ -289,7 +291,7 @@ interface HttpSocket extends Socket {
   readonly parser?: object | null;
 }
 
-/** Sockets are polled during an outage, because a connection to the spared port may upgrade to WebSocket. */
+/** Sockets are polled during an outage, because a connection to the exempt HTTP port may upgrade to WebSocket, and must then be paused. */
 const POLL_EVERY_MS = 50;
 
 type State =

@@ -85,9 +85,9 @@ export function configArgument(config: ClusterConfig, folder: string): string {
 
 /** The command as messages write it. Without `--no`, npx downloads an unrelated package wherever Conclave is not installed. */
 const NPX_COMMAND = 'npx --no conclave';
-/** Nodes of earlier releases write it without `--no`. */
+/** Matches the command in messages. Nodes of earlier releases write it without `--no`. */
 const IN_TEXTS = /npx (?:--no )?conclave\b/g;
-/** Safe inside a JSON string, such as a log line. */
+/** Matches text that is safe inside a JSON string, such as a log line. */
 const PLAIN_TEXT = /^[^"\\\p{C}]+$/u;
 
 /**
@@ -140,7 +140,7 @@ export function commandToRestart(node: string, up?: readonly Pick<NodeStatus, 'n
   return unit === null ? `stop it, then npx --no conclave node ${node}` : `systemctl restart ${unit}${node}`;
 }
 
-/** The `--config` of this process, as a variable to put before another command. Empty if that command finds the same file by itself. */
+/** Turns this process's `--config` into a `CONCLAVE_CONFIG=…` prefix for another command. Empty if that command finds the same file by itself. */
 export function configVariable(argv: readonly string[], folder: string): string {
   const words = argv.flatMap((word) => (word.startsWith('--config=') ? ['--config', word.slice(9)] : word));
   const given = words.includes('--config') ? words[words.lastIndexOf('--config') + 1] : undefined;
@@ -236,13 +236,13 @@ const UNITS = [
   ['kB', 1e3],
 ] as const;
 
-/** `12.3 MB` */
+/** Formats a size, as in `12.3 MB`. */
 export function formatSize(bytes: number): string {
   const [unit, size] = UNITS.find(([, least]) => bytes >= least) ?? ['bytes', 1];
   return `${(bytes / size).toLocaleString('en', { maximumFractionDigits: 1 })} ${unit}`;
 }
 
-/** `2026-12-20 13:20:05 UTC` */
+/** Formats a time, as in `2026-12-20 13:20:05 UTC`. */
 export function formatTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 }

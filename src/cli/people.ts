@@ -186,7 +186,7 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
 /** The values of a command's arguments and options, by name. */
 export type Typed = Readonly<Record<string, string | undefined>>;
 
-/** Sends an order to the cluster, and prints the result. @returns the exit code. */
+/** Sends an order (an operator's command) to the cluster, and prints the result. @returns the exit code. */
 export async function runOrder(order: OrderKind, typed: Typed, options: ClusterOptions): Promise<number> {
   if (order.kind === 'export') return saveExport(typed['name'] ?? '', options);
   if (order.kind === 'registration' && typed['registration'] === undefined) return showRegistration(options);

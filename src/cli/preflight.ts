@@ -1,3 +1,4 @@
+/* Startup checks for the commands that run nodes: finding the configuration and data folder, and testing folders and ports. */
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { createServer } from 'node:net';
@@ -205,7 +206,7 @@ function nearestExisting(path: string): string {
   return candidate;
 }
 
-/** Also false if the path is inaccessible. The check of its parent then reports the reason. */
+/** Whether the path exists. Returns false if it is inaccessible, and the check of its parent then reports the reason. */
 function isThere(path: string): boolean {
   try {
     statSync(path);

@@ -47,7 +47,6 @@ export class ActivityIndexer {
   }
 
   /**
-   *
    * Indexes the new lines and returns the index, without blocking on the history file. Does not yield if they are few and in memory. All callers
    * share the progress.
    * @returns null if `isLate` stopped it.

@@ -107,7 +107,7 @@ async function startNode(host: string, template: string, options: JoinOptions, u
   return { file, node };
 }
 
-/** Waits out an election. @throws {CliError} if the cluster still has no leader with a majority. */
+/** Waits until the cluster is healthy, long enough for an election. @throws {CliError} if it still has no leader with a majority. */
 async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
   const credentials = operatorCredentials(options);
   for (const givesUpAt = performance.now() + LEADER_WITHIN_MS; ; await sleep(POLL_EVERY_MS)) {
@@ -172,6 +172,7 @@ export async function planNode(
   const member = cluster.members.find(({ id }) => id === listed?.id);
   if (replace !== undefined && !ids.includes(replace) && member === undefined)
     throw new CliError(`unknown node ${replace} (nodes: ${ids.join(', ')}).`);
+  // This machine already has the address of a member. Unless that is an earlier attempt of this join, it must be the replaced node, and be down.
   if (member !== undefined && replace !== undefined && ids.includes(replace) && member.replaces !== replace) {
     if (isUp(member.id, cluster))
       throw new CliError(`this machine already runs ${member.id}. Run the command on the new machine.`);
@@ -184,8 +185,10 @@ export async function planNode(
   if (listed === undefined && (ids.includes(id) || config.nodes.some((it) => it.id === id)))
     throw new CliError(`--id ${id}: another node has this id.`);
 
+  // A new entry copies its ports from the replaced node, or else from the first one.
   const model = config.nodes.reduce((first, it) => (it.id === replace ? it : first));
   const node = listed ?? nodeLike(model, id, address ?? (await addressTowards(host)));
+  // With TLS, the node's TLS ports need a host name that its certificate covers.
   const hosts = tlsHostsOf(node);
   if (!config.tls || hosts.length === 0) return node;
   const certificate = new OwnCertificate(config.tls);
@@ -223,6 +226,7 @@ async function untilVoter(
   return null;
 }
 
+/** Describes what the join is waiting for. Returns null once it is complete. */
 function stageOf(id: string, old: string | undefined, { answers, members }: ClusterAnswers): string | null {
   const own = answers.find(({ node }) => node === id);
   if (own?.kind !== 'up') return `Waiting for ${id} (${own?.why ?? 'not a member'})`;

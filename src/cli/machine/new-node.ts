@@ -25,12 +25,12 @@ const addressesOf = (node: NodeConfig): readonly (readonly [string, Address])[] 
 
 const isLocal = (host: string): boolean => isLoopback(host) || host === 'localhost';
 
-/** `n4` after `n1`, `n2` and `n3`. */
+/** Returns the next node ID, such as `n4` after `n1`, `n2` and `n3`. */
 export function nextId(used: readonly string[]): string {
   return `n${Math.max(new Set(used).size, ...used.map((id) => Number(/^n(\d{1,9})$/.exec(id)?.[1] ?? 0))) + 1}`;
 }
 
-/** A node with the ports of `model` on another machine. Loopback addresses stay, and so does the URL of a proxy. */
+/** Copies `model` to another machine's address, with the same ports. Loopback addresses and the URL of a proxy are kept. */
 export function nodeLike(model: NodeConfig, id: string, address: string): NodeConfig {
   const moved = withHosts(model, (_endpoint, host) =>
     isLocal(host) && host !== model.peer.host ? host : address,
@@ -38,7 +38,7 @@ export function nodeLike(model: NodeConfig, id: string, address: string): NodeCo
   return { ...moved, id: nodeId(id) };
 }
 
-/** The node with its TLS ports under this name, unless they listen on all addresses. */
+/** Returns the node with this host name on its TLS ports, except for those that listen on all addresses. */
 export const withTlsName = (node: NodeConfig, name: string): NodeConfig =>
   withHosts(node, (endpoint, host) =>
     TLS_ENDPOINTS.has(endpoint) && !isWildcardHost(host) && (!isLocal(host) || host === node.peer.host)
@@ -46,6 +46,7 @@ export const withTlsName = (node: NodeConfig, name: string): NodeConfig =>
       : host,
   );
 
+/** Replaces the host of each endpoint. `publicUrl` changes too if it pointed directly at the node. */
 function withHosts(node: NodeConfig, hostFor: (endpoint: string, host: string) => string): NodeConfig {
   const addresses = addressesOf(node).map(
     ([endpoint, { host, port }]) => [endpoint, { host: hostFor(endpoint, host), port }] as const,
@@ -128,14 +129,14 @@ export class OwnCertificate {
   }
 }
 
-/** The node as it is written in the configuration. */
+/** Converts a node to its JSON form in the configuration file. */
 export const entryOf = (node: NodeConfig): Readonly<Record<string, string>> => ({
   id: node.id,
   ...Object.fromEntries(addressesOf(node).map(([endpoint, address]) => [endpoint, formatAddress(address)])),
   ...(node.publicUrl === undefined ? {} : { publicUrl: node.publicUrl }),
 });
 
-/** The text of a valid configuration, with `node` and without `replaced`. All other text stays as it is, comments included. */
+/** Edits the text of a valid configuration to add `node` and remove `replaced`. All other text is preserved, including comments. */
 export function withNode(text: string, node: NodeConfig, replaced: string | undefined): string {
   const nodesIn = (json: string) => (parse(json) as { nodes: readonly { id: string }[] }).nodes;
   const placeIn = (json: string, id: string | undefined): number =>
@@ -146,7 +147,7 @@ export function withNode(text: string, node: NodeConfig, replaced: string | unde
       modify(json, ['nodes', place], value, { formattingOptions: { insertSpaces: true, tabSize: 2 } }),
     );
   const [own, entry] = [placeIn(text, node.id), entryOf(node)];
-  // -1 appends.
+  // Overwrite the node's own entry, or else the replaced node's. If neither exists, the index is -1, which appends.
   const added = isDeepStrictEqual(nodesIn(text)[own], entry)
     ? text
     : set(text, own === -1 ? placeIn(text, replaced) : own, entry);

@@ -15,15 +15,16 @@ export interface RestartOptions {
   readonly wait: number;
 }
 
-/** What a restart needs from the cluster. */
+/** The cluster operations that a restart uses. */
 export interface RestartCluster {
+  /** Fetches the status of all nodes. */
   ask(): Promise<readonly NodeAnswer[]>;
   /** Sends a request to the leader among these nodes. Never rejects. */
   tell(answers: readonly NodeAnswer[], request: AdminRequest): Promise<{ code: string; message: string }>;
 }
 
 const POLL_EVERY_MS = 500;
-/** Leaders of 0.5.3 and earlier have no permit. Nodes then take turns this far apart, in the order of the members. */
+/** Leaders of 0.5.3 and earlier issue no restart permits. Nodes then restart this far apart, in the order of the members. */
 const STAGGER_MS = 10_000;
 const NOT_ITS_TURN = 'The nodes before it go first.';
 
@@ -65,7 +66,7 @@ async function ownId(options: RestartOptions): Promise<string> {
 function clusterOf(options: RestartOptions): RestartCluster {
   const credentials = operatorCredentials(options);
   return {
-    // A node reports an error in its configuration as an alarm.
+    // Ignore errors in the configuration here, because the node reports them as an alarm.
     ask: async () => (await askCluster({ ...options, onFault: () => undefined }, credentials)).answers,
     tell: async (answers, request) => {
       const http = pickNodeAddress(answers, membersOf(answers));
@@ -79,8 +80,10 @@ function clusterOf(options: RestartOptions): RestartCluster {
 }
 
 /**
- * One attempt to get the leader's permit. A leader first transfers leadership, because the permit would not survive its restart.
- * @param waitedMs for how long the cluster could have spared the node. Counted from the start, one slow restart would make all later nodes due at once.
+ * Makes one attempt to get the leader's restart permit, which lets only one node restart at a time. A leader first transfers leadership, because the
+ * permit would not survive its restart.
+ * @param waitedMs how long the cluster has been able to spare the node. If this were the total wait, one slow restart would make all later nodes due
+ * at once.
  * @returns null if the node may restart now, or else a sentence about what it waits for.
  * @throws {CliError} if the node is unknown, or would not start again.
  */
@@ -109,7 +112,7 @@ export async function takeTurn(
   }
   if (permit.code !== 'done') return permit.message;
 
-  // The previous holder may have failed to start since the first look.
+  // Check again, because the permit's previous holder may have failed to start in the meantime.
   const after = await cluster.ask();
   const { leader, term } = judgeCluster(after);
   const late =
@@ -119,7 +122,7 @@ export async function takeTurn(
   return transfer.code === 'done' ? 'It has transferred leadership.' : transfer.message;
 }
 
-/** Why the chat would stop without this node; null if it would not. */
+/** Returns why the chat would stop without this node, or null if it would not. */
 function whyNeeded(id: string, answers: readonly NodeAnswer[]): string | null {
   const { spare, line } = judgeCluster(answers);
   const others = answers.map((it): NodeAnswer =>

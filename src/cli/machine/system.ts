@@ -1,4 +1,4 @@
-/* The programs and facts of the operating system that `init --start`, `join` and `restart` use. */
+/* Wrappers around systemd, ssh and routing, for `init --start`, `join` and `restart`. */
 
 import { spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
@@ -27,7 +27,7 @@ export function abandon(unit: string): void {
   spawnSync('systemctl', ['reset-failed', unit]);
 }
 
-/** Why the unit failed: the line that a node prints before it exits, or else where to look. */
+/** Returns why the unit failed, from the node's last error line in the journal. If there is none, returns the command that shows the log. */
 export function failureOf(unit: string): string {
   const { stdout } = spawnSync('journalctl', ['-u', unit, '-o', 'cat', '-n', '10'], { encoding: 'utf8' });
   const line = (stdout ?? '').split('\n').findLast((it) => it.startsWith('conclave: '));

@@ -67,7 +67,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     this.#credentials = credentials;
   }
 
-  /** @param from the export, or only its origin. */
+  /** Finds the cluster's nodes and creates the client. @param from the export, or only its origin, which identifies the source chat. */
   static async of(
     from: Archive | string,
     options: ClusterOptions & { readonly files?: boolean },
@@ -85,6 +85,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     this.#connections.close();
   }
 
+  /** Fetches the cluster's limits, accounts and rooms. Caches the page's URL and the size limit for files. */
   async facts(): Promise<ImportFacts> {
     const facts = (await this.#ask('/import')) as ImportFacts;
     this.#page = facts.page ?? null;
@@ -228,6 +229,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const untilMs = performance.now() + RETRY_FOR_MS;
     for (;;) {
       const why = await this.#askOnce(path, body);
+      // A string is a network error. Return a success or a refusal that has a reason code, retry 403 and 5xx, and throw for the rest.
       if (typeof why !== 'string') {
         if (why.status === 200 || (why.exactJson() as { why?: unknown }).why !== undefined)
           return why.exactJson();

@@ -26,7 +26,7 @@ export interface ImportOptions extends ClusterOptions {
   readonly takeNames?: boolean;
   /** Do not revoke rights that users have lost since an earlier import. */
   readonly keepAccess?: boolean;
-  /** False: files that the export only links to are not downloaded. */
+  /** If false, files that the export only links to are not downloaded. */
   readonly files?: boolean;
   readonly undo?: boolean;
   /** The size limit for one JSON file or line of the export, in megabytes. */
@@ -101,6 +101,7 @@ function choicesOf({ people }: Archive, { same, guests = '', takeNames }: Import
   };
 }
 
+/** Builds the follow-up commands that reports suggest, with this run's options. */
 function commandsFor(file: string, options: ImportOptions): Commands {
   const passed = (...names: readonly ('config' | 'data' | 'ask' | 'same' | 'guests')[]): string =>
     names
@@ -124,6 +125,7 @@ function commandsFor(file: string, options: ImportOptions): Commands {
   };
 }
 
+/** Reads all messages of the export, passes the resulting survey to `use`, and releases it afterwards. */
 async function withSurvey({ archive, plan }: Job, use: (found: Survey) => Promise<void>): Promise<void> {
   const progress = new Progress();
   const found = await survey(archive, plan, (lines) =>
@@ -179,6 +181,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
   });
 }
 
+/** Lists who has joined since the import, for each room that allows more access than the export does. */
 async function whoJoined(
   cluster: ImportCluster,
   { exposures }: AccessReview,
@@ -296,7 +299,7 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
   return after.size === 0 ? EXIT.ok : EXIT.unusable;
 }
 
-/** Fetches the cluster's import facts, or returns why that failed, as the end of a sentence. */
+/** Fetches the cluster's limits, accounts and rooms. On failure, returns the reason as the end of a sentence. */
 export async function askFacts(options: ClusterOptions): Promise<ImportFacts | string> {
   try {
     return await readAsOperator<ImportFacts>(options, '/import', 'exact');

@@ -9,13 +9,13 @@ import { CliError, EXIT } from '../output.ts';
 import { onStopSignals } from '../process-end.ts';
 import type { ImportCluster } from './import-cluster.ts';
 
-/** The origin of the temporary accounts begins with this. */
+/** The prefix of the `origin` field that marks temporary accounts. */
 const TEMPORARY = 'temporary restrict';
 const GIVE_UP_AFTER_MS = 30_000;
 
 /**
- * Closes and archives rooms, and removes outsiders from them. Only an operator of a room can do that, so a temporary account joins each room with that rank. Members
- * see what it does. It cannot remove the owner or another operator.
+ * Makes rooms invitation-only, archives them, and removes outsiders, as each `Exposure` requires. Only a room operator can do that, so a temporary
+ * account joins each room with that rank. Members see its actions. It cannot remove the owner or another room operator.
  * @throws {CliError} if the cluster cannot be reached.
  */
 export async function restrictRooms(
@@ -37,6 +37,7 @@ export async function restrictRooms(
   });
   try {
     const { account, password } = await cluster.addTemporary(name, `${TEMPORARY} ${name}`);
+    // Log in with the one-time password, and replace it with a random one.
     await client.command(`0|${name}123|${password}|${randomBytes(18).toString('hex')}`);
     for (const { room, access, isOpen, isWritable, outsiders } of rooms) {
       await addMembers(cluster, room, [{ account, rank: 'operator' }]);

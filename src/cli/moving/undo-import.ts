@@ -7,7 +7,7 @@ import type { ClusterOptions } from '../ask-cluster.ts';
 import { CliError, EXIT, say } from '../output.ts';
 import { ImportCluster } from './import-cluster.ts';
 
-/** Conversations that one request removes. */
+/** The most conversations that one request removes. */
 const BATCH_SIZE = 100;
 
 /**
@@ -81,6 +81,7 @@ async function removeAll(
 }
 
 interface ImportedRooms {
+  /** Conversations without posts since the import. An undo removes only these. */
   readonly ending: readonly KnownRoom[];
   readonly staying: readonly KnownRoom[];
 }
