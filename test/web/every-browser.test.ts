@@ -117,7 +117,7 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         await ann.reads('Who can join?');
         await ann.hands.type(`Team ${name}`);
         await ann.hands.press('Enter');
-        await ann.reads(`#Team-${name}`, '.talk header');
+        await ann.reads(`#Team ${name}`, '.talk header');
         await ann.use('About this room');
         await ann.use('People');
         await ann.enter('Invite people');

@@ -82,14 +82,13 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     expect(JSON.stringify(await ben.ask('outsiders|#den'))).not.toContain('emil');
   });
 
-  it('a room name loses its accents, and several people are invited at once', async () => {
+  it('a room keeps its name as typed, and several people are invited at once', async () => {
     const fay = await come('fay');
     const { page } = fay;
     await button(fay, 'New room').click();
     await page.keyboard.type('Büro 2');
-    await page.getByText('The room will be called #Buro-2.').waitFor();
     await page.keyboard.press('Enter');
-    await page.locator('[data-talk="#Buro-2"]').waitFor();
+    await page.locator('[data-talk="#buro-2"]').getByRole('heading', { name: '#Büro 2' }).waitFor();
     await button(fay, '1 member').click();
     const field = page.getByRole('combobox', { name: /^Invite people/ });
     await field.fill('ben yilmaz, nobody, @carla');

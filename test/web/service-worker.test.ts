@@ -150,6 +150,13 @@ it('shows a notification for a tab, and remembers for which', async () => {
   expect(browser.happened).toEqual([`shows ann ${JSON.stringify(DATA)}`]);
 });
 
+it('names the room of a push notification by its display name, and links to its name', async () => {
+  const browser = new FakeBrowser();
+  const notice = { account: 'ann', conversation: '#buro', room: '#Büro', from: 'ben', id: 17, text: 'hi' };
+  await browser.tell('push', { data: { json: () => notice } });
+  expect(browser.happened).toEqual([expect.stringMatching(/^shows ben in #Büro .*"\/#%23buro\/17"/)]);
+});
+
 it('has a page subscribe again when the browser has ended its subscription, or else asks for one', async () => {
   const browser = new FakeBrowser();
   browser.tabs = [tab('x', '/cluster'), tab('a')];

@@ -112,6 +112,8 @@ export interface PushNotice {
   readonly account: string;
   /** The conversation's name for that account. */
   readonly conversation: string;
+  /** The room's display name with a `#`, if it has one. */
+  readonly room?: string;
   readonly from: string;
   readonly id: MessageId;
   readonly text: string;
@@ -152,7 +154,10 @@ function noticeOf(
   if (!isWanted || hasRead(state, conversation, account, line, concern)) return null;
   const { from } = line;
   const text = plainText(safeLines(line.text));
-  return { account: person.name, conversation: nameFor(state, account, conversation), from, id, text };
+  const displayName = conversation.kind === 'room' ? conversation.displayName : '';
+  const name = nameFor(state, account, conversation);
+  const room = displayName === '' ? {} : { room: `#${displayName}` };
+  return { account: person.name, conversation: name, ...room, from, id, text };
 }
 
 /** How far up a chain of replies a muted thread is looked for. */

@@ -203,7 +203,7 @@ interface Missed {
 }
 
 /** The name that other users see. Left-to-right marks (U+200E) keep an Arabic or Hebrew name from reordering the line. */
-const shownName = (person: PersonSummary | null, name: string): string => {
+const shownName = (person: Pick<PersonSummary, 'displayName'> | null, name: string): string => {
   const shown = linkless(person?.displayName || name);
   return /[\u0590-\u08ff\ufb1d-\ufefc]/.test(shown) ? `\u200e${shown}\u200e` : shown;
 };
@@ -218,17 +218,18 @@ function missedBy(
   const shown = (name: string): string => shownName(people.called(name), name);
   const lines: string[] = [];
   let [count, elsewhere, upTo] = [0, 0, 0 as MessageId | 0];
-  for (const { name, unread, notifications, last, talk } of chats) {
+  for (const { name, displayName, unread, notifications, last, talk } of chats) {
     if (notifications === null || notifications.notify === 'none' || unread === 0) continue;
     const isRoom = name.startsWith('#') && talk === null;
     const missed = isRoom || notifications.notify === 'mentions' ? notifications.mentions : unread;
     if (missed === 0) continue;
     count += missed;
     if (last > upTo) upTo = last;
+    const room = displayName ? shownName({ displayName: `#${displayName}` }, name) : linkless(name);
     // Rooms that are not open, and conversations beyond the limit, are counted but not named.
     if (isRoom && conversations.room(account, name)?.entry !== 'open') elsewhere += missed;
     else if (lines.length >= MAX_NAMED) elsewhere += missed;
-    else if (isRoom) lines.push(`You were mentioned ${times(missed)} in ${linkless(name)}`);
+    else if (isRoom) lines.push(`You were mentioned ${times(missed)} in ${room}`);
     else if (talk === null) lines.push(`${shown(name)} wrote to you ${times(missed)}`);
     else lines.push(`${listed(talk.map(shown))} wrote ${times(missed)} in your group conversation`);
   }

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type * as all from './pieces.ts';
 import type { InsideProps } from './view/inside.tsx';
 import { Button } from '../shared/controls.tsx';
-import { Dialog } from './view/elements.tsx';
+import { Dialog } from './view/first-elements.tsx';
 import type { Link } from './model/chat-state.ts';
 import type { Trouble } from './session/notices.ts';
 import { loadWords, say } from './words/say.ts';

@@ -55,7 +55,7 @@ self.addEventListener('push', (event) => event.waitUntil(tell(event)));
 
 async function tell(event) {
   const { aMessage, saidIn } = await words();
-  const { account = '', conversation = '', from = '', id = 0, text = '' } = event.data?.json() ?? {};
+  const { account = '', conversation = '', from = '', id = 0, text = '', room } = event.data?.json() ?? {};
   const address = `/#${encodeURIComponent(conversation)}/${id}`;
   const notice = {
     body: text === '' ? aMessage : text,
@@ -63,7 +63,7 @@ async function tell(event) {
     icon: '/icon-192.png',
     data: { account: account.toLowerCase(), conversation, id, address },
   };
-  const places = { name: from, room: conversation };
+  const places = { name: from, room: room ?? conversation };
   const title = conversation.startsWith('#') ? saidIn.replace(/\{(\w+)\}/g, (_, it) => places[it]) : from;
   await notify(title, notice);
 }

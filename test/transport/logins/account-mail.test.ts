@@ -411,7 +411,7 @@ test('who was away for an hour is mailed once what they missed: who, where and h
   bob.says('create|#open', 'create|#secret', 'room|#secret|entry|invited', 'invite|#secret|ann');
   const again = chat.connect();
   again.says('0|ann123|secret', 'join|#open', 'join|#secret', 'bye');
-  bob.says('profile|name|https://evil.example/x');
+  bob.says('profile|name|https://evil.example/x', 'room|#open|display|Büro');
   const eve = chat.person('eve');
   const [talk = ''] = /#[^\]]+/.exec(eve.says('profile|name|إيف', 'talk|ann,bob').join()) ?? [];
   const noted: AccountIndex[] = [];
@@ -432,7 +432,7 @@ test('who was away for an hour is mailed once what they missed: who, where and h
   expect(noted).toHaveLength(1);
   const linkless = 'https:/\u2060/\u2060evil.\u2060example/\u2060x';
   expect(letters[0]?.text).toContain(
-    `ann, while you were away:\n\n- ${linkless} and \u200eإيف\u200e wrote once in your group conversation\n- You were mentioned once in #open\n- ${linkless} wrote to you twice\n- and 1 more in other conversations\n`,
+    `ann, while you were away:\n\n- ${linkless} and \u200eإيف\u200e wrote once in your group conversation\n- You were mentioned once in #Büro\n- ${linkless} wrote to you twice\n- and 1 more in other conversations\n`,
   );
   expect(letters[0]?.text).not.toMatch(/thing|look|lunch|secret/);
   const ticket = new URL(letters[0]?.ends ?? '').searchParams.get('ticket') ?? '';

@@ -148,6 +148,21 @@ it('goes by what another device has said of peace', async () => {
   expect(await ann.says()).toEqual(['ben in #den: text 2']);
 });
 
+it('is silent during the daily quiet hours, and names a room by its display name', async () => {
+  const ann = await desk();
+  const inHours = (hours: number): string =>
+    new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
+  const quiet = (from: number, to: number): void =>
+    ann.state.change((state) => ({ ...state, quietHours: `${inHours(from)}-${inHours(to)} UTC` }));
+  ann.state.change((state) => withDone(state, 'room|#den|display|Höhle'));
+  quiet(-1, 1);
+  await ann.hear(line(1));
+  expect(await ann.says()).toEqual([]);
+  quiet(1, -1);
+  await ann.hear(line(2));
+  expect(await ann.says()).toEqual(['ben in #Höhle: text 2']);
+});
+
 it('tells only of what one wants to hear of there', async () => {
   const ann = await desk();
   const hears = async (level: string): Promise<readonly string[]> => {

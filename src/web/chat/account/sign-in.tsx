@@ -7,7 +7,7 @@ import { refusalSentence, conversationAddress } from '../model/conversation.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
-import { Field, hasKeyboard } from '../view/elements.tsx';
+import { Field, hasKeyboard } from '../view/first-elements.tsx';
 import { pageSetting, forgottenLink, hasSsoTicket } from './arrival.ts';
 import { CompanyButton, ssoProviderName, completeSsoLogin } from './company.tsx';
 import { useIsLong } from '../later.tsx';

@@ -142,7 +142,7 @@ export class Attachments {
       const id = await this.#tools.upload(
         content,
         nameOf(file.name, content),
-        await this.#ticket(content.size),
+        await ticketFor(this.#session, content.size),
         {
           onPart: (part) => tell({ kind: 'on-its-way', part }),
           signal: running.signal,
@@ -178,12 +178,6 @@ export class Attachments {
     if (code === 'ok') return this.#drop(key);
     this.#holdCaption(conversation, key, caption);
     this.#change(key, { state: { kind: 'failed', why: this.#session.explain(text), isFinal: false } });
-  }
-
-  async #ticket(bytes: number): Promise<string> {
-    const { code, text } = await this.#session.ask(`upload|${bytes}`);
-    if (code !== 'ok') throw new Error(this.#session.explain(text));
-    return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
   }
 
   /** Prepares files one at a time, because scaling a large photo takes 50 MB of memory. */
@@ -356,6 +350,25 @@ const UPLOAD_REFUSALS = new Map<
   ['not-spread', 'uploadBusy'],
   ['broken-off', 'connectionBroke'],
 ]);
+
+interface Uploader extends Pick<FileSession, 'explain'> {
+  readonly ask: (line: string) => Promise<ClientReply>;
+}
+
+async function ticketFor({ ask, explain }: Uploader, bytes: number): Promise<string> {
+  const { code, text } = await ask(`upload|${bytes}`);
+  if (code !== 'ok') throw new Error(explain(text));
+  return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
+}
+
+const SMALL_FILE_TIMEOUT_MS = 60_000;
+
+/** Uploads a small file that belongs to no message. Resolves with its ID. */
+export const uploadFile = async (session: Uploader, content: Blob, name: string): Promise<string> =>
+  upload(content, name, await ticketFor(session, content.size), {
+    onPart: () => undefined,
+    signal: AbortSignal.timeout(SMALL_FILE_TIMEOUT_MS),
+  });
 
 /** Uploads a file to the first node that accepts it. Resolves with its ID. */
 async function upload(

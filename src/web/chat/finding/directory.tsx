@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { ChatState } from '../model/chat-state.ts';
 import {
   isOfPeople,
+  isRoom,
   keyOf,
   lineAddress,
   listedConversations,
@@ -10,7 +11,7 @@ import {
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
-import { displayName, findNames, lettersOf, shownName, conversationName } from '../model/names.ts';
+import { displayName, findNames, lettersOf, roomTitle, shownName, conversationName } from '../model/names.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { shortTime, spokenText } from '../view/text.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
@@ -96,12 +97,16 @@ function roomsOf(state: ChatState, sought: string, onOpen: () => void): readonly
     writes === 'nobody' ? 3 : role === 'invited' ? 0 : role === 'none' ? 1 : 2;
   const rooms = [...state.rooms.values()]
     .filter(({ name }) => !isOfPeople(state, name))
-    .sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
+    .sort((a, b) => rank(a) - rank(b) || roomTitle(a).localeCompare(roomTitle(b)));
   return findNames(
-    rooms.map((room) => ({ ...room, displayName: room.topic })),
+    rooms.map((room) => ({
+      room,
+      name: room.name,
+      displayName: `${room.displayName ?? ''} ${room.topic}`.trim(),
+    })),
     sought.trim(),
     MAX_SHOWN,
-  ).map((room) => (
+  ).map(({ room }) => (
     <li key={room.name}>
       <RoomEntry room={room} onOpen={onOpen} />
     </li>
@@ -305,8 +310,7 @@ interface PersonEntryProps {
 
 /** A list entry for a person, with names and status, or for a group conversation. */
 function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps): JSX.Element {
-  const isOfSeveral = othersIn(state, name) !== null;
-  const shown = isOfSeveral ? conversationName(state, name) : displayName(state.people, name);
+  const shown = isRoom(name) ? conversationName(state, name) : displayName(state.people, name);
   const isOnline = state.online.has(keyOf(name));
   const { away = '', status = '', isBot = false } = state.people.get(keyOf(name)) ?? {};
   const about = [isBot ? say('isBot') : '', away === '' ? '' : say('away', { why: away }), status]
@@ -323,7 +327,7 @@ function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps):
       <span class="about">
         <span class="name">
           {shown}
-          {shown !== name && !isOfSeveral && <span class="soft"> {name}</span>}
+          {shown !== name && !isRoom(name) && <span class="soft"> {name}</span>}
           {isOnline && <span class="for-readers">, {say('online')}</span>}
         </span>
         <span class="preview" dir="auto">
@@ -349,7 +353,7 @@ function RoomEntry({ room, onOpen }: { readonly room: Room; readonly onOpen?: ()
       <Avatar name={name} />
       <span class="about">
         <span class="name">
-          {name}
+          {roomTitle(room)}
           {room.entry === 'invited' && <Lock />}
         </span>
         <span class="preview" dir="auto">

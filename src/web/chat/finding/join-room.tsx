@@ -5,6 +5,7 @@ import type { Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
+import { conversationName, shownName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { RefusedMessages, type Refusals } from '../view/message-menu.tsx';
 import { say } from '../words/all.ts';
@@ -52,6 +53,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
   // Reloads the list of rooms, because this room may be newer.
   useEffect(() => void session.lists.load().then(() => setHasLooked(true)), [session, name]);
   const room = state.rooms.get(keyOf(name));
+  const title = conversationName(state, name);
   const mayJoin = room?.rank !== 'banned' && (room?.entry === 'open' || room?.role === 'invited');
   const mayCreate = hasLooked && room === undefined && problem === '' && nameFault(name.slice(1)) === null;
   const element = useRef<HTMLDivElement>(null);
@@ -67,16 +69,18 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
     <div class="doorstep" ref={element}>
       <p>
         {mayJoin
-          ? say(room.role === 'invited' ? 'invitedTo' : 'notInYet', { room: name })
+          ? room.role === 'invited' && room.invitedBy !== undefined
+            ? say('invitedToBy', { name: shownName(state.people, room.invitedBy), room: title })
+            : say(room.role === 'invited' ? 'invitedTo' : 'notInYet', { room: title })
           : room?.rank === 'banned'
-            ? say('bannedFrom', { room: name })
-            : say(hasLooked ? 'noSuchRoom' : 'lookingFor', { room: name })}
+            ? say('bannedFrom', { room: title })
+            : say(hasLooked ? 'noSuchRoom' : 'lookingFor', { room: title })}
       </p>
       {mayJoin && room.topic !== '' && <p dir="auto">{room.topic}</p>}
       <div class="buttons">
         {mayJoin && (
           <Button look="primary" onClick={() => onEnter(`join|${name}`)}>
-            {say('join', { room: name })}
+            {say('join', { room: title })}
           </Button>
         )}
         {room?.role === 'invited' && <Button onClick={decline}>{say('noThanks')}</Button>}

@@ -4,6 +4,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { displayName, findNames, conversationName } from '../model/names.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
+import { roomCalled } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Dialog } from '../view/elements.tsx';
 import { resolvePerson } from '../view/person-field.tsx';
@@ -171,7 +172,7 @@ export function parseSearch(typed: string): SearchFields {
   return { words: words.join(' ').trim(), from, within, after, before, hasFile: has !== '' };
 }
 
-type Known = Pick<ChatState, 'talks' | 'people' | 'account'>;
+type Known = Pick<ChatState, 'talks' | 'people' | 'account' | 'rooms'>;
 
 /** The account for `me`, `@ann`, or a part of a name that only one person has. Anything else stays as typed. */
 function accountMeant(typed: string, { people, account }: Known): string {
@@ -193,7 +194,7 @@ export function queryOf(typed: string, state: Known): string {
       const [, name = '', value = ''] = TERM.exec(term) ?? [];
       const conversation =
         name.toLowerCase() === 'in'
-          ? [value, `#${value}`, accountMeant(value, state)]
+          ? [value, roomCalled(state, value) ?? `#${value}`, accountMeant(value, state)]
               .map((it) => conversations.get(keyOf(it)))
               .find(Boolean)
           : undefined;

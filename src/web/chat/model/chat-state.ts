@@ -67,6 +67,8 @@ export interface ChatState {
   readonly hasVersion6: boolean;
   /** The end of do-not-disturb, as an ISO-8601 time; empty if it is off. */
   readonly quietUntil: string;
+  /** The daily quiet hours, such as `22:00-07:00 Europe/Berlin`; empty if there are none. */
+  readonly quietHours: string;
   readonly own: OwnAccount;
   /** Search results, with their present text. null: no search, or no answer yet. */
   readonly found: readonly ConversationLine[] | null;
@@ -111,6 +113,7 @@ export const emptyState: ChatState = {
   hasVersion5: false,
   hasVersion6: false,
   quietUntil: '',
+  quietHours: '',
   own: { mail: '', company: '', lapses: '', password: 'own' },
   found: null,
   foundDownTo: 0,
@@ -296,7 +299,7 @@ export function withRename(state: ChatState, from: string, to: string): ChatStat
   conversations.delete(keyOf(from));
   rooms.delete(keyOf(from));
   if (conversation !== undefined) conversations.set(keyOf(to), { ...conversation, name: to });
-  if (room !== undefined) rooms.set(keyOf(to), { ...room, name: to });
+  if (room !== undefined) rooms.set(keyOf(to), { ...room, name: to, displayName: '' });
   const refused = state.refused.map((message) =>
     keyOf(message.to) === keyOf(from) ? { ...message, to } : message,
   );
@@ -386,6 +389,8 @@ function changeBy(setting: string | undefined, value: string): Partial<Room> {
       return { entry: value === 'open' ? 'open' : 'invited' };
     case 'shows':
       return { past: value === 'all' ? 'shown' : 'hidden' };
+    case 'display':
+      return { displayName: value };
     case 'writes':
       return { writes: value as Room['writes'], mayWrite: value !== 'nobody' };
     default:

@@ -163,11 +163,11 @@ export function parseRoute(hash: string): Route {
 
 /** Refusals whose subject is an existing person or conversation. In others, it is what the user typed. */
 const ABOUT_SOMEBODY =
-  /^(no-(member|place|conversation)|not-a-member|member-already|blocked-by|owns-the-room|banned-there|only-posts|unread-by|mailbox-full|in-too-many-talks)$/;
+  /^(no-(member|place|conversation)|not-(a-member|invited|the-owner|an-operator)|member-already|blocked-by|owns-the-room|banned-(there|from)|room-full|too-many-hooks|operators-write|nobody-writes|only-posts|unread-by|mailbox-full|in-too-many-talks)$/;
 
 /**
  * A node's refusal in the reader's language. For an unknown reason, the node's own words as a sentence.
- * @param shown the display name of a person or a group conversation.
+ * @param shown the display name of a person, a room or a group conversation.
  */
 export function refusalSentence(text: string, shown = (name: string): string => name): string {
   const refusal = refusalIn(text);

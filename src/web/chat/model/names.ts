@@ -1,3 +1,4 @@
+import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, othersIn } from './conversation.ts';
 import { listed } from '../words/say.ts';
@@ -20,8 +21,23 @@ export function shownName(people: ChatState['people'], name: string): string {
   return OF_OTHER_SCRIPTS.test(shown) ? `${shown} (${name})` : shown;
 }
 
+/** Latin letters beside Cyrillic or Greek ones, only letters that look Latin, or full-width and mathematical forms of Latin letters. */
+const IMITATES_LATIN =
+  /[A-Za-z][\u0370-\u052f]|[\u0370-\u052f][A-Za-z]|^(?=.*\p{L})[\P{L}аеорсухіјѕАВЕКМНОРСТХΑΒΕΗΙΚΜΝΟΡΤΧο]+$|[ａ-ｚ\u{1d400}-\u{1d6a3}]/u;
+const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/;
+
+/** `#Büro`, or the name of a room without a display name. A display name that may imitate another room is followed by the name. */
+export function roomTitle({ name, displayName }: Pick<Room, 'name' | 'displayName'>): string {
+  if (!displayName) return name;
+  // The isolate keeps the name from reordering the sentence around it.
+  const title = RIGHT_TO_LEFT.test(displayName) ? `#\u2068${displayName}\u2069` : `#${displayName}`;
+  return IMITATES_LATIN.test(displayName) ? `${title} (${name})` : title;
+}
+
 /** A conversation's title. A group conversation is named after its other members. */
 export function conversationName(state: Pick<ChatState, 'people' | 'rooms'>, name: string): string {
+  const room = state.rooms.get(keyOf(name));
+  if (room?.displayName) return roomTitle(room);
   const others = othersIn(state, name) ?? [];
   return others.length === 0
     ? shownName(state.people, name)
@@ -62,30 +78,6 @@ export function findNames<Person extends Mentionable>(
     .sort((a, b) => a.rank - b.rank)
     .slice(0, most)
     .map(({ person }) => person);
-}
-
-/** The result of resolving a typed account name or display name. */
-export type PersonMatch =
-  | { readonly kind: 'one'; readonly name: string }
-  | { readonly kind: 'several'; readonly names: readonly string[] }
-  | { readonly kind: 'nobody' };
-
-export function matchPerson(people: readonly Mentionable[], typed: string): PersonMatch {
-  const wanted = typed.trim().replace(/^@/, '').replaceAll(/\s+/g, ' ');
-  // People whose name is in another script are shown as `王芳 (wang.fang)`.
-  const typedAccount = (/ \(([\w.-]+)\)$/.exec(wanted)?.[1] ?? wanted).toLowerCase();
-  const account = people.find(({ name }) => name.toLowerCase() === typedAccount);
-  if (account !== undefined) return { kind: 'one', name: account.name };
-  // Tries an exact match first, then one without accents, which people often omit.
-  for (const letters of [(name: string) => name.normalize('NFC').toLowerCase(), folded]) {
-    const named = people.filter(
-      ({ displayName }) => displayName !== '' && letters(displayName) === letters(wanted),
-    );
-    const [first, second] = named;
-    if (second !== undefined) return { kind: 'several', names: named.map(({ name }) => name) };
-    if (first !== undefined) return { kind: 'one', name: first.name };
-  }
-  return { kind: 'nobody' };
 }
 
 const MAX_CHARACTERS = 32;

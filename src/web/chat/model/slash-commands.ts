@@ -19,8 +19,11 @@ interface SlashCommand {
   readonly help: `slash${string}`;
   readonly needsRoom?: true;
   /** @returns null if the arguments are invalid. */
-  readonly read: (rest: string, conversation: string) => Effect | null;
+  readonly read: (rest: string, conversation: string, findRoom: FindRoom) => Effect | null;
 }
+
+/** Returns the name of the room with a typed name or display name. */
+type FindRoom = (typed: string) => string | undefined;
 
 const SHRUG = String.raw`¯\_(ツ)_/¯`;
 const MINUTE_MS = 60_000;
@@ -46,14 +49,14 @@ function forPeople(command: string, room: string, rest: string): Effect | null {
   return isValid ? send(...names.map((name) => `${command}|${room}|${name}`)) : null;
 }
 
-function join(rest: string): Effect | null {
-  const room = nameIn(isRoom(rest) ? rest : `#${rest}`);
+function join(rest: string, _: string, findRoom: FindRoom): Effect | null {
+  const room = findRoom(rest) ?? nameIn(isRoom(rest) ? rest : `#${rest}`);
   return room === null ? null : { kind: 'send', lines: [`join|${room}`], open: room };
 }
 
-function message(rest: string): Effect | null {
+function message(rest: string, _: string, findRoom: FindRoom): Effect | null {
   const [word = ''] = rest.split(/\s/, 1);
-  const to = nameIn(word);
+  const to = (isRoom(word) ? findRoom(word) : undefined) ?? nameIn(word);
   return to === null ? null : { kind: 'message', to, text: rest.slice(word.length).trim() };
 }
 
@@ -101,7 +104,11 @@ export type Mistake =
 const COMMAND = /^(\/\/?)([a-z]+)(?:\s|$)/i;
 
 /** Parses the text of the field. A second slash posts a command as text. @returns null for an ordinary message. */
-export function readSlashCommand(text: string, conversation: string): Effect | Mistake | null {
+export function readSlashCommand(
+  text: string,
+  conversation: string,
+  findRoom: FindRoom = () => undefined,
+): Effect | Mistake | null {
   const [start, slashes, name = ''] = COMMAND.exec(text) ?? [];
   if (start === undefined) return null;
   const command = SLASH_COMMANDS.find(({ names }) => names.some((it) => it === name.toLowerCase()));
@@ -115,6 +122,10 @@ export function readSlashCommand(text: string, conversation: string): Effect | M
   if (command === undefined) return { kind: 'unknown', name };
   if ('needsRoom' in command && !isRoom(conversation)) return { kind: 'needs-room', name };
   return (
-    command.read(text.slice(start.length).trim(), conversation) ?? { kind: 'usage', name, help: command.help }
+    command.read(text.slice(start.length).trim(), conversation, findRoom) ?? {
+      kind: 'usage',
+      name,
+      help: command.help,
+    }
   );
 }

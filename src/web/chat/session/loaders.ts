@@ -64,15 +64,16 @@ export class ListLoader {
   }
 
   async #askAll(): Promise<void> {
-    const asked = this.#state.value;
-    const chats = await this.#ask('chats');
-    if (chats.code === 'ok')
-      this.#state.change((state) => withChats(state, chats.lines.map(readChat), asked));
+    // Rooms come first. Without them, a conversation would show neither its display name nor the composer.
     const rooms = await this.#ask('rooms');
     if (rooms.code === 'ok') {
       const known = rooms.lines.map(readRoom);
       this.#set({ rooms: new Map(known.map((room) => [keyOf(room.name), room])) });
     }
+    const asked = this.#state.value;
+    const chats = await this.#ask('chats');
+    if (chats.code === 'ok')
+      this.#state.change((state) => withChats(state, chats.lines.map(readChat), asked));
     // Subscribes first, so that no profile change during the loading is missed.
     await this.#ask('who|on');
     await this.#people.load();
@@ -101,7 +102,7 @@ export class ListLoader {
         ?.slice(name.length + 1) ?? '';
     const password = fact('password') === 'none' ? 'none' : 'own';
     const own = { mail: fact('mail'), company: fact('company'), lapses: fact('lapses'), password } as const;
-    this.#set({ quietUntil: fact('quiet'), own });
+    this.#set({ quietUntil: fact('quiet'), quietHours: fact('hours'), own });
   }
 
   /** Loads the last messages for the list, in the background. */

@@ -1,5 +1,6 @@
 import { clearingIn, type ConversationLine } from '../../../client/server-line.ts';
-import { isQuiet, type ChatState } from '../model/chat-state.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { isSilenced } from '../model/schedules.ts';
 import { isNewTo } from '../model/activity.ts';
 import {
   isForMe,
@@ -13,7 +14,7 @@ import {
   othersIn,
 } from '../model/conversation.ts';
 import { beginningOf } from '../../../chat/text/letters.ts';
-import { shownName } from '../model/names.ts';
+import { conversationName, shownName } from '../model/names.ts';
 import { spokenText } from '../view/text.tsx';
 import type { BrowserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';
@@ -63,7 +64,7 @@ export class Notifier {
   #isLooking = false;
   #isOutdated = false;
 
-  /** @param loadOwnAccount reloads the do-not-disturb time, because no notice reports a change on another device. */
+  /** @param loadOwnAccount reloads the do-not-disturb time and the quiet hours, because no notice reports a change on another device. */
   constructor(
     storage: BrowserStorage,
     board: NotificationDisplay,
@@ -118,7 +119,7 @@ export class Notifier {
     await this.#loadOwnAccount();
     // Meanwhile it may have been read, or deleted.
     const last = this.#lineNow(conversation, id) ?? now;
-    if (isText(last) && isDue(this.#state.value, note) && !isQuiet(this.#state.value))
+    if (isText(last) && isDue(this.#state.value, note) && !isSilenced(this.#state.value))
       await this.#show(last, note, 'aloud');
   }
 
@@ -160,7 +161,7 @@ export class Notifier {
       others !== undefined && others.length > 0
         ? say('saidToSeveral', { name: who, others: listed(others.map((name) => shownName(people, name))) })
         : isRoom(conversation)
-          ? say('saidIn', { name: who, room: conversation })
+          ? say('saidIn', { name: who, room: conversationName(this.#state.value, conversation) })
           : who;
     return this.#board.show(title, {
       body: beginningOf(

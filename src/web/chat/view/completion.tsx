@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
-import { findNames, type Mentionable } from '../model/names.ts';
+import { findNames, roomTitle, type Mentionable } from '../model/names.ts';
 import { findEmoji, knownEmoji, loadEmoji, withEmoji, type EmojiCategory } from './emoji.tsx';
 import { Avatar } from './elements.tsx';
 import { NamesContext } from './text.tsx';
@@ -159,7 +159,7 @@ function useChoices(
 
 const personChoice = ({ name, displayName }: Mentionable): Choice => ({
   text: `@${name}`,
-  picture: <Avatar name={name} />,
+  picture: <Avatar name={name} shown={displayName || name} />,
   name: displayName === '' ? name : displayName,
   hint: displayName === '' ? '' : name,
   names: [name, displayName],
@@ -169,7 +169,7 @@ const groupChoice = ([name, room]: readonly [string, Room]): Choice => ({
   text: `@${name}`,
   picture: <Avatar name={room.name} />,
   name: `@${name}`,
-  hint: say('groupMembers', { n: room.members, room: room.name }),
+  hint: say('groupMembers', { n: room.members, room: roomTitle(room) }),
   names: [name],
 });
 
@@ -182,12 +182,15 @@ const commandChoices = (word: string, conversation: string): readonly Choice[] =
     return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
   }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
 
-const roomChoice = ({ name }: Mentionable): Choice => ({
-  text: `#${name}`,
+/** Other characters in a display name could be read as markup or a mention, so the room's name is inserted instead. */
+const ONLY_WORDS = /^\p{L}[\p{L}\p{M}\p{N} &-]*$/u;
+
+const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
+  text: `#${ONLY_WORDS.test(displayName) ? displayName : name}`,
   picture: <Avatar name={`#${name}`} />,
-  name: `#${name}`,
+  name: roomTitle({ name: `#${name}`, displayName }),
   hint: '',
-  names: [name],
+  names: [name, displayName],
 });
 
 /** Replaces each `:name:` by its emoji, if the emoji list has been loaded. */
@@ -217,7 +220,7 @@ interface Unfinished {
 const MAX_UNITS = 70;
 const PERSON = /(?:^|[^\w.-])@([\p{L}\p{M}\p{N}_.-]{0,32})$/u;
 /** `#17` is an issue number or the like, and `#` followed by a space is a heading. */
-const ROOM = /(?:^|[^\w.#&/-])#(?!\d+$)([\w.-]{1,32})$/;
+const ROOM = /(?:^|[^\w.#&/-])#(?!\d+$)([\p{L}\p{M}\p{N}_.-]{1,32})$/u;
 /** The colon must begin a word, so `10:30` and `Re:` do not match. */
 const EMOJI =
   /(?:^|[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}]|[^\p{L}\p{M}\p{N}\p{Pe}:;=_./\\-]):([a-z0-9_+\u00df-\u00ff-]{2,32})$/iu;

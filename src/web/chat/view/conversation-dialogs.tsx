@@ -1,23 +1,23 @@
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
-import { escapeText, nameFault } from '../../../chat/text/visible-text.ts';
+import { escapeText } from '../../../chat/text/visible-text.ts';
 import { readHook, type Hook, type NotifyLevel, type Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
-import { useEarlyText } from './early-text.tsx';
-import { Dialog } from './elements.tsx';
+import { Avatar, Dialog } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { NewMessageDialog } from '../finding/new-message.tsx';
 import { RoomPeople } from './room-people.tsx';
 import { Ask, AskFirst, Copyable, Options, Sections, type Section } from './dialog-parts.tsx';
 import { randomName } from '../session/connection.ts';
 import { Button } from '../../shared/controls.tsx';
-import { roomName } from '../model/room-name.ts';
-import { shownName, conversationName } from '../model/names.ts';
+import { RoomNameSettings } from './room-naming.tsx';
+import { statusText } from '../account/schedules.tsx';
+import { roomTitle, shownName, conversationName } from '../model/names.ts';
 import { say } from '../words/all.ts';
-import { answer, locale } from '../words/say.ts';
+import { locale } from '../words/say.ts';
 
 interface RoomDialogProps {
   readonly room: Room;
@@ -49,7 +49,6 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
           session={session}
           has={has}
           hasStars={state.hasVersion5}
-          shown={conversationName(state, room.name)}
           onClose={onClose}
         />
       ),
@@ -85,8 +84,6 @@ interface RoomAboutProps {
   /** Whether the cluster supports notification levels. */
   readonly has: 'everything' | 'basics';
   readonly hasStars: boolean;
-  /** The title to show, because a group conversation has no name of its own. */
-  readonly shown: string;
   readonly onClose: () => void;
 }
 
@@ -97,7 +94,6 @@ function RoomAbout({
   session,
   has,
   hasStars,
-  shown,
   onClose,
 }: RoomAboutProps): JSX.Element {
   const { name, topic } = room;
@@ -125,6 +121,7 @@ function RoomAbout({
       )}
       {hasStars && <StarChoice talk={conversation} session={session} />}
       {has === 'everything' && <NotifyChoice talk={conversation} session={session} />}
+      {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
       {room.entry === 'open' && (
         <p class="soft address">
           {say('leads')}{' '}
@@ -135,12 +132,12 @@ function RoomAbout({
       )}
       <AskFirst
         look="button danger"
-        question={shown === name ? whatLeavingMeans(room) : say('leavingTalk')}
+        question={room.talk === null ? whatLeavingMeans(room) : say('leavingTalk')}
         yes={say('leave')}
         no={say('stay')}
         onYes={() => void leave()}
       >
-        {shown === name ? say('leaveRoom', { room: name }) : say('leaveTalk')}
+        {room.talk === null ? say('leaveRoom', { room: roomTitle(room) }) : say('leaveTalk')}
       </AskFirst>
       <p class="problem" role="alert">
         {problem}
@@ -149,7 +146,9 @@ function RoomAbout({
   );
 }
 
-export function whatLeavingMeans({ name, members, entry, role, past }: Room): string {
+export function whatLeavingMeans(room: Room): string {
+  const { members, entry, role, past } = room;
+  const name = roomTitle(room);
   if (members === 1) return say('leavingAlone', { room: name });
   return [
     past === 'shown' ? say('leavingShown', { room: name }) : say('leavingHidden'),
@@ -178,24 +177,9 @@ function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Ele
     const outcome = await session.command(`room|${name}|${setting}|${value}`);
     setProblem({ ...NO_PROBLEM, [setting]: outcome.kind === 'done' ? '' : outcome.why });
   };
-  const rename = async (typed: string): Promise<Outcome> => {
-    const next = roomName(typed);
-    const outcome = await session.command(`room|${name}|name|${next}`);
-    if (outcome.kind === 'done') location.replace(conversationAddress(next));
-    return outcome;
-  };
   return (
     <>
-      <Ask
-        label={say('name')}
-        button={say('rename')}
-        about={name}
-        value={name}
-        maxLength={33}
-        empty="allowed"
-        hintFor={nameHint}
-        onAnswer={rename}
-      />
+      <RoomNameSettings room={room} session={session} />
       <Options
         legend={say('whoMayJoin')}
         chosen={entry}
@@ -337,51 +321,6 @@ function NewAddress({ name, address }: { readonly name: string; readonly address
   );
 }
 
-interface NewRoomDialogProps {
-  readonly drafts: Drafts;
-  readonly state: ChatState;
-  readonly session: ChatSession;
-  readonly onClose: () => void;
-}
-
-/** Creates a room, and opens it. In open rooms, new members can read the earlier history. */
-export function NewRoomDialog({ session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
-  const [entry, setEntry] = useState<'open' | 'invited'>('open');
-  const early = useEarlyText(session, drafts, onClose);
-  const create = async (typed: string): Promise<Outcome> => {
-    const name = roomName(typed);
-    let outcome: Outcome = { kind: 'refused', why: '' };
-    await early.open(async () => {
-      outcome = await session.command(`create|${name}|${entry === 'open' ? 'all' : 'invited'}`);
-      return outcome.kind === 'done' ? name : null;
-    });
-    return outcome;
-  };
-  return (
-    <Dialog title={say('newRoom')} onClose={onClose}>
-      <Ask label={say('name')} button={say('create')} maxLength={33} hintFor={nameHint} onAnswer={create}>
-        <Options
-          legend={say('whoMayJoin')}
-          chosen={entry}
-          options={[
-            ['open', say('everybodyReads')],
-            ['invited', say('onlyInvited')],
-          ]}
-          onChoose={setEntry}
-        />
-        {early.field}
-      </Ask>
-    </Dialog>
-  );
-}
-
-/** Shows the name that the room gets, if that is not what the user typed. */
-function nameHint(typed: string): string {
-  const room = roomName(typed);
-  if (nameFault(room.slice(1)) !== null) return room === '#' ? '' : (answer('bad-room-name') ?? '');
-  return [room, room.slice(1)].includes(typed.trim()) ? '' : say('roomWillBe', { room });
-}
-
 interface PersonDialogProps {
   readonly talk: Conversation;
   readonly state: ChatState;
@@ -407,13 +346,18 @@ export function PersonDialog({
   };
   return (
     <Dialog title={shown} onClose={onClose}>
+      {person?.picture !== undefined && (
+        <div class="portrait">
+          <Avatar name={name} shown={shown} />
+        </div>
+      )}
       {person !== undefined && (
         <p class="soft" dir="auto">
           {[
             say('accountIs', { name }),
             person.isBot ? say('aBot') : '',
             person.away && say('awayAs', { why: person.away }),
-            person.status,
+            statusText(person),
           ]
             .filter(Boolean)
             .join(' · ')}

@@ -325,7 +325,7 @@ function ConversationHeader({
   const shown = conversationName(state, name);
   const others = othersIn(state, name);
   // The account name is always shown beside the title.
-  const title = others === null ? displayName(state.people, name) : shown;
+  const title = isRoom(name) ? shown : displayName(state.people, name);
   const more = isRoom(name)
     ? say(others === null ? 'aboutRoom' : 'aboutTalk')
     : say('aboutPerson', { name: shown });
@@ -347,7 +347,7 @@ function ConversationHeader({
         <h2 dir="auto">
           {title}
           {others === null && room?.entry === 'invited' && <Lock />}
-          {title !== name && others === null && <span class="soft"> {name}</span>}
+          {title !== name && !isRoom(name) && <span class="soft"> {name}</span>}
         </h2>
         <p class="soft" dir="auto">
           {room !== undefined && (

@@ -1,8 +1,10 @@
-import { createContext, type ComponentChildren, type JSX } from 'preact';
-import { useContext, useLayoutEffect, useRef } from 'preact/hooks';
+import { createContext, type JSX } from 'preact';
+import { useContext } from 'preact/hooks';
 import { letterOf } from '../model/names.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
-import { say } from '../words/say.ts';
+import { CLOSE, Glyph, hasKeyboard, lookAtHeight } from './first-elements.tsx';
+
+export { Dialog, FIELDS, Field, hasKeyboard } from './first-elements.tsx';
 
 const PATHS = {
   back: 'M15 5l-7 7 7 7',
@@ -26,7 +28,7 @@ const PATHS = {
   lock: 'M6 11h12v9H6zM8.5 11V8a3.5 3.5 0 0 1 7 0v3',
   bin: 'M5 7h14M9 7V4h6v3M7 7l1 13h8l1-13',
   fold: 'M5 9l7 7 7-7',
-  close: 'M6 6l12 12M18 6L6 18',
+  close: CLOSE,
   filter: 'M4 6h16M7 12h10M10 18h4',
   up: 'M12 19V5M6 11l6-6 6 6',
   unread: 'M4 6h10M4 6v12h16V11M4 7l8 6 4-3M19 4h.01',
@@ -41,11 +43,7 @@ const PATHS = {
 export type IconName = keyof typeof PATHS;
 
 export function Icon({ name }: { readonly name: IconName }): JSX.Element {
-  return (
-    <svg class={`icon icon-${name}`} viewBox="0 0 24 24" aria-hidden="true" focusable="false">
-      <path d={PATHS[name]} />
-    </svg>
-  );
+  return <Glyph name={name} path={PATHS[name]} />;
 }
 
 const TINTS = 8;
@@ -69,126 +67,25 @@ interface AvatarProps {
 /** Whether an account is a bot. */
 export const IsBotContext = createContext<(name: string) => boolean>(() => false);
 
-/** The first letter of a name on its colour: round for a person, square for a bot. The name stands beside it. */
+/** Renders an account's picture, if it has one. */
+export const PortraitContext = createContext<(name: string) => JSX.Element | null>(() => null);
+
+/** A picture, or the first letter of a name on its colour: round for a person, square for a bot. The name stands beside it. */
 export function Avatar({ name, shown = name, letters = '', presence = 'offline' }: AvatarProps): JSX.Element {
   const isBot = useContext(IsBotContext);
+  const portrait = useContext(PortraitContext);
   const shape = isRoom(name) ? 'room' : isBot(name) ? 'square' : '';
   return (
     <span class={`avatar tint-${tintOf(name)} ${shape}`} aria-hidden="true">
       {letters || (isRoom(name) ? '#' : letterOf(shown))}
+      {portrait(name)}
       {presence === 'online' && <span class="presence" />}
     </span>
   );
 }
 
-/** Selects text fields. Excludes controls that a stray key would change, such as checkboxes and dates. */
-export const FIELDS =
-  'input:not([type=radio], [type=checkbox], [type=datetime-local], [readonly]), textarea:not([readonly])';
-
-interface DialogProps {
-  readonly title: string;
-  readonly onClose: () => void;
-  readonly children?: ComponentChildren;
-}
-
-/**
- * A modal dialog. The browser traps the focus, closes it on Escape, and restores the focus. The first field gets the focus. Without one, the dialog
- * itself does, so that no key presses a button.
- */
-export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
-  const element = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => {
-    const card = element.current;
-    card?.showModal();
-    const field = hasKeyboard() ? card?.querySelector<HTMLElement>(FIELDS) : null;
-    (field ?? card)?.focus();
-  }, []);
-  return (
-    <dialog
-      ref={element}
-      aria-label={title}
-      tabIndex={-1}
-      onClose={onClose}
-      onClick={({ target }) => {
-        // A click on the backdrop.
-        if (target === element.current) element.current?.close();
-      }}
-    >
-      <div class="dialog">
-        <header>
-          <h2 dir="auto">{title}</h2>
-          <button class="round" type="button" title={say('close')} onClick={() => element.current?.close()}>
-            <Icon name="close" />
-            <span class="for-readers">{say('close')}</span>
-          </button>
-        </header>
-        {children}
-      </div>
-    </dialog>
-  );
-}
-
-interface FieldProps {
-  readonly label: string;
-  readonly value: string;
-  readonly onInput: (value: string) => void;
-  readonly type?: 'text' | 'password' | 'email';
-  /** The hint for password managers. */
-  readonly autocomplete: string;
-  readonly required?: boolean;
-  readonly maxLength?: number;
-}
-
-/** A name, a password or a code, with its label. */
-export function Field(props: FieldProps): JSX.Element {
-  const { label, value, onInput, type, autocomplete, required = false, maxLength } = props;
-  const attributes = {
-    name: autocomplete,
-    autocomplete,
-    autocapitalize: 'none',
-    spellcheck: false,
-    required,
-    maxLength,
-    value,
-    onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) =>
-      onInput(currentTarget.value),
-  } as const;
-  return (
-    <label class="field">
-      {label}
-      {type === 'password' ? (
-        <input type="password" {...attributes} />
-      ) : type === 'email' ? (
-        <input type="email" {...attributes} />
-      ) : (
-        <input {...attributes} />
-      )}
-    </label>
-  );
-}
-
 /** On-screen keyboards are taller than this. The accessory bar shown with a hardware keyboard is shorter. */
 const LEAST_COVERED_PX = 150;
-
-/** The greatest viewport height seen at each width, because a phone can be rotated. */
-const heights = new Map<number, number>();
-
-const lookAtHeight = (): number => {
-  const { width, height } = visualViewport ?? { width: innerWidth, height: innerHeight };
-  const most = Math.max(height, heights.get(Math.round(width)) ?? 0);
-  heights.set(Math.round(width), most);
-  return most - height;
-};
-
-// Tests load this file where there is no page.
-if ('document' in globalThis) {
-  visualViewport?.addEventListener('resize', lookAtHeight);
-  lookAtHeight();
-}
-
-/** Whether the device seems to have a hardware keyboard, so that fields can be focused automatically. An on-screen keyboard would cover the content. */
-export const hasKeyboard = (): boolean =>
-  matchMedia('(pointer: fine)').matches || !matchMedia('(any-pointer: coarse)').matches;
 
 /** Whether a key came from a hardware keyboard, such as an iPad's. On-screen keyboards report no `code`, or cover part of the page. */
 export const isHardwareKey = ({ code }: Pick<KeyboardEvent, 'code'>): boolean =>

@@ -2,7 +2,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import { clearingIn, type ConversationLine } from '../../../client/server-line.ts';
 import { conversationAddress } from '../model/conversation.ts';
-import { roomEventText } from '../words/room-events.ts';
+import { displayNameText, roomEventText } from '../words/room-events.ts';
 import { say, sayWith } from '../words/say.ts';
 import { NamesContext, type Names } from './text.tsx';
 
@@ -11,10 +11,10 @@ export function EventText({ line }: { readonly line: ConversationLine }): JSX.El
   return <>{eventText(line, useContext(NamesContext))}</>;
 }
 
-function eventText(line: ConversationLine, { shown }: Names): ComponentChildren {
+function eventText(line: ConversationLine, { shown, title }: Names): ComponentChildren {
   const { kind, text, conversation } = line;
   const name = shown(line.from);
-  const room = <a href={conversationAddress(text)}>{text}</a>;
+  const room = <a href={conversationAddress(text)}>{title(text)}</a>;
   const isFromThem = conversation === line.from;
   switch (kind) {
     case 'left':
@@ -29,14 +29,14 @@ function eventText(line: ConversationLine, { shown }: Names): ComponentChildren 
         : sayWith('youInvited', { name: shown(conversation), room });
     case 'removal':
       return isFromThem
-        ? say('removedYou', { name, room: text })
-        : say('youRemoved', { name: shown(conversation), room: text });
+        ? say('removedYou', { name, room: title(text) })
+        : say('youRemoved', { name: shown(conversation), room: title(text) });
     case 'clearing': {
       const cleared = clearingIn(line)?.name;
       return cleared === undefined ? text : say('clearedWords', { name: shown(cleared) });
     }
     case 'room':
-      return roomEventText(name, text, shown);
+      return displayNameText(name, text, conversation) ?? roomEventText(name, text, shown);
     default:
       return text;
   }

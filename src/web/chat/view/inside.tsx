@@ -16,7 +16,9 @@ import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useStore } from '../session/store.ts';
 import { ConnectionBanner, later, laterInPlace } from '../later.tsx';
-import { IsBotContext } from './elements.tsx';
+import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
+import { IsBotContext, PortraitContext } from './elements.tsx';
+import { Portrait } from './portrait.tsx';
 import { Sidebar } from './sidebar.tsx';
 import { ConversationView } from './conversation-view.tsx';
 import { say } from '../words/say.ts';
@@ -43,7 +45,15 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const drafts = useMemo(() => tab.draftsOf(name), [tab, name]);
   const link = useMessageLink(place, session, state.account !== null);
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
+  const portrait = useCallback(
+    (account: string) => {
+      const id = state.people.get(keyOf(account))?.picture;
+      return id === undefined ? null : <Portrait key={id} id={id} />;
+    },
+    [state.people],
+  );
 
+  useStatusEnds(state.people, session);
   useUnreadBadge(unreadTotals(state));
   const renamed = open === null ? undefined : state.renamed.get(keyOf(open));
   useEffect(() => {
@@ -125,7 +135,29 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
       )}
     </div>
   );
-  return <IsBotContext.Provider value={names.isBot}>{app}</IsBotContext.Provider>;
+  return (
+    <IsBotContext.Provider value={names.isBot}>
+      <PortraitContext.Provider value={portrait}>{app}</PortraitContext.Provider>
+    </IsBotContext.Provider>
+  );
+}
+
+/** Timers stop while a device sleeps, so the clock is read at least this often. */
+const LONGEST_WAIT_MS = 30_000;
+
+/** Removes each status when it ends. */
+function useStatusEnds(people: ChatState['people'], session: ChatSession): void {
+  useEffect(() => {
+    const endMs = nextStatusEnd(people);
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const check = (): void => {
+      const nowMs = Date.now();
+      if (endMs <= nowMs) session.state.change((state) => withoutEndedStatuses(state, nowMs));
+      else timer = setTimeout(check, Math.min(endMs - nowMs, LONGEST_WAIT_MS));
+    };
+    if (endMs < Infinity) check();
+    return () => clearTimeout(timer);
+  }, [people, session]);
 }
 
 /** Follows a link to a message without its conversation: `/#/17`. @returns the text to show meanwhile; null: this is another link. */

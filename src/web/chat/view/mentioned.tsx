@@ -4,6 +4,7 @@ import { mentions, namesIn, splitProse } from '../../../chat/text/links.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
+import { roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
@@ -78,7 +79,7 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
     keyOf(name) !== keyOf(state.account?.name ?? '') && state.people.get(keyOf(name))?.isBot !== true;
   return {
     isLoading: key !== '' && loaded.key !== key,
-    problem: large === undefined ? null : say('groupTooLarge', { room: large.name, most: MAX_GROUP }),
+    problem: large === undefined ? null : say('groupTooLarge', { room: roomTitle(large), most: MAX_GROUP }),
     expand: (typed) =>
       withMentions(typed, (name) => {
         const room = named.get(name);

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
 import type { Member, Outsider, Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
-import { findNames } from '../model/names.ts';
+import { findNames, roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { AskFirst } from './dialog-parts.tsx';
 import { AskPerson } from './person-field.tsx';
@@ -51,6 +51,11 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   };
   const isOperator = rank === 'owner' || rank === 'operator';
   const found = findNames(members ?? [], sought.trim(), MAX_SHOWN);
+  // Pictures come from the profiles, and a large cluster's are not all loaded.
+  useEffect(
+    () => void session.people.need(found.flatMap((it) => (it.picture === undefined ? [] : it.name))),
+    [session, members, sought],
+  );
   return (
     <>
       {room.talk !== null ? (
@@ -98,7 +103,11 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
         {outsiders.map((outsider) => (
           <li key={outsider.name}>
             <span class="grows">{shown(outsider.name)}</span>
-            <span class="soft">{say(outsider.is === 'removed' ? 'isRemoved' : outsider.is)}</span>
+            <span class="soft">
+              {outsider.invitedBy === undefined
+                ? say(outsider.is === 'removed' ? 'isRemoved' : outsider.is)
+                : say('isInvitedBy', { name: shown(outsider.invitedBy) })}
+            </span>
             {(outsider.is === 'invited' || isOperator) && (
               <span class="answers">
                 <button type="button" onClick={() => void change(`rank|${name}|${outsider.name}|none`)}>
@@ -197,7 +206,7 @@ function Deeds({
           </button>
           <AskFirst
             look=""
-            question={say('makeOwnerAsk', { name: shown, room: room.name })}
+            question={say('makeOwnerAsk', { name: shown, room: roomTitle(room) })}
             yes={say('makeOwner')}
             onYes={() => onChange(`owner|${room.name}|${name}`)}
           >
@@ -206,14 +215,14 @@ function Deeds({
         </>
       )}
       <AskFirst
-        question={say('removeAsk', { name: shown, room: room.name })}
+        question={say('removeAsk', { name: shown, room: roomTitle(room) })}
         yes={say('remove')}
         onYes={() => onChange(`remove|${room.name}|${name}`)}
       >
         {say('remove')}
       </AskFirst>
       <AskFirst
-        question={say('banAsk', { name: shown, room: room.name })}
+        question={say('banAsk', { name: shown, room: roomTitle(room) })}
         yes={say('ban')}
         onYes={() => onChange(`rank|${room.name}|${name}|banned`)}
       >

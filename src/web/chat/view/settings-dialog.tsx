@@ -12,8 +12,15 @@ import { AskFirst, Sections, useKeptText, type Section } from './dialog-parts.ts
 import { Button } from '../../shared/controls.tsx';
 import { keyOf } from '../model/conversation.ts';
 import { say } from '../words/all.ts';
-import { LANGUAGES, chooseLanguage, chosenLanguage, locale, type LanguageCode } from '../words/say.ts';
-import { isSameDay } from './text.tsx';
+import { LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } from '../words/say.ts';
+import { PictureSettings } from '../account/picture-settings.tsx';
+import {
+  QuietHoursSettings,
+  StatusEndChoice,
+  endText,
+  timeOfEnd,
+  type StatusEnd,
+} from '../account/schedules.tsx';
 
 interface SettingsDialogProps {
   readonly state: ChatState;
@@ -32,6 +39,7 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
     title: say('yourself'),
     content: (
       <>
+        {state.hasVersion6 && <PictureSettings state={state} session={session} />}
         <ProfileForm state={state} session={session} />
         <LanguageChoice />
         <ThemeChoice />
@@ -46,6 +54,7 @@ export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
         <>
           {notifier !== null && <NotificationSettings notifier={notifier} />}
           {state.hasVersion5 && <QuietSettings state={state} session={session} />}
+          {state.hasVersion6 && <QuietHoursSettings state={state} session={session} />}
           {state.features === 'all' && push !== null && (
             <PushSettings push={push} account={state.account?.name ?? ''} />
           )}
@@ -94,6 +103,9 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
     status: useKeptText('profile status', known.status),
     away: useKeptText('profile away', known.away),
   };
+  const [end, setEnd] = useState<StatusEnd>('same');
+  const until = person?.statusUntil ?? '';
+  const status = parts.status[0].trim();
   const [said, setSaid] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(null);
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -106,7 +118,14 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
       if (outcome.kind === 'refused') return setSaid({ kind: 'refused', text: outcome.why });
       forget();
     }
+    const next = status === '' ? '' : timeOfEnd(end, until);
+    // A new status has no end.
+    if (next !== (status === known.status ? until : '')) {
+      const outcome = await session.command(`profile|until|${next}`);
+      if (outcome.kind === 'refused') return setSaid({ kind: 'refused', text: outcome.why });
+    }
     await session.people.refresh(account);
+    setEnd('same');
     setSaid({ kind: 'done', text: say('savedNow') });
   };
   const field = (part: (typeof PARTS)[number], label: string, maxLength: number): JSX.Element => (
@@ -122,6 +141,9 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
     <form class="stack" onSubmit={(event) => void save(event)}>
       {field('name', say('nameField'), 64)}
       {field('status', say('statusField'), 100)}
+      {state.hasVersion6 && status !== '' && (
+        <StatusEndChoice chosen={end} current={until} onChoose={setEnd} />
+      )}
       {field('away', say('awayField'), 100)}
       <p class={said?.kind === 'refused' ? 'problem' : 'soft'} role="status">
         {said?.text}
@@ -250,14 +272,6 @@ function morning(): Date {
     MORNING,
   );
 }
-
-/** `8:00`, if it is today; else with the day. */
-const endText = (time: string): string =>
-  new Date(time).toLocaleString(locale, {
-    hour: 'numeric',
-    minute: '2-digit',
-    ...(isSameDay(time, new Date().toISOString()) ? {} : { weekday: 'long', day: 'numeric', month: 'long' }),
-  });
 
 /** Holds back notifications for a while, on all devices. */
 function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {

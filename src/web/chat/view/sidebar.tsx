@@ -8,15 +8,16 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import { notifiedCount } from '../model/history.ts';
-import { isQuiet, type ChatState } from '../model/chat-state.ts';
+import type { ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon, hasKeyboard, isImeKey, type IconName } from './elements.tsx';
 import { later, laterInPlace } from '../later.tsx';
 import { lettersOf, shownName, conversationName } from '../model/names.ts';
 import { previewOf, lastMessageTime, shortTime, withNames } from './text.tsx';
 import { browserStorage, type Drafts } from '../session/device-storage.ts';
+import { QuietSign } from './quiet-sign.tsx';
 import { memo } from './memo.ts';
-import { say } from '../words/say.ts';
+import { locale, say } from '../words/say.ts';
 
 const ActivityEntry = laterInPlace((all) => all.ActivityEntry, 'silently');
 const CompanyReminder = laterInPlace((all) => all.CompanyReminder, 'silently');
@@ -29,6 +30,8 @@ const Switcher = later((all) => all.Switcher);
 const SwitcherButton = laterInPlace((all) => all.SwitcherButton, 'silently');
 const SearchResults = laterInPlace((all) => all.SearchResults);
 const Suggestions = laterInPlace((all) => all.Suggestions);
+
+const BY_NAME = new Intl.Collator(locale);
 
 type SidebarDialog = 'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | 'switcher' | 'shortcuts';
 
@@ -64,7 +67,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
   const rooms = others
     .filter(({ name, isStarred }) => !isOfPeople(state, name) && !isStarred)
-    .sort((a, b) => (keyOf(a.name) < keyOf(b.name) ? -1 : 1));
+    .sort((a, b) => BY_NAME.compare(conversationName(state, a.name), conversationName(state, b.name)));
   const archived = rooms.filter(isArchived);
   const people = others
     .filter(({ name, isStarred }) => isOfPeople(state, name) && !isStarred)
@@ -88,6 +91,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       {!isOfPeople(state, conversation.name) ? (
         <RoomLink
           talk={conversation}
+          shown={conversationName(state, conversation.name)}
           isPrivate={state.rooms.get(keyOf(conversation.name))?.entry === 'invited'}
           isOpen={isOpen(conversation)}
           hasDraft={hasDraft(conversation)}
@@ -120,12 +124,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             <Avatar name={me} shown={shownName(state.people, me)} />
             <span class="for-readers">{say('yourAccount')} </span>
             <span class="name">{shownName(state.people, me)}</span>
-            {isQuiet(state) && (
-              <span title={say('quiet')}>
-                <Icon name="moon" />
-                <span class="for-readers">, {say('quiet')}</span>
-              </span>
-            )}
+            <QuietSign state={state} />
           </button>
         </header>
         <div class="search">
@@ -289,13 +288,17 @@ function Invitations({ state }: { readonly state: ChatState }): JSX.Element | nu
   if (invitations.length === 0) return null;
   return (
     <ul class="invitations">
-      {invitations.map(({ name }) => (
+      {invitations.map(({ name, invitedBy }) => (
         <li key={name}>
           <a class="entry" href={`./${conversationAddress(name)}`}>
             <Avatar name={name} />
             <span class="about">
-              <span class="name">{name}</span>
-              <span class="preview">{say('youAreInvited')}</span>
+              <span class="name">{conversationName(state, name)}</span>
+              <span class="preview">
+                {invitedBy === undefined
+                  ? say('youAreInvited')
+                  : say('invitedBy', { name: shownName(state.people, invitedBy) })}
+              </span>
             </span>
           </a>
         </li>
@@ -370,6 +373,8 @@ const ListButton = ({ icon, says, onUse }: ListButtonProps): JSX.Element => (
 
 interface RoomLinkProps {
   readonly talk: Conversation;
+  /** The display name. */
+  readonly shown: string;
   readonly isOpen: boolean;
   /** Whether the conversation has an unsent draft. */
   readonly hasDraft: boolean;
@@ -379,6 +384,7 @@ interface RoomLinkProps {
 const RoomLink = memo(
   ({
     talk: conversation,
+    shown,
     isPrivate,
     isOpen,
     hasDraft,
@@ -393,7 +399,7 @@ const RoomLink = memo(
         <span class="sign" aria-hidden="true">
           {isPrivate ? <Icon name="lock" /> : '#'}
         </span>
-        <span class="name">{name.slice(1)}</span>
+        <span class="name">{shown.slice(1)}</span>
         {isPrivate && <span class="for-readers">, {say('private')}</span>}
         {hasDraft && <DraftSign />}
         <Count talk={conversation} />
@@ -403,8 +409,6 @@ const RoomLink = memo(
 );
 
 interface PersonLinkProps extends RoomLinkProps {
-  /** The display name. */
-  readonly shown: string;
   /** The initials for a group conversation; empty for a person. */
   readonly letters: string;
   readonly isOnline: boolean;

@@ -10,7 +10,8 @@ import { FileView } from '../files/files.tsx';
 import type { Markup } from '../../../chat/text/marks.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { TOGETHER_MS } from '../model/rows.ts';
-import { shownName, type Mentionable } from '../model/names.ts';
+import { roomLinker, type RoomLinker } from '../model/room-links.ts';
+import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 
 const MENTIONED_NAME = /(^|[^\w.-])@(\w[\w.-]*)/g;
@@ -101,7 +102,23 @@ function Actor({ name }: { readonly name: string | undefined }): JSX.Element {
   return <b translate={false}>{shown(name ?? me)} </b>;
 }
 
-const Parts = ({ parts }: { readonly parts: readonly Markup[] }): JSX.Element => (
+interface PartsProps {
+  readonly parts: readonly Markup[];
+}
+
+/** Only text with a `#` depends on the list of rooms, and is rendered again when that changes. */
+const Parts = ({ parts }: PartsProps): JSX.Element =>
+  parts.some((part) => part.type === 'room' || (part.type === 'words' && part.text.includes('#'))) ? (
+    <WithRoomLinks parts={parts} />
+  ) : (
+    <EachPart parts={parts} />
+  );
+
+const WithRoomLinks = ({ parts }: PartsProps): JSX.Element => (
+  <EachPart parts={useContext(NamesContext).linkRooms(parts)} />
+);
+
+const EachPart = ({ parts }: PartsProps): JSX.Element => (
   <>
     {parts.map((part, place) => (
       <Part key={place} part={part} />
@@ -170,7 +187,7 @@ function Part({ part }: { readonly part: Markup }): JSX.Element {
     case 'link':
       return (
         <a title={part.url} {...targetOf(part.url)}>
-          <Parts parts={part.content} />
+          <EachPart parts={part.content} />
         </a>
       );
     case 'mention':
@@ -216,9 +233,9 @@ function targetOf(url: string): { readonly href: string; readonly target?: strin
 
 /** Renders `@ann` or `#lobby` as a mention or link, if that account or room exists. */
 function Name({ name }: { readonly name: string }): JSX.Element {
-  const { me, shown, isPerson, isRoom } = useContext(NamesContext);
+  const { me, shown, isPerson, isRoom, title } = useContext(NamesContext);
   if (name.startsWith('#'))
-    return isRoom(name) ? <a href={conversationAddress(name)}>{name}</a> : <>{name}</>;
+    return isRoom(name) ? <a href={conversationAddress(name)}>{title(name)}</a> : <>{name}</>;
   const person = name.slice(1);
   if (['all', keyOf(me)].includes(keyOf(person)))
     return (
@@ -269,6 +286,9 @@ export interface Names {
   readonly isPerson: (name: string) => boolean;
   readonly isBot: (name: string) => boolean;
   readonly isRoom: (name: string) => boolean;
+  /** The display name of a room, with its `#`. */
+  readonly title: (room: string) => string;
+  readonly linkRooms: RoomLinker;
   /** All rooms that the user can see, without the `#`. */
   readonly rooms: readonly Mentionable[];
 }
@@ -279,8 +299,10 @@ export const namesOf = ({ account, people, online, talks: conversations, rooms }
   isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
   isBot: (name) => people.get(keyOf(name))?.isBot === true,
   isRoom: (name) => rooms.has(keyOf(name)),
-  rooms: [...rooms.values()].flatMap(({ name, talk: conversation }) =>
-    conversation === null ? { name: name.slice(1), displayName: '' } : [],
+  title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }),
+  linkRooms: roomLinker(rooms.values()),
+  rooms: [...rooms.values()].flatMap(({ name, displayName = '', talk: conversation }) =>
+    conversation === null ? { name: name.slice(1), displayName } : [],
   ),
 });
 
@@ -290,6 +312,8 @@ export const NamesContext = createContext<Names>({
   isPerson: () => false,
   isBot: () => false,
   isRoom: () => false,
+  title: (name) => name,
+  linkRooms: (parts) => parts,
   rooms: [],
 });
 

@@ -1,4 +1,5 @@
 import { roomEventIn } from '../../../chat/text/room-events.ts';
+import { roomTitle } from '../model/names.ts';
 import { say } from './say.ts';
 
 const TEXTS = {
@@ -14,6 +15,16 @@ const TEXTS = {
   'topics-all': 'allSetTopic',
   'topics-operators': 'operatorsSetTopic',
 } as const;
+
+const DISPLAY_NAME = /^(?:set the display name of the room to (.+)|removed the display name of the room)$/;
+
+/** Translates the line about a change of a room's display name; null for other lines. */
+export function displayNameText(name: string, text: string, room: string): string | null {
+  const [found, displayName = ''] = DISPLAY_NAME.exec(text) ?? [];
+  return found === undefined
+    ? null
+    : say('namedRoom', { name, room: roomTitle({ name: room, displayName }) });
+}
 
 /** Translates a line of the kind `room`. An event from a later version keeps the node's text. */
 export function roomEventText(name: string, text: string, shown: (account: string) => string): string {

@@ -101,6 +101,7 @@ export const de: Language['first'] = {
   talks: 'Gespräche',
   unreadCounted: 'ungelesen',
   youAreInvited: 'Du bist eingeladen',
+  invitedBy: 'Eingeladen von {name}',
   private: 'Nur mit Einladung',
   yourAccount: 'Dein Konto:',
   // A conversation
@@ -161,6 +162,7 @@ export const de: Language['first'] = {
   removed: '{name} hat {other} entfernt',
   removedYou: '{name} hat dich aus {room} entfernt',
   renamed: '{name} hat {from} in {to} umbenannt',
+  namedRoom: '{name} hat den Raum {room} genannt',
   setTopic: '{name} hat das Thema festgelegt: {topic}',
   youInvited: 'Du hast {name} in {room} eingeladen',
   youRemoved: 'Du hast {name} aus {room} entfernt',

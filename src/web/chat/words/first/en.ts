@@ -101,6 +101,7 @@ export const first = {
   /** Follows a number, for screen readers. */
   unreadCounted: 'unread',
   youAreInvited: 'You are invited',
+  invitedBy: 'Invited by {name}',
   private: 'Invitation-only',
   yourAccount: 'Your account:',
   // A conversation
@@ -161,6 +162,7 @@ export const first = {
   removed: '{name} removed {other}',
   removedYou: '{name} removed you from {room}',
   renamed: '{name} renamed {from} to {to}',
+  namedRoom: '{name} named the room {room}',
   setTopic: '{name} set the topic: {topic}',
   youInvited: 'You invited {name} to {room}',
   youRemoved: 'You removed {name} from {room}',

@@ -101,6 +101,7 @@ export const es: Language['first'] = {
   talks: 'Conversaciones',
   unreadCounted: 'sin leer',
   youAreInvited: 'Tienes una invitación',
+  invitedBy: 'Invitación de {name}',
   private: 'Solo con invitación',
   yourAccount: 'Tu cuenta:',
   // A conversation
@@ -161,6 +162,7 @@ export const es: Language['first'] = {
   removed: '{name} ha expulsado a {other}',
   removedYou: '{name} te ha expulsado de {room}',
   renamed: '{name} ha cambiado el nombre de {from} a {to}',
+  namedRoom: '{name} ha llamado a la sala {room}',
   setTopic: '{name} ha puesto el tema: {topic}',
   youInvited: 'Has invitado a {name} a {room}',
   youRemoved: 'Has expulsado a {name} de {room}',

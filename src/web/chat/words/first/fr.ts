@@ -101,6 +101,7 @@ export const fr: Language['first'] = {
   talks: 'Conversations',
   unreadCounted: 'non lus',
   youAreInvited: 'Vous êtes invité',
+  invitedBy: 'Invitation de {name}',
   private: 'Sur invitation',
   yourAccount: 'Votre compte :',
   // A conversation
@@ -161,6 +162,7 @@ export const fr: Language['first'] = {
   removed: '{name} a retiré {other}',
   removedYou: '{name} vous a retiré de {room}',
   renamed: '{name} a renommé {from} en {to}',
+  namedRoom: '{name} a nommé le salon {room}',
   setTopic: '{name} a défini le sujet : {topic}',
   youInvited: 'Vous avez invité {name} dans {room}',
   youRemoved: 'Vous avez retiré {name} de {room}',

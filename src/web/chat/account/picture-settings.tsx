@@ -1,0 +1,191 @@
+import type { JSX } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { Button } from '../../shared/controls.tsx';
+import { uploadFile } from '../files/attachments.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { keyOf } from '../model/conversation.ts';
+import { largestCrop, moved, sideOf } from '../model/crop.ts';
+import { shownName } from '../model/names.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { Avatar } from '../view/elements.tsx';
+import { say } from '../words/all.ts';
+
+/** Even a JPEG of noise stays below the cluster's 256 KiB at this size. */
+const SIDE_PX = 320;
+const QUALITY = 0.88;
+const MAX_ZOOM = 4;
+/** How far an arrow key moves the picture, as a fraction of the visible part. */
+const STEP = 0.05;
+const ARROWS: Readonly<Record<string, readonly [right: number, down: number]>> = {
+  ArrowLeft: [STEP, 0],
+  ArrowRight: [-STEP, 0],
+  ArrowUp: [0, STEP],
+  ArrowDown: [0, -STEP],
+};
+
+interface PictureSettingsProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+}
+
+/** Sets or removes the user's picture. Only the cropped pixels are uploaded, so the file's metadata stays on the device. */
+export function PictureSettings({ state, session }: PictureSettingsProps): JSX.Element {
+  const me = state.account?.name ?? '';
+  const hasPicture = state.people.get(keyOf(me))?.picture !== undefined;
+  const [chosen, setChosen] = useState<ImageBitmap | null>(null);
+  const [problem, setProblem] = useState('');
+  const [isBusy, setIsBusy] = useState(false);
+  const input = useRef<HTMLInputElement>(null);
+  const element = useRef<HTMLDivElement>(null);
+  useEffect(() => () => chosen?.close(), [chosen]);
+  const stopCropping = (): void => {
+    setChosen(null);
+    // The button that has the focus is about to disappear.
+    element.current?.focus();
+  };
+  const choose = async (file: File): Promise<void> => {
+    const picture = await createImageBitmap(file, { imageOrientation: 'from-image' }).catch(() => null);
+    setProblem(picture === null ? say('noPicture') : '');
+    setChosen(picture);
+  };
+  /** @param canvas null removes the picture. */
+  const save = async (canvas: HTMLCanvasElement | null): Promise<void> => {
+    setProblem('');
+    setIsBusy(true);
+    try {
+      const id = canvas === null ? '' : await uploadFile(session, await jpegOf(canvas), 'picture.jpg');
+      const outcome = await session.command(`picture|${id}`);
+      if (outcome.kind === 'refused') return setProblem(outcome.why);
+      await session.people.refresh(me);
+      stopCropping();
+    } catch (error) {
+      setProblem((error as Error).message);
+    } finally {
+      setIsBusy(false);
+    }
+  };
+  return (
+    <div class="stack own-picture" ref={element} tabIndex={-1}>
+      {chosen === null ? (
+        <div class="buttons portrait">
+          <Avatar name={me} shown={shownName(state.people, me)} />
+          <Button disabled={isBusy} onClick={() => input.current?.click()}>
+            {say(hasPicture ? 'changePicture' : 'addPicture')}
+          </Button>
+          {hasPicture && (
+            <Button disabled={isBusy} onClick={() => void save(null)}>
+              {say('removePicture')}
+            </Button>
+          )}
+        </div>
+      ) : (
+        <Cropper
+          picture={chosen}
+          isBusy={isBusy}
+          onUse={(canvas) => void save(canvas)}
+          onCancel={stopCropping}
+        />
+      )}
+      <input
+        ref={input}
+        type="file"
+        accept="image/*"
+        hidden
+        onChange={({ currentTarget }) => {
+          const file = currentTarget.files?.[0];
+          if (file !== undefined) void choose(file);
+          // The same file can then be chosen again.
+          currentTarget.value = '';
+        }}
+      />
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+    </div>
+  );
+}
+
+const jpegOf = (canvas: HTMLCanvasElement): Promise<Blob> =>
+  new Promise((resolve, reject) => {
+    const done = (jpeg: Blob | null): void => (jpeg ? resolve(jpeg) : reject(new Error(say('noPicture'))));
+    canvas.toBlob(done, 'image/jpeg', QUALITY);
+  });
+
+interface CropperProps {
+  readonly picture: ImageBitmap;
+  readonly isBusy: boolean;
+  readonly onUse: (canvas: HTMLCanvasElement) => void;
+  readonly onCancel: () => void;
+}
+
+/** Chooses a square of a picture. The canvas shows exactly what is uploaded. */
+function Cropper({ picture, isBusy, onUse, onCancel }: CropperProps): JSX.Element {
+  const [crop, setCrop] = useState(() => largestCrop(picture));
+  const canvas = useRef<HTMLCanvasElement>(null);
+  /** The last position of the pointer that drags. */
+  const pointer = useRef({ x: 0, y: 0 });
+  useLayoutEffect(() => canvas.current?.focus(), []);
+  useLayoutEffect(() => {
+    const context = canvas.current?.getContext('2d');
+    if (!context) return;
+    const side = sideOf(crop, picture);
+    // JPEG has no transparency.
+    context.fillStyle = '#fff';
+    context.fillRect(0, 0, SIDE_PX, SIDE_PX);
+    context.imageSmoothingQuality = 'high';
+    context.drawImage(picture, crop.x - side / 2, crop.y - side / 2, side, side, 0, 0, SIDE_PX, SIDE_PX);
+  }, [crop, picture]);
+  const move = (right: number, down: number): void => setCrop((now) => moved(now, picture, right, down));
+  return (
+    <div class="stack cropper">
+      <canvas
+        ref={canvas}
+        width={SIDE_PX}
+        height={SIDE_PX}
+        tabIndex={0}
+        role="img"
+        aria-label={say('cropPicture')}
+        onPointerDown={({ currentTarget, pointerId, clientX: x, clientY: y }) => {
+          currentTarget.setPointerCapture(pointerId);
+          pointer.current = { x, y };
+        }}
+        onPointerMove={({ currentTarget, pointerId, isPrimary, clientX: x, clientY: y }) => {
+          if (!isPrimary || !currentTarget.hasPointerCapture(pointerId)) return;
+          const { clientWidth } = currentTarget;
+          move((pointer.current.x - x) / clientWidth, (pointer.current.y - y) / clientWidth);
+          pointer.current = { x, y };
+        }}
+        onKeyDown={(event) => {
+          const step = ARROWS[event.key];
+          if (step === undefined) return;
+          event.preventDefault();
+          move(...step);
+        }}
+      />
+      <p class="soft" aria-hidden="true">
+        {say('cropPicture')}
+      </p>
+      <label>
+        {say('zoom')}
+        <input
+          type="range"
+          min={1}
+          max={MAX_ZOOM}
+          step={0.05}
+          value={crop.zoom}
+          onInput={({ currentTarget: { valueAsNumber: zoom } }) =>
+            setCrop((now) => moved({ ...now, zoom }, picture))
+          }
+        />
+      </label>
+      <div class="buttons">
+        <Button look="primary" disabled={isBusy} onClick={() => canvas.current && onUse(canvas.current)}>
+          {say(isBusy ? 'oneMoment' : 'usePicture')}
+        </Button>
+        <Button disabled={isBusy} onClick={onCancel}>
+          {say('cancel')}
+        </Button>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,131 @@
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { Person } from '../../../client/people.ts';
+import { Button } from '../../shared/controls.tsx';
+import type { ChatState } from '../model/chat-state.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { clock, isSameDay } from '../view/text.tsx';
+import { say } from '../words/all.ts';
+import { locale } from '../words/say.ts';
+
+/** `8:00`, if it is today; else with the day. */
+export const endText = (time: string): string =>
+  new Date(time).toLocaleString(locale, {
+    hour: 'numeric',
+    minute: '2-digit',
+    ...(isSameDay(time, new Date().toISOString()) ? {} : { weekday: 'long', day: 'numeric', month: 'long' }),
+  });
+
+/** A person's status, with its end if it has one. */
+export const statusText = ({ status, statusUntil }: Person): string =>
+  statusUntil === undefined ? status : say('statusUntil', { status, time: endText(statusUntil) });
+
+const MINUTE_MS = 60_000;
+
+const after = (minutes: number) => (now: Date) => new Date(now.getTime() + minutes * MINUTE_MS);
+const midnight = (now: Date, days: number): Date =>
+  new Date(now.getFullYear(), now.getMonth(), now.getDate() + days);
+
+/** The ends that a status can have, by the keys of their texts. A week ends on Sunday night. */
+const STATUS_ENDS = {
+  after30Minutes: after(30),
+  after1Hour: after(60),
+  after4Hours: after(240),
+  afterToday: (now: Date) => midnight(now, 1),
+  afterThisWeek: (now: Date) => midnight(now, 7 - ((now.getDay() + 6) % 7)),
+} as const;
+
+/** `same`: the end that the status has now, if any. */
+export type StatusEnd = keyof typeof STATUS_ENDS | 'never' | 'same';
+
+/** The chosen end as an ISO-8601 time; empty for never. */
+export const timeOfEnd = (end: StatusEnd, current: string, now = new Date()): string =>
+  end === 'same' ? current : end === 'never' ? '' : STATUS_ENDS[end](now).toISOString();
+
+interface StatusEndChoiceProps {
+  readonly chosen: StatusEnd;
+  /** The end that the status has now; empty if there is none. */
+  readonly current: string;
+  readonly onChoose: (end: StatusEnd) => void;
+}
+
+/** Chooses when the status is cleared. */
+export const StatusEndChoice = ({ chosen, current, onChoose }: StatusEndChoiceProps): JSX.Element => (
+  <label class="field">
+    {say('clearStatus')}
+    <select
+      value={chosen === 'same' && current === '' ? 'never' : chosen}
+      onChange={({ currentTarget }) => onChoose(currentTarget.value as StatusEnd)}
+    >
+      {current !== '' && <option value="same">{endText(current)}</option>}
+      {(['never', ...(Object.keys(STATUS_ENDS) as (keyof typeof STATUS_ENDS)[])] as const).map((end) => (
+        <option key={end} value={end}>
+          {say(end)}
+        </option>
+      ))}
+    </select>
+  </label>
+);
+
+/** `22:00` as the user's region writes it. The day has no change of daylight saving time. */
+const timeText = (time: string): string => clock(`2001-01-15T${time}`);
+
+interface QuietHoursProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+}
+
+/** The hours in which notifications are held back every day, on all devices. They are saved in this browser's time zone. */
+export function QuietHoursSettings({ state, session }: QuietHoursProps): JSX.Element {
+  const [, savedFrom = '22:00', savedTo = '07:00', savedZone] =
+    /^(.+)-(\d.+) (.+)$/.exec(state.quietHours) ?? [];
+  const [typed, setTyped] = useState<{ readonly from?: string; readonly to?: string }>({});
+  const [problem, setProblem] = useState('');
+  // No notice reports a change on another device.
+  useEffect(() => void session.lists.loadOwnAccount(), [session]);
+  const times = { from: savedFrom, to: savedTo, ...typed };
+  const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const save = async (hours: string): Promise<void> => {
+    const outcome = await session.command(`profile|hours|${hours}`);
+    setProblem(outcome.kind === 'done' ? '' : outcome.why);
+    await session.lists.loadOwnAccount();
+  };
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (times.from === times.to) setProblem(say('hoursDiffer'));
+    else void save(`${times.from}-${times.to} ${zone}`);
+  };
+  const field = (part: 'from' | 'to', label: string): JSX.Element => (
+    <label class="field">
+      {label}
+      <input
+        type="time"
+        required
+        value={times[part]}
+        onInput={({ currentTarget: { value } }) => setTyped((now) => ({ ...now, [part]: value }))}
+      />
+    </label>
+  );
+  return (
+    <>
+      <h3>{say('quietHours')}</h3>
+      <p role="status">
+        {savedZone === undefined
+          ? say('hoursOff')
+          : say('hoursOn', { from: timeText(savedFrom), to: timeText(savedTo), zone: savedZone })}
+        {savedZone !== undefined && savedZone !== zone && ` ${say('hoursOtherZone', { zone })}`}
+      </p>
+      <form class="ask hours" onSubmit={submit}>
+        {field('from', say('hoursFrom'))}
+        {field('to', say('hoursTo'))}
+        <div class="buttons">
+          <Button type="submit">{say('hoursSave')}</Button>
+          {savedZone !== undefined && <Button onClick={() => void save('')}>{say('remove')}</Button>}
+        </div>
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+      </form>
+    </>
+  );
+}

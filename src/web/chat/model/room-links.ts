@@ -1,0 +1,43 @@
+import type { Markup } from '../../../chat/text/marks.ts';
+import type { Room } from '../../../client/rooms.ts';
+
+const SPECIAL = /[\\^$.*+?()[\]{}|/]/g;
+
+/** Turns the display names of rooms in parsed text into room links. */
+export type RoomLinker = (parts: readonly Markup[]) => readonly Markup[];
+
+/** The markup parser knows no rooms and only ASCII names, so it reads `#Büro` as the room `#B` and the words `üro`. This joins them and splits again. */
+export function roomLinker(rooms: Iterable<Pick<Room, 'name' | 'displayName'>>): RoomLinker {
+  const titles = [...rooms].flatMap(({ name, displayName }) => (displayName ? { name, displayName } : []));
+  if (titles.length === 0) return (parts) => parts;
+  const exact = new Map(titles.map(({ name, displayName }) => [`#${displayName}`, name]));
+  const anyCase = new Map([...exact].map(([title, name]) => [title.toLowerCase(), name]));
+  const longestFirst = [...exact.keys()].sort((a, b) => b.length - a.length);
+  const choices = longestFirst.map((title) => title.replaceAll(SPECIAL, '\\$&')).join('|');
+  // Chinese and Japanese have no spaces, so only a letter of an alphabet continues a word.
+  const goesOn = String.raw`[.-]?[\w\p{M}\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}]`;
+  const pattern = new RegExp(String.raw`(?<![\w&/#])((?:${choices})(?!${goesOn})|#\w(?:[\w.-]*\w)?)`, 'iu');
+  const split = (text: string): Markup[] =>
+    text
+      .split(pattern)
+      .flatMap((piece, at): Markup | [] =>
+        at % 2 === 1
+          ? { type: 'room', name: exact.get(piece) ?? anyCase.get(piece.toLowerCase()) ?? piece }
+          : piece === ''
+            ? []
+            : { type: 'words', text: piece },
+      );
+  return (parts) => {
+    const linked: (readonly Markup[])[] = [];
+    let text = '';
+    for (const part of parts) {
+      if (part.type === 'words') text += part.text;
+      else if (part.type === 'room') text += part.name;
+      else {
+        linked.push(split(text), [part]);
+        text = '';
+      }
+    }
+    return [...linked, split(text)].flat();
+  };
+}

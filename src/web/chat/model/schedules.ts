@@ -1,0 +1,23 @@
+import { endOfQuietHours } from '../../../chat/text/quiet-hours.ts';
+import { isQuiet, type ChatState } from './chat-state.ts';
+
+/** Whether notifications are held back now, by do-not-disturb or by the daily quiet hours. */
+export const isSilenced = (state: Pick<ChatState, 'quietUntil' | 'quietHours'>): boolean =>
+  isQuiet(state) || endOfQuietHours(state.quietHours, Date.now()) > 0;
+
+const endOf = ({ statusUntil }: { readonly statusUntil?: string }): number =>
+  Date.parse(statusUntil ?? '') || Infinity;
+
+/** When the next status ends; `Infinity` if none does. */
+export const nextStatusEnd = (people: ChatState['people']): number =>
+  [...people.values()].reduce((first, person) => Math.min(first, endOf(person)), Infinity);
+
+/** Removes the statuses that have ended. No notice reports that. */
+export function withoutEndedStatuses(state: ChatState, nowMs: number): ChatState {
+  const people = new Map(state.people);
+  for (const [key, person] of people) {
+    const { statusUntil: _, ...rest } = person;
+    if (endOf(person) <= nowMs) people.set(key, { ...rest, status: '' });
+  }
+  return { ...state, people };
+}

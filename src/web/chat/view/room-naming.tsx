@@ -1,0 +1,148 @@
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { displayNameFault, nameFault } from '../../../chat/text/visible-text.ts';
+import { fieldReader, type Room } from '../../../client/rooms.ts';
+import { withDone, type ChatState } from '../model/chat-state.ts';
+import { conversationAddress, refusalSentence } from '../model/conversation.ts';
+import { roomName, typedName } from '../model/room-name.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { Drafts } from '../session/device-storage.ts';
+import { say } from '../words/all.ts';
+import { answer } from '../words/say.ts';
+import { Ask, Options } from './dialog-parts.tsx';
+import { useEarlyText } from './early-text.tsx';
+import { Dialog } from './elements.tsx';
+
+/** The longest name and display name, with a `#`. */
+const MAX_NAME = 33;
+const MAX_DISPLAY_NAME = 65;
+
+/** Shows the name that the room gets, if that is not what the user typed. For names without a display name. */
+function nameHint(typed: string): string {
+  const room = roomName(typed);
+  if (nameFault(room.slice(1)) !== null) return room === '#' ? '' : (answer('bad-room-name') ?? '');
+  return [room, room.slice(1)].includes(typed.trim()) ? '' : say('roomWillBe', { room });
+}
+
+/** Why a text cannot be a display name; empty if it can. */
+function displayNameProblem(typed: string): string {
+  const name = typedName(typed);
+  if (name.includes('~')) return say('noTilde');
+  const fault = displayNameFault(name);
+  return fault === null ? '' : refusalSentence(fault);
+}
+
+/** Refuses a display name before it is sent, because a `|` would end the command's field. */
+function refusalOf(typed: string): Outcome | null {
+  const why = typedName(typed) === '' ? say('nameMissing') : displayNameProblem(typed);
+  return why === '' ? null : { kind: 'refused', why };
+}
+
+interface NewRoomDialogProps {
+  readonly drafts: Drafts;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly onClose: () => void;
+}
+
+/** Creates a room, and opens it. In open rooms, new members can read the earlier history. */
+export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
+  const { hasVersion6 } = state;
+  const [entry, setEntry] = useState<Room['entry']>('open');
+  const early = useEarlyText(session, drafts, onClose);
+  const create = async (typed: string): Promise<Outcome> => {
+    const refusal = hasVersion6 ? refusalOf(typed) : null;
+    if (refusal !== null) return refusal;
+    const wanted = hasVersion6 ? `#${typedName(typed)}` : roomName(typed);
+    const option = entry === 'open' ? 'all' : 'invited';
+    let outcome: Outcome = { kind: 'refused', why: '' };
+    await early.open(async () => {
+      const { code, text, lines } = await session.ask(`create|${wanted}|${option}`);
+      outcome = code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: session.explain(text) };
+      if (code !== 'ok') return null;
+      // The cluster derives the name from a display name.
+      const name = fieldReader(lines[0] ?? '')('room') || wanted;
+      const done = [
+        `create|${name}|${option}`,
+        `room|${name}|display|${name === wanted ? '' : wanted.slice(1)}`,
+      ];
+      session.state.change((now) => done.reduce(withDone, now));
+      void session.lists.load();
+      return name;
+    });
+    return outcome;
+  };
+  return (
+    <Dialog title={say('newRoom')} onClose={onClose}>
+      <Ask
+        label={say('name')}
+        button={say('create')}
+        maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
+        hintFor={hasVersion6 ? displayNameProblem : nameHint}
+        onAnswer={create}
+      >
+        <Options
+          legend={say('whoMayJoin')}
+          chosen={entry}
+          options={[
+            ['open', say('everybodyReads')],
+            ['invited', say('onlyInvited')],
+          ]}
+          onChoose={setEntry}
+        />
+        {early.field}
+      </Ask>
+    </Dialog>
+  );
+}
+
+interface RoomNameSettingsProps {
+  readonly room: Room;
+  readonly session: ChatSession;
+}
+
+/** Renames a room. A text that is not a valid name becomes the display name, and the name then gets a field of its own. */
+export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.Element {
+  const { name, displayName = '' } = room;
+  const { hasVersion6 } = session.state.value;
+  /** @param keeps the display name to set again, because a rename clears it. */
+  const rename = async (next: string, keeps = ''): Promise<Outcome> => {
+    const outcome = await session.command(`room|${name}|name|${next}`);
+    if (outcome.kind === 'refused') return outcome;
+    location.replace(conversationAddress(next));
+    return keeps === '' ? outcome : session.command(`room|${next}|display|${keeps}`);
+  };
+  const setName = async (typed: string): Promise<Outcome> => {
+    if (!hasVersion6) return rename(roomName(typed));
+    const next = typedName(typed);
+    if (`#${next}` === name) return session.command(`room|${name}|display|`);
+    if (nameFault(next) === null) return rename(`#${next}`);
+    return refusalOf(typed) ?? session.command(`room|${name}|display|${next}`);
+  };
+  return (
+    <>
+      <Ask
+        label={say('name')}
+        button={say('rename')}
+        about={name}
+        value={displayName === '' ? name : `#${displayName}`}
+        maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
+        empty="allowed"
+        hintFor={hasVersion6 ? displayNameProblem : nameHint}
+        onAnswer={setName}
+      />
+      {displayName !== '' && (
+        <Ask
+          label={say('shortName')}
+          button={say('change')}
+          about={name}
+          value={name}
+          maxLength={MAX_NAME}
+          empty="allowed"
+          hintFor={nameHint}
+          onAnswer={(typed) => rename(roomName(typed), displayName)}
+        />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,90 @@
+import { expect, it } from 'vitest';
+import { markup } from '../../../src/chat/text/markup.ts';
+import { readRoom } from '../../../src/client/rooms.ts';
+import { conversationsMatching } from '../../../src/web/chat/finding/directory.tsx';
+import { queryOf } from '../../../src/web/chat/finding/search-dialog.tsx';
+import { emptyState, withDone, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
+import { newConversation, refusalSentence } from '../../../src/web/chat/model/conversation.ts';
+import { conversationName, roomTitle } from '../../../src/web/chat/model/names.ts';
+import { roomLinker } from '../../../src/web/chat/model/room-links.ts';
+import { roomCalled } from '../../../src/web/chat/model/room-name.ts';
+import { readSlashCommand } from '../../../src/web/chat/model/slash-commands.ts';
+import { unfinishedAt } from '../../../src/web/chat/view/completion.tsx';
+import { displayNameText } from '../../../src/web/chat/words/room-events.ts';
+import { Team } from '../../transport/pipe/version-6/team.ts';
+
+const ROOMS = { '#buro': 'Büro', '#buro-sud': 'Büro Süd', '#room': '日本語', '#c': 'C++ (alt)', '#den': '' };
+const state: ChatState = {
+  ...emptyState,
+  rooms: new Map(
+    Object.entries(ROOMS).map(([name, shown]) => [
+      name,
+      readRoom(`${name}|display=${encodeURIComponent(shown)}|`),
+    ]),
+  ),
+  talks: new Map(Object.keys(ROOMS).map((name) => [name, newConversation(name)])),
+};
+
+it.each([
+  ['', '#x'],
+  ['Büro', '#Büro'],
+  ['日本語', '#日本語'],
+  ['Москва', '#Москва'],
+  ['IT отдел', '#IT отдел'],
+  ['🎉 2027', '#🎉 2027'],
+  ['gener\u0430l', '#gener\u0430l (#x)'],
+  ['\u043e\u0440\u0455', '#\u043e\u0440\u0455 (#x)'],
+  ['ｏｐｓ', '#ｏｐｓ (#x)'],
+  ['مكتب', '#\u2068مكتب\u2069'],
+])('a room with the display name %j is shown as %s', (displayName, title) => {
+  expect(roomTitle({ name: '#x', displayName })).toBe(title);
+});
+
+it.each([
+  ['see #Büro.', 'see <#buro>.'],
+  ['#büro süd, #Büro Nord', '<#buro-sud>, <#buro> Nord'],
+  ['これは#日本語です', 'これは<#room>です'],
+  ['#C++ (alt) and #den', '<#c> and <#den>'],
+  ['#Büros a#Büro `#Büro`', '<#B>üros a#Büro code'],
+])('%j links rooms as %s', (text, linked) => {
+  const parts = roomLinker(state.rooms.values())(markup(text));
+  const shown = parts.map((it) =>
+    it.type === 'room' ? `<${it.name}>` : it.type === 'words' ? it.text : it.type,
+  );
+  expect(shown.join('')).toBe(linked);
+});
+
+it('a display name finds its room in the switcher, the search, completion and commands', () => {
+  expect(conversationsMatching(state, '日本', [])).toEqual(['#room']);
+  expect(queryOf('tea in:büro', state)).toBe('tea|#buro');
+  expect(unfinishedAt('in #日本', 6)).toMatchObject({ kind: 'room', word: '日本' });
+  const read = (text: string) => readSlashCommand(text, 'ben', (typed) => roomCalled(state, typed));
+  expect(read('/join Bu\u0308ro  Süd')).toEqual({
+    kind: 'send',
+    lines: ['join|#buro-sud'],
+    open: '#buro-sud',
+  });
+  expect(read('/msg #日本語 hi')).toEqual({ kind: 'message', to: '#room', text: 'hi' });
+  expect(read('/msg den hi')).toEqual({ kind: 'message', to: 'den', text: 'hi' });
+});
+
+it('a refusal names a room by its display name', () => {
+  const shown = (name: string): string => conversationName(state, name);
+  expect(refusalSentence('[you are banned from #room]', shown)).toBe('You are banned from #日本語.');
+});
+
+it('a new display name is shown at once, and a rename clears it', () => {
+  const named = withDone(state, 'room|#den|display|Höhle');
+  expect(conversationName(named, '#den')).toBe('#Höhle');
+  expect(conversationName(withDone(named, 'room|#den|name|#cave'), '#cave')).toBe('#cave');
+});
+
+it('the lines that the rules store about a display name are translated', () => {
+  const team = new Team();
+  for (const name of ['Große Halle', '']) team.ann.says(`room|#hall|display|${name}`);
+  const texts = team.ask(team.ann, 'history|#hall').map((line) => line.split('|').at(-1) ?? '');
+  expect(texts.flatMap((text) => displayNameText('Ann', text, '#hall') ?? [])).toEqual([
+    'Ann named the room #Große Halle',
+    'Ann named the room #hall',
+  ]);
+});
