@@ -146,12 +146,16 @@ export function Messages(props: MessagesProps): JSX.Element {
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   }, [waiting.length]);
 
+  const newestId = useRef(0);
+  newestId.current = conversation.last;
   const onFound = (row: Element, line: ConversationLine): void => {
     if (seeksUnread) {
       showUnread(scroller.current);
       look();
+      // Lines that arrive meanwhile must not pull a view that follows them back to the divider.
+      const isUnchanged = (): boolean => !hasMoved.current && newestId.current === conversation.last;
       for (const afterMs of SETTLING_MS)
-        setTimeout(() => !hasMoved.current && showUnread(scroller.current), afterMs);
+        setTimeout(() => isUnchanged() && showUnread(scroller.current), afterMs);
       placedAtMs.current = Date.now();
       return setIsPlaced(true);
     }
