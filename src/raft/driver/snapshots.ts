@@ -36,6 +36,8 @@ export class Snapshots<Result> {
   #unreadableLogAt: LogIndex | null = null;
   /** After a failed snapshot, the ticks until the retry, which does not wait for the usual thresholds. */
   #ticksToRetry: number | null = null;
+  /** After a long start, the ticks until the apply time may trigger a snapshot. Other nodes may still be starting, and clients are reconnecting. */
+  #ticksToSettle = 0;
   /** The fraction by which the next snapshot's thresholds are raised. See `SnapshotSettings.jitter`. */
   #jitter: number;
   #lastTookMs = 0;
@@ -153,11 +155,13 @@ export class Snapshots<Result> {
         this.#replica.give({ kind: 'snapshot-not-sent', to: id });
     this.#receiver.tick(this.#parts.settings.snapshots.stallTicks);
     if (this.#ticksToRetry !== null) this.#ticksToRetry = Math.max(0, this.#ticksToRetry - 1);
+    this.#ticksToSettle = Math.max(0, this.#ticksToSettle - 1);
   }
 
   /** Advances taking, sending and loading. Returns a snapshot that has finished loading. Throws if a stored snapshot cannot be read. */
   turn(): LoadedSnapshot | null {
-    const { core } = this.#parts;
+    const { core, settings } = this.#parts;
+    if (this.#isStarting && this.#hasAppliedLong) this.#ticksToSettle = settings.snapshots.stallTicks;
     if (this.#isDue) {
       this.#ticksToRetry = null;
       this.#jitter = this.#drawJitter();
@@ -228,7 +232,7 @@ export class Snapshots<Result> {
       // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is applied.
       (this.#lacksEntry && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||
       applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#catchesUp ? CATCH_UP_FACTOR : 1) ||
-      (applier.msSinceSnapshot >= this.#applyMsWanted && !this.#catchesUp && !this.#isStarting)
+      (this.#hasAppliedLong && !this.#catchesUp && !this.#isStarting && this.#ticksToSettle === 0)
     );
   }
 
@@ -254,10 +258,11 @@ export class Snapshots<Result> {
     return (1 + this.#jitter) * Math.max(everyLogBytes, logPerSnapshotByte * (snapshots.newest?.bytes ?? 0));
   }
 
-  /** The apply time that triggers a snapshot. It is at least the last snapshot's duration, so a large state or slow machine is not kept busy with them. */
-  get #applyMsWanted(): number {
-    const { everyApplyMs = Infinity } = this.#parts.settings.snapshots;
-    return (1 + this.#jitter) * Math.max(everyApplyMs, this.#lastTookMs);
+  /** True if applying has taken long enough for a snapshot. That is at least the last snapshot's duration, so a slow machine is not kept busy with them. */
+  get #hasAppliedLong(): boolean {
+    const { applier, settings } = this.#parts;
+    const { everyApplyMs = Infinity } = settings.snapshots;
+    return applier.msSinceSnapshot >= (1 + this.#jitter) * Math.max(everyApplyMs, this.#lastTookMs);
   }
 
   #drawJitter(): number {

@@ -51,7 +51,7 @@ describe('a snapshot', () => {
     expect(taken).toEqual([100, 200]);
   });
 
-  it('is not taken for a slow start before the node serves', () => {
+  it('is taken for a slow start only after the node has served for a while', () => {
     const lab = bornLab(3, { settings: { ...settings, snapshots } });
     for (let commands = 1; commands <= 150; commands += 1) {
       lab.submit(lab.leader!, 'x');
@@ -64,6 +64,9 @@ describe('a snapshot', () => {
     slowDown(lab, node);
     const taken = (): readonly number[] =>
       node.events.flatMap((it) => (it.kind === 'snapshot-taken' ? it.index : []));
+    expect(lab.pass(1_000, () => node.node.snapshot().appliedIndex >= logEnd + 2)).toBe(true);
+    lab.pass(snapshots.stallTicks / 2);
+    expect(taken()).toEqual([]);
     expect(lab.pass(1_000, () => taken().length > 0)).toBe(true);
     // Behind the new leader's first entry, and the node's incarnation.
     expect(taken()[0]).toBeGreaterThanOrEqual(logEnd + 2);
