@@ -148,11 +148,13 @@ export class AccountMail {
         subject: words.companySubject,
         text: filled(words.companyText, { name: linkless(owner.name), site, company }),
       });
-    if (owner !== null && mayHavePassword(owner)) this.#sendPasswordLink(this.resets.begin(mail, languages));
+    if (owner === null || !mayHavePassword(owner)) return 'sent';
+    const version = this.#credentialVersionOf(owner.account) ?? undefined;
+    this.#sendPasswordLink(this.resets.begin(mail, languages, version));
     return 'sent';
   }
 
-  #sendPasswordLink({ id, mail, languages }: ResetRequest): void {
+  #sendPasswordLink({ id, mail, languages, credentialVersion: requested = Infinity }: ResetRequest): void {
     const [key, site] = [this.#parts.key(), this.#parts.site()];
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const credential = owner === null ? undefined : this.#parts.views.credentialById(`${owner.name}123`);
@@ -161,6 +163,8 @@ export class AccountMail {
       site === null ||
       owner === null ||
       credential === undefined ||
+      // Another node has sent the link, and the user has already used it.
+      credential.credentialVersion > requested ||
       !mayHavePassword(owner)
     )
       return this.resets.forget(id);

@@ -9,7 +9,13 @@ export const RESETS_PATH = '/password-resets';
 const TAKE_OVER_AFTER_MS = 120_000;
 const MAX_PENDING = 1_000;
 
-const RequestSchema = z.object({ id: z.uuid(), mail: z.string(), languages: z.string().optional() });
+const RequestSchema = z.object({
+  id: z.uuid(),
+  mail: z.string(),
+  languages: z.string().optional(),
+  /** The account's credential version at the time of the request. Nodes before 0.6.0 omit it. */
+  credentialVersion: z.int().optional(),
+});
 const NoteSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('requested'), request: RequestSchema, afterMs: z.int().min(0).max(3_600_000) }),
   z.object({ kind: z.literal('finished'), id: z.uuid() }),
@@ -47,8 +53,8 @@ export class PendingResets {
   }
 
   /** Registers a request that this node received, and announces it to the peers. */
-  begin(mail: string, languages?: string): ResetRequest {
-    const request = { id: randomUUID(), mail, languages };
+  begin(mail: string, languages?: string, credentialVersion?: number): ResetRequest {
+    const request = { id: randomUUID(), mail, languages, credentialVersion };
     this.#pending.set(request.id, undefined);
     const notes = (this.#peers?.others() ?? []).map((to, rank) =>
       this.#notify(to, { kind: 'requested', request, afterMs: (rank + 1) * TAKE_OVER_AFTER_MS }),

@@ -94,3 +94,18 @@ test('a password link is not sent to an account that was banned meanwhile, or fo
   for (const body of ['', '{}', '{"kind":"requested"}']) nodes.get('n2')?.resets.receive(body);
   expect(await senders()).toEqual([]);
 });
+
+test('a password link is not sent again after it was used, although the peers missed that it was sent', async () => {
+  dead.add('n1');
+  request();
+  const reset = { kind: 'reset', name: 'ann', passwordHash: 'new', forMs: HOUR_MS } as const;
+  chat.n1.service.nodeCommands.operate('root', reset, () => undefined);
+  chat.settle();
+  expect(await senders()).toEqual([]);
+});
+
+test('a password link is sent for a node of an earlier release, which reports no credential version', async () => {
+  const asked = { id: crypto.randomUUID(), mail: 'ann@example.com' };
+  nodes.get('n2')?.resets.receive(JSON.stringify({ kind: 'requested', request: asked, afterMs: 0 }));
+  expect(await senders()).toEqual(['n2']);
+});
