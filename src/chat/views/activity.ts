@@ -15,6 +15,8 @@ import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 const LINES_PER_TURN = 50;
 /** After this many lines, the scan stops and returns a cursor to continue from. */
 const MAX_SCANNED = 100_000;
+/** A scan that stops early continues to a multiple of this, because the last candidate may be a message that the account must not know of. */
+const CURSOR_STEP = 1_024;
 const MAX_LINES = 50;
 /** Replies that are listed with each thread, and how many are checked to find them. */
 const LAST_REPLIES = 3;
@@ -56,17 +58,18 @@ export function* activityOf(
   if (index === null) return { lines: [], below: Math.min(below, state.messages.length + 1) };
   const reader = new ActivityReader(state, edits, index, account);
   const lines: ActivityEntry[] = [];
-  let [looked, turn] = [0, LINES_PER_TURN];
+  let [looked, turn, cursor] = [0, LINES_PER_TURN, 0];
   for (const ids of batches(of === 'entries' ? index.listsFor(account) : index.answersFor(account), below)) {
     if (of === 'entries')
       yield* state.messages.cold.load(ids.filter((id) => index.concerns(account, id) !== 'no'));
     for (const id of ids) {
+      if (id < cursor) return { lines, below: cursor };
       const found = of === 'entries' ? reader.entry(id) : yield* reader.threadEndingWith(id);
       lines.push(...found);
       looked += reader.takeLooks();
-      if (lines.length >= MAX_LINES || looked >= MAX_SCANNED) return { lines, below: id };
+      if (lines.length >= MAX_LINES) return { lines, below: id };
+      if (looked >= MAX_SCANNED || (looked >= turn && isLate?.() === true)) cursor = id - (id % CURSOR_STEP);
       if (looked < turn) continue;
-      if (isLate?.() === true) return { lines, below: id };
       turn = looked + LINES_PER_TURN;
       yield;
     }

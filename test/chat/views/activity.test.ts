@@ -84,6 +84,25 @@ describe('what concerns somebody', () => {
     expect(hall.activity('ben').texts).toEqual([]);
   });
 
+  it('has cursors that name no hidden message, and lose no entry', async () => {
+    const hall = new Hall();
+    hall.do('ben', { kind: 'found', room: '#secret', entry: 'invited', shows: 'joining' });
+    const visible: number[] = [];
+    for (let at = 0; at < 3_000; at += 1)
+      if (at % 100 === 0) visible.unshift(hall.says('ben', '@ann'));
+      else hall.do('ben', send('#secret', '@ann'));
+    hall.activity('ann');
+    const [found, cursors]: [number[], number[]] = [[], []];
+    for (let below = Infinity; below > 0; cursors.push(below)) {
+      const page = await runView(
+        hall.views.activity(hall.account('ann'), { of: 'entries', below, isLate: () => true }),
+      );
+      found.push(...page.lines.map(({ id }) => id));
+      ({ below } = page);
+    }
+    expect([found, cursors]).toEqual([visible, [2_048, 1_024, 0]]);
+  });
+
   it('is found in short turns, and the next time without reading old lines again', () => {
     const hall = new Hall();
     for (let at = 0; at < 4_500; at += 1) hall.says('ben', at % 1_000 === 0 ? `${at} @ann` : 'hello');
