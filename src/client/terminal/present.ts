@@ -1,4 +1,4 @@
-import { plainFileText } from '../../chat/text/file-address.ts';
+import { fileIn, plainFileText } from '../../chat/text/file-address.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { safeLines, safeLine } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
@@ -117,9 +117,9 @@ const ROLES: Readonly<Record<Room['rank'], string>> = {
 
 const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) => string>> = {
   rooms: (fields) => {
-    const { name, members, entry, rank, topic } = readRoom(fields);
+    const { name, displayName = '', members, entry, rank, topic } = readRoom(fields);
     const about = topic === '' ? '' : `: ${safeLine(topic)}`;
-    return `${name}  ${members} ${members === 1 ? 'member' : 'members'}${entry === 'open' ? '' : ', private'}${ROLES[rank]}${about}`;
+    return `${withDisplayName(name, displayName)}  ${members} ${members === 1 ? 'member' : 'members'}${entry === 'open' ? '' : ', private'}${ROLES[rank]}${about}`;
   },
   members: (fields) => {
     const { name, displayName, rank, isOnline } = readMember(fields);
@@ -233,7 +233,9 @@ const shownText = (text: string, { paint }: Look): string =>
   (paint === undefined ? safeLines(plainFileText(text)) : styledText(text, paint)).replaceAll('\n', '\n  ');
 
 /** Quotes the first words of a message. */
-export function quoted(text: string): string {
+export function quoted(message: string): string {
+  const found = fileIn(message);
+  const text = found === null ? message : found.caption || found.file.name;
   const beginning = beginningOf(text.split('\n', 1)[0] ?? '', MAX_QUOTED);
   return `"${safeLine(beginning)}${beginning === text ? '' : '…'}"`;
 }

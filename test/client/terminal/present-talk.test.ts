@@ -80,3 +80,19 @@ describe('a list', () => {
     );
   });
 });
+
+describe('what version 6 of the rules adds', () => {
+  const FILE = `/files/${'a'.repeat(32)}/plan.pdf?bytes=2000`;
+
+  it.each([
+    [FILE, 'ann on "plan.pdf": yes'],
+    [`the plan ${FILE}`, 'ann on "the plan": yes'],
+  ])('a comment on the file message %s quotes its caption or its name', (before, shown) => {
+    expect(presentSaid(line({ about: 3 }), 'here', before).trim()).toBe(shown);
+  });
+
+  it('a room is listed with its display name', () => {
+    const room = '#buro|entry=open;members=2;role=member;shows=all;display=B%C3%BCro|';
+    expect(presentFields(reply('rooms', room))).toBe('#buro (Büro)  2 members, joined');
+  });
+});
