@@ -82,6 +82,8 @@ export interface ArchiveLine {
   readonly reactions: readonly ArchiveReaction[];
   readonly file: ArchiveFile | null;
   readonly isPinned: boolean;
+  /** Set for a reply that stays in its thread. */
+  readonly isComment?: true;
 }
 
 /** Receives the lines of an export, in any order. */

@@ -58,6 +58,8 @@ export interface Batch {
   /** Set if the lines are appended after posts made in the cluster. */
   readonly isLate?: true;
   readonly displayName?: string;
+  /** The positions in `lines` of the replies that stay in their thread. */
+  readonly comments?: number[];
 }
 
 const MAX_LINES = 500;
@@ -72,6 +74,8 @@ interface Destination {
   /** Whether the lines are appended after posts made in the cluster. They then get the current time. */
   readonly isLate?: boolean;
   readonly displayName?: string;
+  /** Whether the cluster supports comments. If not, they become ordinary replies. */
+  readonly hasComments?: boolean;
 }
 
 /** Collects lines of one conversation into a `Batch`, which becomes one command in the log. */
@@ -80,6 +84,7 @@ export class BatchBuilder {
   readonly #authors = new Map<string, number>();
   readonly #people: { account: number; name: string }[] = [];
   readonly #lines: BatchLine[] = [];
+  readonly #comments: number[] = [];
   #lastMs: number;
   #characters = 0;
 
@@ -110,6 +115,7 @@ export class BatchBuilder {
       uploaded !== null
         ? textWithFile(line.text, { ...uploaded, isGone: false })
         : `${line.text}${file === null ? '' : `${line.text === '' ? '' : '\n'}${missingFile(file)}`}`;
+    if (line.isComment === true && this.#destination.hasComments === true) this.#comments.push(this.size);
     this.#lines.push({
       by,
       laterMs: line.atMs - this.#lastMs,
@@ -126,7 +132,11 @@ export class BatchBuilder {
 
   made(opening: Opening | null): Batch {
     const { origin, beginning, lastMs, isLate, displayName = '' } = this.#destination;
-    const newer = { ...(isLate === true && { isLate }), ...(displayName !== '' && { displayName }) };
+    const newer = {
+      ...(isLate === true && { isLate }),
+      ...(displayName !== '' && { displayName }),
+      ...(this.#comments.length > 0 && { comments: this.#comments }),
+    };
     return { origin, beginning, after: lastMs, authors: this.#people, lines: this.#lines, opening, ...newer };
   }
 }

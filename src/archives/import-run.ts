@@ -99,6 +99,7 @@ interface RoomProgress {
   /** Whether its lines are appended after posts made in the cluster. */
   readonly isLate: boolean;
   readonly displayName: string;
+  readonly hasComments: boolean;
 }
 
 /** Imports an export into a cluster. It can be interrupted at any time and run again, without importing anything twice. */
@@ -193,6 +194,7 @@ export class ImportRun {
       planned,
       isLate: lateMs !== null,
       displayName: planned.displayName ?? '',
+      hasComments: facts.takesUpdates === true,
       origin,
       beginning:
         as === 'pair'

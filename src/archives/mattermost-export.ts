@@ -260,7 +260,7 @@ class Lists {
     this.#rooms.set(id, {
       id,
       kind: isTalk ? 'group' : record['type'] === 'O' ? 'open' : 'invited',
-      name: isTalk ? '' : usesTitle ? title : called,
+      name: isTalk ? '' : (this.isOurs && nameOf(own['name'])) || (usesTitle ? title : called),
       ...(!isTalk && title !== '' && { title }),
       topic: textOf(record['header']) || textOf(record['purpose']),
       members: [],

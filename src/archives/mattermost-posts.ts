@@ -145,6 +145,7 @@ export class PostReader {
       files,
       reactions: reactionsIn(post, this.#conclaveProps(post), this.#notes),
       isPinned: post['is_pinned'] === true || this.#conclaveProps(post)['pinned'] === true,
+      ...(this.#conclaveProps(post)['comment'] === true && { isComment: true }),
     });
   }
 

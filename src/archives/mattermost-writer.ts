@@ -6,6 +6,8 @@ import { pipeline } from 'node:stream/promises';
 import yazl from 'yazl';
 import type { AccountIndex, ConversationIndex, MessageId } from '../chat/ids.ts';
 import { memberOf, type Pair, type Room } from '../chat/state/conversation.ts';
+import { FLAG } from '../chat/state/message-codec.ts';
+import { nameKey } from '../chat/state/people.ts';
 import { fileIn } from '../chat/text/file-address.ts';
 import type { WholeLine, WholePerson, WholeViews } from '../chat/views/whole-views.ts';
 import { publishFile } from '../files/durable-files.ts';
@@ -245,8 +247,10 @@ class RecordWriter {
   }
 
   #channel(room: Readonly<Room>): object {
-    const { index, name, topic, writes, topics, shows, talk } = room;
+    const { index, name, displayName, topic, writes, topics, shows, talk } = room;
     const own = {
+      // An import otherwise derives the name from the display name.
+      ...(displayName !== '' && nameKey(`#${displayName}`) !== nameKey(name) && { name: name.slice(1) }),
       ...(talk !== null && { talk: true }),
       ...(writes === 'operators' && { writes }),
       ...(topics === 'operators' && { topics }),
@@ -255,7 +259,7 @@ class RecordWriter {
     const channel = {
       team: this.#team,
       name: this.#channels.get(index),
-      display_name: room.displayName || name.slice(1),
+      display_name: displayName || name.slice(1),
       type: this.#isPublic(room) ? 'O' : 'P',
       header: cut(topic, MAX_HEADER),
       purpose: '',
@@ -359,7 +363,18 @@ class RecordWriter {
     );
   }
 
-  #post({ id, kind, sender, from, wallTimeMs, about, text: message, margin, isPinned }: WholeLine): Post {
+  #post({
+    id,
+    kind,
+    sender,
+    from,
+    wallTimeMs,
+    about,
+    text: message,
+    margin,
+    isPinned,
+    flags,
+  }: WholeLine): Post {
     const file = margin?.file ?? null;
     const isThere = file !== null && this.#source.there.has(file.id);
     const name = this.#nameOf(sender, from);
@@ -377,6 +392,7 @@ class RecordWriter {
           number: id,
           ...(kind === 'notice' && { kind }),
           ...(about !== 0 && { answers: about }),
+          ...((flags & FLAG.thread) !== 0 && { comment: true }),
           ...(from !== name && { from }),
           ...(isPinned && { pinned: true }),
           ...(!isNamed && { reactions }),

@@ -1,4 +1,4 @@
-import { accountName, profileFault } from '../chat/text/visible-text.ts';
+import { accountName, displayNameFault } from '../chat/text/visible-text.ts';
 import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/whole-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom, Names } from './archive.ts';
@@ -307,7 +307,7 @@ function withDisplayNames(
   return rooms.map((room) => {
     const { name, title = name } = room.what;
     const displayName = title.normalize('NFC').replaceAll(/\s+/g, ' ').trim();
-    const isFree = !taken.has(displayName.toLowerCase()) && profileFault('name', displayName) === null;
+    const isFree = !taken.has(displayName.toLowerCase()) && displayNameFault(displayName) === null;
     if (room.as !== 'room' || room.is !== 'new' || !isFree) return room;
     taken.add(displayName.toLowerCase());
     return { ...room, displayName };

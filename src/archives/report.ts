@@ -2,7 +2,7 @@ import { sizeInWords } from '../chat/text/file-address.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { Archive } from './archive.ts';
 import type { ImportFacts } from '../chat/views/whole-views.ts';
-import { IMPORT_SHARE } from '../chat/state/retention.ts';
+import { IMPORT_SHARE, MAX_EXEMPT_FACTOR } from '../chat/state/retention.ts';
 import { HISTORY_SHARE, otherLines } from './import-run.ts';
 import type { Plan } from './plan.ts';
 import type { Survey } from './survey.ts';
@@ -200,9 +200,10 @@ function exceededLimits(
     const problem = `The export has ${counted(lines.size, 'message')}, and the cluster has space for ${number(kept - others)}. ${effect}`;
     exceeds(problem, 'storedMessages', (SPARE * inAll) / HISTORY_SHARE, takes);
   }
+  const storedBytes = textBytes + lines.size * LINE_BYTES;
   const [neededBytes, share] = facts.isTextExempt
-    ? [lines.size * INDEX_BYTES, IMPORT_SHARE]
-    : [textBytes + lines.size * LINE_BYTES, HISTORY_SHARE];
+    ? [Math.max(lines.size * INDEX_BYTES, (storedBytes * IMPORT_SHARE) / MAX_EXEMPT_FACTOR), IMPORT_SHARE]
+    : [storedBytes, HISTORY_SHARE];
   const neededMb = neededBytes / MEGABYTE;
   const historyMb = (limits.stateBytes * share) / MEGABYTE;
   if (neededMb > historyMb) {

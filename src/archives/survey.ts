@@ -119,8 +119,9 @@ export class LineStore implements LineSink {
   add(room: number, line: ArchiveLine, answers: number): number {
     const number = this.#count;
     if (number === this.#rooms.length) this.#grow();
-    const { atMs, by, from, kind, text, reactions, file, isPinned } = line;
-    const bytes = Buffer.from(JSON.stringify([by, from, kind, text, reactions, file, isPinned ? 1 : 0]));
+    const { atMs, by, from, kind, text, reactions, file, isPinned, isComment } = line;
+    const flags = [isPinned ? 1 : 0, isComment === true ? 1 : 0];
+    const bytes = Buffer.from(JSON.stringify([by, from, kind, text, reactions, file, ...flags]));
     this.#rooms[number] = room;
     this.#times[number] = atMs;
     this.#answers[number] = answers + 1;
@@ -195,9 +196,18 @@ export class LineStore implements LineSink {
   /** The line at this position in the sorted order. */
   lineAt(place: number): PlacedLine {
     const number = this.#order[place] ?? 0;
-    const [by, from, kind, text, reactions, file, isPinned] = JSON.parse(
+    const [by, from, kind, text, reactions, file, isPinned, isComment] = JSON.parse(
       this.#bytesAt(this.#starts[number] ?? 0, this.#sizes[number] ?? 0).toString(),
-    ) as [string, string, ArchiveLine['kind'], string, ArchiveLine['reactions'], ArchiveLine['file'], 0 | 1];
+    ) as [
+      string,
+      string,
+      ArchiveLine['kind'],
+      string,
+      ArchiveLine['reactions'],
+      ArchiveLine['file'],
+      0 | 1,
+      0 | 1,
+    ];
     const atMs = this.#times[number] ?? 0;
     const answered = this.#answers[number] ?? 0;
     const answersMs = answered === 0 ? 0 : (this.#times[answered - 1] ?? 0);
@@ -210,6 +220,7 @@ export class LineStore implements LineSink {
       reactions,
       file,
       isPinned: isPinned === 1,
+      ...(isComment === 1 && { isComment: true }),
       // With skewed clocks, a reply can be older than its parent.
       answersMs: answersMs < atMs ? answersMs : 0,
     };

@@ -25,7 +25,8 @@ function seen(machine: ChatMachine) {
   const whole = machine.whole();
   const nameOf = (account: AccountIndex): string => whole.nameOf(account) ?? 'nobody';
   const linesOf = (index: ConversationIndex) =>
-    Array.from(whole.textsIn(index), ({ about, from, kind, text, wallTimeMs, margin, isPinned }) => ({
+    Array.from(whole.textsIn(index), ({ about, from, kind, text, wallTimeMs, margin, isPinned, flags }) => ({
+      flags,
       from,
       kind,
       text: fileIn(text)?.caption ?? text,
@@ -43,6 +44,7 @@ function seen(machine: ChatMachine) {
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))
       .map((room) => ({
         name: room.talk === null ? room.name : room.name.replace(/~\d+$/, ''),
+        displayName: room.displayName,
         topic: room.topic,
         settings: [room.entry, room.shows, room.writes, room.topics],
         talk: room.talk?.map(nameOf) ?? null,
@@ -63,7 +65,7 @@ function seen(machine: ChatMachine) {
 }
 
 it('a chat that went out and comes in again is the same', async () => {
-  const talk = new Typed('ann', 'Ben.B', 'cem');
+  const talk = new Typed('ann', 'Ben.B', 'cem').upgraded();
   talk.node({ kind: 'clock', wallTimeMs: AT });
   const idOf = (text: string): number =>
     talk.views.linesAfter(talk.account('ann'), 0, 200, 'all').find((it) => it.text === text)?.id ?? 0;
@@ -96,6 +98,13 @@ it('a chat that went out and comes in again is the same', async () => {
     text: textWithFile('look', { ...file, width: null, height: null, isGone: false }),
     file,
   });
+  talk.all(
+    'cem',
+    `comment|${hello}|in the thread only`,
+    'create|#Büro Süd',
+    'create|#ops',
+    'room|#ops|display|Betrieb',
+  );
   talk.all('ann', 'rank|#Lobby|Ben.B|operator', 'rank|#Lobby|cem|speaker', 'room|#Lobby|writes|operators');
   talk.all('ann', 'room|#Lobby|topics|operators', 'room|#Lobby|shows|all');
   talk.all('ann', '3|Ben.B|just us', '3|ann|a note', 'talk|Ben.B,cem');

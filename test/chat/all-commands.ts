@@ -399,6 +399,7 @@ export class AllCommands {
       clear: () => ({ ...named(), mail: of('kept', 'sent') }),
       unsay: () => ({ ...named(), room: of('', this.#room()), sinceMs: of(0, FOUNDED_MS), found: of(0, 3) }),
       export: named,
+      'remove-picture': named,
       registration: () => ({ registration: of('open', 'open', 'open', 'invited', 'closed') }),
       invite: () => ({
         key: this.#key(),

@@ -2,21 +2,22 @@ import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
 import { RULES } from '../../src/chat/rules.ts';
+import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { Chat, n1, nextChat } from './harness.ts';
 import { piecesOf, restore } from './snapshot/carry.ts';
 
 const STATE_BYTES = 200_000;
 
-/** A chat with little memory, after this many lines of 200 characters. */
-function after(lines: number, version: number): ChatMachine {
+/** A chat with little memory, after this many lines. */
+function after(lines: number, version: number, characters = 200): ChatMachine {
   const machine = new ChatMachine({ rules: NEXT_RULES });
   const chat = new Chat({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 }, machine);
   machine.behaviourChanged(version);
   const ann = chat.person('ann');
   chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
   for (let at = 0; at < lines; at += 1) {
-    const result = chat.do(ann, { kind: 'send', to: '#tea', text: 'x'.repeat(200), wallTimeMs: 0 });
+    const result = chat.do(ann, { kind: 'send', to: '#tea', text: 'x'.repeat(characters), wallTimeMs: 0 });
     if (result.kind !== 'done') throw new Error(`line ${at} was refused: ${JSON.stringify(result)}`);
   }
   return machine;
@@ -25,6 +26,13 @@ function after(lines: number, version: number): ChatMachine {
 describe('the text of history', () => {
   it('counts against the memory limit up to version 5 of the rules', () => {
     expect(after(2_000, 5).counts().messages).toBeLessThan(500);
+  });
+
+  it('takes at most 8.5 times the memory limit in version 6, so that long messages cannot fill the disk', () => {
+    const machine = after(1_000, 6, 8_000);
+    expect((machine.counts().messages * 8_000) / STATE_BYTES).toBeCloseTo(8.4, 0);
+    expect(machine.historyFigures()?.linesLeft).toBeLessThan(100);
+    expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
   });
 
   it('does not count from version 6 on, also after a snapshot', () => {

@@ -29,6 +29,7 @@ import { TOPIC_SETTERS, WRITERS, isBeingImported } from '../state/conversation.t
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { nameKey } from '../state/people.ts';
+import { fileWithId } from '../state/personal.ts';
 import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
 import { groupName } from './talk.ts';
 
@@ -89,17 +90,20 @@ export const importBatch = internalCommand('bring', {
     isLate: added(flag),
     /** The display name for a new room. Ignored if another room has it. */
     displayName: added(text),
+    /** The positions in `lines` of the replies that stay in their thread. */
+    comments: added(list(whole)),
   },
   by: 'node',
   since: 5,
   newer: {
     since: VERSION_WITH_IMPORT_UPDATES,
-    isIn: ({ isLate, displayName }) => isLate !== undefined || displayName !== undefined,
+    isIn: ({ isLate, displayName, comments }) => (isLate ?? displayName ?? comments) !== undefined,
     until: 'this cluster does not support that part of an import yet',
   },
-  decide(state, _node, { origin, beginning, after, authors, lines, opening, isLate, displayName = '' }) {
+  decide(state, _node, batch) {
+    const { origin, beginning, after, lines, opening, isLate, displayName = '' } = batch;
     const { conversations } = state;
-    if (isLate === true) return appendLate(state, origin, after, authors, lines);
+    if (isLate === true) return appendLate(state, origin, batch);
     const known = conversations.broughtFrom(origin);
     const { broughtMs: importedMs, lastMs, news } = known === undefined ? NOTHING : importedEnd(state, known);
     // Once users have written here, only members can be imported, because undoing an import removes everything before its last line.
@@ -110,7 +114,7 @@ export const importBatch = internalCommand('bring', {
     const begun = known === undefined ? createConversation(state, origin, beginning, displayName) : [];
     if ('result' in begun) return begun;
     const index = known ?? conversations.next;
-    const placed = storedLines(state, after, authors, lines);
+    const placed = storedLines(state, batch);
     return imported(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
       ...begun,
       ...(placed.length > 0 && news.length > 0 ? [{ kind: 'drop-lines', messages: news } as const] : []),
@@ -123,13 +127,16 @@ export const importBatch = internalCommand('bring', {
 });
 
 /** Appends imported lines after those that users wrote here. Like `importBatch`, it changes nothing unless `after` matches. */
-function appendLate(
-  state: ChatState,
-  origin: string,
-  after: number,
-  authors: readonly ValueOf<typeof author>[],
-  lines: readonly ValueOf<typeof line>[],
-): Decision<never> {
+/** The fields of the command that describe its lines. */
+interface BatchLines {
+  readonly after: number;
+  readonly authors: readonly ValueOf<typeof author>[];
+  readonly lines: readonly ValueOf<typeof line>[];
+  readonly comments?: readonly number[] | undefined;
+}
+
+function appendLate(state: ChatState, origin: string, batch: BatchLines): Decision<never> {
+  const { after, lines } = batch;
   const { conversations } = state;
   const index = conversations.broughtFrom(origin);
   const it = index === undefined ? undefined : conversations.table.get(index);
@@ -140,7 +147,7 @@ function appendLate(
   // The imported lines would displace what users wrote here.
   if (conversations.lines.size(it.index) + lines.length > historyLines)
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
-  const placed = storedLines(state, after, authors, lines);
+  const placed = storedLines(state, batch);
   return (
     noSpaceToImport(state, lines.length) ??
     imported(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
@@ -250,10 +257,9 @@ const OPERATOR = 'an operator';
 /** Converts the lines to their stored form. Stops at the first line in the future. Drops files that would displace files that users sent here. */
 function storedLines(
   state: ChatState,
-  after: number,
-  authors: readonly ValueOf<typeof author>[],
-  lines: readonly ValueOf<typeof line>[],
+  { after, authors, lines, comments }: BatchLines,
 ): readonly ImportedLine[] {
+  const inThread = new Set(comments);
   const placed: ImportedLine[] = [];
   const files = new Set<string>();
   let spaceForFiles = fileLimits(state).inAll - state.files.bytes;
@@ -264,7 +270,7 @@ function storedLines(
     const { account: sender = 0, name = '' } = authors[by] ?? {};
     const written = state.accounts.get(accountIndex(sender));
     // A file belongs to one message, and is deleted with it.
-    const isNew = file !== null && !files.has(file.id) && state.files.messageWith(file.id) === undefined;
+    const isNew = file !== null && !files.has(file.id) && fileWithId(state, file.id) === null;
     const comes = isNew && file.bytes <= spaceForFiles;
     if (comes) {
       files.add(file.id);
@@ -273,6 +279,7 @@ function storedLines(
     placed.push({
       ...it,
       file: comes ? file : null,
+      isComment: inThread.has(placed.length),
       sender: written?.index ?? accountIndex(0),
       from: written?.name ?? name,
       wallTimeMs,

@@ -1,9 +1,9 @@
-import { changeNothing, command, done, refuse } from '../decide/command.ts';
+import { command, done, refuse } from '../decide/command.ts';
 import { noSpace } from '../decide/limits.ts';
 import { refuseApp } from '../decide/logins.ts';
 import { digest } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
-import { decideOrder } from '../orders/index.ts';
+import { createInvitation } from '../orders/invite.ts';
 import { DAY_MS } from '../orders/order.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
 import { invitationsPerUser } from '../state/settings-and-hooks.ts';
@@ -13,7 +13,10 @@ const VALID_MS = 7 * DAY_MS;
 /** Users may create only half of all invitations. The other half is reserved for operators. */
 const MAX_OF_USERS = MAX_INVITATIONS / 2;
 
-/** Lets a user create an invitation for one new account. Operators enable this with `invitationsPerUser`, and see each one in the audit log. */
+/**
+ * Lets a user create an invitation for one new account. Operators enable this with `invitationsPerUser`. It writes no audit entry, because users
+ * could otherwise push the operators' entries out of the bounded audit log.
+ */
 export const invitation = command('invitation', {
   code: 96,
   /** `key` is a digest of the code. */
@@ -33,11 +36,8 @@ export const invitation = command('invitation', {
     if (own.some((it) => it.key === key)) return done('invitation-made', { subject: name }, []);
     if (own.length >= limit) return refuse('too-many-invitations-of-yours', '', limit);
     if (ofUsers.length >= MAX_OF_USERS) return refuse('too-many-invitations', '', MAX_OF_USERS);
-    const order = { kind: 'invite', key, uses: 1, forMs: VALID_MS, note: `from ${name}`, inviter } as const;
-    const { result, changes } = decideOrder(state, null, { by: `user ${name}`, order }, from);
-    return result.kind === 'ordered'
-      ? done('invitation-made', { subject: name }, changes)
-      : changeNothing(result);
+    const created = createInvitation(state, { key, uses: 1, forMs: VALID_MS, note: `from ${name}`, inviter });
+    return 'result' in created ? created : done('invitation-made', { subject: name }, created.changes);
   },
 
   line: 'invitation|code',

@@ -25,8 +25,8 @@ export const picture = command('picture', {
     if (file === null)
       return done('picture-cleared', { subject }, [{ kind: 'set-picture', account: by.index, file }]);
     if (before?.file.id === file.id) return done('picture-set', { subject }, []);
-    if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
     if (fileWithId(state, file.id) !== null) return refuse('file-sent', file.name);
+    if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
     // Pictures are never deleted to free space, so each one is counted at the maximum size.
     const most = Math.floor(fileLimits(state).inAll / MAX_BYTES);
     if (before === undefined && state.pictures.size >= most) return refuse('too-many-pictures', '', most);

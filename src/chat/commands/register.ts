@@ -42,8 +42,8 @@ function registerInvited(
   if (registration === 'closed') return refuse('registration-closed', '');
   const invitation = invitations
     .ascending()
-    .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs);
-  if (invitation === undefined || isVoid(state, invitation)) return refuse('no-invitation', '');
+    .find((it) => it.key === key && it.uses > 0 && it.untilMs >= state.atMs && !isVoid(state, it));
+  if (invitation === undefined) return refuse('no-invitation', '');
   const decision = createPerson(state, from, { name, passwordHash });
   if (decision.result.kind !== 'created') return decision;
   const used: Change = {

@@ -12,19 +12,24 @@ type Leaver = Pick<Account, 'index' | 'name'>;
 /** One command removes the account from a fifth of the rooms that it may join, and from at most this many. */
 const MAX_ROOMS_A_STEP = 100;
 const STEPS_FOR_ALL_ROOMS = 5;
+/** A step also ends once its rooms have this many places, because finding an heir or ending a room visits all of them. */
+const MAX_PLACES_A_STEP = 10_000;
 
 /** Removes the account from its first rooms, and records whether any remain. Before version 6 of the rules, one command removes it from all. */
 export function leaveSomeRooms(state: ChatState, who: Leaver): readonly Change[] {
   const { conversations } = state;
   const share = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
-  let left = state.rules < VERSION_WITH_DEPARTURES ? Infinity : Math.min(MAX_ROOMS_A_STEP, share);
+  const isInSteps = state.rules >= VERSION_WITH_DEPARTURES;
+  let [rooms, places] = [0, 0];
   const changes: Change[] = [];
   // Sorted, because each departure adds a line and all replicas must agree on their order.
   for (const index of conversations.of(who.index).toSorted((a, b) => a - b)) {
     const room = conversations.table.get(index);
     if (room?.kind !== 'room') continue;
-    if (left === 0) return [...changes, { kind: 'begin-departure', account: who.index, name: who.name }];
-    left -= 1;
+    if (isInSteps && (rooms >= Math.min(MAX_ROOMS_A_STEP, share) || places >= MAX_PLACES_A_STEP))
+      return [...changes, { kind: 'begin-departure', account: who.index, name: who.name }];
+    rooms += 1;
+    places += room.places.size;
     if (memberOf(room, who.index) !== null) changes.push(...leaving(state, room, who, null, null));
     else changes.push({ kind: 'set-place', room: index, account: who.index, place: null });
   }

@@ -21,6 +21,7 @@ import type { OrderResult, OrderKind } from './order.ts';
 import { pushServices } from './push-services.ts';
 import { push } from './push.ts';
 import { registration } from './registration.ts';
+import { removePicture } from './remove-picture.ts';
 import { reset } from './reset.ts';
 import { revoke } from './revoke.ts';
 import { settings } from './settings.ts';
@@ -39,6 +40,7 @@ export const ORDERS = {
   delete: deletePerson,
   clear,
   unsay: purgeMessages,
+  'remove-picture': removePicture,
   export: exportPerson,
   registration,
   invite,

@@ -1,34 +1,43 @@
-import { refuse } from '../decide/command.ts';
-import { added } from '../declare/group.ts';
+import { refuse, type Decision } from '../decide/command.ts';
+import { added, type ValuesOf } from '../declare/group.ts';
 import { account, digest, text, whole } from '../declare/field.ts';
 import type { Change } from '../state/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
 import { NEWEST, VERSION_WITH_LOGINS } from '../newest-rules.ts';
 import { addressesIn } from '../state/login-and-mail.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
-import { DAY_MS, note, number, order } from './order.ts';
+import { DAY_MS, note, number, order, type OrderResult } from './order.ts';
+
+const fields = { key: digest, uses: whole, forMs: whole, note: text, inviter: added(account) };
+
+/** Creates an invitation, and drops those that are used up or expired. */
+export function createInvitation(
+  state: ChatState,
+  { key, uses, forMs, note, inviter }: ValuesOf<typeof fields>,
+): OrderResult | Decision<never> {
+  const { invitations, invitationsEver } = state.people;
+  const over = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
+  if (invitations.size - over.length >= MAX_INVITATIONS)
+    return refuse('too-many-invitations', '', MAX_INVITATIONS);
+  const number = invitationsEver + 1;
+  return {
+    subject: `${number}`,
+    note,
+    count: number,
+    changes: [
+      ...over.map((it): Change => ({ kind: 'drop-invitation', number: it.number })),
+      {
+        kind: 'set-invitation',
+        invitation: { number, key, uses, untilMs: state.atMs + forMs, note, inviter: inviter ?? 0 },
+      },
+    ],
+  };
+}
 
 /** Creates an invitation to sign up, and drops those that are used up or expired. `key` is the digest of its secret code. */
 export const invite = order('invite', {
-  fields: { key: digest, uses: whole, forMs: whole, note: text, inviter: added(account) },
-  decide(state, { key, uses, forMs, note, inviter }) {
-    const { invitations, invitationsEver } = state.people;
-    const over = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
-    if (invitations.size - over.length >= MAX_INVITATIONS)
-      return refuse('too-many-invitations', '', MAX_INVITATIONS);
-    const number = invitationsEver + 1;
-    return {
-      subject: `${number}`,
-      note,
-      count: number,
-      changes: [
-        ...over.map((it): Change => ({ kind: 'drop-invitation', number: it.number })),
-        {
-          kind: 'set-invitation',
-          invitation: { number, key, uses, untilMs: state.atMs + forMs, note, inviter: inviter ?? 0 },
-        },
-      ],
-    };
-  },
+  fields,
+  decide: createInvitation,
 
   method: 'POST',
   path: '/invitations',

@@ -57,6 +57,7 @@ export function deleteAccount(state: ChatState, index: AccountIndex, by: Connect
   state.hooks.delete(index);
   dropSubscriptions(state, index);
   dropApps(state, index);
+  for (const { number } of state.people.invitationsBy.of(index)) state.people.invitations.delete(number);
   state.activityMarks.delete(index);
   setPicture(state, index, null);
 }

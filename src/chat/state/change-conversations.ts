@@ -145,8 +145,10 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
 /** Replaces the account's list of blocks against other accounts. */
 export function setBlocks(state: ChatState, account: AccountIndex, blocks: readonly Block[]): void {
   const { conversations, hash } = state;
-  for (const block of blocksOf(state, account)) hash.remove(blockFact(account, block));
-  for (const block of blocks) hash.add(blockFact(account, block));
+  // An account can have thousands of blocks, so those that stay are not hashed again.
+  const gone = new Set(blocksOf(state, account));
+  for (const block of blocks) if (!gone.delete(block)) hash.add(blockFact(account, block));
+  for (const block of gone) hash.remove(blockFact(account, block));
   if (blocks.length === 0) conversations.blocks.delete(account);
   else conversations.blocks.set(account, { account, blocks });
 }

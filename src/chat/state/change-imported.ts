@@ -14,7 +14,7 @@ import {
   type Reaction,
   type StoredFile,
 } from './message-metadata.ts';
-import type { LineKind } from './message-codec.ts';
+import { FLAG, type LineKind } from './message-codec.ts';
 import { touchDevices } from './presence.ts';
 import { unpin } from './retention.ts';
 
@@ -32,7 +32,12 @@ export interface ImportedLine {
   readonly reactions: readonly Reaction[];
   readonly file: StoredFile | null;
   readonly isPinned: boolean;
+  readonly isComment: boolean;
 }
+
+/** Only a reply in a room can stay in its thread. */
+const flagsOf = (state: ChatState, index: ConversationIndex, about: number, isComment: boolean): number =>
+  isComment && about !== 0 && state.conversations.table.get(index)?.kind === 'room' ? FLAG.thread : 0;
 
 /** Appends imported lines with their original times. Nobody is notified, and a read mark at the end of the conversation stays at the end. */
 export function importLines(
@@ -51,7 +56,13 @@ export function importLines(
   for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...it } of imported) {
     const id = state.nextMessage;
     const about = answersMs === 0 ? 0 : (newest.get(answersMs) ?? lineAt(state, index, answersMs));
-    const head = { kind, conversation: index, sender, about, flags: 0 };
+    const head = {
+      kind,
+      conversation: index,
+      sender,
+      about,
+      flags: flagsOf(state, index, about, it.isComment),
+    };
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
     countAsHistory(state, index, id);
     lines.add(index, id, wallTimeMs);
@@ -81,10 +92,11 @@ export function appendLateLines(
   const { broughtMs: importedMs } = importedEnd(state, index);
   /** Lines of this command, by their original times. */
   const added = new Map<number, MessageId>();
-  for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file } of late) {
+  for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file, isComment } of late) {
     const isImported = answersMs > 0 && answersMs <= importedMs;
     const about = isImported ? lineAt(state, index, answersMs) : (added.get(answersMs) ?? 0);
-    const id = addLine(state, index, { kind, sender, from, about, text });
+    const flags = flagsOf(state, index, about, isComment);
+    const id = addLine(state, index, { kind, sender, from, about, text, flags });
     if (id === null) return;
     added.set(wallTimeMs, id);
     const given = reactions.filter(({ by }) => by.length > 0);

@@ -48,6 +48,7 @@ import {
 } from './containers/copy-on-write.ts';
 import { FileIndex, MessageMetadata, Pins } from './message-metadata.ts';
 import { ActivityMarks, Picture } from './personal.ts';
+import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, placeFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './message-store.ts';
@@ -204,7 +205,8 @@ export class ChatState {
 
   /** The part of `bytes` that does not count against `limits.stateBytes`. The index of history and the messages' metadata always count. */
   get exemptBytes(): number {
-    return this.rules < VERSION_WITH_HISTORY_ON_DISK ? 0 : this.conversations.history.lineBytes;
+    if (this.rules < VERSION_WITH_HISTORY_ON_DISK) return 0;
+    return Math.min(this.conversations.history.lineBytes, MAX_EXEMPT_FACTOR * this.limits.stateBytes);
   }
 
   /** The bytes that count against `limits.stateBytes`. */
@@ -311,11 +313,12 @@ export function recomputeHash(state: FrozenState): string {
 /** Computes a state's `limitedBytes` from all of its facts. The maintained number must equal it. */
 export function recomputeBytes(state: FrozenState): number {
   const { messages, conversations, rules } = state;
-  let bytes = sumOfFacts(state).bytes + messages.chunkBytes + state.nameList.chunkBytes;
+  const bytes = sumOfFacts(state).bytes + messages.chunkBytes + state.nameList.chunkBytes;
   if (rules < VERSION_WITH_HISTORY_ON_DISK || conversations.firstLine === 0) return bytes;
+  let text = 0;
   for (const { id, start, end } of messages.records())
-    if (id >= conversations.firstLine && !messages.isWaiting(id)) bytes -= messageFactBytes(end - start);
-  return bytes;
+    if (id >= conversations.firstLine && !messages.isWaiting(id)) text += messageFactBytes(end - start);
+  return bytes - Math.min(text, MAX_EXEMPT_FACTOR * state.limits.stateBytes);
 }
 
 function sumOfFacts(state: FrozenState): StateHash {

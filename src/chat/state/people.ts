@@ -183,6 +183,7 @@ export const AUDIT_KINDS = [
   'mail',
   'address',
   'settings',
+  'remove-picture',
 ] as const;
 export type AuditKind = (typeof AUDIT_KINDS)[number];
 
@@ -220,6 +221,8 @@ export class PeopleTables implements PeopleScalars {
   /** People by the `mailKey` of their email address, if they have one. */
   readonly byMail;
   readonly invitations;
+  /** Invitations by the user who created them. */
+  readonly invitationsBy;
   /** The newest entries of the audit log. */
   readonly journal;
   readonly departures;
@@ -232,6 +235,7 @@ export class PeopleTables implements PeopleScalars {
     this.byCompany = this.persons.indexedBy((it) => (it.company === '' ? null : it.company));
     this.byMail = this.persons.indexedBy((it) => (it.mail === '' ? null : mailKey(it.mail)));
     this.invitations = tables.of(Invitation, (it) => it.number);
+    this.invitationsBy = this.invitations.indexedBy((it) => (it.inviter === 0 ? null : it.inviter));
     this.journal = tables.of(AuditEntry, (it) => it.number);
     this.departures = tables.of(Departure, (it) => it.account);
   }

@@ -12,6 +12,11 @@ export const HISTORY_SHARE = 1 / 2;
 export const NEARLY_FULL = 7 / 8;
 /** If the text of history is exempt from the byte limit, imports stop at this share of the limit, well before they would displace other lines. */
 export const IMPORT_SHARE = 3 / 4;
+/**
+ * The text of history is exempt from `limits.stateBytes` up to this multiple of it. That bounds the disk space that long messages can take. With
+ * messages of usual length, their index reaches the limit first.
+ */
+export const MAX_EXEMPT_FACTOR = 8;
 /** The most lines that one command may examine, and remove. */
 const MAX_SCANNED = 256;
 const MAX_DROPS = 64;

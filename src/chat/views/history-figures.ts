@@ -1,6 +1,6 @@
 import { conversationIndex } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { HISTORY_SHARE, NEARLY_FULL } from '../state/retention.ts';
+import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
 
 const HOUR_MS = 3_600_000;
 const HOURS_A_DAY = 24;
@@ -79,9 +79,11 @@ function spaceLeft(state: ChatState): Pick<HistoryFigures, 'linesLeft' | 'limite
     limits.storedMessages * HISTORY_SHARE - lines,
     limits.storedMessages * NEARLY_FULL - messages.live,
   );
-  const left = Math.floor(Math.min(byMemory, byCount));
+  const maxBytes = limits.stateBytes * (MAX_EXEMPT_FACTOR + HISTORY_SHARE);
+  const byText = (maxBytes - bytes) / (isKnown ? bytes / lines : USUAL_LINE_BYTES);
+  const left = Math.floor(Math.min(byMemory, byText, byCount));
   return {
     linesLeft: left <= lines / 1_000 ? 0 : left,
-    limitedBy: byCount < byMemory ? 'storedMessages' : 'memoryMB',
+    limitedBy: byCount < Math.min(byMemory, byText) ? 'storedMessages' : 'memoryMB',
   };
 }

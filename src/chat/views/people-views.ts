@@ -27,6 +27,7 @@ import {
   type Person,
   type Registration,
 } from '../state/people.ts';
+import type { ActivityMarks } from '../state/personal.ts';
 import type { Account } from '../state/records.ts';
 import {
   invitationsPerUser,
@@ -65,6 +66,11 @@ export interface PersonSummary extends Person {
   readonly unreadBytes: number;
   /** The account's push subscriptions. */
   readonly browsers: readonly Subscription[];
+  /** The name of the user in `invitedBy`, if that account still exists. */
+  readonly inviter?: string | undefined;
+  /** The ID of their picture's file. */
+  readonly picture?: string | undefined;
+  readonly activityMarks?: ActivityMarks | undefined;
 }
 
 /** Read-only access to accounts, invitations, webhooks and the audit log, for operators. Use the results before the next command is applied. */
@@ -211,7 +217,7 @@ export class PeopleViews {
   }
 
   #summary({ index, name, passwordHash, mailbox, outstanding, session, devices }: Readonly<Account>) {
-    const { people, presence, subscriptionsOf } = this.#state;
+    const { accounts, people, presence, subscriptionsOf, pictures, activityMarks } = this.#state;
     const person = people.personOf(index);
     const given = person.chooseUntilMs === null ? 'own' : 'to-choose';
     const password = passwordHash === null ? 'none' : given;
@@ -225,6 +231,9 @@ export class PeopleViews {
       unreadByOthers: people.shares.messagesOf(index),
       unreadBytes: people.shares.bytesOf(index),
       browsers: subscriptionsOf.of(index),
+      inviter: person.invitedBy === 0 ? undefined : accounts.get(person.invitedBy)?.name,
+      picture: pictures.get(index)?.file.id,
+      activityMarks: activityMarks.get(index),
     } satisfies PersonSummary;
   }
 }

@@ -2,13 +2,14 @@ import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
+import { importBatch } from '../../chat/commands/import-batch.ts';
 import type { CommandBody } from '../../chat/commands/index.ts';
 import { MAX_REVOKED, revokeImported } from '../../chat/commands/revoke-imported.ts';
 import { accountIndex, type AccountIndex } from '../../chat/ids.ts';
 import { NEWEST } from '../../chat/newest-rules.ts';
 import { TOPIC_SETTERS, WRITERS } from '../../chat/state/conversation.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
-import { nameFault, profileFault } from '../../chat/text/visible-text.ts';
+import { displayNameFault, nameFault, profileFault } from '../../chat/text/visible-text.ts';
 import type { WholeViews } from '../../chat/views/whole-views.ts';
 import type { TaskDone } from '../pipe/submissions.ts';
 import {
@@ -116,8 +117,9 @@ const BatchBody = z.strictObject({
   displayName: z
     .string()
     .min(1)
-    .refine((name) => profileFault('name', name) === null)
+    .refine((name) => displayNameFault(name) === null)
     .optional(),
+  comments: z.array(whole).max(500).optional(),
 });
 
 const PeopleBody = z.strictObject({
@@ -162,6 +164,11 @@ const NOT_YET = {
   code: 'refused',
   message:
     'This cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.',
+} as const;
+const NO_UPDATES = {
+  code: 'refused',
+  message:
+    'This cluster does not support that part of an import yet. Once all nodes run this version, run npx --no conclave upgrade.',
 } as const;
 
 /** `GET /import` returns what an import needs before it begins. The `POST` routes at and below that path import lines, users and files. */
@@ -208,7 +215,11 @@ export function addImportRoutes(
 
   app.post('/import', options, async (request, reply) => {
     const body = read(request, reply, BatchBody);
-    const result = body === null ? null : await submit(reply, { kind: 'bring', ...body });
+    if (body === null) return reply;
+    const command = { kind: 'bring', ...body } as const;
+    if (!source.whole().takesUpdates && importBatch.newer.some(({ isIn }) => isIn(command)))
+      return send(reply, NO_UPDATES);
+    const result = await submit(reply, command);
     if (result === null) return reply;
     const answer = answerOf(result);
     return reply.code(answer.code === 'done' ? 200 : 409).send(answer);
@@ -237,13 +248,14 @@ export function addImportRoutes(
     app.post('/import/revoke', options, async (request, reply) => {
       const body = read(request, reply, RevokeBody);
       if (body === null) return reply;
+      if (!source.whole().takesUpdates) return send(reply, NO_UPDATES);
       const by = request.operator;
       note(by, `${request.method} ${request.url}`);
       const result = await submit(reply, { kind: 'revoke-imported', by, ...body });
       if (result === null) return reply;
       return send(
         reply,
-        result.kind === 'ordered' ? { code: 'done', message: `Changed ${result.count}.` } : NOT_YET,
+        result.kind === 'ordered' ? { code: 'done', message: `Changed ${result.count}.` } : NO_UPDATES,
       );
     });
   app.post('/import/ticket', options, async (request, reply) => {

@@ -94,10 +94,25 @@ function* aboutPerson(
   }
   yield;
   return [
-    { kind: 'account', ...shown(person) },
+    { kind: 'account', ...shown(person), ...ownSettings(person) },
     { kind: 'blocked', names: conversations.blocked(person.account) },
     ...rooms,
   ];
+}
+
+/** What the user has set. Only an export has it, because some of it is private. */
+function ownSettings({
+  displayName,
+  status,
+  statusUntilMs,
+  away,
+  quietUntilMs,
+  quietHours,
+  activityMarks,
+}: PersonSummary): object {
+  const { readUpTo = 0, opened = [], muted = [] } = activityMarks ?? {};
+  const times = { statusUntil: timeOf(statusUntilMs), quietUntil: timeOf(quietUntilMs) };
+  return { displayName, status, away, quietHours, ...times, activity: { readUpTo, opened, muted } };
 }
 
 const timeOf = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
@@ -117,4 +132,6 @@ export const shown = (person: PersonSummary) => ({
   kept: person.kept,
   unreadByOthers: person.unreadByOthers,
   unreadBytes: person.unreadBytes,
+  ...(person.inviter !== undefined && { invitedBy: person.inviter }),
+  ...(person.picture !== undefined && { picture: person.picture }),
 });

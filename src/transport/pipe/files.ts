@@ -7,7 +7,7 @@ import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { refused } from '../../chat/state/result.ts';
 import { fromDevice } from '../../chat/text/visible-text.ts';
 import { completeFileText, plainFileText, textWithFile } from '../../chat/text/file-address.ts';
-import type { Upload } from '../../file-store/upload.ts';
+import { UNKNOWN_FILE_INFO, type Upload } from '../../file-store/upload.ts';
 import { wait, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 
@@ -68,7 +68,11 @@ export function* sendFile(service: PipeService, item: PendingRequest, request: S
       return invalidReply(refusalText('picture-too-wide', { limit: MAX_PIXELS }));
     return yield* service.runner.submitted(item, {
       kind: 'picture',
-      file: upload === undefined ? null : storedOf(upload),
+      // Unknown dimensions could be any, so the rules must refuse the file unless it is the account's picture already.
+      file:
+        upload === undefined
+          ? null
+          : { ...storedOf(upload), ...(upload.width === null && { type: UNKNOWN_FILE_INFO.type }) },
     });
   }
   const said = connection.isDevice ? fromDevice(request.caption) : request.caption;

@@ -48,6 +48,19 @@ describe('a deleted account', () => {
     expect(talk.ownerOf(LAST, 'cleo')).toBe('ben');
   });
 
+  it('leaves fewer rooms a command if they have 10,000 places together', () => {
+    const talk = crowded().upgraded();
+    const limits = { memoryMB: null, storedMessages: null, accounts: 1_000, mailboxMessages: null };
+    talk.node({ kind: 'limit-chat', ...limits });
+    const banned = Array.from({ length: 497 }, (_, at) => `banned${at}x`);
+    for (const name of banned) talk.order({ kind: 'add', name, passwordHash: 'x', forMs: 1 });
+    for (const room of ROOMS.slice(0, 20))
+      for (const name of banned) talk.do('ann', { kind: 'rank', room, name, rank: 'banned' });
+    talk.type('ann', '5|ann123');
+    expect(roomsLeftBy(talk, 'ann')).toEqual(ROOMS.slice(0, 20));
+    finish(talk);
+  });
+
   it('is in no list of members, and a new account with its name gets none of its rooms', () => {
     const talk = crowded().upgraded();
     talk.type('ann', '5|ann123');

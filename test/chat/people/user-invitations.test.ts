@@ -62,3 +62,26 @@ it('an app password cannot invite', () => {
   chat.do(app, { kind: 'log-in-app', id: 'ann123', key: 'key', after: 0 });
   expect(invite('a', app)).toMatchObject({ why: 'only-logs-in' });
 });
+
+it("users' invitations never push operators' entries out of the audit log", () => {
+  const before = chat.machine.people()?.journal;
+  invite('a');
+  register('a', 'ben');
+  expect(chat.machine.people()?.journal).toEqual(before);
+  expect(chat.machine.people()?.called('ben')?.inviter).toBe('ann');
+});
+
+it("a deleted user's invitations are deleted too, and leave their places to others", () => {
+  allow('999');
+  for (let count = 0; count < MAX_INVITATIONS / 2; count += 1) invite(`${count}`);
+  operate({ kind: 'delete', name: 'ann' });
+  expect(chat.machine.people()?.invitations).toEqual([]);
+  expect(invite('more', chat.person('ben'))).toMatchObject({ deed: 'invitation-made' });
+});
+
+it("a banned user's invitation does not hide a valid one with the same code", () => {
+  invite('a');
+  invite('a', chat.person('ben'));
+  operate({ kind: 'ban', name: 'ann', note: '' });
+  expect(register('a', 'cleo')).toMatchObject({ kind: 'created' });
+});

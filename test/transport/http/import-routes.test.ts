@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
+import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { askHttp } from '../../../src/cli/ask-node.ts';
 import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/keys/cluster-keys.ts';
 import { startHttpServer } from '../../../src/transport/http/http-server.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
 import { adminSourceWith } from './admin-source.ts';
 import { statusWith } from './statuses.ts';
 
@@ -26,3 +28,43 @@ it('an import hears what the cluster has only from a node that has all of it', a
   expect([facts.status, facts.json()]).toMatchObject([200, { people: [], rooms: [] }]);
   await server.close();
 });
+
+const BATCH = {
+  origin: 'slack C1',
+  beginning: { kind: 'room', name: '#old', topic: '', aside: '' },
+  after: 0,
+  authors: [],
+  lines: [],
+  opening: null,
+};
+
+it.each([
+  [5, '/import', BATCH, 503],
+  [5, '/import', { ...BATCH, isLate: true }, 409],
+  [5, '/import', { ...BATCH, displayName: 'Büro' }, 409],
+  [5, '/import', { ...BATCH, comments: [0] }, 409],
+  [5, '/import/revoke', { origin: 'slack C1', members: [], closes: true, archives: false }, 409],
+  [6, '/import', { ...BATCH, displayName: 'Büro', isLate: true, comments: [0] }, 503],
+  [6, '/import', { ...BATCH, displayName: 'ann-ben~17' }, 400],
+])(
+  'only what version %i of the rules can read reaches the log: %s %j',
+  async (version, path, body, status) => {
+    const secret = newSecret();
+    const machine = new ChatMachine({ rules: NEXT_RULES });
+    machine.behaviourChanged(version);
+    const { imports } = adminSourceWith();
+    const server = await startHttpServer({
+      address: { host: '127.0.0.1', port: 0 },
+      source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+      admin: adminSourceWith({ imports: { ...imports, whole: () => machine.whole() } }),
+      findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
+      maxConnections: 8,
+    });
+    const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+    const options = { method: 'POST', body, timeoutMs: 10_000, credentials } as const;
+    const answer = await askHttp(`127.0.0.1:${server.address.port}`, path, options);
+    await server.close();
+    // This node has no majority, so 503 means that it submitted the command.
+    expect(answer.status).toBe(status);
+  },
+);

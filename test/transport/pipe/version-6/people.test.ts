@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { runView } from '../../../../src/base/run-view.ts';
+import { messageId } from '../../../../src/chat/ids.ts';
 import type { Order } from '../../../../src/chat/orders/index.ts';
 import { endOfQuietHours } from '../../../../src/chat/text/quiet-hours.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readMember } from '../../../../src/client/rooms.ts';
+import { exportPage } from '../../../../src/transport/http/person-export.ts';
 import { n1, nextChat } from '../../../chat/harness.ts';
 import type { Person } from '../pipe-harness.ts';
 import { Team } from './team.ts';
@@ -126,13 +129,78 @@ describe("a user's picture", () => {
     expect(team.outcome(team.ben, `picture|${team.upload('ben')}`)).toMatch(/^full/);
   });
 
-  it.each([{ type: 'image/svg+xml' }, { bytes: 2 ** 18 + 1 }, { width: 1_025 }])(
-    'cannot be an upload with %j',
-    (upload) => {
-      const team = new Team();
-      expect(team.outcome(team.ann, `picture|${team.upload('ann', upload)}`)).toMatch(/^invalid.*a picture/);
-    },
-  );
+  it.each([
+    { type: 'image/svg+xml' },
+    { bytes: 2 ** 18 + 1 },
+    { width: 1_025 },
+    { width: null, height: null },
+  ])('cannot be an upload with %j', (upload) => {
+    const team = new Team();
+    expect(team.outcome(team.ann, `picture|${team.upload('ann', upload)}`)).toMatch(/^invalid.*a picture/);
+  });
+
+  it('can be set again by a client that repeats the command', () => {
+    const team = new Team();
+    const line = `picture|${team.upload('ann')}`;
+    for (const _ of ['first', 'repeated'])
+      expect(team.outcome(team.ann, line)).toBe('ok|[your picture is set]');
+  });
+
+  it('is deleted by an operator, with one audit entry', () => {
+    const team = new Team();
+    const id = team.upload('ann');
+    team.ask(team.ann, `picture|${id}`);
+    const files = team.machine.files()!;
+    files.takeNews();
+    for (const _ of ['first', 'repeated'])
+      team.chat.n1.service.nodeCommands.operate('root', { kind: 'remove-picture', name: 'ann' }, () => {});
+    team.chat.settle();
+    expect(profileOfAnn(team).picture).toBeUndefined();
+    expect(files.takeNews()).toEqual({ kind: 'some', came: [], went: [id] });
+    expect(team.restored().people()?.journal).toMatchObject([{ what: 'remove-picture', subject: 'ann' }]);
+  });
+
+  it('is never taken over by an imported message', () => {
+    const team = new Team();
+    const id = team.upload('ann');
+    team.ask(team.ann, `picture|${id}`);
+    const file = team.machine.files()!.find(id);
+    const line = {
+      by: 0,
+      laterMs: 1,
+      answersBeforeMs: 0,
+      kind: 'text',
+      text: 'old',
+      isPinned: false,
+    } as const;
+    const beginning = { kind: 'room', name: '#old', topic: '', aside: '' } as const;
+    const batch = { origin: 'slack', beginning, after: 0, authors: [], opening: null };
+    team.chat.n1.service.nodeCommands.submit(
+      { kind: 'bring', ...batch, lines: [{ ...line, reactions: [], file }] },
+      () => {},
+    );
+    team.chat.settle();
+    expect([team.machine.whole().text(messageId(team.last))?.text, team.machine.files()?.count]).toEqual([
+      'old',
+      1,
+    ]);
+  });
+
+  it("is in an operator's export of the user, with all else that the user has set", async () => {
+    const team = new Team();
+    const picture = team.upload('ann');
+    team.ask(team.ann, `picture|${picture}`);
+    team.ann.says('3|#hall|hello');
+    team.ann.says(`mute|${team.last}|yes`, 'profile|hours|22:00-07:00 UTC', 'profile|status|here');
+    const person = team.machine.people()!.called('ann')!;
+    const { records } = await runView(exportPage(person, team.machine.conversations()!, [], 0));
+    expect(records[0]).toMatchObject({
+      picture,
+      status: 'here',
+      quietHours: '22:00-07:00 UTC',
+      activity: { muted: [team.last] },
+    });
+  });
 
   it('shares its file with no message and no other picture', () => {
     const team = new Team();

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { encodeGenesis } from '../../../../src/chat/command-codec.ts';
 import {
   DEFAULT_CONVERSATION_LIMITS,
   type ConversationLimits,
@@ -164,6 +165,13 @@ describe('ended blocks', () => {
   it('keep hiding their messages', () => {
     const team = blocking(6, 7);
     expect([count(team, 'hidden'), count(team, 'shown')]).toEqual([0, 7]);
+  });
+
+  it('grow beyond the limit for active ones only while there is space', () => {
+    const team = blocking(6, 3);
+    const limits = { ...team.machine.limits, stateBytes: 1 };
+    team.machine.genesis(encodeGenesis(limits));
+    expect(team.outcome(team.ann, 'block|ben')).toMatch(/^full/);
   });
 
   it('count against ten times the limit, at which unblocking still works', () => {
