@@ -1,5 +1,6 @@
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { FLAG } from '../state/message-codec.ts';
@@ -186,20 +187,58 @@ function* batches(lists: readonly IdList[], below: number): Generator<readonly M
 /** Adds older mentions to the summary of a room that has more than `MAX_UNREAD_COUNT` unread texts. */
 export function* withOlderMentions(
   state: ChatState,
-  { edits, activity }: ViewCaches,
+  caches: ViewCaches,
   account: AccountIndex,
   room: ConversationIndex,
   chat: ChatSummary,
 ): Generator<Pause, ChatSummary> {
-  const { notifications, unread, unreadFrom, readUpTo } = chat;
+  const { notifications, unread } = chat;
   if (notifications === null || unread < MAX_UNREAD_COUNT || notifications.mentions >= MAX_UNREAD_COUNT)
     return chat;
-  if (state.conversations.table.get(room)?.kind !== 'room') return chat;
+  // Thread-only replies and continuation lines (additional files) have flags. They do not count as unread in the room.
+  const mentions = yield* unreadMentions(state, caches, account, room, chat, ({ flags = 0 }) => flags === 0);
+  return {
+    ...chat,
+    notifications: { ...notifications, mentions: Math.max(mentions, notifications.mentions) },
+  };
+}
+
+/**
+ * Adds the comments that mention the account to a room's unread texts and mentions, for email reminders. A comment counts until either Activity or the
+ * room is read past it, because IRC and the terminal show it in the room, and never mark Activity as read.
+ */
+export function* withCommentMentions(
+  state: ChatState,
+  caches: ViewCaches,
+  account: AccountIndex,
+  room: ConversationIndex,
+  chat: ChatSummary,
+): Generator<Pause, ChatSummary> {
+  const { notifications, unread, last } = chat;
+  const { readUpTo, opened } = activityMarksOf(state, account);
+  const read = readUpTo > chat.readUpTo ? readUpTo : chat.readUpTo;
+  if (state.rules < VERSION_WITH_COMMENTS || notifications === null || last <= read) return chat;
+  const isNew = ({ id, flags }: Line): boolean => flags === FLAG.thread && !opened.includes(id);
+  const comments = yield* unreadMentions(state, caches, account, room, { ...chat, readUpTo: read }, isNew);
+  const mentions = notifications.mentions + comments;
+  return { ...chat, unread: unread + comments, notifications: { ...notifications, mentions } };
+}
+
+/** Counts the unread mentions in a room that pass a filter, up to `MAX_UNREAD_COUNT`. */
+function* unreadMentions(
+  state: ChatState,
+  { edits, activity }: ViewCaches,
+  account: AccountIndex,
+  room: ConversationIndex,
+  chat: ChatSummary,
+  isCounted: (line: Line) => boolean,
+): Generator<Pause, number> {
+  if (state.conversations.table.get(room)?.kind !== 'room') return 0;
   let turns = 0;
   const index = yield* activity.current(state, { isLate: () => (turns += 1) > MAX_INDEX_TURNS });
-  if (index === null) return chat;
+  if (index === null) return 0;
   const { lists, wrote } = index.callsIn(room, account);
-  const read = unreadFrom > 0 ? unreadFrom - 1 : Math.max(readUpTo, wrote);
+  const read = chat.unreadFrom > 0 ? chat.unreadFrom - 1 : Math.max(chat.readUpTo, wrote);
   let [mentions, checked, looked] = [0, 0, 0];
   for (const batch of batches(lists, chat.last + 1)) {
     const ids = batch.filter((id) => id > read);
@@ -207,8 +246,7 @@ export function* withOlderMentions(
     for (const id of ids) {
       const line =
         state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
-      // Thread-only replies and continuation lines (additional files) have flags. They do not count as unread in the room.
-      if (line !== null && (line.flags ?? 0) === 0) mentions += countMentions(state, account, [id]);
+      if (line !== null && isCounted(line)) mentions += countMentions(state, account, [id]);
       looked += scanCost(line?.text ?? '');
       if (looked < LINES_PER_TURN) continue;
       looked = 0;
@@ -217,13 +255,7 @@ export function* withOlderMentions(
     checked += ids.length;
     if (ids.length < batch.length || mentions >= MAX_UNREAD_COUNT || checked >= MAX_CANDIDATES) break;
   }
-  return {
-    ...chat,
-    notifications: {
-      ...notifications,
-      mentions: Math.max(Math.min(mentions, MAX_UNREAD_COUNT), notifications.mentions),
-    },
-  };
+  return Math.min(mentions, MAX_UNREAD_COUNT);
 }
 
 /** Returns the line as the account sees it. Returns null if it is hidden or not a text. */

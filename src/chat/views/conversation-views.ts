@@ -11,6 +11,7 @@ import { needsTrimming } from '../state/retention.ts';
 import {
   activityOf,
   concernOf,
+  withCommentMentions,
   withOlderMentions,
   type Activity,
   type ActivityQuery,
@@ -181,7 +182,7 @@ export class ConversationViews {
     return it === undefined ? null : summaryOf(this.#state, this.#caches, account, it);
   }
 
-  /** Like `chat`, but it also counts mentions before the newest 100 unread texts. Yields about every millisecond. */
+  /** Like `chat`, but it also counts mentions before the newest 100 unread texts, and for `unseen` those in comments. Yields about every millisecond. */
   *fullChat(
     account: AccountIndex,
     conversation: ConversationIndex,
@@ -192,7 +193,9 @@ export class ConversationViews {
       const it = this.#state.conversations.table.get(conversation);
       return it === undefined ? null : summarize(this.#state, this.#caches, account, it);
     });
-    return chat && (yield* withOlderMentions(this.#state, this.#caches, account, conversation, chat));
+    const full = chat && (yield* withOlderMentions(this.#state, this.#caches, account, conversation, chat));
+    if (full === null || counts === 'unread') return full;
+    return yield* withCommentMentions(this.#state, this.#caches, account, conversation, full);
   }
 
   /** The summary of one conversation, by the account's name for it. */

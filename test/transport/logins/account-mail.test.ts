@@ -375,6 +375,35 @@ test('a reminder leaves out messages that the user marked as unread', async () =
   expect(bobs().unread).toBe(3);
 });
 
+/** ann is away, and bob has mentioned her in a comment on a message that she has read. */
+function mentionedInComment(): number {
+  annWithMail();
+  const bob = chat.person('bob');
+  bob.says('create|#open');
+  chat.connect().says('0|ann123|secret', 'join|#open', 'bye');
+  bob.says('3|#open|lunch?');
+  const post = chat.cluster.machine.conversations()!.last;
+  chat.connect().says('0|ann123|secret', `read|#open|${post}`, 'bye');
+  bob.says(`comment|${post}|at twelve`, `comment|${post}|@ann you too?`);
+  return post + 2;
+}
+
+test('a reminder counts a mention in a comment, and no other comment', async () => {
+  mentionedInComment();
+  await reminders(() => 'taken')(2 * HOUR_MS);
+  expect(letters).toMatchObject([{ text: expect.stringContaining('- You were mentioned once in #open\n') }]);
+});
+
+test.each(['activity-read|ID', 'activity-read|ID|only', 'read|#open|ID', 'notify|#open|none'])(
+  'a reminder leaves out a mention in a comment after %s',
+  async (command) => {
+    const id = mentionedInComment();
+    chat.connect().says('0|ann123|secret', command.replace('ID', String(id)), 'bye');
+    await reminders(() => 'taken')(2 * HOUR_MS);
+    expect(letters).toEqual([]);
+  },
+);
+
 test('who reads within the minute in which the mail comes, and goes again, is mailed what comes then', async () => {
   annWithMail();
   const bob = chat.person('bob');

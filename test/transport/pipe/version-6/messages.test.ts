@@ -209,6 +209,12 @@ describe('marks in Activity', () => {
     expect(team.ask(team.ann, 'chats')[0]).toContain('mentions=0');
   });
 
+  it('are not needed to push a mention in a comment, which other members do not get', () => {
+    const { team, post } = withPost();
+    team.ann.says(`comment|${post}|@cleo you too?`);
+    expect([noticeFor(team, 'cleo'), noticeFor(team, 'ben')]).toEqual(['@cleo you too?', undefined]);
+  });
+
   it("decide whether a comment is pushed, whatever the room's read mark is", async () => {
     const { team, post } = withPost();
     team.ben.says(`comment|${post}|me`);
