@@ -81,12 +81,15 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       );
     });
     await menu.press('Enter');
-    await ole.page.getByText('Replying to:').waitFor({ state: 'attached' });
+    await ole.page.getByLabel('Also send to #general').check();
+    await ole.page.getByRole('textbox', { name: 'Your reply' }).focus();
     await ole.page.keyboard.type('I do :tad');
     await ole.page.getByRole('option', { name: /tada/ }).waitFor();
     await ole.page.keyboard.press('Enter');
     await ole.page.keyboard.press('Enter');
     await untilHears(mia, 'I do 🎉');
+    await ole.page.getByRole('button', { name: 'Close the replies' }).click();
+    await ole.page.locator('.thread').waitFor({ state: 'detached' });
     const answer = mia.page.locator('.message', { hasText: 'I do' });
     await answer.getByRole('link', { name: /In reply to Mia Müller ?: Who brings the stove/ }).waitFor();
     await answer.getByText('Ole Åberg').waitFor();

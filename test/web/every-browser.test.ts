@@ -95,7 +95,16 @@ describe.runIf(IS_DEEP)('a day in every browser', () => {
         const question = `Who has the key, @Ann ${name}`;
         await ann.reads(question);
         await ann.useTool(question, 'Reply');
-        await ann.say(`${name} has it`);
+        await ann.reads('Also send to #general', '.thread');
+        await ann.hands.click('.also input');
+        await ann.hands.run(() => document.querySelector<HTMLElement>('.thread textarea')?.focus(), null);
+        await ann.hands.type(`${name} has it`);
+        await ann.hands.press('Enter');
+        await ann.reads(`${name} has it`, '.thread .message[data-id]');
+        await ann.use('Close the replies');
+        await until('the thread is closed', () =>
+          ann.hands.run(() => !document.querySelector('.thread'), null),
+        );
         await ann.reads(`Ben Yılmaz ${other}`, '.message .quote');
         await ann.useTool(question, '👍');
         await ann.readsBeside(question, '👍 1');

@@ -49,7 +49,7 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
     await cleo.page.getByText('Many browsers can’t show this format').waitFor();
     await cleo.page.keyboard.press('Enter');
     // The photo is drawn anew when the other files join it.
-    const sound = cleo.page.locator('.tiles audio');
+    const sound = cleo.page.locator('.tile audio');
     await sound.waitFor();
     const picture = cleo.page.locator('.picture img');
     await until('the photo is there', async () => (await picture.count()) === 1 && isLoaded(picture));

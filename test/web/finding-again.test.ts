@@ -32,15 +32,19 @@ describe.skipIf(file === null || !IS_DEEP)(
       await ben.createAccount();
       await Promise.all([ann.turnTo('#general'), ben.turnTo('#general')]);
       const answer = async (to: string, text: string): Promise<void> => {
-        await ann.page.locator('.message', { hasText: to }).first().hover();
-        await ann.page.getByRole('button', { name: 'Reply', exact: true }).click();
-        await ann.say(text);
-        await ann.page.locator('.message .text', { hasText: text }).waitFor();
+        const row = ann.page.locator('.message[data-id]', { hasText: to }).first();
+        await row.hover();
+        await row.getByRole('button', { name: 'Reply', exact: true }).click();
+        await ann.page.getByRole('textbox', { name: 'Your reply' }).fill(text);
+        await ann.page.keyboard.press('Enter');
+        await ann.page.locator('.message[data-id] .text', { hasText: text }).waitFor();
       };
       await ann.say('Who brings the stove?');
       await ann.say('The weather will be fine.');
       await answer('the stove', 'Not me');
       await answer('Not me', 'Then Carla');
+      await ann.page.getByRole('button', { name: 'Close the replies' }).click();
+      await ann.page.locator('.thread').waitFor({ state: 'detached' });
       await ben.say(`The way up is ${'so long, '.repeat(20)}that I begin at six.`);
 
       const link = ben.page.getByRole('button', { name: /^2 replies, the last at/ });

@@ -181,12 +181,14 @@ async function takeMessages(desk: Page, phone: Page, shoot: Shoot): Promise<void
   await desk.locator('.pinned').waitFor();
   await asked.hover();
   await asked.getByRole('button', { name: 'Reply' }).click();
-  await desk.keyboard.type('Me, and perhaps @');
+  await desk.getByLabel('Also send to').check();
+  await desk.getByRole('textbox', { name: 'Your reply' }).pressSequentially('Me, and perhaps @');
   await desk.getByRole('option').first().waitFor();
   await shoot(desk, '22-replying');
   await desk.keyboard.press('Enter');
   await desk.keyboard.press('Enter');
   await phone.locator('.message .quote').waitFor();
+  await desk.getByRole('button', { name: 'Close the replies' }).click();
   await shoot(phone, '23-phone-reply');
   await phone.locator('.message').last().getByRole('button', { name: 'More' }).tap();
   await phone.getByRole('button', { name: 'Copy link' }).waitFor();

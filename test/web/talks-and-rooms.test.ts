@@ -67,7 +67,7 @@ describe.skipIf(file === null)(
       await page.locator('input[type=file]').setInputFiles(pictures('hut.png', 'lake.png'));
       await page.locator('.attached li.ready').nth(1).waitFor();
       await ann.say('At the lake');
-      const sent = page.locator('.tiles', { hasText: 'At the lake' });
+      const sent = page.locator('.message[data-id]', { hasText: 'At the lake' });
       await sent.locator('img').nth(1).waitFor();
       expect(await sent.locator('.quote').count()).toBe(1);
       expect(ann.problems).toEqual([]);

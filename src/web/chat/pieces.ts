@@ -12,14 +12,7 @@ export {
   withKnownEmoji,
   writeEmoji,
 } from './view/completion.tsx';
-export {
-  MessageMenu,
-  PinnedList,
-  RefusedMessages,
-  copyMessages,
-  moveAmongMessages,
-  rowOf,
-} from './view/message-menu.tsx';
+export { PinnedList, RefusedMessages, copyMessages, moveAmongMessages, rowOf } from './view/message-menu.tsx';
 export { Directory, SearchResults, Suggestions } from './finding/directory.tsx';
 export { JoinRoom, ReadOnlyNotice } from './finding/join-room.tsx';
 export { ShortcutList, Switcher, SwitcherButton } from './finding/switcher.tsx';
@@ -34,4 +27,5 @@ export { SettingsDialog } from './view/settings-dialog.tsx';
 export { ThreadView } from './view/thread-view.tsx';
 export { MentionedOutsiders } from './view/mentioned.tsx';
 export { SlashCommands } from './view/slash-commands.tsx';
-export { ForwardDialog } from './view/forward.tsx';
+export { OpenSheet } from './view/open-sheet.tsx';
+export { deleteMessage, firstOf } from './session/related-lines.ts';

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
-import { summarizeReplies, firstOf, threadNow, type Page } from '../../../src/web/chat/model/history.ts';
+import { summarizeReplies, type Page } from '../../../src/web/chat/model/history.ts';
+import { threadNow } from '../../../src/web/chat/model/threads.ts';
 
 const line = (id: number, about = 0, kind = 'text'): ConversationLine => ({
   id,
@@ -21,8 +22,6 @@ it('answers to answers count for the message with which it began', () => {
       [13, { count: 1, time: '2026-12-21T02:00:16.000Z' }],
     ]),
   );
-  expect(firstOf(line(15, 14), all)).toBe(11);
-  expect(firstOf(line(11), all)).toBe(11);
 });
 
 it('a single answer right below its message needs no sign, and a deleted one is none', () => {

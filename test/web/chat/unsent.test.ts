@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
-import type { Attachment } from '../../../src/web/chat/files/files.tsx';
+import type { Attachment, ReplyTarget } from '../../../src/web/chat/files/files.tsx';
 import { Attachments, type Waiting } from '../../../src/web/chat/files/attachments.ts';
 import { outgoingOf, refusedBy, sendLine } from '../../../src/web/chat/model/outgoing.ts';
 import { refusalSentence } from '../../../src/web/chat/model/conversation.ts';
@@ -25,6 +25,7 @@ class Desk {
   readonly uploads: { readonly done: (id: string) => void; readonly fail: (why: Error) => void }[] = [];
   mostBytes = 100;
   refusal = '';
+  hasVersion6 = false;
   readonly waiting = new Store<Waiting>(new Map());
   readonly files = new Attachments(
     this.waiting,
@@ -37,6 +38,7 @@ class Desk {
         return this.refusal === '' ? reply(line, 'ok') : reply(line, 'denied', this.refusal);
       },
       explain: refusalSentence,
+      hasVersion6: () => this.hasVersion6,
       drafts: () => this.drafts,
     },
     {
@@ -108,6 +110,63 @@ describe('the files of one message', () => {
     desk.files.forget();
     expect([desk.posted, desk.states]).toEqual([[], []]);
   });
+});
+
+describe('several files under version 6', () => {
+  async function sent(
+    names: readonly string[],
+    answers: ReplyTarget | null = null,
+    refusal = '',
+  ): Promise<Desk> {
+    const desk = Object.assign(new Desk(), { hasVersion6: true, refusal });
+    desk.attach(...names);
+    desk.files.send('ben', 'look', answers);
+    await upload(desk, names);
+    return desk;
+  }
+  async function upload(desk: Desk, names: readonly string[], before = 0): Promise<void> {
+    for (const [place, name] of names.entries())
+      (await until(`${name} is on its way`, () => desk.uploads[before + place])).done(name);
+  }
+
+  it.each<[string, ReplyTarget | null, readonly string[]]>([
+    ['ab', null, ['files|ben|a,b|look']],
+    ['ab', { id: 17, to: '#g' }, ['files|reply=17|a,b|look']],
+    ['a', { id: 17, to: '#g', isComment: true }, ['files|comment=17|a|look']],
+    ['abcdefghijkl', null, ['files|ben|a,b,c,d,e,f,g,h,i,j|look', 'files|ben|k,l|']],
+  ])('are posted with one command for every ten: %s, %j', async (names, answers, commands) => {
+    const desk = await sent(names.split(''), answers);
+    await desk.until([]);
+    expect(desk.posted).toEqual(commands);
+  });
+
+  it('all stay with their words if the message is refused, and one retry sends them all', async () => {
+    const desk = await sent(['a', 'b'], null, '[ben has blocked you]');
+    await desk.until(['a failed look', 'b failed']);
+    expect(desk.afterReload).toBe('look');
+    desk.refusal = '';
+    desk.files.again('ben', desk.attached[1] as Attachment);
+    await upload(desk, ['c', 'd'], 2);
+    await desk.until([]);
+    expect([desk.posted.at(-1), desk.afterReload]).toEqual(['files|ben|c,d|look', '']);
+  });
+});
+
+it('a comment and several files are restored from the queue after a reload', () => {
+  const comment = { to: '#g', text: 'a|b', about: 17, isComment: true } as const;
+  const waiting = [
+    sendLine(comment),
+    'files|comment=17|x,y|a|b',
+    'files|reply=17|x,y|',
+    'files|ben|x,y|look',
+  ];
+  const saved = { version: 1, clientId: '', nextNumber: 4, shown: [], login: null, unanswered: [] } as const;
+  expect(outgoingOf({ ...saved, waiting }, { 17: '#g' })).toEqual([
+    comment,
+    comment,
+    { to: '#g', text: '', about: 17 },
+    { to: 'ben', text: 'look', about: 0 },
+  ]);
 });
 
 describe('words that go with files', () => {

@@ -15,6 +15,8 @@ export interface FileSession {
   readonly ask: (line: string, answers?: ReplyTarget | null) => Promise<ClientReply>;
   /** A refusal as a sentence for the user. */
   readonly explain: (text: string) => string;
+  /** Whether the cluster stores several files as one message. */
+  readonly hasVersion6?: () => boolean;
   /** Returns the drafts of the signed-in account. */
   readonly drafts: () => Drafts;
 }
@@ -22,6 +24,8 @@ export interface FileSession {
 /** Files for each conversation, by its key, in the order in which they were added. */
 export type Waiting = ReadonlyMap<string, readonly Attachment[]>;
 
+/** The most files in one command. Further ones start another message. */
+const MAX_FILES = 10;
 const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif)$/;
 
 /**
@@ -100,10 +104,14 @@ export class Attachments {
     }
   }
 
-  /** Retries a failed file. */
-  again(conversation: string, { key }: Attachment): void {
-    this.#change(key, { state: { kind: 'waiting' } });
-    this.#sendInTurn(conversation, key);
+  /** Retries the failed files of a file's message. */
+  again(conversation: string, file: Attachment): void {
+    for (const key of this.#messages.get(file.key) ?? [file.key]) {
+      const state = this.#find(key)[1]?.state;
+      if (state?.kind !== 'failed' || state.isFinal) continue;
+      this.#change(key, { state: { kind: 'waiting' } });
+      this.#sendInTurn(conversation, key);
+    }
   }
 
   /** Removes all files when another account signs in. */
@@ -162,22 +170,35 @@ export class Attachments {
     const isLost = ({ state }: Attachment): boolean => state.kind === 'failed' && state.isFinal;
     if (!files.every((file) => file.state.kind === 'uploaded' || isLost(file))) return;
     // All commands are queued at once, so that the user's next message follows them, and they survive a reload.
-    for (const file of files) if (file.state.kind === 'uploaded') void this.#post(file, file.state.id);
+    const uploaded = files.filter((file) => !isLost(file));
+    const most = this.#session.hasVersion6?.() === true ? MAX_FILES : 1;
+    for (let at = 0; at < uploaded.length; at += most) void this.#post(uploaded.slice(at, at + most));
   }
 
-  async #post({ key, answers, caption }: Attachment, id: string): Promise<void> {
+  /** Posts uploaded files with one command. Only the first can have a caption. */
+  async #post(files: readonly Attachment[]): Promise<void> {
+    if (files[0] === undefined) return;
+    const { key, answers, caption } = files[0];
     const [conversation] = this.#find(key);
-    this.#change(key, { state: { kind: 'being-saved' } });
-    // If it is refused, it is retried alone.
-    this.#messages.set(key, [key]);
-    const where = answers === null ? `file|${conversation}` : `answer|${answers.id}`;
-    const reply = this.#session.ask(`${where}|${id}|${escapeText(caption)}`, answers);
+    const keys = files.map((file) => file.key);
+    const ids = files.flatMap(({ state }) => (state.kind === 'uploaded' ? state.id : []));
+    for (const one of keys) {
+      this.#change(one, { state: { kind: 'being-saved' } });
+      // If the command is refused, only its files are retried.
+      this.#messages.set(one, keys);
+    }
+    const where = commandFor(conversation, answers, ids.length);
+    const reply = this.#session.ask(`${where}|${ids.join()}|${escapeText(caption)}`, answers);
     // From here on, the client library stores the caption.
     this.#release(key);
     const { code, text } = await reply;
-    if (code === 'ok') return this.#drop(key);
+    if (code === 'ok') {
+      for (const one of keys) this.#drop(one);
+      return;
+    }
     this.#holdCaption(conversation, key, caption);
-    this.#change(key, { state: { kind: 'failed', why: this.#session.explain(text), isFinal: false } });
+    const why = this.#session.explain(text);
+    for (const one of keys) this.#change(one, { state: { kind: 'failed', why, isFinal: false } });
   }
 
   /** Prepares files one at a time, because scaling a large photo takes 50 MB of memory. */
@@ -263,6 +284,13 @@ export class Attachments {
   #set(conversation: string, next: (all: readonly Attachment[]) => readonly Attachment[]): void {
     this.#waiting.change((before) => new Map(before).set(keyOf(conversation), next(this.#of(conversation))));
   }
+}
+
+/** The command and the target for posting files. `file` and `answer` also work before version 6 of the rules. */
+function commandFor(conversation: string, answers: ReplyTarget | null, count: number): string {
+  if (answers === null) return `${count > 1 ? 'files' : 'file'}|${conversation}`;
+  if (answers.isComment === true) return `files|comment=${answers.id}`;
+  return count > 1 ? `files|reply=${answers.id}` : `answer|${answers.id}`;
 }
 
 /** Smaller versions of photos are always JPEG. */

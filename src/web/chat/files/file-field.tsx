@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { textWithFile } from '../../../chat/text/file-address.ts';
+import { fileIn, textWithFile } from '../../../chat/text/file-address.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Icon, hasKeyboard } from '../view/elements.tsx';
 import { useStore } from '../session/store.ts';
@@ -120,7 +120,7 @@ export function FileButton({ onFiles }: Pick<FileField, 'onFiles'>): JSX.Element
 
 /** The line with only the caption of its file. */
 export const withoutFile = (line: ConversationLine | null): ConversationLine | null =>
-  line?.file === undefined ? line : { ...line, text: line.file.caption };
+  line?.file === undefined ? line : { ...line, text: fileIn(line.text)?.caption ?? line.text };
 
 /** Returns the new text of an edited message, with the file that it had. */
 export const withItsFile = (before: ConversationLine | null, text: string): string =>

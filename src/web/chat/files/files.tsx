@@ -1,7 +1,8 @@
 import { createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { pathOf } from '../../../chat/text/file-address.ts';
+import { fileIn, pathOf } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
 import { opened, webNodes } from '../session/connection.ts';
 import { locale, say } from '../words/say.ts';
 
@@ -71,6 +72,22 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
     </figure>
   );
 }
+
+/** The files of one message, side by side. */
+export const FileTiles = ({ lines }: { readonly lines: readonly ConversationLine[] }): JSX.Element => (
+  <ol class="file-tiles">
+    {lines.map(({ id, text }) => {
+      const found = fileIn(text);
+      return (
+        found && (
+          <li key={id} class="tile" data-id={id}>
+            <FileView file={{ ...found.file, caption: found.caption }} />
+          </li>
+        )
+      );
+    })}
+  </ol>
+);
 
 const WHY_NOT_SHOWN = { unreachable: 'notReachable', unknown: 'cannotBeShown' } as const;
 
@@ -197,6 +214,8 @@ const addressesOf = (file: Pick<SentFile, 'id' | 'name'>): readonly string[] =>
 export interface ReplyTarget {
   readonly id: number;
   readonly to: string;
+  /** Set if the files stay in the thread. */
+  readonly isComment?: true;
 }
 
 /** A file that the user wants to send. */

@@ -187,7 +187,8 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   const room = conversationName(state, conversation);
   const open = (event: MouseEvent): void => {
     session.activity.see(isHere);
-    if (thread === 0 || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    // The link to a comment opens its thread, even if the first message is hidden from the user.
+    if (thread === 0 || newest.isComment === true || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
     openThread(conversation, thread);
   };
@@ -222,7 +223,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   );
 }
 
-/** Opens a conversation with a thread beside it, which `conversation-view.tsx` finds in the browser's history. */
+/** Opens a conversation with a thread beside it, which `open-thread.ts` finds in the browser's history. */
 function openThread(conversation: string, thread: number): void {
   location.hash = conversationAddress(conversation);
   history.pushState({ thread }, '');

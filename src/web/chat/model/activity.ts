@@ -78,8 +78,8 @@ export function initialDone(
   lines: readonly ConversationLine[],
   downTo = 0,
 ): Done {
-  const isRead = ({ id, conversation }: ConversationLine): boolean =>
-    id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
+  const isRead = ({ id, conversation, isComment }: ConversationLine): boolean =>
+    isComment !== true && id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
   const oldest = lines.findLast((line) => !isRead(line));
   // Unread mentions may lie below the loaded entries.
   const marks =

@@ -6,6 +6,7 @@ import type { Trouble } from '../session/notices.ts';
 import { newActivity, withMentionCounts, type Activity } from './activity.ts';
 import {
   MAX_COUNTED,
+  isCountable,
   isForMe,
   isRoom,
   isText,
@@ -166,9 +167,11 @@ function unreadAfter(
 ): number {
   const { last, readUpTo, unread } = conversation;
   if (isMine) return readsAll(conversation, line, line.from) ? 0 : unread;
-  if (isText(line)) return unread + (line.id > Math.max(last, readUpTo) && where === 'elsewhere' ? 1 : 0);
-  const isCounted = line.kind === 'deletion' && line.id > last && line.about > readUpTo;
-  return isCounted ? Math.max(0, unread - 1) : unread;
+  if (isCountable(line))
+    return unread + (line.id > Math.max(last, readUpTo) && where === 'elsewhere' ? 1 : 0);
+  if (line.kind !== 'deletion' || line.id <= last || line.about <= readUpTo) return unread;
+  const deleted = linesOf(conversation).findLast(({ id }) => id === line.about);
+  return deleted?.isComment === true || deleted?.isContinued === true ? unread : Math.max(0, unread - 1);
 }
 
 /**
@@ -208,7 +211,7 @@ function withChat(known: Conversation = newConversation(''), chat: Chat, me: str
       : { ...conversation, unread: Math.max(chat.unread, unreadIn(conversation, me) ?? 0) };
   if (readUpTo >= last) return { ...conversation, unread: 0, mentions: 0 };
   const news = linesOf(known).filter(
-    (line) => line.id > chat.last && isText(line) && keyOf(line.from) !== keyOf(me),
+    (line) => line.id > chat.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
   const isRead = readUpTo > chat.readUpTo;
   const unread = isRead ? known.unread : chat.unread + news.length;

@@ -79,12 +79,27 @@ export const keyOf = (name: string): string => name.toLowerCase();
 export const isText = ({ kind }: ConversationLine): boolean =>
   kind === 'text' || kind === 'edited' || kind === 'notice';
 
+/** Whether a line can be unread in its conversation. A comment stays in its thread, and several files count once. */
+export const isCountable = (line: ConversationLine): boolean =>
+  isText(line) && line.isComment !== true && line.isContinued !== true;
+
+/** Whether replies stay in their thread, unless the writer also sends them to the room. */
+export const hasComments = (state: ChatState, name: string): boolean =>
+  state.hasVersion6 && !isOfPeople(state, name);
+
 /** Writing in a conversation marks it as read. A reply does not: its author may have seen only the thread. */
 export const readsAll = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
   unreadFrom === 0 && isText(line) && line.about === 0 && keyOf(line.from) === keyOf(me);
 
 export const linesOf = ({ pages }: Conversation): readonly ConversationLine[] =>
   pages.flatMap(({ lines }) => lines);
+
+/** The current version of a message, if it is loaded. */
+export function knownLine(state: ChatState, name: string, id: number): ConversationLine | undefined {
+  const { pages = [], excerpt } = state.talks.get(keyOf(name)) ?? {};
+  const page = [...(excerpt?.pages ?? []), ...pages].findLast(({ lines }) => (lines[0]?.id ?? 0) <= id);
+  return page?.lines.find((line) => line.id === id) ?? state.quoted.get(id) ?? undefined;
+}
 
 /** Conversations in the order of the list: the newest first, rooms without messages last. */
 export function listedConversations({ talks: conversations, rooms }: ChatState): readonly Conversation[] {

@@ -6,7 +6,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { locale } from '../words/say.ts';
 import type { ChatState } from './chat-state.ts';
 import { shownName } from './names.ts';
-import { keyOf, messageAddress, othersIn } from './conversation.ts';
+import { isText, keyOf, knownLine, messageAddress, othersIn } from './conversation.ts';
 
 /** A longer quote is cut, so that it fits into a command with a comment and a file. The link leads to the rest. */
 const MAX_QUOTE_BYTES = 5_000;
@@ -48,3 +48,16 @@ export function forwardedText(
   const text = comment === '' ? quote : `${comment}\n${quote}`;
   return file === undefined ? text : textWithFile(text, file);
 }
+
+/** The lines with the other files of a message. */
+export function furtherFiles(
+  state: ChatState,
+  { conversation, id }: ConversationLine,
+): readonly ConversationLine[] {
+  const next = knownLine(state, conversation, id + 1);
+  return next?.isContinued === true && isText(next) ? [next, ...furtherFiles(state, next)] : [];
+}
+
+/** The texts that forward the other files of a message. A text holds only one file. */
+export const forwardedFiles = (state: ChatState, line: ConversationLine): readonly string[] =>
+  furtherFiles(state, line).flatMap(({ file }) => (file === undefined ? [] : textWithFile('', file)));

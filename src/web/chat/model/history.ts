@@ -1,5 +1,5 @@
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
-import { isText, keyOf, linesOf, readsAll, type Conversation } from './conversation.ts';
+import { isCountable, isText, keyOf, linesOf, readsAll, type Conversation } from './conversation.ts';
 
 /** Adds a new line to a conversation. A duplicate changes nothing. */
 export function withLine(conversation: Conversation, line: ConversationLine): Conversation {
@@ -26,7 +26,7 @@ export function withHistory(
   const before = lines.filter(({ id }) => id < firstLoaded);
   // Other lines arrived during the request, or were known before.
   const pages = lines.filter(({ id }) => id >= firstLoaded).reduce(insert, conversation.pages);
-  return { ...conversation, pages: [...paginate(before), ...pages], older };
+  return { ...conversation, pages: joined(paginate(before), pages), older };
 }
 
 /** The account has read the conversation up to this line, on any device. The notice comes also when nothing has changed. */
@@ -44,7 +44,7 @@ export function unreadLines(conversation: Conversation, me: string): readonly Co
     (line) => line.id <= conversation.readUpTo || readsAll(conversation, line, me),
   );
   if (end === -1 && conversation.older !== 'nothing') return null;
-  return lines.slice(end + 1).filter((line) => isText(line) && keyOf(line.from) !== keyOf(me));
+  return lines.slice(end + 1).filter((line) => isCountable(line) && keyOf(line.from) !== keyOf(me));
 }
 
 export const unreadIn = (conversation: Conversation, me: string): number | null =>
@@ -91,7 +91,7 @@ export function withOlder(conversation: Conversation, { lines, beyond }: History
   const { excerpt } = conversation;
   if (excerpt === null) return conversation;
   const first = firstId(excerpt.pages) ?? 0;
-  const pages = [...paginate(lines.filter(({ id }) => id < first)), ...excerpt.pages];
+  const pages = joined(paginate(lines.filter(({ id }) => id < first)), excerpt.pages);
   return { ...conversation, excerpt: { pages, older: beyond } };
 }
 
@@ -102,12 +102,12 @@ export function withNewer(conversation: Conversation, { lines, beyond }: History
   const last = lastId(excerpt.pages) ?? 0;
   const firstNewest = firstId(conversation.pages) ?? Infinity;
   const between = lines.filter(({ id }) => id > last && id < firstNewest);
-  const pages = [...excerpt.pages, ...paginate(between)];
+  const pages = joined(excerpt.pages, paginate(between));
   const isJoined = beyond === 'nothing' || (lines.at(-1)?.id ?? last) >= firstNewest;
   return isJoined
     ? {
         ...conversation,
-        pages: [...pages, ...behind(conversation.pages, last)],
+        pages: joined(pages, behind(conversation.pages, last)),
         older: excerpt.older,
         excerpt: null,
       }
@@ -122,6 +122,16 @@ const behind = (pages: readonly Page[], last: number): readonly Page[] =>
     return lines.length === page.lines.length ? page : first === undefined ? [] : { key: first.id, lines };
   });
 
+/** Concatenates two ranges. If the border splits a message, its further files move to the page of its first line. */
+function joined(older: readonly Page[], newer: readonly Page[]): readonly Page[] {
+  const [last, lines = []] = [older.at(-1), newer[0]?.lines];
+  const end = lines.findIndex(({ isContinued }) => isContinued !== true);
+  const further = end === -1 ? lines : lines.slice(0, end);
+  if (last === undefined || further.length === 0) return [...older, ...newer];
+  const whole = { ...last, lines: [...last.lines, ...further] };
+  return [...older.slice(0, -1), whole, ...behind(newer, lastId([whole]) ?? 0)];
+}
+
 /** A block of lines that is shown or hidden together, and only rendered again if one of them changes. */
 export interface Page {
   /** Does not change while the page exists. */
@@ -134,7 +144,7 @@ const LINES_A_PAGE = 40;
 
 /** Whether a page of this length can be split before the line. The files of one message stay on one page, up to twice its usual length. */
 const maySplit = (length: number, line: ConversationLine | undefined): boolean =>
-  length >= (line?.file?.caption === '' ? 2 : 1) * LINES_A_PAGE;
+  line?.isContinued !== true && length >= (line?.file?.caption === '' ? 2 : 1) * LINES_A_PAGE;
 
 /** Whether a line is shown as a row. Edits, deletions and unknown kinds are not. */
 export const hasRow = ({ kind }: Pick<ConversationLine, 'kind'>): boolean => ROWS.has(kind);
@@ -227,12 +237,16 @@ export interface ReplySummary {
   readonly time: string;
 }
 
+/** A deleted reply stays in its thread, because others may have replied to it. */
+export const isReply = (line: ConversationLine): boolean =>
+  line.about > 0 && (isText(line) || line.kind === 'deleted');
+
 /** Reply summaries, by the ID of each thread's first message. */
 export type ReplySummaries = ReadonlyMap<number, ReplySummary>;
 
 /**
  * Summarizes the direct and indirect replies among the loaded lines. Omits a single reply directly below its message, even one with several pictures,
- * because it is visible anyway.
+ * because it is visible anyway. A comment is never visible there.
  */
 export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   const begunBy = new Map<number, number>();
@@ -240,42 +254,20 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   /** The last line of the only answer, for each message that has it right below. */
   const near = new Map<number, ConversationLine>();
   let before = 0;
-  for (const line of pages.flatMap(({ lines }) => lines.filter(isText))) {
+  for (const line of pages.flatMap(({ lines }) => lines)) {
+    const first = begunBy.get(line.about) ?? line.about;
+    if (isReply(line)) begunBy.set(line.id, first);
+    if (!isText(line) || line.isContinued === true) continue;
     if (line.about > 0) {
-      const first = begunBy.get(line.about) ?? line.about;
-      begunBy.set(line.id, first);
       const count = (all.get(first)?.count ?? 0) + 1;
       all.set(first, { count, time: line.time });
       const last = near.get(first);
       const isSame = last?.id === before && last.from === line.from && line.file?.caption === '';
-      if (isSame || (count === 1 && before === first)) near.set(first, line);
+      if (line.isComment !== true && (isSame || (count === 1 && before === first))) near.set(first, line);
       else near.delete(first);
     }
-    before = line.id;
+    if (line.isComment !== true) before = line.id;
   }
   for (const first of near.keys()) all.delete(first);
   return all;
-}
-
-/** Returns the ID of a thread's first message, as far as the loaded lines show it. */
-export function firstOf({ id, about }: ConversationLine, pages: readonly Page[]): number {
-  const answered = new Map(pages.flatMap(({ lines }) => lines.map((line) => [line.id, line.about] as const)));
-  let first = id;
-  for (let next = about; next > 0; next = answered.get(next) ?? 0) first = next;
-  return first;
-}
-
-/** Returns the current lines of a thread. @param known the thread as the cluster returned it. Later changes come from `pages`. */
-export function threadNow(
-  known: readonly ConversationLine[],
-  pages: readonly Page[],
-): readonly ConversationLine[] {
-  const lines = new Map(known.map((line) => [line.id, line]));
-  for (const page of pages)
-    for (const line of page.lines) {
-      if (lines.has(line.id) || (isText(line) && lines.has(line.about))) lines.set(line.id, line);
-      const clearing = clearingIn(line);
-      if (clearing !== null) for (const [id, it] of lines) if (isCleared(clearing, it)) lines.delete(id);
-    }
-  return [...lines.values()].sort((a, b) => a.id - b.id);
 }

@@ -10,6 +10,8 @@ export interface Outgoing {
   readonly text: string;
   /** The message that it answers; 0: none. */
   readonly about: number;
+  /** Set for a reply that stays in its thread. */
+  readonly isComment?: true;
   /** The ID of the message that this text replaces. Absent for a new message. */
   readonly changes?: number;
 }
@@ -23,24 +25,28 @@ export interface Refused extends Outgoing {
 export type ConversationsById = Readonly<Record<number, string>>;
 
 /** The line of the protocol that sends a text. */
-export function sendLine({ to, text, about, changes }: Outgoing): string {
-  const fields = changes !== undefined ? `edit|${changes}` : about > 0 ? `reply|${about}` : `3|${to}`;
+export function sendLine({ to, text, about, changes, isComment }: Outgoing): string {
+  const reply = `${isComment === true ? 'comment' : 'reply'}|${about}`;
+  const fields = changes !== undefined ? `edit|${changes}` : about > 0 ? reply : `3|${to}`;
   return `${fields}|${escapeText(text)}`;
 }
 
-const SENDS = /^(3|reply|edit|file|answer)\|([^|]*)\|(.*)$/s;
+const SENDS = /^(3|reply|comment|edit|files?|answer)\|(?:(reply|comment)=)?([^|]*)\|(.*)$/s;
+
+/** Whether a command line sends files. */
+export const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test(line);
 
 /** Parses a command line back into the message that it sends; undefined if it sends none. A file's text is its caption, which may be empty. */
 export function readSendLine(line: string, places: ConversationsById): Outgoing | undefined {
-  const [, command, target = '', rest = ''] = SENDS.exec(line) ?? [];
+  const [, command, kind = command, target = '', rest = ''] = SENDS.exec(line) ?? [];
   if (command === undefined) return undefined;
-  const bringsFile = command === 'file' || command === 'answer';
-  const text = fromDevice(bringsFile ? rest.slice(rest.indexOf('|') + 1) : rest);
-  if (command === '3' || command === 'file') return { to: target, text, about: 0 };
+  const text = fromDevice(sendsFiles(line) ? rest.slice(rest.indexOf('|') + 1) : rest);
+  if (kind === '3' || kind === 'file' || kind === 'files') return { to: target, text, about: 0 };
   const id = Number(target);
   const to = places[id];
   if (to === undefined) return undefined;
-  return command === 'edit' ? { to, text, about: 0, changes: id } : { to, text, about: id };
+  if (kind === 'edit') return { to, text, about: 0, changes: id };
+  return { to, text, about: id, ...(kind === 'comment' && { isComment: true }) };
 }
 
 /**

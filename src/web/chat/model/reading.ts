@@ -1,6 +1,6 @@
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { firstId } from './history.ts';
-import { MAX_COUNTED, isText, keyOf, linesOf, readsAll, type Conversation } from './conversation.ts';
+import { MAX_COUNTED, isCountable, keyOf, linesOf, readsAll, type Conversation } from './conversation.ts';
 
 /** The part of a conversation that is on the screen, as message IDs. */
 export interface Seen {
@@ -26,7 +26,7 @@ export function readTo(conversation: Conversation, me: string): number {
 /** Returns the loaded messages from other users after this ID. While an excerpt of older history is shown, only that is searched. */
 export const textsAfter = (conversation: Conversation, id: number, me: string): readonly ConversationLine[] =>
   (conversation.excerpt ?? conversation).pages.flatMap(({ lines }) =>
-    lines.filter((line) => line.id > id && isText(line) && keyOf(line.from) !== keyOf(me)),
+    lines.filter((line) => line.id > id && isCountable(line) && keyOf(line.from) !== keyOf(me)),
   );
 
 /** Whether an unread message may lie before this line. The read mark must not pass over it. */

@@ -1,5 +1,6 @@
 /* Which lines of a conversation are shown, and which of them are shown as one message. */
 
+import { fileIn } from '../../../chat/text/file-address.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ReplySummaries, Page } from './history.ts';
 import { isText, keyOf } from './conversation.ts';
@@ -11,13 +12,15 @@ const ONE_MESSAGE_MS = 10_000;
 /** Members can see for this long that an operator deleted a message. */
 const REMOVAL_SHOWN_MS = 86_400_000;
 
-/** Whether a line is shown. A deleted message disappears, unless it starts a thread, or it is recent and an operator deleted it. */
+/** Whether a line is shown in a list that it belongs to. A deleted message disappears, unless it starts a thread, or it is recent and an operator deleted it. */
 export const isLineShown = (
-  { id, kind, text, time }: ConversationLine,
+  { id, kind, text, time, isContinued }: ConversationLine,
   answers: ReplySummaries,
   nowMs = Date.now(),
 ): boolean =>
-  kind !== 'deleted' || answers.has(id) || (text !== '' && nowMs - Date.parse(time) < REMOVAL_SHOWN_MS);
+  kind !== 'deleted' ||
+  answers.has(id) ||
+  (text !== '' && isContinued !== true && nowMs - Date.parse(time) < REMOVAL_SHOWN_MS);
 
 /** The last line that is shown above the page at this position. */
 export function lineBefore(
@@ -26,7 +29,7 @@ export function lineBefore(
   answers: ReplySummaries,
 ): ConversationLine | undefined {
   for (let at = place - 1; at >= 0; at -= 1) {
-    const line = pages[at]?.lines.findLast((one) => isLineShown(one, answers));
+    const line = pages[at]?.lines.findLast((one) => one.isComment !== true && isLineShown(one, answers));
     if (line !== undefined) return line;
   }
   return undefined;
@@ -36,14 +39,42 @@ export function lineBefore(
 export const sharesQuote = (before: ConversationLine | undefined, about: number): boolean =>
   about > 0 && before !== undefined && isText(before) && before.about === about;
 
-/** One line, or several files of one person. The caption of the first is for all of them. */
-export type Run = readonly [ConversationLine, ...ConversationLine[]];
+/** The first line of a message. */
+export interface WholeMessage extends ConversationLine {
+  /** The lines with its other files, if it has several. */
+  readonly further?: readonly ConversationLine[];
+}
 
-/** Groups files that were sent as one message, even if others wrote in between, and pictures that one person sent in a row. */
-export function runsOf(lines: readonly ConversationLine[], firstUnread: number): readonly Run[] {
-  const runs: [ConversationLine, ...ConversationLine[]][] = [];
-  const lastRunOf = new Map<string, (typeof runs)[number]>();
+/** Folds each line with the flag `continued` into the line before it. */
+function wholeMessages(lines: readonly ConversationLine[]): readonly WholeMessage[] {
+  const messages: WholeMessage[] = [];
   for (const line of lines) {
+    const last = messages.at(-1);
+    const further = last?.further ?? [];
+    if (
+      line.isContinued === true &&
+      last?.id === line.id - further.length - 1 &&
+      isText(last) &&
+      isText(line)
+    )
+      messages[messages.length - 1] = { ...last, further: [...further, line] };
+    else messages.push(line);
+  }
+  return messages;
+}
+
+/** The words of a message with several files. Other clients can add words to each file. */
+export const captionOf = (lines: readonly ConversationLine[]): string =>
+  lines.flatMap(({ text }) => (fileIn(text)?.caption ?? text) || []).join('\n');
+
+/** One message, or several files that one person sent separately. The caption of the first is for all of them. */
+export type Run = readonly [WholeMessage, ...WholeMessage[]];
+
+/** Groups files that were sent together without the flag `continued`, even if others wrote in between, and pictures that one person sent in a row. */
+export function runsOf(lines: readonly ConversationLine[], firstUnread: number): readonly Run[] {
+  const runs: [WholeMessage, ...WholeMessage[]][] = [];
+  const lastRunOf = new Map<string, (typeof runs)[number]>();
+  for (const line of wholeMessages(lines)) {
     if (line.id === firstUnread) lastRunOf.clear();
     const own = lastRunOf.get(keyOf(line.from));
     const last = own?.at(-1);
@@ -57,7 +88,8 @@ export function runsOf(lines: readonly ConversationLine[], firstUnread: number):
   return runs;
 }
 
-function continues(last: ConversationLine, line: ConversationLine, isAdjacent: boolean): boolean {
+function continues(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
+  if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
   const arePictures = last.file.width !== null && line.file.width !== null;
   const withinMs = isAdjacent && arePictures ? TOGETHER_MS : ONE_MESSAGE_MS;

@@ -30,6 +30,7 @@ import {
   readSendLine,
   refusedBy,
   sendLine,
+  sendsFiles,
   type Outgoing,
   type ConversationsById,
   type Refused,
@@ -93,6 +94,7 @@ export class ChatSession {
   readonly files = new PendingFiles({
     ask: (line, answers) => this.#askForFile(line, answers ?? null),
     explain: (text) => this.explain(text),
+    hasVersion6: () => this.state.value.hasVersion6,
     drafts: () => this.#events.draftsOf(this.state.value.account?.name ?? ''),
   });
   /** Pending commands that send files. The composer still shows these files, so they are left out of `outgoing`. */
@@ -349,8 +351,7 @@ export class ChatSession {
     void this.annotations.learn(line);
     const where = this.#events.said(line);
     this.state.change((state) => withNewLine(state, line, where));
-    // An edit or a deletion may add or remove a mention.
-    if (!isText(line)) this.marks.recount(line.conversation);
+    if (!isText(line)) this.marks.changed(line);
     this.activity.heard(line);
     // Another user may have added this one to a group conversation.
     const isUnknown = isRoom(line.conversation) && !this.state.value.rooms.has(keyOf(line.conversation));
@@ -448,10 +449,10 @@ export class ChatSession {
     if (message === undefined || account === null || reply.code !== 'ok') return;
     const { id, time } = readSent(reply);
     // A message with a file is added when the node pushes its line.
-    if (!(id > 0) || /^(?:file|answer)\|/.test(reply.line)) return;
-    const { to: conversation, text, about, changes } = message;
+    if (!(id > 0) || sendsFiles(reply.line)) return;
+    const { to: conversation, changes, ...said } = message;
     const kind = changes === undefined ? 'text' : 'edit';
-    const line = { id, time, conversation, from: account.name, kind, about: changes ?? about, text };
+    const line = { ...said, id, time, conversation, from: account.name, kind, about: changes ?? said.about };
     this.state.change((state) => {
       const known = withNewLine(state, line, 'seen');
       return { ...known, early: new Set([...known.early].filter((one) => one !== id)) };

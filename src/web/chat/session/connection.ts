@@ -11,11 +11,12 @@ import { Store } from './store.ts';
 /** The options of the client library for a web page. */
 export const webClientOptions = (): Pick<
   ShellOptions,
-  'nodes' | 'as' | 'begin' | 'learnNodes' | 'limits' | 'passwords'
+  'nodes' | 'as' | 'begin' | 'flags' | 'learnNodes' | 'limits' | 'passwords'
 > => ({
   nodes: webNodes().map(({ node }) => node),
   as: 'device',
   begin: 'with-the-first',
+  flags: true,
   learnNodes: 'never',
   passwords: 'in-queue',
   // Messages keep their order, even if a node refuses one for the moment.

@@ -23,7 +23,7 @@ import {
   type Page,
   type HistoryRange,
 } from '../model/history.ts';
-import { readTo, textsAfter } from '../model/reading.ts';
+import { hasUnreadBefore, readTo, textsAfter } from '../model/reading.ts';
 import { readPerson, type Person } from '../../../client/people.ts';
 
 /** Maximum number of direct and group conversations whose last lines are preloaded for the list. */
@@ -180,7 +180,10 @@ export class HistoryLoader {
       // The request failed.
       if (this.#conversation(name) === conversation) return conversation;
     }
-    await this.open(name, this.#conversation(name).readUpTo);
+    const loaded = this.#conversation(name);
+    // Only comments may be left between the read mark and the loaded lines.
+    if (hasUnreadBefore(loaded, firstId(loaded.pages) ?? 0, this.#state.value.account?.name ?? ''))
+      await this.open(name, loaded.readUpTo);
     return this.#conversation(name);
   }
 

@@ -2,7 +2,8 @@ import type { ClientReply } from '../../../client/client-types.ts';
 import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { unreadLines, withRead } from '../model/history.ts';
 import { hasUnreadBefore, textsAfter, type Seen } from '../model/reading.ts';
-import { isForMe, keyOf, type Conversation } from '../model/conversation.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { isForMe, keyOf, knownLine, type Conversation } from '../model/conversation.ts';
 import type { Store } from './store.ts';
 
 /** Moves the account's read marks, and keeps the counts of unread messages in step with them. */
@@ -60,6 +61,15 @@ export class ReadMarks {
     if (conversation === undefined || conversation.unreadFrom > 0) return;
     this.#state.change((state) => withConversation(state, name, () => withRead(conversation, id, this.#me)));
     if (!this.recount(name) && (this.#conversation(name)?.unread ?? 0) > 0) void this.#loadCounts();
+  }
+
+  /** Handles an edit or a deletion, which may add or remove a mention. */
+  changed({ kind, conversation: name, about }: ConversationLine): void {
+    const state = this.#state.value;
+    if (this.recount(name) || kind !== 'deletion' || !state.hasVersion6) return;
+    // A deleted line that is not loaded may be a comment, which was never counted.
+    const isUnread = about > (this.#conversation(name)?.readUpTo ?? Infinity);
+    if (isUnread && knownLine(state, name, about) === undefined) void this.#loadCounts();
   }
 
   /**

@@ -1,7 +1,7 @@
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Account } from '../../../client/requests.ts';
 import { forceSsoPrompt } from '../account/company.tsx';
-import { isText, keyOf } from '../model/conversation.ts';
+import { isCountable, keyOf } from '../model/conversation.ts';
 import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
 import { ChatSession, type Outcome } from './chat-session.ts';
 import {
@@ -304,8 +304,8 @@ export class Tab {
     const isMine = keyOf(line.from) === keyOf(this.session.state.value.account?.name ?? '');
     // The announced message was edited or deleted.
     this.heard.change((heard) => (heard?.id === line.about ? null : heard));
-    if (this.#sees(line.conversation)) {
-      if (!isMine && isText(line)) this.heard.change(() => line);
+    if (line.isComment !== true && this.#sees(line.conversation)) {
+      if (!isMine && isCountable(line)) this.heard.change(() => line);
       return 'seen';
     }
     if (!isMine) void this.#notify(line);

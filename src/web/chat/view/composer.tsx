@@ -1,4 +1,4 @@
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { defaultLimits } from '../../../client/client-types.ts';
@@ -24,6 +24,8 @@ const EmojiPicker = later((all) => all.EmojiPicker);
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const OVERHEAD_BYTES = 96;
 const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
+/** Bytes of the IDs of nine more files. */
+const FILES_BYTES = 297;
 /** From this length on, the remaining characters are shown. */
 const COUNTED_BYTES = 1_000;
 /** The markup that Ctrl or ⌘ with these keys puts around the selection. */
@@ -57,6 +59,8 @@ interface ComposerProps {
   readonly onGoOn: (() => void) | null;
   /** Called for the Up key in an empty field. Edits the user's last message, or the one before the message being edited. */
   readonly onEarlier: () => void;
+  /** Shown below the field. */
+  readonly children?: ComponentChildren;
 }
 
 /** The field for writing messages. Enter sends. With Shift, or on an on-screen keyboard, it starts a new line. Ctrl+Enter always sends. */
@@ -74,8 +78,8 @@ export function Composer(props: ComposerProps): JSX.Element {
   const [isStuck, setIsStuck] = useState(false);
   const keys = useRef<PressKey | null>(null);
   const isWhole = editing === null || editing.text !== text;
-  const left = MAX_BYTES - new TextEncoder().encode(escapeText(text)).length;
   const hasFiles = editing === null && files?.isReady === true;
+  const left = MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
   const isSendable = (text.trim() !== '' || hasFiles) && left >= 0 && isWhole;
 
   const returned = useStore(drafts.returned);
@@ -253,6 +257,7 @@ export function Composer(props: ComposerProps): JSX.Element {
           <span class="for-readers">{say('send')}</span>
         </button>
       </div>
+      {props.children}
       {left < COUNTED_BYTES && (
         <p class={left < 0 ? 'room problem' : 'room'} role="status">
           {left < 0 ? say('tooLong', { n: -left }) : say('bytesLeft', { n: left })}{' '}
@@ -443,7 +448,8 @@ export function useSubjectProps(
     },
     onDelete: (line) => {
       subject.stop('done');
-      void session.command(`delete|${line.id}`).then(tell);
+      // The button is part of the lazy bundle.
+      void knownPieces()?.deleteMessage(session, line).then(tell);
     },
     onStopEditing: () => subject.stop('unfinished'),
     onGoOn: subject.hasStopped ? subject.goOn : null,

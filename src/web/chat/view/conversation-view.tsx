@@ -9,10 +9,12 @@ import { summarizeReplies } from '../model/history.ts';
 import { displayName, lettersOf, conversationName } from '../model/names.ts';
 import { NamesContext, spokenText } from './text.tsx';
 import {
+  hasComments,
+  isCountable,
   isOfPeople,
   isRoom,
-  isText,
   keyOf,
+  knownLine,
   lineAddress,
   linesOf,
   newConversation,
@@ -24,11 +26,12 @@ import type { Seen } from '../model/reading.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { Composer, useSubject, useSubjectProps } from './composer.tsx';
-import { later, laterInPlace } from '../later.tsx';
+import { later, laterInPlace, loadPieces } from '../later.tsx';
 import { RepliesContext, MessageActionsContext } from './message.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
 import { Messages, useReadPosition } from './messages.tsx';
 import type { Refusals } from './message-menu.tsx';
+import { useOpenThread } from './open-thread.ts';
 import { Avatar, Icon } from './elements.tsx';
 import { Lock } from './sidebar.tsx';
 import { say, sayWith } from '../words/say.ts';
@@ -83,12 +86,17 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     setProblem(outcome.kind === 'done' ? '' : say('notChangedWhy', { why: outcome.why }));
   const subjectProps = useSubjectProps(subject, talk.name, session, tell);
   const thread = useOpenThread();
+  const replyInThread = useCallback(
+    (line: ConversationLine): void =>
+      void firstOf(session, line).then(({ id }) => thread.open(id, { isToWrite: true })),
+    [session],
+  );
   const { actions, sheet } = useMessageSheets({
     talk,
     state,
     session,
     recentEmoji,
-    onAnswer: subject.answer,
+    onAnswer: hasComments(state, name) ? replyInThread : subject.answer,
     onEdit: subject.edit,
     onThread: thread.open,
     onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
@@ -102,8 +110,23 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     const id = await history.findUnread(name);
     if (id > 0 && location.hash === here) location.replace(lineAddress(name, id));
   };
+  /** For a link to a comment: the place to show in the room, beside the thread. */
+  const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
   useEffect(() => {
-    if (place.line !== null) void history.open(name, place.line);
+    let isWanted = true;
+    const show = async (id: number): Promise<void> => {
+      await history.open(name, id);
+      const line = knownLine(session.state.value, name, id);
+      const first = line?.isComment === true ? await firstOf(session, line) : null;
+      if (first === null || !isWanted) return;
+      thread.open(first.id, { sought: id });
+      setRedirect({ from: place, to: { talk: name, line: first.isComment === true ? null : first.id } });
+      if (first.isComment !== true) await history.open(name, first.id);
+    };
+    if (place.line !== null) void show(place.line);
+    return () => {
+      isWanted = false;
+    };
   }, [place]);
   const { pages } = talk.excerpt ?? talk;
   const answers = useMemo(() => summarizeReplies(pages), [pages]);
@@ -135,12 +158,16 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     },
     onRewrite: (message) => {
       session.dismiss(message);
-      drafts.giveBack(talk.name, fileIn(message.text)?.caption ?? message.text);
+      const text = fileIn(message.text)?.caption ?? message.text;
+      // A comment must not return to the room's composer.
+      const first = message.isComment === true ? message.about : 0;
+      drafts.giveBack(first > 0 ? `/${first}` : talk.name, text);
+      if (first > 0) thread.open(first, { isToWrite: true });
     },
     onDismiss: (message) => session.dismiss(message),
   };
   const editEarlier = (): void => {
-    const mine = linesOf(talk).filter((line) => isText(line) && keyOf(line.from) === keyOf(me));
+    const mine = linesOf(talk).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
     const earlier = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
     if (earlier !== undefined) subject.edit(earlier);
   };
@@ -174,17 +201,17 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       ) : (
         <MessageActionsContext.Provider value={actions}>
           <Pinned pins={talk.pins} onUnpin={mayPin ? unpin : null} />
-          <Gallery lines={linesOf(talk)}>
+          <Gallery lines={linesOf(talk).filter(({ isComment }) => isComment !== true)}>
             <RepliesContext.Provider value={answers}>
               <Messages
                 talk={talk}
                 me={me}
                 stop={stop}
-                waiting={waitingFor(state, talk)}
+                waiting={waitingFor(state, talk).filter(({ isComment }) => isComment !== true)}
                 changes={changes}
                 refusals={refusals}
                 beginning={<Beginning name={name} state={state} />}
-                sought={place}
+                sought={redirect?.from === place ? redirect.to : place}
                 quoted={state.quoted}
                 onMenu={actions.onMenu}
                 onOlder={onOlder}
@@ -242,6 +269,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         <ThreadView
           key={thread.first}
           first={thread.first}
+          purpose={thread.purpose}
           talk={talk}
           state={state}
           session={session}
@@ -255,29 +283,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   );
 }
 
-interface OpenThread {
-  /** The ID of its first message; 0: none is open. */
-  readonly first: number;
-  readonly open: (first: number) => void;
-  readonly close: () => void;
-}
-
-const threadHere = (): number => (history.state as { readonly thread?: number } | null)?.thread ?? 0;
-
-/** The thread that is open beside the conversation. It has its own entry in the browser's history, so that a phone's back button closes it. */
-function useOpenThread(): OpenThread {
-  const [first, setFirst] = useState(threadHere);
-  useEffect(() => {
-    const look = (): void => setFirst(threadHere());
-    addEventListener('popstate', look);
-    return () => removeEventListener('popstate', look);
-  }, []);
-  const open = useCallback((next: number): void => {
-    if (threadHere() > 0) history.replaceState({ thread: next }, '');
-    else history.pushState({ thread: next }, '');
-    setFirst(next);
-  }, []);
-  return { first, open, close: () => history.back() };
+/** The first message of a line's thread. Without the lazy bundle it is the line itself, and the thread panel reports the failure. */
+async function firstOf(session: ChatSession, line: ConversationLine): Promise<ConversationLine> {
+  const pieces = line.about > 0 ? await loadPieces() : '';
+  return typeof pieces === 'string' ? line : pieces.firstOf(session, line);
 }
 
 /** Whether the page came from a loopback address, which other people cannot open. */

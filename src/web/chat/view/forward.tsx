@@ -3,7 +3,7 @@ import { useContext, useEffect, useState } from 'preact/hooks';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { MAX_COMMENT, forwardedText } from '../model/forward.ts';
+import { MAX_COMMENT, forwardedFiles, forwardedText } from '../model/forward.ts';
 import { findNames, lettersOf, conversationName } from '../model/names.ts';
 import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -52,7 +52,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
       comment: withAll(comment.trim(), isPerson),
       origin: location.origin,
     });
-    session.send({ to, text, about: 0 });
+    for (const one of [text, ...forwardedFiles(state, line)]) session.send({ to, text: one, about: 0 });
     onClose();
     location.hash = conversationAddress(to);
   };

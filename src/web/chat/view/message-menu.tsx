@@ -8,7 +8,7 @@ import { useContext, useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { isBy, lineAddress, messageAddress } from '../model/conversation.ts';
-import { forwardedText } from '../model/forward.ts';
+import { forwardedFiles, forwardedText } from '../model/forward.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/device-storage.ts';
 import { AskFirst, Popup, moveInGrid } from './dialog-parts.tsx';
@@ -42,6 +42,7 @@ interface MessageMenuProps {
   readonly onThread: (() => void) | null;
   readonly onEdit: (() => void) | null;
   readonly onForward: () => void;
+  readonly onDelete: () => void;
   readonly session: ChatSession;
   /** Marks the message as unread; null if the cluster does not support that. */
   readonly onUnread: (() => void) | null;
@@ -54,7 +55,7 @@ interface MessageMenuProps {
 export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, has, onReact, onPickEmoji } =
     props;
-  const { onAnswer, onThread, onEdit, onForward, onUnread, onCommand, session, onClose } = props;
+  const { onAnswer, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
   const [copied, setCopied] = useState('');
   const copy = (what: string, text: string): void => {
     void copyText(text).then((isDone) => {
@@ -64,8 +65,9 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   };
   const save = (): void => {
     if (copied === say('savedToNotes')) return;
-    const text = forwardedText(session.state.value, line, { to: me, comment: '', origin: location.origin });
-    session.send({ to: me, text, about: 0 });
+    const state = session.state.value;
+    const quote = forwardedText(state, line, { to: me, comment: '', origin: location.origin });
+    for (const text of [quote, ...forwardedFiles(state, line)]) session.send({ to: me, text, about: 0 });
     setCopied(say('savedToNotes'));
     setTimeout(onClose, 700);
   };
@@ -129,7 +131,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
             question={say('deleteForAll')}
             yes={say('delete')}
             no={say('keepIt')}
-            onYes={then(() => onCommand(`delete|${line.id}`))}
+            onYes={then(onDelete)}
           >
             <Icon name="bin" />
             {say('delete')}

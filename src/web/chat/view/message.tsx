@@ -1,9 +1,8 @@
-import { createContext, type JSX } from 'preact';
+import { Fragment, createContext, type JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import type { Outgoing } from '../model/outgoing.ts';
 import type { ReplySummaries, Page } from '../model/history.ts';
 import {
   isBy,
@@ -28,14 +27,21 @@ import {
   spokenText,
   type Names,
 } from './text.tsx';
-import { isLineShown, runsOf, sharesQuote, shownText, type Run } from '../model/rows.ts';
+import {
+  captionOf,
+  isLineShown,
+  runsOf,
+  sharesQuote,
+  shownText,
+  type Run,
+  type WholeMessage,
+} from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from './elements.tsx';
 import { beginningOf } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
+import { FileTiles } from '../files/files.tsx';
 import { EventText } from './event-text.tsx';
 import { listed, say } from '../words/say.ts';
-
-const NONE: readonly Reaction[] = [];
 
 /** Observes whether an element is near the viewport. Returns a function that stops observing. */
 export type Watch = (element: Element, onMove: (near: boolean, height: number) => void) => () => void;
@@ -53,6 +59,8 @@ interface MessagePageProps {
   readonly awaited: number | null;
   /** ID of a line that is shown even if it was deleted: the target of a link, or the start of a thread. */
   readonly keptId: number | null;
+  /** Only a thread shows comments. */
+  readonly isThread?: true;
   readonly watch: Watch;
   /** The messages that replies quote. */
   readonly quoted: ChatState['quoted'];
@@ -65,9 +73,11 @@ interface MessagePageProps {
 /** Some lines of a conversation. Far from the visible part, only an empty space of their height is rendered. */
 export function MessagePage(props: MessagePageProps): JSX.Element {
   const { page, before, me, receivedUpTo, firstUnread, awaited, watch, onFound } = props;
-  const { keptId, quoted, changes, reactions } = props;
+  const { keptId, isThread, quoted, changes, reactions } = props;
   const answers = useContext(RepliesContext);
-  const lines = page.lines.filter((line) => line.id === keptId || isLineShown(line, answers));
+  const lines = page.lines.filter(
+    (line) => (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, answers)),
+  );
   const element = useRef<HTMLOListElement>(null);
   const [height, setHeight] = useState<number | null>(null);
   useEffect(
@@ -96,6 +106,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
               run={run}
               before={runs[place - 1]?.at(-1) ?? before}
               isFirstUnread={run[0].id === unread}
+              isFirstReply={isThread === true && place === 1}
               arrived={arrived.get(run[0].id)}
               known={{ me, received, changes, quoted, reactions }}
             />
@@ -120,6 +131,8 @@ interface RowProps {
   readonly run: Run;
   readonly before: ConversationLine | undefined;
   readonly isFirstUnread: boolean;
+  /** In a thread, it stands apart from the first message. */
+  readonly isFirstReply: boolean;
   /** The text of a line about joining; null if it is merged into a later line. */
   readonly arrived: string | null | undefined;
   readonly known: Pick<MessagePageProps, 'me' | 'changes' | 'quoted' | 'reactions'> & {
@@ -128,10 +141,11 @@ interface RowProps {
   };
 }
 
-function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Element {
+function Row({ run, before, isFirstUnread, isFirstReply, arrived, known }: RowProps): JSX.Element {
   const [first] = run;
   const isNewDay = before === undefined || !isSameDay(before.time, first.time);
-  const follows = !isNewDay && !isFirstUnread && isTogether(before, first.from, Date.parse(first.time));
+  const follows =
+    !isNewDay && !isFirstUnread && !isFirstReply && isTogether(before, first.from, Date.parse(first.time));
   const by = keyOf(first.from) === keyOf(known.me) ? 'me' : 'other';
   const place = follows ? 'follows' : 'first';
   const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
@@ -147,7 +161,7 @@ function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Elem
         state={change !== undefined ? 'sending' : line.id <= known.received ? 'delivered' : 'saved'}
         quoted={known.quoted.get(line.about)}
         repeatsQuote={repeatsQuote}
-        reactions={known.reactions.get(line.id) ?? NONE}
+        reactions={known.reactions}
       />
     );
   });
@@ -186,7 +200,7 @@ function Row({ run, before, isFirstUnread, arrived, known }: RowProps): JSX.Elem
 const CAN_HOVER = matchMedia('(hover: hover)').matches;
 
 interface MessageProps {
-  readonly line: ConversationLine;
+  readonly line: WholeMessage;
   readonly by: 'me' | 'other';
   /** Whether it follows a message of the same person, so the name is not repeated. A tile stands beside other files. */
   readonly place: 'first' | 'follows' | 'tile';
@@ -195,7 +209,7 @@ interface MessageProps {
   readonly quoted: ConversationLine | null | undefined;
   /** The message above replies to the same one. */
   readonly repeatsQuote: boolean;
-  readonly reactions: readonly Reaction[];
+  readonly reactions: Conversation['reactions'];
 }
 
 /** One line of a conversation. */
@@ -227,6 +241,8 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
     );
   const inRoom = isRoom(line.conversation);
   const isReply = line.about > 0 && line.kind !== 'deleted' && place !== 'tile';
+  const parts = [line, ...(line.further ?? [])];
+  const text = parts.length > 1 ? captionOf(parts) : shownText(line);
   return (
     <li
       class={`message ${by} ${place}`}
@@ -239,15 +255,21 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
       <div class={isReply ? 'body reply' : 'body'}>
         <Head line={line} isShown={place === 'first'} />
         {isReply && !repeatsQuote && <Quote line={quoted} />}
+        {parts.length > 1 && <FileTiles lines={parts} />}
         {line.kind === 'deleted' ? (
           <p class="text deleted">
             {line.text === '' ? say('deletedMessage') : say('deletedBy', { name: shown(line.text) })}
           </p>
         ) : (
-          <Text text={shownText(line)} from={line.from} />
+          text !== '' && <Text text={text} from={line.from} />
         )}
-        {reactions.length > 0 && line.kind !== 'deleted' && <Reactions line={line} reactions={reactions} />}
-        <RepliesButton id={line.id} />
+        {/* Other clients can react and reply to each file. */}
+        {parts.map((part) => (
+          <Fragment key={part.id}>
+            {part.kind !== 'deleted' && <Reactions line={part} reactions={reactions.get(part.id)} />}
+            <RepliesButton id={part.id} />
+          </Fragment>
+        ))}
       </div>
       <span class="meta">
         {line.kind === 'edited' && <span>{say('edited')}</span>}
@@ -328,10 +350,11 @@ function Reactions({
   reactions,
 }: {
   readonly line: ConversationLine;
-  readonly reactions: readonly Reaction[];
-}): JSX.Element {
+  readonly reactions: readonly Reaction[] | undefined;
+}): JSX.Element | null {
   const names = useContext(NamesContext);
   const { onReact } = useContext(MessageActionsContext);
+  if (reactions === undefined) return null;
   return (
     <span class="reactions">
       {reactions.map((reaction) => (
@@ -444,41 +467,11 @@ const Tool = ({ icon, says, onUse }: ToolProps): JSX.Element => (
 const ICONS = { sending: 'clock', saved: 'saved', delivered: 'delivered' } as const;
 
 /** Whether the user's own message was sent and received. */
-function MessageState({ name }: { readonly name: keyof typeof ICONS }): JSX.Element {
+export function MessageState({ name }: { readonly name: keyof typeof ICONS }): JSX.Element {
   return (
     <span class={`state ${name}`} title={say(name)}>
       <Icon name={ICONS[name]} />
       <span class="for-readers">{say(name)}</span>
     </span>
-  );
-}
-
-interface WaitingMessageProps extends Pick<Outgoing, 'text'> {
-  /** The message that it replies to, if known. Showing it now keeps the layout from shifting on confirmation. */
-  readonly quoted: ConversationLine | null | undefined;
-  readonly repeatsQuote: boolean;
-  /** The user wrote the message above it, too. */
-  readonly follows: boolean;
-}
-
-/** A message that the cluster has not confirmed yet. */
-export function WaitingMessage({ text, quoted, repeatsQuote, follows }: WaitingMessageProps): JSX.Element {
-  const { me, shown } = useContext(NamesContext);
-  return (
-    <li class={`message me waiting ${follows ? 'follows' : 'first'}`}>
-      {follows ? <span class="gutter" /> : <Avatar name={me} shown={shown(me)} />}
-      <div class={quoted ? 'body reply' : 'body'}>
-        {!follows && (
-          <p class="head">
-            <span class="author">{shown(me)}</span>
-          </p>
-        )}
-        {quoted && !repeatsQuote && <Quote line={quoted} />}
-        {text === '' ? <p class="text soft">{say('aFile')}</p> : <Text text={text} />}
-      </div>
-      <span class="meta">
-        <MessageState name="sending" />
-      </span>
-    </li>
   );
 }

@@ -9,7 +9,8 @@ import { lineBefore, sharesQuote } from '../model/rows.ts';
 import { knownPieces, laterInPlace } from '../later.tsx';
 import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
 import { Icon, hasKeyboard } from './elements.tsx';
-import { RepliesContext, MessagePage, WaitingMessage, type Watch } from './message.tsx';
+import { RepliesContext, MessagePage, type Watch } from './message.tsx';
+import { WaitingMessage } from './waiting-message.tsx';
 import type { Refusals } from './message-menu.tsx';
 import { useVisibleRows } from './sight.ts';
 import { NamesContext, isTogether, spokenText } from './text.tsx';
@@ -28,6 +29,14 @@ const SETTLING_MS = [0, 50, 200, 500];
 const SETTLED_MS = 1_000;
 /** How long the line that was jumped to is highlighted. */
 const MARKED_MS = 2_500;
+/** Comments fill no space, so scrolling alone loads at most this many. A button loads as many again. */
+const MAX_COMMENTS = 2_000;
+
+/** Scrolls to a row, and highlights it briefly. */
+export function highlight(row: Element): void {
+  row.scrollIntoView({ block: 'center', behavior: 'instant' });
+  row.animate({ backgroundColor: ['var(--mark)', 'var(--mark)', 'transparent'] }, MARKED_MS);
+}
 
 interface MessagesProps {
   readonly talk: Conversation;
@@ -79,14 +88,27 @@ export function Messages(props: MessagesProps): JSX.Element {
   const [isBottomNear, setIsBottomNear] = useState(false);
   useEffect(() => (top.current === null ? undefined : watch(top.current, setIsTopNear)), [watch]);
   useEffect(() => (bottom.current === null ? undefined : watch(bottom.current, setIsBottomNear)), [watch]);
+  const [maxComments, setMaxComments] = useState(MAX_COMMENTS);
+  const comments = useMemo(
+    () => pages.flatMap(({ lines }) => lines.filter(({ isComment }) => isComment)).length,
+    [pages],
+  );
+  const mayLoad = comments < maxComments;
+  const more = mayLoad ? (
+    say('loading')
+  ) : (
+    <button class="as-link" type="button" onClick={() => setMaxComments(comments + MAX_COMMENTS)}>
+      {say('loadMore')}
+    </button>
+  );
   const loaded = pages[0]?.key ?? 0;
   useEffect(() => {
-    if (older === 'unknown' || (isTopNear && older === 'more')) onOlder();
-  }, [isTopNear, older, conversation.name, loaded]);
+    if (older === 'unknown' || (isTopNear && older === 'more' && mayLoad)) onOlder();
+  }, [isTopNear, older, conversation.name, loaded, mayLoad]);
   const newest = pages.at(-1)?.key ?? 0;
   useEffect(() => {
-    if (isExcerpt && isBottomNear) onNewer();
-  }, [isBottomNear, isExcerpt, newest]);
+    if (isExcerpt && isBottomNear && mayLoad) onNewer();
+  }, [isBottomNear, isExcerpt, newest, mayLoad]);
   useScrollAnchor(scroller, isExcerpt, pages);
 
   const look = useCallback(() => {
@@ -160,8 +182,7 @@ export function Messages(props: MessagesProps): JSX.Element {
       return setIsPlaced(true);
     }
     sight.jumped();
-    row.scrollIntoView({ block: 'center', behavior: 'instant' });
-    row.animate({ backgroundColor: ['var(--mark)', 'var(--mark)', 'transparent'] }, MARKED_MS);
+    highlight(row);
     setFound({ place: sought, id: line.id });
     look();
   };
@@ -200,7 +221,7 @@ export function Messages(props: MessagesProps): JSX.Element {
       >
         <div class="content">
           <div ref={top} class="top">
-            {older === 'nothing' ? beginning : say('loading')}
+            {older === 'nothing' ? beginning : more}
           </div>
           {pages.map((page, place) => (
             <MessagePage
@@ -220,7 +241,7 @@ export function Messages(props: MessagesProps): JSX.Element {
             />
           ))}
           <div ref={bottom} class="bottom">
-            {isExcerpt && say('loading')}
+            {isExcerpt && more}
           </div>
           {!isExcerpt && (
             <ol class="lines">

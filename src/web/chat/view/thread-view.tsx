@@ -3,15 +3,29 @@ import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } fro
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import { useFiles } from '../files/file-field.tsx';
 import { changesIn, waitingFor, type ChatState } from '../model/chat-state.ts';
-import { threadNow, type Page } from '../model/history.ts';
+import type { Page } from '../model/history.ts';
+import { threadNow } from '../model/threads.ts';
 import { sharesQuote } from '../model/rows.ts';
-import { isOfPeople, isRoom, keyOf, linesOf, type Conversation } from '../model/conversation.ts';
+import { conversationName } from '../model/names.ts';
+import {
+  hasComments,
+  isOfPeople,
+  isRoom,
+  isText,
+  keyOf,
+  knownLine,
+  type Conversation,
+} from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
+import { loadFurtherFiles } from '../session/related-lines.ts';
 import { isLookedAt } from '../session/tab.ts';
 import { Composer, useSubject, useSubjectProps } from './composer.tsx';
 import { Icon, hasKeyboard } from './elements.tsx';
-import { RepliesContext, MessageActionsContext, MessagePage, WaitingMessage } from './message.tsx';
+import { RepliesContext, MessageActionsContext, MessagePage } from './message.tsx';
+import { highlight } from './messages.tsx';
+import { threadEntry, type ThreadPurpose } from './open-thread.ts';
+import { WaitingMessage } from './waiting-message.tsx';
 import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
 import { MuteThread } from '../finding/activity.tsx';
 import { ReadOnlyNotice } from '../finding/join-room.tsx';
@@ -23,6 +37,7 @@ import { say } from '../words/all.ts';
 interface ThreadViewProps {
   /** The ID of its first message. */
   readonly first: number;
+  readonly purpose: ThreadPurpose;
   readonly talk: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
@@ -38,16 +53,29 @@ const watchNothing = () => (): void => undefined;
 
 /** The thread panel beside the conversation. It shows a message, all its replies, and a composer. */
 export function ThreadView(props: ThreadViewProps): JSX.Element {
-  const { first, talk: conversation, state, session, drafts, recentEmoji, refusals, onClose } = props;
+  const {
+    first,
+    purpose,
+    talk: conversation,
+    state,
+    session,
+    drafts,
+    recentEmoji,
+    refusals,
+    onClose,
+  } = props;
   const { shown, me } = useContext(NamesContext);
-  const known = useThread(first, conversation, state, session);
-  const { pages } = conversation.excerpt ?? conversation;
-  const lines = useMemo(() => threadNow(known, pages), [known, pages]);
+  const { known, isLoaded } = useThread(first, conversation, state, session);
+  const { pages, excerpt } = conversation;
+  const lines = useMemo(
+    () => threadNow(known, [...(excerpt?.pages ?? []), ...pages]),
+    [known, pages, excerpt],
+  );
   const page = useMemo(
     (): Page => ({ key: -first, lines: lines.map((line) => asAnswer(line, first)) }),
     [lines],
   );
-  const ids = new Set(lines.map(({ id }) => id));
+  const ids = new Set([first, ...lines.map(({ id }) => id)]);
   const isHere = ({ about }: { readonly about: number }): boolean => ids.has(about);
   const changes = useMemo(() => changesIn(state), [state.outgoing]);
   const [problem, setProblem] = useState('');
@@ -58,12 +86,21 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const { answering } = subject;
   const subjectProps = useSubjectProps(subject, conversation.name, session, tell);
   const files = useFiles(place, session, state.hasVersion5, setProblem);
+  const mayStay = useHasComments(first, conversation.name, state);
+  const [isToRoom, setIsToRoom] = useState(false);
   const send = (text: string): void => {
     const about = answering?.id ?? first;
-    if (files.field?.isReady === true)
-      session.files.attachments?.send(place, text, { id: about, to: conversation.name });
-    else session.send({ to: conversation.name, text, about });
+    const target = { to: conversation.name, ...(mayStay && !isToRoom && ({ isComment: true } as const)) };
+    if (files.field?.isReady === true) session.files.attachments?.send(place, text, { ...target, id: about });
+    else session.send({ ...target, text, about });
     subject.answer(null);
+    setIsToRoom(false);
+    scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
+  };
+  const editEarlier = (): void => {
+    const mine = lines.filter((line) => isText(line) && !line.isContinued && keyOf(line.from) === keyOf(me));
+    const earlier = mine.findLast(({ id }) => id < (subject.editing?.id ?? Infinity));
+    if (earlier !== undefined) subject.edit(earlier);
   };
   const room = state.rooms.get(keyOf(conversation.name));
   const { actions, sheet } = useMessageSheets({
@@ -77,9 +114,10 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     onOutcome: tell,
   });
   useEffect(() => {
-    session.annotations.loadPages(conversation.name, [page]);
+    // The reactions of a page are requested only once, so it must be complete.
+    if (isLoaded) session.annotations.loadPages(conversation.name, [page]);
     void session.people.need(lines.map(({ from }) => from));
-  }, [session, page]);
+  }, [session, page, isLoaded]);
   const scroller = useRef<HTMLDivElement>(null);
   // Replies that are read here stay unread in the room, whose read mark cannot skip other messages.
   const sight = useVisibleRows(scroller, true, ({ first: top, last }) => {
@@ -99,6 +137,11 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
       if (before instanceof HTMLElement) before.focus();
     };
   }, []);
+  useLayoutEffect(() => {
+    if (purpose.isToWrite === true) card.current?.querySelector('textarea')?.focus();
+  }, [purpose]);
+  /** The purpose whose reply was scrolled to. */
+  const [served, setServed] = useState<ThreadPurpose | null>(null);
   const openMenu = (row: HTMLElement): void => {
     const line = lines.find(({ id }) => id === Number(row.dataset['id']));
     if (line !== undefined && line.kind !== 'deleted')
@@ -156,13 +199,17 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     me={me}
                     receivedUpTo={conversation.receivedUpTo}
                     firstUnread={0}
-                    awaited={null}
+                    awaited={isLoaded && served !== purpose ? (purpose.sought ?? null) : null}
+                    isThread
                     keptId={first}
                     watch={watchNothing}
                     quoted={state.quoted}
                     changes={changes}
                     reactions={conversation.reactions}
-                    onFound={watchNothing}
+                    onFound={(row) => {
+                      highlight(row);
+                      setServed(purpose);
+                    }}
                   />
                   <ol class="lines">
                     {waitingFor(state, conversation)
@@ -174,7 +221,9 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                           text={text}
                           quoted={about === first ? null : state.quoted.get(about)}
                           repeatsQuote={at === 0 && sharesQuote(lines.at(-1), about)}
-                          follows={at > 0 || isTogether(lines.at(-1), me, Date.now())}
+                          follows={
+                            at > 0 || (lines.at(-1)?.about !== 0 && isTogether(lines.at(-1), me, Date.now()))
+                          }
                         />
                       ))}
                     <RefusedMessages refusals={{ ...refusals, all: refusals.all.filter(isHere) }} />
@@ -201,8 +250,24 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
             files={files.field}
             {...subjectProps}
             onSend={send}
-            onEarlier={() => undefined}
-          />
+            onEarlier={editEarlier}
+          >
+            {mayStay && subject.editing === null && (
+              <label class="also">
+                <input
+                  type="checkbox"
+                  checked={isToRoom}
+                  onChange={({ currentTarget }) => {
+                    setIsToRoom(currentTarget.checked);
+                    // After a click, Enter must still send the text.
+                    if (currentTarget.closest('.also:hover') !== null && hasKeyboard())
+                      card.current?.querySelector('textarea')?.focus();
+                  }}
+                />
+                {say('alsoSendTo', { room: conversationName(state, conversation.name) })}
+              </label>
+            )}
+          </Composer>
         )}
         {sheet}
       </MessageActionsContext.Provider>
@@ -214,27 +279,47 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
 const asAnswer = (line: ConversationLine, first: number): ConversationLine =>
   line.about === first ? { ...line, about: 0 } : line;
 
+/** Whether replies stay in this thread by default. A reply that is written offline after a reload must not go to the room. */
+function useHasComments(first: number, name: string, state: ChatState): boolean {
+  const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
+  const mayStay = stored ?? hasComments(state, name);
+  useEffect(() => {
+    if (threadEntry().thread === first) history.replaceState({ thread: first, hasComments: mayStay }, '');
+  }, [mayStay]);
+  return mayStay;
+}
+
 /** Loads a thread from the cluster, page by page. Until then, returns its first message if that is loaded. */
 function useThread(
   first: number,
   conversation: Conversation,
-  { link }: ChatState,
+  state: ChatState,
   session: ChatSession,
-): readonly ConversationLine[] {
-  const [known, setKnown] = useState(() => linesOf(conversation).filter(({ id }) => id === first));
-  const isConnected = link.kind === 'connected';
+): { readonly known: readonly ConversationLine[]; readonly isLoaded: boolean } {
+  const [loaded, setLoaded] = useState(() => [knownLine(state, conversation.name, first) ?? []].flat());
+  const [isLoaded, setIsLoaded] = useState(false);
+  const isConnected = state.link.kind === 'connected';
   useEffect(() => {
     if (!isConnected) return undefined;
     let isWanted = true;
     const load = async (): Promise<void> => {
       const lines: ConversationLine[] = [];
+      const track = (page: readonly ConversationLine[]): void => {
+        const tracked = page.map((line) => [line.id, line] as const);
+        session.state.change((now) => ({ ...now, quoted: new Map([...now.quoted, ...tracked]) }));
+        lines.push(...page);
+        setLoaded([...lines]);
+      };
       for (let after: string | undefined = ''; after !== undefined;) {
         const reply = await session.ask(`thread|${first}${after}`);
         if (reply.code !== 'ok' || !isWanted) return;
-        lines.push(...reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
-        setKnown([...lines]);
+        track(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
         after = /^more(\|\d+)/.exec(reply.text)?.[1];
       }
+      const further = lines[0] === undefined ? [] : await loadFurtherFiles(session, lines[0]);
+      if (!isWanted) return;
+      track(further);
+      setIsLoaded(true);
     };
     void load();
     return () => {
@@ -242,5 +327,10 @@ function useThread(
     };
     // Reloads after a reconnection or a gap, because lines may have been missed.
   }, [first, session, isConnected, conversation.gaps]);
-  return known;
+  // Edits and deletions reach the copies in `quoted`, even if the room has not loaded these lines.
+  const known = useMemo(
+    () => loaded.flatMap((line) => (state.quoted.has(line.id) ? (state.quoted.get(line.id) ?? []) : line)),
+    [loaded, state.quoted],
+  );
+  return { known, isLoaded };
 }

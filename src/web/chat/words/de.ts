@@ -74,6 +74,7 @@ export const de: Pick<Language, 'rest'> = {
     closeAnswers: 'Antworten schließen',
     toPerson: 'an {name}',
     yourAnswer: 'Deine Antwort',
+    alsoSendTo: 'Auch an {room} senden',
     // Activity
     activity: 'Aktivität',
     activityAbout: 'Erwähnungen und Antworten in deinen Threads',

@@ -77,6 +77,7 @@ export const rest = {
   closeAnswers: 'Close the replies',
   toPerson: 'to {name}',
   yourAnswer: 'Your reply',
+  alsoSendTo: 'Also send to {room}',
   // Activity
   activity: 'Activity',
   activityAbout: 'Mentions, and replies in your threads',

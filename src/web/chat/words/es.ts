@@ -74,6 +74,7 @@ export const es: Pick<Language, 'rest'> = {
     closeAnswers: 'Cerrar las respuestas',
     toPerson: 'a {name}',
     yourAnswer: 'Tu respuesta',
+    alsoSendTo: 'Enviar también a {room}',
     // Activity
     activity: 'Actividad',
     activityAbout: 'Menciones y respuestas en tus hilos',

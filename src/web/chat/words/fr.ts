@@ -74,6 +74,7 @@ export const fr: Pick<Language, 'rest'> = {
     closeAnswers: 'Fermer les réponses',
     toPerson: 'à {name}',
     yourAnswer: 'Votre réponse',
+    alsoSendTo: 'Envoyer aussi dans {room}',
     // Activity
     activity: 'Activité',
     activityAbout: 'Mentions et réponses dans vos fils',

@@ -140,6 +140,7 @@ export const de: Language['first'] = {
   edited: 'bearbeitet',
   hiddenMessage: 'Eine Nachricht, die du nicht sehen kannst',
   inReplyTo: 'Antwort an',
+  loadMore: 'Weitere Nachrichten laden',
   more: 'Mehr',
   new: 'Neu',
   others: { one: '1 weitere Person', other: '{n} weitere' },

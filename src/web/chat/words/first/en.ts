@@ -140,6 +140,7 @@ export const first = {
   edited: 'edited',
   hiddenMessage: 'A message that you cannot see',
   inReplyTo: 'In reply to',
+  loadMore: 'Load more messages',
   more: 'More',
   new: 'New',
   others: { one: '1 other', other: '{n} others' },

@@ -140,6 +140,7 @@ export const es: Language['first'] = {
   edited: 'editado',
   hiddenMessage: 'Un mensaje que no puedes ver',
   inReplyTo: 'En respuesta a',
+  loadMore: 'Cargar más mensajes',
   more: 'Más',
   new: 'Nuevo',
   others: { one: '{n} persona más', other: '{n} personas más' },

@@ -140,6 +140,7 @@ export const fr: Language['first'] = {
   edited: 'modifié',
   hiddenMessage: 'Un message que vous ne pouvez pas voir',
   inReplyTo: 'En réponse à',
+  loadMore: 'Charger plus de messages',
   more: 'Plus',
   new: 'Nouveau',
   others: { one: '{n} autre', other: '{n} autres' },

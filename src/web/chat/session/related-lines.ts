@@ -1,0 +1,45 @@
+/* Operations that span several lines: a thread, or a message with several files. */
+
+import type { ConversationLine } from '../../../client/server-line.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { knownLine } from '../model/conversation.ts';
+import { furtherFiles } from '../model/forward.ts';
+import type { AnnotationLoader } from './annotation-loader.ts';
+import type { ChatSession, Outcome } from './chat-session.ts';
+import type { Store } from './store.ts';
+
+/** The most requests for following a chain of replies. */
+const MAX_REQUESTS = 100;
+
+/** The first message of a line's thread that the account can see. */
+export async function firstOf(
+  { state, annotations }: { readonly state: Store<ChatState>; readonly annotations: AnnotationLoader },
+  line: ConversationLine,
+): Promise<ConversationLine> {
+  let first = line;
+  for (let requests = 0; first.about > 0 && requests < MAX_REQUESTS;) {
+    const known = knownLine(state.value, first.conversation, first.about);
+    if (known === undefined) requests += 1;
+    const above = known ?? (await annotations.find(first.about));
+    if (above === null) break;
+    first = above;
+  }
+  return first;
+}
+
+/** Loads the lines with the other files of a message. They are not replies, so the cluster does not list them with its thread. */
+export async function loadFurtherFiles(
+  session: ChatSession,
+  line: ConversationLine,
+): Promise<readonly ConversationLine[]> {
+  if (!session.state.value.hasVersion6 || line.file === undefined || line.about > 0) return [];
+  const next = await session.annotations.find(line.id + 1);
+  return next?.isContinued === true ? [next, ...(await loadFurtherFiles(session, next))] : [];
+}
+
+/** Deletes a message with all its files. The first line goes last, so that the others never appear as a message of their own. */
+export async function deleteMessage(session: ChatSession, line: ConversationLine): Promise<Outcome> {
+  const lines = [line, ...furtherFiles(session.state.value, line)].toReversed();
+  const outcomes = await Promise.all(lines.map(({ id }) => session.command(`delete|${id}`)));
+  return outcomes.find(({ kind }) => kind === 'refused') ?? { kind: 'done' };
+}

@@ -1,0 +1,47 @@
+import { useCallback, useEffect, useState } from 'preact/hooks';
+
+/** Why a thread was opened, if not just for reading. */
+export interface ThreadPurpose {
+  /** The ID of the reply to scroll to. */
+  readonly sought?: number;
+  /** The user wants to reply, so the field takes the focus on a phone, too. */
+  readonly isToWrite?: true;
+}
+
+interface OpenThread {
+  /** The ID of its first message; 0: none is open. */
+  readonly first: number;
+  readonly purpose: ThreadPurpose;
+  readonly open: (first: number, purpose?: ThreadPurpose) => void;
+  readonly close: () => void;
+}
+
+/** The state of an entry in the browser's history that shows a thread. */
+export interface ThreadEntry {
+  readonly thread?: number;
+  /** Whether its replies stay in the thread. After a reload, the page cannot know that until it is connected. */
+  readonly hasComments?: boolean;
+}
+
+export const threadEntry = (): ThreadEntry => (history.state as ThreadEntry | null) ?? {};
+
+const threadHere = (): Pick<OpenThread, 'first' | 'purpose'> => ({
+  first: threadEntry().thread ?? 0,
+  purpose: {},
+});
+
+/** The thread that is open beside the conversation. It has its own entry in the browser's history, so that a phone's back button closes it. */
+export function useOpenThread(): OpenThread {
+  const [thread, setThread] = useState(threadHere);
+  useEffect(() => {
+    const look = (): void => setThread(threadHere());
+    addEventListener('popstate', look);
+    return () => removeEventListener('popstate', look);
+  }, []);
+  const open = useCallback((first: number, purpose: ThreadPurpose = {}): void => {
+    if (threadHere().first > 0) history.replaceState({ ...threadEntry(), thread: first }, '');
+    else history.pushState({ thread: first }, '');
+    setThread({ first, purpose });
+  }, []);
+  return { ...thread, open, close: () => history.back() };
+}
