@@ -121,7 +121,7 @@ describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles
     expect(shown).toMatchObject({ size: [320, 320], isBlue: true });
     const stored = Buffer.from(await (await fetch(shown.address)).arrayBuffer());
     expect([stored.includes(LATITUDE), stored.includes('Exif')]).toEqual([false, false]);
-    await button(dora, 'Remove picture').click();
+    await page.getByRole('button', { name: /^Remove.*your picture$/ }).click();
     await avatar.locator('img').waitFor({ state: 'detached' });
     expect(await avatar.textContent()).toBe('D');
     expect([...dora.problems, ...emil.problems]).toEqual([]);
@@ -142,7 +142,7 @@ describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles
       return /until (\S+Z)/.exec((await ben.askAll('people|@fay')).join())?.[1];
     };
     await fay.page.getByLabel('Status', { exact: true }).fill('At lunch');
-    await fay.page.getByLabel('Clear it').selectOption('In 30 minutes');
+    await fay.page.getByLabel('Clear status').selectOption('In 30 minutes');
     const end = await save();
     expect(end).toBeDefined();
     await fay.page.keyboard.press('Escape');
@@ -210,7 +210,7 @@ describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles
     await page.locator('[data-talk="#Buro-2"]').waitFor();
     await jan.settings('You');
     await page.getByLabel('Status', { exact: true }).fill('At lunch');
-    expect(await page.getByRole('dialog').innerText()).not.toMatch(/picture|Clear it/);
+    expect(await page.getByRole('dialog').innerText()).not.toMatch(/picture|Clear status/);
     await page.getByRole('tab', { name: 'Notifications' }).click();
     await button(jan, 'Until morning').waitFor();
     expect(await page.getByRole('dialog').innerText()).not.toContain('Quiet hours');

@@ -67,16 +67,19 @@ export function PictureSettings({ state, session }: PictureSettingsProps): JSX.E
   return (
     <div class="stack own-picture" ref={element} tabIndex={-1}>
       {chosen === null ? (
-        <div class="buttons portrait">
+        <div class="portrait">
           <Avatar name={me} shown={shownName(state.people, me)} />
-          <Button disabled={isBusy} onClick={() => input.current?.click()}>
-            {say(hasPicture ? 'changePicture' : 'addPicture')}
-          </Button>
-          {hasPicture && (
-            <Button disabled={isBusy} onClick={() => void save(null)}>
-              {say('removePicture')}
+          <div class="buttons">
+            <Button disabled={isBusy} onClick={() => input.current?.click()}>
+              {say(hasPicture ? 'changePicture' : 'addPicture')}
             </Button>
-          )}
+            {hasPicture && (
+              <Button disabled={isBusy} onClick={() => void save(null)}>
+                {say('remove')}
+                <span class="for-readers">: {say('yourPicture')}</span>
+              </Button>
+            )}
+          </div>
         </div>
       ) : (
         <Cropper
