@@ -198,7 +198,8 @@ function useUnreadBadge({ calls, others }: UnreadTotals): void {
 /** The current route. It is kept in the page's address, so that a phone's back button leads to the list. Changes whenever a link is followed. */
 function useRoute(): Route {
   const [place, setPlace] = useState(() => parseRoute(location.hash));
-  useEffect(() => {
+  // A layout effect, because a link that is followed just after the first render would be missed.
+  useLayoutEffect(() => {
     const look = (): void => setPlace(parseRoute(location.hash));
     addEventListener('hashchange', look);
     return () => removeEventListener('hashchange', look);
