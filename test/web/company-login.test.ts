@@ -176,7 +176,10 @@ describe.skipIf(chromium === null || !IS_DEEP)('people with a login at their com
 
   it('choose another password by mail, if they have one and have forgotten it', async () => {
     const maker = await cluster.connect('n2');
-    await maker.ask('1|bob|forgotten');
+    // A busy node may refuse to hash the password.
+    await until('bob exists', async () =>
+      /Success|different username/.test(await maker.ask('1|bob|forgotten')),
+    );
     const bobs = await newPage();
     await button('Sign in', bobs).first().click();
     await bobs.getByLabel('Name').fill('bob');

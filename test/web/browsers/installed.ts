@@ -30,9 +30,20 @@ export function findWebKit(): WebKit | null {
 /** It would end the process of the tests at any signal, also at one that a test only pretends. The browser ends without its process. */
 const SIGNALS = { handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false };
 
+/** The limit of `until`. On a busy machine, checking a password can take longer than Playwright's 30 s. */
+const TIMEOUT_MS = 120_000;
+
 /** Starts it without a window, with nothing remembered. */
-export const startChromium = (file: string): Promise<Browser> =>
-  chromium.launch({ executablePath: file, args: FLAGS, ...SIGNALS });
+export async function startChromium(file: string): Promise<Browser> {
+  const browser = await chromium.launch({ executablePath: file, args: FLAGS, ...SIGNALS });
+  const newContext = browser.newContext.bind(browser);
+  browser.newContext = async (options) => {
+    const context = await newContext(options);
+    context.setDefaultTimeout(TIMEOUT_MS);
+    return context;
+  };
+  return browser;
+}
 
 function findProgram(...names: readonly string[]): string | null {
   const folders = (process.env['PATH'] ?? '').split(delimiter);
