@@ -146,6 +146,7 @@ describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles
     const end = await save();
     expect(end).toBeDefined();
     await fay.page.keyboard.press('Escape');
+    await fay.page.locator('dialog').waitFor({ state: 'detached' });
     await fay.settings('You');
     await fay.page.getByLabel('Status', { exact: true }).fill('At dinner');
     expect(await save()).toBe(end);
@@ -221,7 +222,10 @@ describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles
     const kim = await come('kim');
     await conclave('people', 'registration', 'invited');
     await conclave('settings', 'invitationsPerUser=1');
-    await kim.page.reload();
+    await until('the page offers invitations', async () => {
+      await kim.page.reload();
+      return (await kim.page.locator('meta[name="conclave-invitations"]').count()) > 0;
+    });
     await button(kim, 'All people').click();
     await button(kim, 'Invite a colleague').click();
     const link = await kim.page.getByLabel(/^This link works once/).inputValue();
