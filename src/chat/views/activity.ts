@@ -216,7 +216,7 @@ export function* withCommentMentions(
 ): Generator<Pause, ChatSummary> {
   const { notifications, unread, last } = chat;
   const { readUpTo, opened } = activityMarksOf(state, account);
-  const read = readUpTo > chat.readUpTo ? readUpTo : chat.readUpTo;
+  const read = readUpTo !== 0 && readUpTo > chat.readUpTo ? readUpTo : chat.readUpTo;
   if (state.rules < VERSION_WITH_COMMENTS || notifications === null || last <= read) return chat;
   const isNew = ({ id, flags }: Line): boolean => flags === FLAG.thread && !opened.includes(id);
   const comments = yield* unreadMentions(state, caches, account, room, { ...chat, readUpTo: read }, isNew);
