@@ -6,6 +6,7 @@ export const rooms = question('rooms', {
   since: 2,
   help: { besides: 'create|#room' },
   terminal: { typed: '/rooms', line: 'rooms', help: 'list the rooms that you can join', page: 'rooms' },
-  answer: ({ views, account, reader }) =>
-    listed(views.rooms(account), '', (it) => roomLine(it, reader), 'room'),
+  *answer({ views, account, reader }) {
+    return listed(yield* views.roomsInSteps(account), '', (it) => roomLine(it, reader), 'room');
+  },
 });

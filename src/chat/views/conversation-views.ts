@@ -55,6 +55,7 @@ import {
   roomCountFor,
   roomsFor,
   roomNamesOf,
+  roomsInSteps,
   shareRoom,
   storedEmoji,
 } from './room-views.ts';
@@ -212,6 +213,11 @@ export class ConversationViews {
   /** Open rooms, and rooms that the account is in or invited to, sorted by name. */
   rooms(account: AccountIndex): readonly RoomSummary[] {
     return roomsFor(this.#state, account);
+  }
+
+  /** Like `rooms`, but yields about every millisecond. */
+  roomsInSteps(account: AccountIndex): Generator<undefined, readonly RoomSummary[]> {
+    return roomsInSteps(this.#state, account);
   }
 
   roomCount(account: AccountIndex): number {

@@ -30,8 +30,23 @@ import { seen, seesText, viewerIn, viewerOf, type LastEdits, type Viewer } from 
 
 /** Open rooms, and rooms that the account is in or invited to. */
 export function roomsFor(state: ChatState, account: AccountIndex): readonly RoomSummary[] {
+  const steps = roomsInSteps(state, account);
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done === true) return value;
+  }
+}
+
+const ROOMS_PER_TURN = 500;
+
+/** Like `roomsFor`, but yields about every millisecond. */
+export function* roomsInSteps(
+  state: ChatState,
+  account: AccountIndex,
+): Generator<undefined, readonly RoomSummary[]> {
   const rooms: RoomSummary[] = [];
-  for (const index of state.conversations.roomIndexes()) {
+  for (const [at, index] of [...state.conversations.roomIndexes()].entries()) {
+    if (at % ROOMS_PER_TURN === ROOMS_PER_TURN - 1) yield;
     const room = state.conversations.table.get(index);
     if (room?.kind !== 'room') continue;
     const summary = summaryFor(state, room, account);
@@ -63,7 +78,8 @@ export function roomNamesOf({ conversations }: ChatState, account: AccountIndex)
 /** One room by name. Null if it does not exist or is hidden from the account. */
 export function roomFor(state: ChatState, account: AccountIndex, name: string): RoomSummary | null {
   const room = roomNamed(state, name);
-  return room === null ? null : summaryFor(state, room, account);
+  const summary = room === null ? null : summaryFor(state, room, account);
+  return summary === null ? null : { ...summary, talk: summary.talk };
 }
 
 export function ownerOf(state: ChatState, account: AccountIndex, name: string): string | null {
@@ -84,7 +100,7 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
   if (role === 'none' && entry === 'invited') return null;
   const speaks = memberOf(room, account)?.speaks ?? false;
   const rank = rankIn(room, account);
-  return {
+  const summary = {
     name,
     displayName: room.displayName === '' ? undefined : room.displayName,
     invitedBy: inviterOf(state, room.places.get(account)),
@@ -97,11 +113,24 @@ function summaryFor(state: ChatState, room: Readonly<Room>, account: AccountInde
     writes,
     topics,
     speaks,
-    // A getter, because this is most of the cost of a long list, and the list's lines are written in batches.
-    get talk() {
-      return participantsIn(state, room, account);
-    },
   };
+  return Object.assign(new WithParticipants(state, room, account), summary);
+}
+
+/**
+ * Computes `talk` on demand, because it is most of the cost of a long list, whose lines are written in batches. A getter in an object literal would
+ * make each summary several times slower to create.
+ */
+class WithParticipants {
+  readonly #given: Parameters<typeof participantsIn>;
+
+  constructor(...given: Parameters<typeof participantsIn>) {
+    this.#given = given;
+  }
+
+  get talk(): readonly string[] | null {
+    return participantsIn(...this.#given);
+  }
 }
 
 const inviterOf = ({ accounts }: ChatState, place: Place | undefined): string | undefined =>

@@ -54,6 +54,8 @@ interface Job {
   readonly connection: Connection;
   readonly item: PendingRequest;
   readonly pieces: Pieces;
+  /** Set while the rest of the answer is being buffered for a slow reader. */
+  readonly buffering?: Generator<undefined, Pieces>;
 }
 
 /** A request for the names that match a pattern. */
@@ -154,6 +156,7 @@ export class Answers {
       if (!item.isSettled) item.progress = { kind: 'written' };
       return 'over';
     }
+    if (job.buffering !== undefined) return this.#buffer(job, job.buffering);
     const { value, done } = pieces.next();
     if (typeof value !== 'string') {
       item.answer(value);
@@ -176,7 +179,17 @@ export class Answers {
     if (value === '' || !this.#isFull(connection)) return 'more';
     // Only a question's remaining answer is buffered. Lists and mailboxes read the rest from the state when they resume.
     const isKept = item.request.kind === 'question' && connection.answerCharacters === 0;
-    this.#heldBack.set(connection, isKept ? { ...job, pieces: bufferRest(connection, pieces) } : job);
+    if (isKept) this.#enqueue({ ...job, buffering: bufferRest(connection, pieces) });
+    else this.#heldBack.set(connection, job);
+    return 'held-back';
+  }
+
+  /** Buffers one more piece. After the last one, the job waits until the socket has space. */
+  #buffer({ connection, item }: Job, buffering: Generator<undefined, Pieces>): 'more' | 'held-back' {
+    const next = buffering.next();
+    if (next.done !== true) return 'more';
+    this.#heldBack.set(connection, { connection, item, pieces: next.value });
+    this.roomAgain(connection);
     return 'held-back';
   }
 
@@ -329,11 +342,15 @@ export class Answers {
   }
 }
 
-/** Buffers the rest of an answer as text, which counts towards the connection's memory. */
-function bufferRest(connection: Connection, pieces: Pieces): Pieces {
+/** Buffers the rest of an answer as text, which counts towards the connection's memory. Yields after each piece. */
+function* bufferRest(connection: Connection, pieces: Pieces): Generator<undefined, Pieces> {
   let text = '';
   let next = pieces.next();
-  for (; next.done !== true; next = pieces.next()) text += next.value;
+  for (; next.done !== true; next = pieces.next()) {
+    text += next.value;
+    connection.answerCharacters = text.length;
+    yield;
+  }
   if (typeof next.value === 'string') text += next.value;
   connection.answerCharacters = text.length;
   return piecesOfText(connection, text);
