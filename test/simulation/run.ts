@@ -51,6 +51,7 @@ export function run(plan: Plan, listener: Listener | null = null): Outcome {
       lost: world.hosts.filter(({ health }) => health.lost !== null || health.isElsewhere).length,
       ...checker.census.counts,
       ...(plan.outside === true ? checker.reference.promises.counts : {}),
+      ...checker.reference.version6.counts,
     },
   };
 }

@@ -49,3 +49,19 @@ describe('a simulated cluster that is upgraded to rooms, history and devices', (
     },
   );
 });
+
+describe('a simulated cluster under version 6 of the rules', () => {
+  const FEATURES =
+    'comment files activity-read mute picture remove-picture invitation display found-as until hours settings revoke-imported';
+
+  it.runIf(IS_DEEP)('uses every feature in runs in which nodes also load snapshots', () => {
+    const missing = new Set(FEATURES.split(' '));
+    for (let seed = 1; seed <= 60 && missing.size > 0; seed += 1) {
+      const outcome = run(drawPlan(seed, { nodes: null, steps: STEPS, budget: 'within', theme: 'rooms' }));
+      expect(outcome.failure, failureReport(outcome, 40)).toBeNull();
+      if (outcome.counts['installed'] !== 0)
+        for (const feature of Object.keys(outcome.counts)) missing.delete(feature);
+    }
+    expect([...missing]).toEqual([]);
+  });
+});

@@ -90,8 +90,7 @@ export class Judged {
           .sort(),
       );
       const rooms = roomsFor(state, talk, index);
-      // The model does not record who sent an invitation. version-6/rooms.test.ts checks that.
-      expect(views.rooms(account).map((room) => ({ ...room, invitedBy: undefined }))).toEqual(
+      expect(views.rooms(account).map((room) => ({ ...room, talk: room.talk }))).toEqual(
         rooms.toSorted(byName),
       );
       for (const room of talk.rooms) {

@@ -55,7 +55,8 @@ export class Typed extends PeopleByName {
   }
 
   room(name: string, room: string) {
-    return this.views.rooms(this.account(name)).find((it) => it.name === room);
+    const found = this.views.rooms(this.account(name)).find((it) => it.name === room);
+    return found && { ...found, talk: found.talk };
   }
 
   ownerOf(room: string, asked: string): string | undefined {

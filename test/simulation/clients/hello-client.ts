@@ -21,10 +21,13 @@ import {
   deviceLine,
   everydayLine,
   HOOK_CODES,
+  invitedLine,
   loginLine,
   movedLine,
   orderLine,
   peopleLine,
+  personalLine,
+  version6Line,
   wildLine,
 } from './workload.ts';
 
@@ -39,6 +42,7 @@ export class HelloClient {
   readonly #number: number;
   readonly #stream: Stream;
   readonly #elsewhere: Stream;
+  readonly #version6: Stream;
   #machine: ClientMachine | null = null;
   #saved: SavedState | null = null;
   #socket: { readonly attempt: number; readonly socket: ClientSocket } | null = null;
@@ -61,6 +65,7 @@ export class HelloClient {
     this.who = `${kind}-${number}`;
     this.#stream = world.dice.of('client', number);
     this.#elsewhere = world.dice.of('client', number, 'elsewhere');
+    this.#version6 = world.dice.of('client', number, 'version-6');
   }
 
   get unanswered(): number {
@@ -149,6 +154,8 @@ export class HelloClient {
       this.#elsewhere.chance(0.1)
     )
       return this.#ask(movedLine(this.#elsewhere, texts), null);
+    if (this.kind !== 'certain' && this.#world.knowsVersion6 && this.#version6.chance(0.2))
+      return this.#ask(this.#version6Line(), null);
     const line =
       this.kind === 'device'
         ? this.#world.knowsOrder && this.#stream.chance(0.3)
@@ -164,6 +171,12 @@ export class HelloClient {
               ? peopleLine(this.#stream)
               : wildLine(this.#stream, certain, texts);
     this.#ask(line, this.#stream.chance(0.1) ? this.#nowMs + this.#stream.between(50, 800) : null);
+  }
+
+  #version6Line(): string {
+    const stream = this.#version6;
+    if (this.kind === 'device') return version6Line(stream, this.#world.texts, this.#own, this.#seen);
+    return stream.chance(0.2) ? invitedLine(stream) : personalLine(stream);
   }
 
   #ask(line: string, deadlineMs: number | null): void {
@@ -314,7 +327,7 @@ export class HelloClient {
     }
     const answer: Answer = {
       code,
-      lines: /^(3|reply|comment|answer|file)\|/.test(line) ? [text] : [...lines, text],
+      lines: /^(3|reply|comment|answer|files?)\|/.test(line) ? [text] : [...lines, text],
     };
     this.#world.clientOracle.told(invocation, answer, executed);
   }

@@ -210,6 +210,54 @@ export function movedLine(stream: Stream, texts: Texts): string {
   ]);
 }
 
+/** The IDs of uploaded pictures start with this. */
+export const PICTURE = 'ffff';
+/** Few, so that users and messages compete for them. */
+const somePicture = (stream: Stream): string => PICTURE.padEnd(31, '0') + stream.below(8);
+const USER_CODES = ['AnInvitationOfAUser', 'AnotherInvitationOfAUser'];
+
+/** What any account does from version 6 of the rules on. Wild accounts are also banned and deleted meanwhile. */
+export function personalLine(stream: Stream): string {
+  const luck = stream.next();
+  if (luck < 0.3)
+    return `picture|${stream.chance(0.85) ? somePicture(stream) : stream.pick(['', newFile(stream)])}`;
+  if (luck < 0.5) return `invitation|${stream.pick(USER_CODES)}`;
+  if (luck < 0.75) return `activity-read|${stream.between(1, 60)}${stream.pick(['', '', '|only'])}`;
+  if (luck < 0.87) return `profile|until|${stream.pick(['2026-12-21T18:00Z', ''])}`;
+  return `profile|hours|${stream.pick(['22:00-07:00 Europe/Berlin', ''])}`;
+}
+
+/** Signs up with the invitation of a user. */
+export const invitedLine = (stream: Stream): string =>
+  `register|${stream.pick(USER_CODES)}|${wildAccount(stream)}|right`;
+
+/** What devices do from version 6 of the rules on. `own` and `seen` are as for `everydayLine`. */
+export function version6Line(
+  stream: Stream,
+  texts: Texts,
+  own: readonly number[],
+  seen: readonly number[],
+): string {
+  const room = stream.pick(['#hall', '#den', '#hall', '#den', '#Höhle']);
+  const line = seen.length === 0 ? 'none' : stream.pick(seen.slice(-8));
+  const mine = own.length === 0 ? 'none' : stream.pick(own);
+  const luck = stream.next();
+  if (luck < 0.3) {
+    const to = stream.pick([room, deviceAccount(stream.below(2)), `reply=${mine}`, `comment=${mine}`]);
+    const ids = Array.from({ length: stream.between(1, 4) }, () =>
+      (stream.chance(0.1) ? somePicture : newFile)(stream),
+    );
+    return `files|${to}|${[...ids, ...(stream.chance(0.1) ? ids : [])].join()}|${texts.next()}`;
+  }
+  if (luck < 0.4) return `comment|${line}|${texts.next()}`;
+  if (luck < 0.5) return `mute|${line}|${stream.pick(['yes', 'yes', 'no'])}`;
+  // `Hall` collides with the name of a room, and `Dén` gets the name `#den` unless that is taken.
+  if (luck < 0.65) return `room|${room}|display|${stream.pick(['Höhle', 'Höhle', 'HÖHLE', 'Hall', ''])}`;
+  if (luck < 0.7) return `create|#${stream.pick(['Höhle', 'Dén'])}${stream.pick(['', '|invited'])}`;
+  if (luck < 0.75) return `${stream.pick(['join', 'leave'])}|#${stream.pick(['Höhle', 'Dén'])}`;
+  return personalLine(stream);
+}
+
 /** The ID of one that was uploaded. */
 const newFile = (stream: Stream): string => Buffer.from(stream.bytes(16)).toString('hex');
 

@@ -62,6 +62,8 @@ export class ClientOracle {
     }
     if (line === '2' || line.startsWith('2|')) return this.#read(invocation, lines);
     if (line === 'bye' || code === 'invalid') return;
+    // A node needs the account to look up an upload, so it refuses by itself if the client is logged out.
+    if (line.startsWith('picture|') && code === 'denied') return;
     this.counts.replies += 1;
     if (executed === undefined && this.#wasShutOut(invocation, lines.join('\n'))) return;
     if (executed === undefined)

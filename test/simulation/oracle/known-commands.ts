@@ -15,7 +15,7 @@ const SINCE = {
   ...since(5, ['unread', 'unsay', 'limit-chat', 'talk', 'answer']),
   ...since(5, ['app', 'unapp', 'log-in-app', 'vouch', 'renew-password']),
   ...since(5, ['bring', 'bring-people', 'unbring', 'rest']),
-  ...since(6, ['comment', 'depart', 'revoke-imported']),
+  ...since(6, ['comment', 'files', 'depart', 'revoke-imported']),
 };
 type Known = Extract<CommandBody, { readonly kind: keyof typeof SINCE }>;
 
@@ -45,9 +45,13 @@ export const isOfNode = (body: CommandBody): body is OfNode =>
 
 /** Whether the command, and every word in it, is one of this version of the rules. */
 export const isReadBy = (version: number, body: Known): boolean =>
-  SINCE[body.kind] <= version && (version >= 5 || !isNewer(body)) && (version >= 6 || !isLateImport(body));
+  SINCE[body.kind] <= version && (version >= 5 || !isNewer(body)) && (version >= 6 || !isOfVersion6(body));
 
-const isLateImport = (body: Known): boolean => body.kind === 'bring' && body.isLate === true;
+/** Words and fields of version 6 in older commands. */
+const isOfVersion6 = (body: Known): boolean =>
+  (body.kind === 'bring' && (body.isLate ?? body.displayName ?? body.comments) !== undefined) ||
+  (body.kind === 'found' && body.displayName !== undefined) ||
+  (body.kind === 'room' && body.setting === 'display');
 
 /** Words of version 5 in older commands. */
 const isNewer = (body: Known): boolean =>

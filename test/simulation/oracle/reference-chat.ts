@@ -390,6 +390,7 @@ export class ReferenceChat {
       case 'comment':
       case 'notice':
       case 'file':
+      case 'files':
       case 'pin':
       case 'unpin':
       case 'unread':

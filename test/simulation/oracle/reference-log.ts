@@ -1,4 +1,3 @@
-import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { decodeCommand, decodeGenesis } from '../../../src/chat/command-codec.ts';
 import type { ChatCommand } from '../../../src/chat/commands/index.ts';
@@ -18,7 +17,9 @@ import { BrokenInvariant } from '../invariants/invariant.ts';
 import { ALL_FORMATS, byRulesOf, NEXT_RELEASE, RELEASE_WITH_ROOMS } from '../world/releases.ts';
 import { ReferenceChat } from './reference-chat.ts';
 import { Promises } from './promises.ts';
+import { firstTextOf } from './reference-reply.ts';
 import { sameResult } from './same-result.ts';
+import { Version6Promises } from './version-6-promises.ts';
 
 /** One thing that the committed log makes every replica do, in order. */
 export type Executed =
@@ -90,6 +91,7 @@ export class ReferenceLog {
   behaviour = 1;
   readonly #sessions = new Map<string, RefNodeSession>();
   readonly promises: Promises;
+  readonly version6: Version6Promises;
   readonly #second: 'rooms' | 'made-up';
   readonly #machine: ChatMachine;
 
@@ -98,6 +100,7 @@ export class ReferenceLog {
     this.#second = second;
     this.#machine = new ChatMachine(second === 'rooms' ? RELEASE_WITH_ROOMS : NEXT_RELEASE);
     this.promises = new Promises(this.#machine);
+    this.version6 = new Version6Promises(this.#machine);
   }
 
   take(entry: Entry): void {
@@ -223,6 +226,7 @@ export class ReferenceLog {
     const expected = this.#judge(node, command, clusterTimeMs, said);
     then?.(said);
     if (this.chat !== null) this.promises.look(this.chat.state);
+    if (command !== null && this.behaviour > 5) this.version6.after(command.body, said);
     if (!sameResult(expected, said))
       throw new BrokenInvariant(
         'Results Equal The Reference Model',
@@ -252,12 +256,13 @@ export class ReferenceLog {
       this.byNumber.set(`${client}#${request.number}`, executed);
     if (!isNew) return;
     const isSaid = result.kind === 'sent' || (result.kind === 'done' && SAYING.has(result.deed));
-    if (isSaid && 'text' in body) count(this.sends, plainText(body.text));
+    const text = isSaid ? firstTextOf(body) : undefined;
+    if (text !== undefined) count(this.sends, text);
     if (result.kind === 'created') count(this.creations, result.name);
     const names = this.chat?.state.names ?? [];
     // A webhook brings a bot with it, and the bot goes with the room.
     const areOthers = names.join() !== this.names.at(-1)?.names.join();
-    if (areOthers || result.kind === 'deleted' || result.kind === 'ordered')
+    if (areOthers || result.kind === 'deleted' || result.kind === 'ordered' || body.kind === 'invitation')
       this.names.push({ ordinal, names, ...whoMayEnter(this.#machine, names) });
   }
 

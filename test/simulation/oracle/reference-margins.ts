@@ -24,7 +24,7 @@ export function executeMargins(
   state: ReferenceState,
   talk: ReferenceTalk,
   by: RefAccount,
-  body: Of<'reply' | 'comment' | 'notice' | 'file' | 'pin' | 'unpin' | 'unread' | 'answer'>,
+  body: Of<'reply' | 'comment' | 'notice' | 'file' | 'files' | 'pin' | 'unpin' | 'unread' | 'answer'>,
   said: ChatResult,
 ): ChatResult {
   switch (body.kind) {
@@ -39,6 +39,8 @@ export function executeMargins(
       return isFull(state, talk) ?? notice(state, talk, by, body.to, plainText(body.text));
     case 'file':
       return isFull(state, talk) ?? sendFile(state, talk, by, body, said);
+    case 'files':
+      return isFull(state, talk) ?? sendFiles(state, talk, by, body, said);
     case 'answer':
     case 'comment':
     case 'reply': {
@@ -69,17 +71,20 @@ function reply(
   by: RefAccount,
   { id: about, conversation }: RefLine,
   text: string,
+  more: readonly string[] = [],
 ): ChatResult {
   if (conversation.kind === 'pair') {
     const [other, { name }] = otherSide(conversation, by.index);
     const recipient = state.accounts.get(other);
     return recipient === undefined
       ? { kind: 'no-recipient', to: name }
-      : tell(state, talk, by, recipient, about, text);
+      : tell(state, talk, by, recipient, about, text, more);
   }
   const silence = silenced(conversation, by);
   if (silence !== null) return silence;
   const line = talk.add(conversation, { sender: by.index, from: by.name, kind: 'text', about, text });
+  for (const it of more)
+    talk.add(conversation, { sender: by.index, from: by.name, kind: 'text', about, text: it });
   return done('replied', conversation.name, line.id, line.wallTimeMs);
 }
 
@@ -123,4 +128,32 @@ function sendFile(
   return recipient === undefined
     ? { kind: 'no-recipient', to }
     : tell(state, talk, by, recipient, 0, plainText(text));
+}
+
+/** One line for each file, or none at all. The machine decides whether there is space for the files. */
+function sendFiles(
+  state: ReferenceState,
+  talk: ReferenceTalk,
+  by: RefAccount,
+  { target, parts }: Of<'files'>,
+  said: ChatResult,
+): ChatResult {
+  if (said.kind === 'refused' && said.why.includes('file')) return said;
+  const [text = '', ...more] = parts.map((it) => plainText(it.text));
+  if (target.kind !== 'conversation') {
+    const line = messageFor(talk, by.index, target.message);
+    return line === null
+      ? refused('no-message', `${target.message}`)
+      : reply(state, talk, by, line, text, more);
+  }
+  const { to } = target;
+  if (to.startsWith('#')) {
+    const result = sayInRoom(talk, by, to, text);
+    if (result.kind === 'done') for (const it of more) sayInRoom(talk, by, to, it);
+    return result;
+  }
+  const recipient = state.accountCalled(to);
+  return recipient === undefined
+    ? { kind: 'no-recipient', to }
+    : tell(state, talk, by, recipient, 0, text, more);
 }

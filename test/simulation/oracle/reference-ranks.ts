@@ -29,7 +29,7 @@ export function discreetly(
 ): ChatResult {
   if (account === null || result.kind !== 'refused' || !/^not-(a-member|invited)$/.test(result.why))
     return result;
-  const fields = body as Record<string, string | undefined>;
+  const fields = ('target' in body ? body.target : body) as Record<string, string | undefined>;
   const name = fields['room'] ?? fields['to'] ?? fields['conversation'];
   const room = name === undefined ? undefined : talk.roomCalled(name);
   if (name === undefined || room?.entry === 'open' || room?.places.has(account) === true) return result;
@@ -82,7 +82,17 @@ function change(talk: ReferenceTalk, room: RefRoom, by: RefAccount, { setting, t
     if (before === to) return done('renamed', to, '', null);
     if (before.toLowerCase() !== to.toLowerCase()) room.formerName = before;
     room.name = to;
+    room.displayName = '';
     return tell('renamed', `renamed ${before} to ${to}`);
+  }
+  if (setting === 'display') {
+    const other = to === '' ? undefined : talk.roomCalled(`#${to}`);
+    if (other !== undefined && other !== room) return refused('room-taken', `#${to}`);
+    const words =
+      to === '' ? 'removed the display name of the room' : `set the display name of the room to ${to}`;
+    const line = room.displayName === to ? null : say(talk, room, by, 'room', words);
+    room.displayName = to;
+    return done(to === '' ? 'display-cleared' : 'display-set', room.name, to, line);
   }
   if (setting === 'entry') {
     const isOpen = to === 'open';

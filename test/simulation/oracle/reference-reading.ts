@@ -212,6 +212,8 @@ export function roomsFor(
       const members = [...it.places.values()].filter(({ kind }) => kind === 'member').length;
       return {
         name,
+        displayName: it.displayName || undefined,
+        invitedBy: place?.kind === 'invited' ? state.accounts.get(place.by ?? 0)?.name : undefined,
         entry,
         shows,
         members,

@@ -8,7 +8,17 @@ export interface ReferenceReply {
 }
 
 /** A file is not named to the one who sends it. */
-const withoutAddress = (text: string): string => text.replace(/ \/files\/\S+$/, ' with a file');
+function textOf(body: ChatCommand['body']): string {
+  const count = body.kind === 'files' ? body.parts.length : 0;
+  const files = count === 0 ? 'a file' : `${count} ${count === 1 ? 'file' : 'files'}`;
+  return (firstTextOf(body) ?? '').replace(/ \/files\/\S+$/, ` with ${files}`);
+}
+
+/** The text of the first line that a command sends. */
+export function firstTextOf(body: ChatCommand['body']): string | undefined {
+  const first = body.kind === 'files' ? body.parts[0] : body;
+  return first !== undefined && 'text' in first ? plainText(first.text) : undefined;
+}
 
 /** The reply to a command as docs/protocol.md has it, without tags and facts. Of the texts of this simulator only: all of them plain. */
 export function referenceReply({ body }: ChatCommand, result: ChatResult): ReferenceReply | null {
@@ -29,7 +39,7 @@ export function referenceReply({ body }: ChatCommand, result: ChatResult): Refer
       return one(
         'ok',
         result.state === 'pushed'
-          ? `Sender ${result.sender} sends a new message ${'text' in body ? withoutAddress(plainText(body.text)) : ''} to ${result.recipient}`
+          ? `Sender ${result.sender} sends a new message ${textOf(body)} to ${result.recipient}`
           : `message from ${result.sender} has been delivered to ${result.recipient}'s mailbox`,
       );
     case 'no-recipient':

@@ -273,8 +273,13 @@ export function found(
   state: ReferenceState,
   talk: ReferenceTalk,
   by: RefAccount,
-  { room: name, entry, shows }: Extract<Asked, { readonly kind: 'found' }>,
+  { room: wanted, entry, shows, displayName = '' }: Extract<Asked, { readonly kind: 'found' }>,
 ): ChatResult {
+  const isShown = displayName !== '';
+  if (isShown && talk.roomCalled(`#${displayName}`) !== undefined)
+    return refused('room-taken', `#${displayName}`);
+  const isNumbered = isShown && talk.roomCalled(wanted) !== undefined;
+  const name = isNumbered ? `${wanted}-${talk.conversations.length + 1}` : wanted;
   if (talk.roomCalled(name) !== undefined) return refused('room-taken', name);
   const limit = talk.limits.rooms;
   if (talk.rooms.filter((it) => it.of === null).length >= limit)
@@ -284,7 +289,8 @@ export function found(
   const owned = state.people?.tooManyRooms(by.index, name) ?? null;
   if (owned !== null) return owned;
   const room = newRoom(talk, { name, entry, shows, owner: by.index, of: null });
-  return done('founded', name, '', enter(talk, room, by));
+  room.displayName = displayName;
+  return done(isShown ? 'founded-as' : 'founded', name, displayName, enter(talk, room, by));
 }
 
 export function newRoom(
@@ -293,7 +299,7 @@ export function newRoom(
 ): RefRoom {
   const common = { kind: 'room', number: talk.conversations.length + 1, standing: 'living' } as const;
   const rights = { opened: 0, topic: '', writes: 'all', topics: 'all' } as const;
-  const room: RefRoom = { ...common, ...rights, ...it, formerName: '', places: new Map() };
+  const room: RefRoom = { ...common, ...rights, ...it, formerName: '', displayName: '', places: new Map() };
   talk.conversations.push(room);
   return room;
 }
@@ -366,7 +372,7 @@ function invite(
   const limit = talk.limits.roomMembers;
   if (place === undefined && room.places.size - membersOf(room).length >= limit)
     return refused('room-full', room.name, limit);
-  room.places.set(person.index, { kind: 'invited' });
+  room.places.set(person.index, { kind: 'invited', ...(talk.departing !== null && { by: by.index }) });
   if (place === 'invited') return done('invited', room.name, person.name, null);
   const pair = talk.pairOf(by.index, person.index) ?? talk.openPair(by.index, person.index);
   const line = { sender: by.index, from: by.name, kind: 'invitation', about: 0, text: room.name };
@@ -456,10 +462,12 @@ function block(
       upTo !== null &&
       (upTo > Math.max(after, talk.forgottenTo) || talk.pins.some((id) => id > after && id <= upTo)),
   );
-  const kept = hiding.slice(-limit);
-  talk.blocks.set(
-    by.index,
-    all.filter((it) => it.upTo === null || kept.includes(it)),
+  const keepsAll = talk.departing !== null;
+  const kept = all.filter(
+    (it) => it.upTo === null || (keepsAll ? hiding : hiding.slice(-limit)).includes(it),
   );
+  if (keepsAll && all.length > before.length && kept.length > 10 * limit)
+    return refused('too-many-blocks', '', 10 * limit);
+  talk.blocks.set(by.index, kept);
   return done(kind === 'block' ? 'blocked' : 'unblocked', person.name, '', null);
 }

@@ -41,6 +41,8 @@ export interface RefRoom extends Common {
   name: string;
   /** What it was called before; empty: nothing else. */
   formerName: string;
+  /** Without `#`; empty: none. */
+  displayName: string;
   entry: 'open' | 'invited';
   shows: 'joining' | 'all';
   /** From which message on newcomers read where it shows all. */
@@ -67,7 +69,9 @@ export type RefPlace =
       /** Where only operators write, this one may, too. */
       speaks: boolean;
     }
-  | { readonly kind: 'invited' | 'barred' | 'banned' };
+  /** `by`: who sent the invitation, from version 6 of the rules on. */
+  | { readonly kind: 'invited'; readonly by?: number }
+  | { readonly kind: 'barred' | 'banned' };
 
 export interface RefBlock {
   readonly who: number;
@@ -79,6 +83,9 @@ export interface RefBlock {
 const AT_ONCE = { looks: 256, drops: 64, dropsAboveItsShare: 4, dropsOfALine: 2 };
 const HOUR_MS = 3_600_000;
 const CLOCK_TOLERANCE_MS = 5_000;
+
+/** Only A to Z have a lower case in names. */
+const folded = (name: string): string => name.replaceAll(/[A-Z]/g, (it) => it.toLowerCase());
 
 export type NewRefLine = Pick<RefLine, 'sender' | 'from' | 'kind' | 'about' | 'text'>;
 
@@ -150,10 +157,15 @@ export class ReferenceTalk {
     return this.#state.messages.length + 1;
   }
 
-  /** By its name, or by what it was called before. */
+  /** By its name, its previous name or its display name. */
   roomCalled(name: string): RefRoom | undefined {
-    const isCalled = (it: string): boolean => it.toLowerCase() === name.toLowerCase();
-    return this.rooms.find((it) => isCalled(it.name) || isCalled(it.formerName));
+    const isCalled = (it: string): boolean => folded(it) === folded(name);
+    return this.rooms.find(
+      (it) =>
+        isCalled(it.name) ||
+        isCalled(it.formerName) ||
+        (it.displayName !== '' && isCalled(`#${it.displayName}`)),
+    );
   }
 
   linesOf(conversation: RefConversation): readonly RefLine[] {

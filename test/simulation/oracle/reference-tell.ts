@@ -38,7 +38,7 @@ function tellCalled(
     : tell(state, talk, sender, recipient, 0, text);
 }
 
-/** `about`: the message that it answers. */
+/** `about`: the message that it answers. `more`: further lines of the same message. */
 export function tell(
   state: ReferenceState,
   talk: ReferenceTalk,
@@ -46,6 +46,7 @@ export function tell(
   recipient: RefAccount,
   about: number,
   text: string,
+  more: readonly string[] = [],
 ): ChatResult {
   const { name, index } = recipient;
   if (talk.hooks.has(index)) return { kind: 'refused', why: 'only-posts', subject: name, limit: 0 };
@@ -58,10 +59,13 @@ export function tell(
   if (full !== null) return full;
   const refusal = state.people?.overShare(sender, recipient) ?? null;
   if (refusal !== null) return refusal;
+  if (recipient.mailbox.length + recipient.outstanding + more.length >= limit)
+    return { kind: 'mailbox-full', recipient: name, limit };
   const pair = talk.pairOf(sender.index, index) ?? talk.openPair(sender.index, index);
   const said = { sender: sender.index, from: sender.name, kind: 'text', about, text };
   const { id, wallTimeMs } = talk.add(pair, said, index);
   deliver(state, recipient, id);
+  for (const it of more) deliver(state, recipient, talk.add(pair, { ...said, text: it }, index).id);
   const reached = isOnline(state, index) ? 'pushed' : 'kept';
   return { kind: 'sent', id, sender: sender.name, recipient: name, wallTimeMs, state: reached };
 }

@@ -79,8 +79,9 @@ export class AccountKeeper {
     if (this.#world.knowsOrder && this.#stream.chance(0.1)) return this.#unsay(host);
     if (this.#world.knowsOrder && this.#stream.chance(0.05)) return this.#limit(host);
     if (this.#world.knowsOrder && this.#stream.chance(0.25)) return this.#bring(host);
-    const order =
-      this.#world.knowsOrder && this.#stream.chance(0.1) ? outsideOrder(this.#stream) : orderOf(this.#stream);
+    const isOfVersion6 = this.#world.knowsVersion6 && this.#stream.chance(0.2);
+    const earlier = this.#world.knowsOrder && this.#stream.chance(0.1) ? outsideOrder : orderOf;
+    const order = (isOfVersion6 ? version6Order : earlier)(this.#stream);
     this.#world.tell({ kind: 'operator', what: `orders at ${host.id}: ${JSON.stringify(order)}` });
     host.act(({ service }) => service.nodeCommands.operate('keeper', order, () => undefined));
   }
@@ -124,6 +125,17 @@ export class AccountKeeper {
         service.nodeCommands.submit(command, () => undefined);
     });
   }
+}
+
+/** Shared settings, including the move from a node's file, and the removal of pictures. */
+function version6Order(stream: Stream): Order {
+  if (stream.chance(0.4))
+    return { kind: 'remove-picture', name: stream.pick([...ACCOUNTS, 'd0', 'd0', 'd1', 'd1']) };
+  const limit = { name: 'invitationsPerUser', value: stream.pick(['1', '2', '2', null]) };
+  return {
+    kind: 'settings',
+    values: [limit, ...(stream.chance(0.2) ? [{ name: 'movedFrom', value: '"n1"' }] : [])],
+  };
 }
 
 /** About the company's provider, and who is known there by which mail address. */

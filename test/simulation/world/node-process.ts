@@ -19,7 +19,7 @@ import {
 } from '../../../src/transport/pipe/pipe-context.ts';
 import { clientKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
-import { accountOfLink } from '../clients/workload.ts';
+import { PICTURE, accountOfLink } from '../clients/workload.ts';
 import type { Stream } from './dice.ts';
 import type { HistoryDisk } from './history-disk.ts';
 import type { Release } from '../../../src/node/release.ts';
@@ -139,6 +139,8 @@ export class NodeProcess {
   }
 }
 
+const PICTURE_INFO = { type: 'image/png', width: 64, height: 64 };
+
 /** What comes from outside: files, and what a company's provider and a mail server bring. Every account of the wild ones is somebody there, and has a link to a new password. */
 const outsideOf = (views: ChatViews): Pick<PipeContext, 'companyLogins' | 'accountMail' | 'files'> => ({
   // All nodes have every file at once: what becomes of their bytes is simulated elsewhere.
@@ -147,7 +149,14 @@ const outsideOf = (views: ChatViews): Pick<PipeContext, 'companyLogins' | 'accou
     makeKey: () => 'key',
     ticketFor: (_account, _bytes, done) => done({ ticket: 'ticket' }),
     secure: (id, account, done) =>
-      done({ ...UNKNOWN_FILE_INFO, id, account, name: 'notes', bytes: 300, checksum: 'f'.repeat(64) }),
+      done({
+        ...(id.startsWith(PICTURE) ? PICTURE_INFO : UNKNOWN_FILE_INFO),
+        id,
+        account,
+        name: 'notes',
+        bytes: 300,
+        checksum: 'f'.repeat(64),
+      }),
   },
   companyLogins: {
     vouched: (ticket) => ({

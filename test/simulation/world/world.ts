@@ -150,6 +150,11 @@ export class World {
     return this.plan.everyday === true && this.checker.reference.behaviour > 4;
   }
 
+  /** Whether comments, pictures, display names and shared settings are in force. */
+  get knowsVersion6(): boolean {
+    return this.plan.everyday === true && this.checker.reference.behaviour > 5;
+  }
+
   /** Those that may run; the others refused to start, or their disks were destroyed. */
   get survivors(): readonly NodeHost[] {
     return this.hosts.filter(({ health }) => health.lost === null);
