@@ -1,5 +1,4 @@
 import { Writable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { PauseNotes } from '../../../bench/pauses/pause-notes.ts';
 import { SPOKEN } from '../../../src/chat/commands/index.ts';
@@ -13,16 +12,9 @@ import { IS_DEEP } from '../../support/random-runs.ts';
 import { RealCluster } from '../../support/real-cluster.ts';
 import { IrcFlooder, PipeFlooder } from './flooder.ts';
 import { AUTHORITY, OUTSIDE_STEPS, OtherServers } from './outside-steps.ts';
-import {
-  HTTP_STEPS,
-  IRC_STEPS,
-  PIPE_STEPS,
-  VERSION_6_STEPS,
-  untilDone,
-  type Attempt,
-  type Step,
-} from './steps.ts';
+import { HTTP_STEPS, IRC_STEPS, PIPE_STEPS, type Attempt, type Step } from './steps.ts';
 import { UNREPEATABLE } from './unrepeatable.ts';
+import { DELETION_STEPS, VERSION_6_STEPS } from './version-6-steps.ts';
 import { ACTORS, ROOMS, TALKS, foundWorstChat, person, times, type Landmarks } from './worst-chat.ts';
 
 /** Processor time of the node's main thread. Unlike the wall clock, it hardly depends on what else the machine does. */
@@ -30,14 +22,13 @@ const LONGEST_TURN_MS = 50;
 /** A garbage collection, the compiler or a busy cache can lengthen any turn. None of them can shorten one, so the best attempt counts. */
 const ATTEMPTS_PER_ACTOR = 3;
 const SLOW_COMMAND = new URL('slow-command.js', import.meta.url);
-const NEXT_NODE = fileURLToPath(new URL('../../../bench/history/next-node.js', import.meta.url));
 /** Devices in #big that are sent whatever happens there. */
 const AUDIENCE = 20;
 const APP_PASSWORD = 'an-app-password-for-irc';
 
 describe('the walk has a step for', () => {
   it('each command and question', () => {
-    expect(Object.keys({ ...PIPE_STEPS, ...VERSION_6_STEPS })).toEqual(
+    expect(Object.keys({ ...PIPE_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS })).toEqual(
       expect.arrayContaining(SPOKEN.flatMap(({ kind, since }) => (since <= NEWEST ? kind : []))),
     );
   });
@@ -52,7 +43,7 @@ describe('the walk has a step for', () => {
       name,
       {},
     ]);
-    const admin = { people: {}, imports: {}, openBackup: {} };
+    const admin = { people: {}, imports: {}, openBackup: {}, sharedSettings: {} };
     const options = {
       ...Object.fromEntries(sources),
       admin,
@@ -62,14 +53,19 @@ describe('the walk has a step for', () => {
     const app = buildHttpApp(options as HttpServerOptions);
     await app.ready();
     const routes = routesOf(app).flatMap(({ method, url }) => (method === 'HEAD' ? [] : `${method} ${url}`));
-    const walked = Object.keys({ ...HTTP_STEPS, ...VERSION_6_STEPS }).filter((it) => /^[A-Z]+ /.test(it));
+    const walked = Object.keys({ ...HTTP_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS }).filter((it) =>
+      /^[A-Z]+ /.test(it),
+    );
     expect(walked.sort()).toEqual(routes.sort());
   });
 });
 
-describe.runIf(IS_DEEP && process.platform === 'linux')(
-  `no turn takes more than ${LONGEST_TURN_MS} ms`,
-  () => {
+/** The older steps whose cost grows with an account's conversations or blocks. They also run in the largest chat. */
+const GROWING = new Set('hello login chats rooms activity history block unblock profile talk'.split(' '));
+
+describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'] as const)(
+  `in the %s chat, no turn takes more than ${LONGEST_TURN_MS} ms`,
+  (size) => {
     const secret = newSecret();
     const devices: PipeFlooder[] = [];
     const ircClients = new Map<string, IrcFlooder>();
@@ -86,16 +82,12 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
         secret,
         timings: { commandTimeoutMs: 120_000 },
       });
-      landmarks = await foundWorstChat(cluster.config);
+      landmarks = await foundWorstChat(cluster.config, size);
       notes = new PauseNotes();
       servers = await OtherServers.open();
       vi.stubEnv('NODE_EXTRA_CA_CERTS', AUTHORITY);
-      process.env['NODE_OPTIONS'] += ` --import=${SLOW_COMMAND.href}`;
-      await start();
-    });
-
-    async function start(program?: string): Promise<void> {
-      cluster.start('n1', program);
+      vi.stubEnv('NODE_OPTIONS', `${process.env['NODE_OPTIONS'] ?? ''} --import=${SLOW_COMMAND.href}`);
+      cluster.start('n1');
       await cluster.untilReady();
       const { client } = cluster.node('n1');
       for (const name of times(AUDIENCE, (at) => person(400 + at))) {
@@ -103,7 +95,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
         await listener.send(['who|on']);
         lasting.push(listener);
       }
-    }
+    });
 
     afterAll(async () => {
       for (const connection of lasting) connection.close();
@@ -131,9 +123,13 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
       return `${reply.status} `;
     }
 
-    async function post(path: string, type: string, body: string): Promise<string> {
+    async function post(path: string, type: string, body: string | Buffer): Promise<string> {
       const url = `http://${formatAddress(cluster.node('n1').http)}${path}`;
-      const reply = await fetch(url, { method: 'POST', headers: { 'content-type': type }, body });
+      const reply = await fetch(url, {
+        method: 'POST',
+        headers: { 'content-type': type },
+        body: new Blob([Buffer.from(body)]),
+      });
       return `${reply.status} ${await reply.text()}`;
     }
 
@@ -213,6 +209,13 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
       expects: word === 'QUIT' ? /ERROR/ : /label=last/,
     });
 
+    if (size === 'largest') {
+      const growing = Object.entries(PIPE_STEPS).filter(([title]) => GROWING.has(title));
+      const steps = [...Object.entries(VERSION_6_STEPS), ...growing, ...Object.entries(DELETION_STEPS)];
+      it.each(steps)('%s', (title, step) => check(title, step));
+      return;
+    }
+
     const pipeSteps = Object.entries(PIPE_STEPS);
     // These come before any device, which would receive the mail that `collect` is to find.
     it.each(pipeSteps.slice(0, 3))('%s', (kind, step) => check(kind, step, false));
@@ -232,21 +235,6 @@ describe.runIf(IS_DEEP && process.platform === 'linux')(
     it('finds a planted command that takes 60 ms', async () => {
       const planted: Step = { run: (it) => it.connect().send(['planted-slow-command']), expects: /^invalid/ };
       expect(await bestOf('the planted command', planted)).toBeGreaterThan(LONGEST_TURN_MS);
-    });
-
-    // With RELEASED_RULES set, these steps show what they cost before version 6, and fail.
-    describe('under version 6 of the rules', () => {
-      beforeAll(async () => {
-        if (process.env['RELEASED_RULES'] !== undefined) return;
-        for (const connection of lasting.splice(0)) connection.close();
-        devices.length = 0;
-        await untilDone(() => http('POST', '/snapshot', {}));
-        await cluster.kill('n1', 'SIGTERM');
-        await start(NEXT_NODE);
-        await untilDone(() => http('POST', '/upgrade', {}));
-      });
-
-      it.each(Object.entries(VERSION_6_STEPS))('%s', (title, step) => check(title, step));
     });
   },
 );

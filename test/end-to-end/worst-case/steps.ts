@@ -5,7 +5,6 @@ import type { OtherServers } from './outside-steps.ts';
 import {
   EMOJI,
   FIRST_BLOCKED,
-  LONERS,
   MEMBERS,
   VICTIMS,
   hookCode,
@@ -34,7 +33,7 @@ export interface Attempt extends Landmarks {
   /** As anybody. Resolves with the status and a blank. */
   get(path: string, method?: string): Promise<string>;
   /** As anybody, with these bytes. */
-  post(path: string, type: string, body: string): Promise<string>;
+  post(path: string, type: string, body: string | Buffer): Promise<string>;
 }
 
 /** Resolves with the answers. At least one must match `expects`, so that a step cannot decay into a cheap refusal unnoticed. */
@@ -43,9 +42,9 @@ export interface Step {
   readonly expects: RegExp;
 }
 
-const OK = /^ok\|/;
+export const OK = /^ok\|/;
 /** Commands that are sent at once. */
-const MANY = 100;
+export const MANY = 100;
 const FEW = 3;
 
 type Line = (at: number, attempt: Attempt) => string | readonly string[];
@@ -53,26 +52,26 @@ type Line = (at: number, attempt: Attempt) => string | readonly string[];
 const linesOf = (count: number, line: Line, attempt: Attempt): readonly string[] =>
   times(count, (at) => line(at, attempt)).flat();
 
-const device = (count: number, line: Line, expects = OK): Step => ({
+export const device = (count: number, line: Line, expects = OK): Step => ({
   run: (attempt) => attempt.device.send(linesOf(count, line, attempt)),
   expects,
 });
 
 /** On a plain connection that is not logged in. */
-const stranger = (count: number, line: Line, expects = OK): Step => ({
+export const stranger = (count: number, line: Line, expects = OK): Step => ({
   run: (attempt) => attempt.connect().send(linesOf(count, line, attempt)),
   expects,
 });
 
-const code = (): string => randomBytes(18).toString('base64url');
+export const code = (): string => randomBytes(18).toString('base64url');
 const own = (at: number, { own: all, name }: Attempt): number => all.get(name)![at]!;
 /** Different people in each round. */
 const nth = (first: number, at: number, { round }: Attempt): string => person(first + round * MANY + at);
-const victim = (step: number, { round }: Attempt): string => VICTIMS[3 * step + round]!;
+export const victim = (step: number, { round }: Attempt): string => VICTIMS[3 * step + round]!;
 const react = (word: string): Step =>
   device(MANY, (at, { reactedTo }) => times(5, (it) => `${word}|${reactedTo[at]}|${EMOJI[it]}`));
 
-async function upload(attempt: Attempt, bytes: string): Promise<string> {
+export async function upload(attempt: Attempt, bytes: string | Buffer): Promise<string> {
   const [ticket = ''] = await attempt.device.send([`upload|${Buffer.byteLength(bytes)}`]);
   const answer = await attempt.post(
     `${ticket.slice(ticket.indexOf('/files'))}&name=a.txt`,
@@ -204,7 +203,6 @@ export const PIPE_STEPS: Readonly<Record<string, Step>> = {
   ),
   unpush: device(MANY, () => `unpush|https://localhost/${code()}`),
   'push-key': device(FEW, () => 'push-key', /^denied/),
-  'delete the last member': stranger(1, (_, { round }) => `5|${LONERS[round]}123`),
 };
 
 const list = (word: (at: number) => string): string => times(10, word).join();
@@ -258,7 +256,7 @@ export const IRC_STEPS: Readonly<Record<string, readonly string[]>> = {
 const DONE = /^200 /;
 const REFUSED = /^[45]\d\d /;
 
-const request = (ask: (attempt: Attempt) => Promise<string>, expects = DONE, count = 1): Step => ({
+export const request = (ask: (attempt: Attempt) => Promise<string>, expects = DONE, count = 1): Step => ({
   run: (attempt) => Promise.all(times(count, () => ask(attempt))),
   expects,
 });
@@ -266,7 +264,7 @@ const request = (ask: (attempt: Attempt) => Promise<string>, expects = DONE, cou
 const SNAPSHOT_DONE = /^200 |nothing new since/;
 
 /** On a busy machine, the node stops waiting before a snapshot is written. */
-export const untilDone = (ask: () => Promise<string>): Promise<string> =>
+const untilDone = (ask: () => Promise<string>): Promise<string> =>
   until('the request is done', async () => {
     const answer = await ask();
     return SNAPSHOT_DONE.test(answer) && answer;
@@ -283,7 +281,7 @@ const post = (path: string, body: object, expects = DONE): readonly [string, Ste
 ];
 
 /** An order about one of the victims. */
-const order = (verb: string, step: number, body: object = {}): readonly [string, Step] => [
+export const order = (verb: string, step: number, body: object = {}): readonly [string, Step] => [
   `POST /people/:name/${verb}`,
   request((attempt) => attempt.http('POST', `/people/${victim(step, attempt)}/${verb}`, body)),
 ];
@@ -297,7 +295,14 @@ const HOOK_BODIES: readonly (readonly [type: string, body: string])[] = [
   ['text/plain', '\u200b\n'.repeat(60_000)],
 ];
 
-const IMPORTED_LINE = { by: 0, laterMs: 1, answersBeforeMs: 1, kind: 'text', file: null, isPinned: false };
+export const IMPORTED_LINE = {
+  by: 0,
+  laterMs: 1,
+  answersBeforeMs: 1,
+  kind: 'text',
+  file: null,
+  isPinned: false,
+};
 
 /** One step for each route. No address in them leads anywhere: nodes, providers and mail servers are only named in requests that are refused. */
 export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
@@ -443,43 +448,5 @@ export const HTTP_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
   [
     'POST /limits',
     request((attempt) => attempt.http('POST', '/limits', { historyLines: 1_000 / 10 ** attempt.round })),
-  ],
-]);
-
-/** Also measures the turns in which the account leaves its rooms. #big is the last of them. */
-const deleting = (nameOf: (attempt: Attempt) => string, { run, expects }: Step): Step => ({
-  async run(attempt) {
-    const answers = await run(attempt);
-    const name = nameOf(attempt);
-    await until(`${name} has left #big`, async () =>
-      (await attempt.device.lines('history|#big|before|99999999|5')).some(
-        (line) => line.includes(`|${name}|`) && line.includes('|left|'),
-      ),
-    );
-    return answers;
-  },
-  expects,
-});
-
-const quitter = (attempt: Attempt): string => victim(1, attempt);
-/** Another account in each attempt. */
-const expelled = (attempt: Attempt): string => victim([4, 0, 2][Math.floor(attempt.number / 3)]!, attempt);
-
-/** The released rules apply each of these as one command, whose cost no node can divide. So they run under version 6. */
-export const VERSION_6_STEPS: Readonly<Record<string, Step>> = Object.fromEntries([
-  order('clear', 2, { mail: 'sent' }),
-  [
-    'delete',
-    deleting(
-      quitter,
-      stranger(1, (_, attempt) => `5|${quitter(attempt)}123`),
-    ),
-  ],
-  [
-    'DELETE /people/:name',
-    deleting(
-      expelled,
-      request((attempt) => attempt.http('DELETE', `/people/${expelled(attempt)}`)),
-    ),
   ],
 ]);

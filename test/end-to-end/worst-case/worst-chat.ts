@@ -1,6 +1,9 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import { messageId, type MessageId } from '../../../src/chat/ids.ts';
+import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
+import type { Rules } from '../../../src/chat/rules.ts';
+import type { Change } from '../../../src/chat/state/change.ts';
+import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { nodeDataDir, type ClusterConfig } from '../../../src/config/cluster-config.ts';
 import { memberAddresses } from '../../../src/node/members.ts';
 import { THIS_RELEASE } from '../../../src/node/release.ts';
@@ -19,18 +22,23 @@ export const times = <It>(count: number, make: (at: number) => It): It[] =>
 export const ACTORS = ['ann', 'ben', 'cleo'] as const;
 /** They are in all talks, too, and are deleted, banned or cleared in the end. */
 export const VICTIMS = times(15, (at) => `victim${at}`);
-/** Each is the last member of many talks, which end with the account. */
+/** Each is the last member of many talks, and of rooms with many invitations, which end with the account. */
 export const LONERS = times(3, (at) => `loner${at}`);
 export const person = (at: number): string => `user${at}x`;
 
 const PEOPLE = 20_000;
 export const TALKS = 4_500;
+/** The most that the default limits allow from version 6 of the rules on. */
+const MOST_TALKS = 10_000;
 const PAIRS = 3_000;
 export const ROOMS = 300;
 /** In #big: `person(0)` and the following. The next ones are invited. */
 export const MEMBERS = 1_800;
 /** The actors block the last people. */
 export const FIRST_BLOCKED = PEOPLE - 900;
+
+/** With the active ones, nearly the limit of 10,000. */
+const ENDED_BLOCKS = 8_500;
 
 export const EMOJI = times(20, (at) => String.fromCodePoint(0x1f600 + at));
 export const hookCode = (room: number, at: number): string => `a-code-for-a-webhook-${room}-${at}`;
@@ -60,8 +68,17 @@ export interface Landmarks {
   readonly own: ReadonlyMap<string, readonly MessageId[]>;
 }
 
+/** `largest` adds what version 6 of the rules allows: more group conversations and blocks, comments, marks and pictures. It also has full mailboxes and abandoned rooms. */
+export type Size = 'large' | 'largest';
+
 class Builder {
-  readonly machine = new ChatMachine({ rules: THIS_RELEASE.rules });
+  /** If set, the next command makes these changes instead of its own. */
+  #planted: readonly Change[] | null = null;
+  readonly #newest: Rules = (...given) =>
+    this.#planted === null
+      ? THIS_RELEASE.rules.at(-1)!(...given)
+      : { result: { kind: 'noted' }, changes: this.#planted };
+  readonly machine = new ChatMachine({ rules: [...THIS_RELEASE.rules.slice(0, -1), this.#newest] });
   readonly chat = new Chat(
     { accounts: 200_000, storedMessages: 2_000_000, mailboxMessages: 10_000, clientsWithoutAccount: 1_000 },
     this.machine,
@@ -76,6 +93,21 @@ class Builder {
     }
   }
 
+  #asNode(body: CommandBody): void {
+    this.chat.do({ node: n1, number: 0 }, body);
+  }
+
+  /** Makes changes directly, where the commands for them would take minutes. */
+  #plant(changes: readonly Change[]): void {
+    this.#planted = changes;
+    this.#asNode({ kind: 'trim' });
+    this.#planted = null;
+  }
+
+  #account(name: string): AccountIndex {
+    return this.machine.credentialById(`${name}123`)!.account;
+  }
+
   /** Returns the ID of the last line. */
   do(name: string, body: CommandBody): MessageId {
     const result = this.chat.do(this.#seats.get(name)!, body);
@@ -88,10 +120,15 @@ class Builder {
     return this.do(name, { kind: 'send', to, text, wallTimeMs: 0 });
   }
 
-  rooms(): void {
+  rooms(size: Size): void {
+    // Leaves space for more group conversations than the actors are in.
+    if (size === 'largest')
+      this.#asNode({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, rooms: 2_000 } });
     for (let at = 0; at < ROOMS; at += 1) {
       const room = `#room${at}`;
       this.do(person(at), { kind: 'found', room, entry: 'open', shows: 'all' });
+      if (size === 'largest')
+        this.do(person(at), { kind: 'room', room, setting: 'display', to: `${'é'.repeat(60)}${at}` });
       this.do(person(at), { kind: 'topic', room, topic: 'é'.repeat(250) });
       for (const name of [...ACTORS, ...VICTIMS]) this.do(name, { kind: 'join', room });
       for (const name of ACTORS) this.do(person(at), { kind: 'rank', room, name, rank: 'operator' });
@@ -104,12 +141,59 @@ class Builder {
         });
       for (let line = 0; line < 100; line += 1) this.say(person(at), room, `@all line ${line}`);
     }
-    for (let at = 0; at < TALKS; at += 1)
+    for (let at = 0; at < (size === 'largest' ? MOST_TALKS : TALKS); at += 1)
       this.do(person(at), { kind: 'talk', names: [...ACTORS, ...VICTIMS] });
     for (const name of [...ACTORS, ...VICTIMS]) {
       for (let at = 0; at < PAIRS; at += 1) this.say(name, person(at), 'hello');
-      for (let at = FIRST_BLOCKED; at < PEOPLE; at += 1)
-        if (!VICTIMS.includes(name)) this.do(name, { kind: 'block', name: person(at) });
+      const ended = times(size === 'largest' ? ENDED_BLOCKS : 0, (at) => ({
+        whom: this.#account(person(at % 2)),
+        after: 2 * at,
+        upTo: 2 * at + 1,
+      }));
+      const after = this.machine.conversations()!.last;
+      const active = times(PEOPLE - FIRST_BLOCKED, (at) => ({
+        whom: this.#account(person(FIRST_BLOCKED + at)),
+        after,
+        upTo: null,
+      }));
+      this.#plant([{ kind: 'set-blocks', account: this.#account(name), blocks: [...ended, ...active] }]);
+    }
+  }
+
+  /** Pictures for the members of #big, and invitations to sign up. */
+  people(): void {
+    for (const [at, name] of [...VICTIMS, ...times(MEMBERS, person)].entries()) {
+      const id = `${at}`.padStart(32, 'f');
+      this.do(name, {
+        kind: 'picture',
+        file: { id, name: 'a.png', type: 'image/png', bytes: 1, checksum: id + id },
+      });
+    }
+    const values = [
+      { name: 'invitationsPerUser', value: '100' },
+      { name: 'movedFrom', value: '"n1"' },
+    ];
+    this.#asNode({ kind: 'operate', by: 'root', order: { kind: 'settings', values } });
+    for (let at = 0; at < 200; at += 1)
+      this.do(person(at), { kind: 'invitation', key: `${at}`.padStart(32, '0') });
+  }
+
+  abandonedRooms(): void {
+    for (const [at, name] of times(12, () => LONERS)
+      .flat()
+      .entries()) {
+      const room = `#abandoned${at}`;
+      this.do(name, { kind: 'found', room, entry: 'invited', shows: 'all' });
+      const conversation = this.machine.whole().rooms().at(-1)!.index;
+      const place = { kind: 'invited', by: this.#account(name) } as const;
+      this.#plant(
+        times(2_000, (it) => ({
+          kind: 'set-place',
+          room: conversation,
+          account: this.#account(person(16_000 + it)),
+          place,
+        })),
+      );
     }
   }
 
@@ -123,7 +207,7 @@ class Builder {
     }
   }
 
-  bigRoom(): Landmarks {
+  bigRoom(size: Size): Landmarks {
     const room = '#big';
     const owner = person(0);
     this.do(owner, { kind: 'found', room, entry: 'open', shows: 'all' });
@@ -142,6 +226,13 @@ class Builder {
       const text = `/files/${id}/a.jpg?bytes=1&type=image/jpeg`;
       this.do(VICTIMS[at % VICTIMS.length]!, { kind: 'file', to: room, text, file });
     }
+    for (const name of size === 'largest' ? ACTORS : [])
+      for (const message of times(200, (at) => messageId(thread + 4_000 + at))) {
+        this.do(name, { kind: 'mute', message, muted: true });
+        this.do(name, { kind: 'activity-read', message, only: true });
+      }
+    for (let at = 0; at < (size === 'largest' ? 2_000 : 0); at += 1)
+      this.do(person(at % 100), { kind: 'comment', message: thread, text: '@ann @ben @cleo' });
     const own = new Map(ACTORS.map((name) => [name, times(100, (at) => this.say(name, room, longText(at)))]));
     const reactedTo = times(100, (at) => this.say(owner, room, longText(at)));
     for (const message of reactedTo)
@@ -151,8 +242,12 @@ class Builder {
     return { thread, reactedTo, own };
   }
 
-  /** Ends all connections, and fills the actors' mailboxes. */
-  goOffline(): void {
+  /** Ends all connections, and fills the mailboxes of the actors and of the victims that an operator deletes. */
+  goOffline(size: Size): void {
+    for (const name of size === 'largest' ? VICTIMS.slice(6) : []) {
+      this.chat.do(this.#seats.get(name)!, { kind: 'logout' });
+      for (let at = 0; at < 9_000; at += 1) this.say(person(at % 1_800), name, 'hello');
+    }
     this.chat.restart(n2);
     this.#seats.set('sender', this.chat.person('sender', n2));
     for (const name of ACTORS) for (let at = 0; at < 1_000; at += 1) this.say('sender', name, longText(at));
@@ -161,12 +256,14 @@ class Builder {
 }
 
 /** Writes the data folder of n1, with a chat that is near its default limits wherever a command has to go through something. */
-export async function foundWorstChat(config: ClusterConfig): Promise<Landmarks> {
+export async function foundWorstChat(config: ClusterConfig, size: Size): Promise<Landmarks> {
   const builder = new Builder();
-  builder.rooms();
+  if (size === 'largest') builder.abandonedRooms();
+  builder.rooms(size);
+  if (size === 'largest') builder.people();
   builder.abandonedTalks();
-  const landmarks = builder.bigRoom();
-  builder.goOffline();
+  const landmarks = builder.bigRoom(size);
+  builder.goOffline(size);
   const { program } = THIS_RELEASE;
   const applier = new Applier(builder.machine, program);
   const payload = encodeVersions({ writes: program.reads.highest, behaviour: program.behaviour });
