@@ -42,6 +42,9 @@ interface CompletionProps {
   readonly session: ChatSession;
 }
 
+/** The pause before the emoji list is requested again, while the user is still typing a name. */
+const RETRY_AFTER_MS = 2_000;
+
 /** The autocomplete list above the composer for `@name`, `#room`, `:emoji:` and `/command`. */
 export function Completion(props: CompletionProps): JSX.Element | null {
   const { keys, field, text, caret } = props;
@@ -129,7 +132,13 @@ function useChoices(
   useEffect(() => {
     let isWanted = true;
     if (kind === 'person') void people().then((found) => isWanted && setNames(found));
-    if (kind === 'emoji') void loadEmoji().then((found) => isWanted && setEmoji(found ?? []));
+    const loadList = async (): Promise<void> => {
+      const found = isWanted ? await loadEmoji() : null;
+      if (!isWanted) return;
+      if (found === null) setTimeout(() => void loadList(), RETRY_AFTER_MS);
+      else setEmoji(found);
+    };
+    if (kind === 'emoji') void loadList();
     return () => {
       isWanted = false;
     };
