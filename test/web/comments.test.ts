@@ -57,6 +57,7 @@ describe.skipIf(file === null || !IS_DEEP)('comments and several files (needs Ch
     const user = await Person.come(cluster, 'n1', name, browser, options);
     await user.createAccount();
     const { page } = user;
+    await page.locator('[data-talk="#general"]').waitFor();
     // It appears when all parts of the page are loaded.
     await page.locator('a[href$="/activity"]').waitFor({ state: 'attached' });
     const [other, own] = [await program(), await program()];
@@ -165,6 +166,9 @@ describe.skipIf(file === null || !IS_DEEP)('comments and several files (needs Ch
     await user.turnTo(name);
     for (let round = 0; round < 5; round += 1)
       await write(...Array.from({ length: 450 }, () => `comment|${question}|more`));
+    // The page must not catch up on the comments after the reload.
+    await write(`3|${name}|that was all`);
+    await until('the last message has arrived', async () => (await page.title()).startsWith('(1)'));
     await page.reload();
     await user.turnTo(room);
     await main.getByRole('button', { name: 'Load more messages' }).click();
@@ -219,7 +223,7 @@ describe.skipIf(file === null || !IS_DEEP)('comments and several files (needs Ch
     await use(message, 'Save to your notes');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await user.turnTo(name);
-    await main.locator('.tiles', { hasText: 'The way down' }).getByText('route.txt').waitFor();
+    for (const part of ['.picture', 'a.file']) await main.locator(`.message[data-id] ${part}`).waitFor();
     await user.turnTo(room);
     await use(message, 'Delete');
     await page.getByRole('dialog').getByRole('button', { name: 'Delete', exact: true }).click();

@@ -283,7 +283,7 @@ const asAnswer = (line: ConversationLine, first: number): ConversationLine =>
 function useHasComments(first: number, name: string, state: ChatState): boolean {
   const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
   const mayStay = stored ?? hasComments(state, name);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (threadEntry().thread === first) history.replaceState({ thread: first, hasComments: mayStay }, '');
   }, [mayStay]);
   return mayStay;
