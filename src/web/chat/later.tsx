@@ -1,3 +1,5 @@
+/* Loads the page's lazy bundles (see `page.tsx`), and wraps their components. Also holds the connection banner and the list of unsent files. */
+
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type * as all from './pieces.ts';
@@ -29,7 +31,11 @@ interface Part<Exports> {
   readonly load: () => Promise<Exports | Missing>;
 }
 
-/** @param name the name under which `bin/build/web.js` writes the bundle's URLs into the page's head. */
+/**
+ * Creates the loader of a bundle.
+ * @param name the name under which `bin/build/web.js` writes the bundle's URLs into the page's head.
+ * @param first imports the bundle on the first attempt.
+ */
 function lazyBundle<Exports>(name: string, first: () => Promise<Exports>): Part<Exports> {
   const [script = '', style = ''] =
     globalThis.document
@@ -206,7 +212,7 @@ export function Inside(props: InsideProps): JSX.Element {
   );
 }
 
-/** After this time without a leader, too few servers are running. */
+/** After this time without a leader, the page assumes that too few servers are running. */
 const LONG_MS = 5_000;
 
 /** A thin line that reports problems with the connection to the cluster. It disappears by itself. */
@@ -284,7 +290,7 @@ const MISSING = { unreachable: 'filesUnreachable', outdated: 'filesOutdated' } a
 /** Holds the pending files of all conversations. The code that prepares and sends them is loaded lazily. */
 export class PendingFiles {
   readonly waiting = new Store<Waiting>(new Map());
-  /** null: no file has been chosen yet. */
+  /** null until the user has chosen a first file. */
   attachments: Attachments | null = null;
   readonly #session: FileSession;
 

@@ -46,6 +46,7 @@ export function LoginSettings({ state, session }: LoginSettingsProps): JSX.Eleme
 }
 
 interface CompanySettingsProps {
+  /** The display name of the single sign-on provider. */
   readonly company: string;
   /** When the single sign-on expires, as an ISO-8601 time; empty if the user has not used it yet. */
   readonly lapses: string;
@@ -69,7 +70,7 @@ function CompanySettings({ company, lapses }: CompanySettingsProps): JSX.Element
   );
 }
 
-/** Changes the user's password. */
+/** The form for changing the user's password. */
 function PasswordForm({ session }: { readonly session: ChatSession }): JSX.Element {
   const [old, setOld] = useState('');
   const [next, setNext] = useState('');
@@ -158,7 +159,7 @@ interface AppPasswordsProps {
   readonly session: ChatSession;
 }
 
-/** Passwords with which programs log in, such as IRC clients. */
+/** Lists, creates and revokes app passwords, with which clients such as IRC programs log in. */
 function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
   const [apps, setApps] = useState<readonly AppPassword[]>([]);
   const [made, setMade] = useState<{ readonly name: string; readonly code: string } | null>(null);
@@ -252,7 +253,7 @@ export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Ele
   );
 }
 
-/** `Friday`, `14:30` if that is today, or `Friday, 25 December` if today is a Friday, too. */
+/** Formats a deadline: `14:30` for today, `Friday` within the next six days, and `Friday, 25 December` after that. */
 export function beforeWhen(time: string, now = new Date()): string {
   const days = -daysAgo(time, now);
   const parts: Intl.DateTimeFormatOptions =

@@ -1,3 +1,5 @@
+/* Reads what the page was opened with: the server's settings, and tickets (signed, expiring tokens) in the URL's hash. */
+
 import { Store } from '../session/store.ts';
 
 /** Reads a setting that the server put into a `<meta>` element of the page; null if it is absent. */
@@ -20,6 +22,7 @@ const isSecret = (hash: string): boolean => PASSWORD.test(hash) || ENTRY.test(ha
 /** The password reset link that opened the page; null if there is none, or it was used or dismissed. */
 export const forgottenLink = new Store<ForgottenLink | null>(null);
 
+/** The single sign-on ticket from the URL; null if there was none, or it has been taken. */
 let entry: string | null = null;
 
 // Tests load this file where there is no page.

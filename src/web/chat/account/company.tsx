@@ -7,12 +7,13 @@ import { browserStorage } from '../session/device-storage.ts';
 import { say } from '../words/say.ts';
 import { pageSetting, takeSsoTicket } from './arrival.ts';
 
-/** Storage key for the tab's code while the browser is at the provider. A ticket is only valid with this code. */
+/** Storage key for a random code that ties a single sign-on to this tab. The ticket that the browser returns with is only valid with this code. */
 const CODE = 'conclave.company-code';
 
-/** Set from a sign-out until the next single sign-on. The provider still knows the last user, and would sign them in without a question. */
+/** Storage key that is set from a sign-out until the next single sign-on. Without it, the provider would sign the last user in again without a prompt. */
 const ASK = 'conclave.ask-who';
 
+/** Sets whether the next single sign-on makes the provider prompt for an account. */
 export function forceSsoPrompt(isWanted: boolean): void {
   const storage = browserStorage('localStorage');
   if (isWanted) storage.setItem(ASK, 'yes');
@@ -23,6 +24,7 @@ export function forceSsoPrompt(isWanted: boolean): void {
 export const ssoProviderName = (): string | null => pageSetting('company');
 
 interface CompanyButtonProps {
+  /** The display name of the single sign-on provider. */
   readonly company: string;
   readonly look?: 'plain' | 'primary';
   /** Replaces the default label. */
@@ -50,6 +52,7 @@ export function CompanyButton({ company, look = 'primary', says }: CompanyButton
   );
 }
 
+/** Redirects to the login route with the SHA-256 hash of a new code, in base64url. The code itself stays in this tab. */
 async function leaveForCompany(): Promise<void> {
   const code = newSecretCode();
   sessionStorage.setItem(CODE, code);

@@ -12,6 +12,7 @@ export function InviteColleague({ session }: { readonly session: ChatSession }):
   const [link, setLink] = useState('');
   const [problem, setProblem] = useState('');
   const [isBusy, setIsBusy] = useState(false);
+  // A link needs a one-time code if users may invite. With open registration or single sign-on, the plain URL is enough.
   const needsCode = pageSetting('registration') === 'invited' && pageSetting('invitations') === 'users';
   const company = pageSetting('registration') === 'open' ? null : pageSetting('company');
   if (!needsCode && company === null && pageSetting('registration') !== 'open') return null;

@@ -10,7 +10,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar } from '../view/elements.tsx';
 import { say } from '../words/all.ts';
 
-/** Even a JPEG of noise stays below the cluster's 256 KiB at this size. */
+/** The side of the uploaded square. At this size, even a JPEG of noise stays below the cluster's limit of 256 KiB. */
 const SIDE_PX = 320;
 const QUALITY = 0.88;
 const MAX_ZOOM = 4;
@@ -121,7 +121,7 @@ interface CropperProps {
   readonly onCancel: () => void;
 }
 
-/** Chooses a square of a picture. The canvas shows exactly what is uploaded. */
+/** Lets the user drag and zoom a picture to choose a square of it. The canvas shows exactly what is uploaded. */
 function Cropper({ picture, isBusy, onUse, onCancel }: CropperProps): JSX.Element {
   const [crop, setCrop] = useState(() => largestCrop(picture));
   const canvas = useRef<HTMLCanvasElement>(null);

@@ -8,7 +8,7 @@ import { clock, isSameDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
 import { locale } from '../words/say.ts';
 
-/** `8:00`, if it is today; else with the day. */
+/** Formats the time at which something expires. The date is omitted if it is today. */
 export const endText = (time: string): string =>
   new Date(time).toLocaleString(locale, {
     hour: 'numeric',
@@ -16,7 +16,7 @@ export const endText = (time: string): string =>
     ...(isSameDay(time, new Date().toISOString()) ? {} : { weekday: 'long', day: 'numeric', month: 'long' }),
   });
 
-/** A person's status, with its end if it has one. */
+/** Formats a person's status, with its expiry time if it has one. */
 export const statusText = ({ status, statusUntil }: Person): string =>
   statusUntil === undefined ? status : say('statusUntil', { status, time: endText(statusUntil) });
 
@@ -26,7 +26,7 @@ const after = (minutes: number) => (now: Date) => new Date(now.getTime() + minut
 const midnight = (now: Date, days: number): Date =>
   new Date(now.getFullYear(), now.getMonth(), now.getDate() + days);
 
-/** The ends that a status can have, by the keys of their texts. A week ends on Sunday night. */
+/** The expiry options for a status, by translation key. A week ends on Sunday night. */
 const STATUS_ENDS = {
   after30Minutes: after(30),
   after1Hour: after(60),
@@ -35,21 +35,21 @@ const STATUS_ENDS = {
   afterThisWeek: (now: Date) => midnight(now, 7 - ((now.getDay() + 6) % 7)),
 } as const;
 
-/** `same`: the end that the status has now, if any. */
+/** When a status expires. `same` keeps its current expiry time, if it has one. */
 export type StatusEnd = keyof typeof STATUS_ENDS | 'never' | 'same';
 
-/** The chosen end as an ISO-8601 time; empty for never. */
+/** Returns the chosen expiry as an ISO-8601 time; empty for never. */
 export const timeOfEnd = (end: StatusEnd, current: string, now = new Date()): string =>
   end === 'same' ? current : end === 'never' ? '' : STATUS_ENDS[end](now).toISOString();
 
 interface StatusEndChoiceProps {
   readonly chosen: StatusEnd;
-  /** The end that the status has now; empty if there is none. */
+  /** The status's current expiry time; empty if there is none. */
   readonly current: string;
   readonly onChoose: (end: StatusEnd) => void;
 }
 
-/** Chooses when the status is cleared. */
+/** The dropdown for choosing when the status is cleared. */
 export const StatusEndChoice = ({ chosen, current, onChoose }: StatusEndChoiceProps): JSX.Element => (
   <label class="field">
     {say('clearStatus')}
@@ -67,7 +67,7 @@ export const StatusEndChoice = ({ chosen, current, onChoose }: StatusEndChoicePr
   </label>
 );
 
-/** `22:00` as the user's region writes it. The day has no change of daylight saving time. */
+/** Formats a time such as `22:00` for the user's locale. The date is an arbitrary one without a daylight saving change. */
 const timeText = (time: string): string => clock(`2001-01-15T${time}`);
 
 interface QuietHoursProps {
@@ -75,13 +75,13 @@ interface QuietHoursProps {
   readonly session: ChatSession;
 }
 
-/** The hours in which notifications are held back every day, on all devices. They are saved in this browser's time zone. */
+/** The form for the daily hours in which notifications are muted on all devices. They are saved in this browser's time zone. */
 export function QuietHoursSettings({ state, session }: QuietHoursProps): JSX.Element {
   const [, savedFrom = '22:00', savedTo = '07:00', savedZone] =
     /^(.+)-(\d.+) (.+)$/.exec(state.quietHours) ?? [];
   const [typed, setTyped] = useState<{ readonly from?: string; readonly to?: string }>({});
   const [problem, setProblem] = useState('');
-  // No notice reports a change on another device.
+  // Reloads the hours, because the node does not report a change that was made on another device.
   useEffect(() => void session.lists.loadOwnAccount(), [session]);
   const times = { from: savedFrom, to: savedTo, ...typed };
   const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;

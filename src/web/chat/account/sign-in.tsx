@@ -18,10 +18,14 @@ interface SignInProps {
   readonly tab: Tab;
   /** Why the user has to sign in again. */
   readonly notice: string | null;
+  /** The user's position in the node's queue of password checks; null if the user is not waiting. */
   readonly queue: QueuePlace | null;
 }
 
-/** In `choose`, the user replaces a one-time password from an operator. In `linked`, the user sets a password through an emailed link. */
+/**
+ * The form that the card shows. In `choose`, the user replaces a one-time password from an operator. In `linked`, the user sets a password through an
+ * emailed link. In `forgotten`, the user requests such a link.
+ */
 type Mode = 'create' | 'sign-in' | 'choose' | 'linked' | 'forgotten';
 
 const BUTTONS = {
@@ -46,22 +50,24 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
     linked !== null ? 'linked' : isKnown && invitation === '' ? 'sign-in' : 'create',
   );
   const [name, setName] = useState(linked?.name ?? lastName ?? '');
-  /** For names that cannot be turned into an account name. */
+  /** The account name, typed in an extra field if none can be derived from `name`, or if the derived one is taken. */
   const [account, setAccount] = useState('');
-  /** The requested name, which is taken. */
+  /** The account name that the cluster last rejected as taken. */
   const [taken, setTaken] = useState<string | null>(null);
   const [password, setPassword] = useState('');
   const [own, setOwn] = useState('');
   const [isBusy, setIsBusy] = useState(false);
   const isSlow = useIsLong(isBusy);
+  /** Whether the browser has just returned from the single sign-on provider. */
   const [isReturning, setIsReturning] = useState(hasSsoTicket);
+  /** Whether this tab is signing in automatically as the account of another open tab. */
   const [isFollowing, setIsFollowing] = useState(
     tab.isFollower && invitation === '' && linked === null && !isReturning,
   );
   const [problem, setProblem] = useState('');
   const card = useRef<HTMLDivElement>(null);
-  // No focus on a phone, where the keyboard would cover half of the card. A layout effect runs before the next key press, so the focus cannot move in
-  // the middle of a name.
+  // Focuses the first empty field or primary button, except on a phone, where the keyboard would cover half of the card. A layout effect runs before
+  // the next key press, so the focus cannot move while the user types a name.
   useLayoutEffect(() => {
     const stops = [...(card.current?.querySelectorAll<HTMLElement>('input, .primary') ?? [])];
     const next = stops.find((stop) => !(stop instanceof HTMLInputElement) || stop.value === '');
@@ -97,7 +103,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
         return forgetInvitation();
       case 'welcomed':
         forgetInvitation();
-        // A link may have led to another place.
+        // Opens the default room, unless the URL already names a target.
         if (location.hash === '') location.hash = conversationAddress(outcome.room);
         return;
       case 'refused':
@@ -302,7 +308,7 @@ function Forgotten({ session }: { readonly session: ChatSession }): JSX.Element 
   );
 }
 
-/** Only the first sentence is read aloud: the numbers change all the time. */
+/** Shows the position in the login queue. Screen readers announce only the first sentence, because the numbers change constantly. */
 const Queue = ({ place, seconds }: QueuePlace): JSX.Element => (
   <p class="soft">
     <span role="status">{say('queueReason')}</span> {say('queuePlace', { place, seconds })}

@@ -8,11 +8,11 @@ import { say } from '../words/all.ts';
 interface AttachedProps {
   readonly talk: string;
   readonly files: readonly Attachment[];
-  /** null: no file was chosen yet. */
+  /** null until the user has chosen a first file. */
   readonly attachments: Attachments | null;
 }
 
-/** The files that are about to be sent, above the composer. */
+/** The list above the composer of files that are about to be sent. */
 export function Attached({ talk: conversation, files, attachments }: AttachedProps): JSX.Element | null {
   if (files.length === 0 || attachments === null) return null;
   return (
@@ -54,6 +54,7 @@ export function Attached({ talk: conversation, files, attachments }: AttachedPro
   );
 }
 
+/** Whether the user has pressed Send, and the file can still be cancelled. */
 const isSent = ({ state }: Attachment): boolean => ['waiting', 'on-its-way', 'uploaded'].includes(state.kind);
 
 interface AttachmentStateProps {
@@ -62,6 +63,7 @@ interface AttachmentStateProps {
   readonly attachments: Attachments;
 }
 
+/** Shows a file's size, upload progress or error. */
 function AttachmentState(props: AttachmentStateProps): JSX.Element {
   const { talk: conversation, file, attachments } = props;
   const { state } = file;

@@ -11,9 +11,9 @@ import { say } from '../words/all.ts';
 
 /** The part of the session that sending files needs. */
 export interface FileSession {
-  /** @param answers the message that the file replies to. */
+  /** Sends a request to the cluster. @param answers the message that the file replies to. */
   readonly ask: (line: string, answers?: ReplyTarget | null) => Promise<ClientReply>;
-  /** A refusal as a sentence for the user. */
+  /** Turns a node's refusal into a sentence for the user. */
   readonly explain: (text: string) => string;
   /** Whether the cluster stores several files as one message. */
   readonly hasVersion6?: () => boolean;
@@ -21,7 +21,7 @@ export interface FileSession {
   readonly drafts: () => Drafts;
 }
 
-/** Files for each conversation, by its key, in the order in which they were added. */
+/** The unsent files of each conversation, by `keyOf` its name, in the order in which they were added. */
 export type Waiting = ReadonlyMap<string, readonly Attachment[]>;
 
 /** The most files in one command. Further ones start another message. */
@@ -36,8 +36,10 @@ export class Attachments {
   readonly #waiting: Store<Waiting>;
   readonly #session: FileSession;
   readonly #tools: { readonly prepare: typeof prepare; readonly upload: typeof upload };
+  /** The uploads in progress. This map and the next three are indexed by `Attachment.key`. */
   readonly #running = new Map<number, AbortController>();
   readonly #prepared = new Map<number, Promise<void>>();
+  /** The captions that are saved with the drafts until their files are posted. */
   readonly #held = new Map<number, Held>();
   /** For each file that is being sent: the keys of all files of its message. */
   readonly #messages = new Map<number, readonly number[]>();
@@ -78,10 +80,11 @@ export class Attachments {
     this.#returnCaption(conversation, key);
     const keys = this.#messages.get(key) ?? [];
     this.#drop(key);
-    // The others may have waited only for this one.
+    // The other files of its message may have been waiting only for this one.
     this.#postIfUploaded(keys);
   }
 
+  /** Selects whether the original or the smaller version of a photo is sent. */
   choose(conversation: string, { key }: Attachment, sends: Attachment['sends']): void {
     this.#change(key, { sends, state: { kind: 'ready' } });
     void this.#checkSize(conversation, key);
@@ -129,6 +132,7 @@ export class Attachments {
     this.#set(from, () => []);
   }
 
+  /** Queues a file's upload behind the conversation's earlier uploads. */
   #sendInTurn(conversation: string, key: number): void {
     const before = this.#sent.get(keyOf(conversation)) ?? Promise.resolve();
     this.#sent.set(
@@ -297,12 +301,12 @@ function commandFor(conversation: string, answers: ReplyTarget | null, count: nu
 const nameOf = (name: string, { type }: Blob): string =>
   type === 'image/jpeg' ? name.replace(/\.(heic|heif|webp|png)$/i, '.jpg') : name;
 
-/** Formats of cameras; screenshots stay as they are. */
+/** The formats that cameras produce. Only these are scaled down, so screenshots stay unchanged. */
 const PHOTOS = new Set(['image/jpeg', 'image/webp', 'image/heic', 'image/heif']);
 const PICTURES = /^image\//;
 const HEIC = /^image\/hei[cf]$/;
 const FILMS = /^video\/(mp4|quicktime|3gpp|x-m4v)$/;
-/** Enough for a large screen. */
+/** The longest side of a scaled photo, in pixels. It is enough for a large screen. */
 const LONGEST_SIDE = 2_560;
 const LARGE_BYTES = 1_500_000;
 const QUALITY = 0.85;
@@ -327,6 +331,7 @@ export async function prepare(file: File): Promise<Prepared> {
 const isAnimated = (bytes: Uint8Array): boolean =>
   String.fromCharCode(...bytes.subarray(8, 16)) === 'WEBPVP8X' && ((bytes[20] ?? 0) & 2) !== 0;
 
+/** Returns a scaled-down JPEG; null if the photo is small already, cannot be decoded, or would shrink by less than 20%. */
 async function smallerOne(photo: Blob): Promise<Blob | null> {
   let picture: ImageBitmap;
   try {
@@ -352,7 +357,7 @@ async function smallerOne(photo: Blob): Promise<Blob | null> {
   return smaller !== null && (isHeic || smaller.size < 0.8 * photo.size) ? smaller : null;
 }
 
-/** Why an upload failed, in a sentence for people. `isFinal`: no other node would accept it either. */
+/** A failed upload, with a message for the user. `isFinal` means that no other node would accept the file either. */
 export class UploadFailure extends Error {
   readonly isFinal: boolean;
 
@@ -383,6 +388,7 @@ interface Uploader extends Pick<FileSession, 'explain'> {
   readonly ask: (line: string) => Promise<ClientReply>;
 }
 
+/** Requests a ticket, which is a signed token that permits one upload of this size. */
 async function ticketFor({ ask, explain }: Uploader, bytes: number): Promise<string> {
   const { code, text } = await ask(`upload|${bytes}`);
   if (code !== 'ok') throw new Error(explain(text));

@@ -24,7 +24,7 @@ export interface FileField {
 interface UsedFiles {
   readonly field: FileField | null;
   readonly isDropping: boolean;
-  /** For the element onto which files can be dropped. */
+  /** Event handlers for the element onto which files can be dropped. */
   readonly dropping: {
     readonly onDragEnter?: (event: DragEvent) => void;
     readonly onDragLeave?: (event: DragEvent) => void;
@@ -81,7 +81,7 @@ export function useFiles(
 
 const hasFiles = ({ dataTransfer }: DragEvent): boolean => dataTransfer?.types.includes('Files') === true;
 
-/** A file dropped outside the conversation must not replace the page. */
+/** Keeps a file that is dropped outside the conversation from replacing the page. Returns a function that removes the listeners. */
 function blockStrayDrops(): () => void {
   const keep = (event: DragEvent): void => {
     if (hasFiles(event)) event.preventDefault();
@@ -118,7 +118,7 @@ export function FileButton({ onFiles }: Pick<FileField, 'onFiles'>): JSX.Element
   );
 }
 
-/** The line with only the caption of its file. */
+/** Returns the line with its text reduced to the file's caption, for editing. */
 export const withoutFile = (line: ConversationLine | null): ConversationLine | null =>
   line?.file === undefined ? line : { ...line, text: fileIn(line.text)?.caption ?? line.text };
 

@@ -94,7 +94,7 @@ const WHY_NOT_SHOWN = { unreachable: 'notReachable', unknown: 'cannotBeShown' } 
 interface FileLineProps {
   readonly file: SentFile;
   readonly address: string;
-  /** Why it is not shown in place. */
+  /** Why the file is not shown inline. */
   readonly status?: Source['status'];
 }
 
@@ -200,13 +200,13 @@ async function isAnyThere(addresses: readonly string[]): Promise<boolean> {
       const { ok } = await fetch(address, { method: 'HEAD', signal: AbortSignal.timeout(TIMEOUT_MS) });
       if (ok) return true;
     } catch {
-      // The next one may answer.
+      // Tries the next node.
     }
   }
   return false;
 }
 
-/** The addresses of a file: at every node, first at the one that served this page. */
+/** Returns a file's URL on every node, starting with the node that served this page. */
 const addressesOf = (file: Pick<SentFile, 'id' | 'name'>): readonly string[] =>
   webNodes().map(({ url }) => url + pathOf(file));
 
@@ -220,11 +220,12 @@ export interface ReplyTarget {
 
 /** A file that the user wants to send. */
 export interface Attachment {
+  /** Identifies the attachment within this tab. */
   readonly key: number;
   readonly name: string;
   /** The file as it was chosen, with its location metadata removed. */
   readonly original: Blob;
-  /** A smaller version of a photo; null: not needed. */
+  /** A smaller version of a photo; null if there is none. */
   readonly smaller: Blob | null;
   readonly sends: 'smaller' | 'original';
   /** The caption, set once the file is being sent. */
@@ -235,15 +236,15 @@ export interface Attachment {
   readonly preview: string | null;
   readonly state:
     | { readonly kind: 'being-prepared' }
-    /** It goes with the message that is being written. */
+    /** The file is attached to the message that is being written. */
     | { readonly kind: 'ready' }
     /** Its message has been sent, and the upload is queued. */
     | { readonly kind: 'waiting' }
-    /** `part`: from 0 to 1. */
+    /** The file is being uploaded. `part` is the progress, from 0 to 1. */
     | { readonly kind: 'on-its-way'; readonly part: number }
-    /** It waits for the other files of its message. */
+    /** The file is uploaded, and waits for the other files of its message. */
     | { readonly kind: 'uploaded'; readonly id: string }
-    /** All nodes have it, and the message is being saved: it cannot be cancelled any more. */
+    /** All nodes have the file, and the message is being saved. It can no longer be cancelled. */
     | { readonly kind: 'being-saved' }
     /** `isFinal` means that a retry cannot succeed. */
     | { readonly kind: 'failed'; readonly why: string; readonly isFinal: boolean };

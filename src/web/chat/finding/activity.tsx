@@ -25,6 +25,7 @@ export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Elemen
   const { activity } = state;
   if (activity === null) return null;
   const { length } = newActivity(state);
+  // If all loaded entries are new and older ones exist, the count is only a lower bound.
   const mayBeMore = activity.downTo > 0 && length === entriesOf(state).length && length > 0;
   return (
     <a
@@ -47,8 +48,9 @@ export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Elemen
   );
 }
 
-/** A row shows this many replies, the last ones. */
+/** A row shows at most this many replies, the newest ones. */
 const MAX_REPLIES = 3;
+/** A row names at most this many authors. */
 const MAX_NAMED = 3;
 
 interface ActivityViewProps {
@@ -223,13 +225,13 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   );
 }
 
-/** Opens a conversation with a thread beside it, which `open-thread.ts` finds in the browser's history. */
+/** Opens a conversation with a thread beside it. `open-thread.ts` reads the thread's ID from the browser's history state. */
 function openThread(conversation: string, thread: number): void {
   location.hash = conversationAddress(conversation);
   history.pushState({ thread }, '');
 }
 
-/** Turns off, or on again, the entries and notifications of a thread. Mentions in it still count. */
+/** The button that mutes or unmutes a thread's Activity entries and notifications. Mentions in a muted thread still count. */
 export function MuteThread({
   first,
   state,

@@ -34,7 +34,7 @@ interface DirectoryProps {
   readonly onClose: () => void;
 }
 
-/** All people, including those who are offline, or all visible rooms. Searches by a part of a name. */
+/** The dialog that lists all people, including those who are offline, or all visible rooms. It filters by any part of a name. */
 export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.Element {
   const [sought, setSought] = useState('');
   useEffect(() => void session.lists.load(), [session]);
@@ -92,7 +92,7 @@ const nameOf = ({ name, displayName }: { readonly name: string; readonly display
   displayName === '' ? name : displayName;
 
 function roomsOf(state: ChatState, sought: string, onOpen: () => void): readonly JSX.Element[] {
-  // The sidebar already lists the user's own rooms.
+  // Lists invitations first and archived rooms last. Joined rooms come late, because the sidebar already lists them.
   const rank = ({ writes, role }: Room): number =>
     writes === 'nobody' ? 3 : role === 'invited' ? 0 : role === 'none' ? 1 : 2;
   const rooms = [...state.rooms.values()]
@@ -113,7 +113,7 @@ function roomsOf(state: ChatState, sought: string, onOpen: () => void): readonly
   ));
 }
 
-/** One letter would match too many people. */
+/** The shortest query for which people are searched. One letter would match too many. */
 const LEAST_LETTERS = 2;
 
 /** Sorts prefix matches first, because Enter opens the first result. A person comes before the group conversations that include them. */
@@ -132,7 +132,7 @@ export function bestFirst(
   return names.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** Conversations and visible rooms with these letters in their names, the best match first. @param people accounts that are known to match. */
+/** Returns the conversations and visible rooms whose names contain the query, the best match first. @param people accounts that are known to match. */
 export function conversationsMatching(
   state: ChatState,
   sought: string,
@@ -155,13 +155,13 @@ interface SearchResultsProps {
   readonly sought: string;
   readonly state: ChatState;
   readonly session: ChatSession;
-  /** The user has opened a message. The results are kept for the next one. */
+  /** True while the user views a result. The list stays mounted, so that the user can return to it. */
   readonly isHidden: boolean;
   readonly onOpen: () => void;
   readonly onOpenMessage: () => void;
 }
 
-/** People, rooms and messages in which the words occur. */
+/** Lists the people, rooms and messages that match a query. */
 export function SearchResults(props: SearchResultsProps): JSX.Element {
   const { sought, state, session, isHidden, onOpen, onOpenMessage } = props;
   const [people, setPeople] = useState<readonly string[]>([]);
@@ -303,7 +303,7 @@ export function Suggestions({
 interface PersonEntryProps {
   readonly name: string;
   readonly state: ChatState;
-  /** The text if they have no status. */
+  /** The text to show if the person has no status. */
   readonly otherwise?: string;
   readonly onOpen?: () => void;
 }

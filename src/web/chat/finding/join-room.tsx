@@ -40,13 +40,13 @@ interface JoinRoomProps {
   /** The user's refused messages and draft for this room. They can be read and copied without being a member. */
   readonly refusals: Refusals;
   readonly draft: string;
-  /** Why the last attempt to enter failed. */
+  /** Why the last attempt to join or create the room failed. */
   readonly problem: string;
   /** Sends the command that joins or creates the room. */
   readonly onEnter: (command: string) => void;
 }
 
-/** A room that the user is not in, reached through a link or an invitation. If it is unknown, the user can create it. */
+/** The view of a room that the user is not in, reached through a link or an invitation. If the room is unknown, the user can create it. */
 export function JoinRoom(props: JoinRoomProps): JSX.Element {
   const { name, state, session, refusals, draft, problem, onEnter } = props;
   const [hasLooked, setHasLooked] = useState(false);

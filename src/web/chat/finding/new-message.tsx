@@ -15,7 +15,7 @@ interface NewMessageDialogProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;
-  /** People who are chosen from the start. */
+  /** The recipients that are preselected. */
   readonly members?: readonly string[];
   readonly onClose: () => void;
 }
@@ -33,7 +33,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   const add = (name: string): readonly string[] => {
     const withName = (now: readonly string[]): readonly string[] =>
       now.some((one) => keyOf(one) === keyOf(name)) ? now : [...now, name];
-    // Another one may have been chosen in the list meanwhile.
+    // Uses an updater, because the user may have picked another person from the list during the lookup.
     setChosen(withName);
     // The user may have started typing the next name during the lookup.
     setTyped((now) => (now.startsWith(typed) ? now.slice(typed.length) : now));
@@ -46,7 +46,9 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
     setProblem(named.kind === 'unclear' ? named.why : '');
     return named.kind === 'unclear' ? null : add(named.name);
   };
+  /** Lets the user type the first message in this dialog, before the conversation is open. */
   const early = useEarlyText(session, drafts, onClose);
+  /** Resolves with the name of the conversation to open; null if there is none. */
   const prepare = async (hasMessage: () => boolean): Promise<string | null> => {
     const all = await addTyped();
     const others = all?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
@@ -120,7 +122,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
   );
 }
 
-/** The user's group conversation with exactly these people; null: there is none. */
+/** Returns the name of the user's group conversation with exactly these people; null if there is none. */
 function groupOf({ rooms }: ChatState, others: readonly string[]): string | null {
   const keysOf = (names: readonly string[]): string => names.map(keyOf).sort().join();
   return (

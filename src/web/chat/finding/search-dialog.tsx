@@ -133,7 +133,7 @@ interface SearchFields {
   readonly from: string;
   /** A room, or the other person of a direct conversation. */
   readonly within: string;
-  /** Days, as `2026-03-01`. The second one is not included. */
+  /** The date range, as `2026-03-01`. The day `before` is excluded. */
   readonly after: string;
   readonly before: string;
   readonly hasFile: boolean;
@@ -174,7 +174,7 @@ export function parseSearch(typed: string): SearchFields {
 
 type Known = Pick<ChatState, 'talks' | 'people' | 'account' | 'rooms'>;
 
-/** The account for `me`, `@ann`, or a part of a name that only one person has. Anything else stays as typed. */
+/** Resolves `me`, `@ann`, or a part of a name that only one person has, to an account name. Anything else stays as typed. */
 function accountMeant(typed: string, { people, account }: Known): string {
   const name = typed.replace(/^@/, '');
   if (keyOf(typed) === 'me' && account !== null) return account.name;
@@ -222,14 +222,14 @@ export async function search({ state, ask }: ChatSession, typed: string, below =
   const query = queryOf(typed, state.value);
   const rest = below === 0 ? '' : `${query.includes('|') ? '' : '|'}|${below}`;
   const { lines, text } = await ask(`search|${query}${rest}`);
-  // Other words may have been typed since.
+  // Drops the reply if the user has started another search.
   if (sought !== typed) return;
   const found = lines.flatMap((fields) => parseConversationLine(fields) ?? []);
   const before = below === 0 ? [] : (state.value.found ?? []);
   set({ found: [...before, ...found], foundDownTo: Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0) });
 }
 
-/** `2026-03-01T00:00+01:00` */
+/** Formats local midnight of a day with its UTC offset: `2026-03-01T00:00+01:00`. */
 function beginningOfDay(year: number, month: number, day: number): string {
   const two = (number: number): string => String(number).padStart(2, '0');
   const minutes = -new Date(year, month - 1, day).getTimezoneOffset();

@@ -15,7 +15,7 @@ const ASK_AFTER_MS = 200;
 
 const isApple = (): boolean => /Mac|iPhone|iPad/.test(navigator.userAgent);
 
-/** Keys as they are labelled on the user's keyboard. */
+/** Rewrites key names as they are labelled on the user's keyboard. */
 const keys = (text: string): string =>
   text
     .replaceAll('Ctrl', isApple() ? '⌘' : say('ctrlKey'))
@@ -88,7 +88,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   const field = useRef<HTMLInputElement>(null);
   // Focuses the field even on a tablet, because the user has just used a keyboard.
   useEffect(() => field.current?.focus(), []);
-  // New messages must not reorder the list just before Enter.
+  // The list is computed once, so that a new message cannot reorder it just before the user presses Enter.
   const [recent] = useState(() => recentConversations(state, visited, open));
   const sought = typed.trim();
   useEffect(() => {

@@ -8,7 +8,10 @@ export interface Group {
   readonly lines: readonly Entry[];
 }
 
-/** Puts the replies of each thread together, at the place of the newest. A mention keeps its own row, so that replies cannot bury it. `me` is null to ignore mentions. */
+/**
+ * Groups the replies of each thread into one row, at the position of the newest. A mention keeps its own row, so that replies cannot bury it. With
+ * `me` null, mentions are grouped like other replies.
+ */
 export function groupsOf(newestFirst: readonly Entry[], me: string | null): readonly Group[] {
   const groups = new Map<number, Group & { readonly lines: Entry[] }>();
   for (const line of newestFirst) {

@@ -4,6 +4,7 @@ import type { ChatState } from './chat-state.ts';
 import { changed } from './history.ts';
 import { isForMe, isText, keyOf } from './conversation.ts';
 
+/** One item of Activity, the user's list of mentions and of replies in their threads. */
 export interface Entry extends ConversationLine {
   /** The first message of its thread; 0 if it is not a reply. */
   readonly thread: number;
@@ -29,9 +30,9 @@ export interface Activity {
 
 /** Which Activity entries the user has read. This is independent of the rooms' read marks. */
 export interface Done {
-  /** Everything up to this message. */
+  /** All entries up to this message ID are read. */
   readonly upTo: number;
-  /** Messages above it that were opened one by one. */
+  /** The IDs of entries above `upTo` that were read individually. */
   readonly also: readonly number[];
 }
 
@@ -66,6 +67,7 @@ const MAX_ALSO = 1_000;
 export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): Done {
   if (id <= done.upTo || done.also.includes(id)) return done;
   const now = { ...done, also: [...done.also, id].slice(-MAX_ALSO) };
+  // `upTo` must not skip entries that are not loaded yet.
   if (downTo > done.upTo) return now;
   const left = lines.findLast((line) => isNewTo(now, line));
   const upTo = Math.max(done.upTo, left === undefined ? (lines[0]?.id ?? 0) : left.id - 1);
@@ -100,7 +102,7 @@ export function withChange(activity: Activity, line: ConversationLine): Activity
   return lines === activity.lines ? activity : { ...activity, lines: lines.filter(isText) };
 }
 
-/** Whether a new line may add or remove an entry, so that the cluster has to be asked. `isPushed`: the node sends new entries by itself. */
+/** Whether a new line may add or remove an entry, so that Activity must be reloaded. `isPushed` is true if the node pushes new entries. */
 export function mayConcern(state: ChatState, line: ConversationLine, isPushed: boolean): boolean {
   // Entries name their room, which may have been renamed.
   if (line.kind === 'room') return true;

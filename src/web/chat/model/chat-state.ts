@@ -31,7 +31,7 @@ export type Link =
   | { readonly kind: 'alone' }
   /** A node is connected, but nothing can be saved for now. */
   | { readonly kind: 'held'; readonly node: string; readonly trouble: Trouble }
-  /** Final: another tab has taken over this device, or the browser's storage does not work. */
+  /** The client has stopped for good, because another tab has taken over this device, or the browser's storage does not work. */
   | { readonly kind: 'stopped'; readonly why: string };
 
 /** The user's position in a node's queue of password checks, and the estimated wait in seconds. */
@@ -40,17 +40,17 @@ export interface QueuePlace {
   readonly seconds: number;
 }
 
-/** Everything that the page shows. Immutable: each change makes a new value, and unchanged parts stay the same objects. */
+/** Everything that the page shows. It is immutable. Each change creates a new value, and unchanged parts keep their identity. */
 export interface ChatState {
   readonly link: Link;
-  /** null: the user is not waiting to sign in. */
+  /** The user's position in the login queue; null if the user is not waiting to sign in. */
   readonly queue: QueuePlace | null;
-  /** The account that is signed in; null: none. */
+  /** The account that is signed in; null if there is none. */
   readonly account: Account | null;
-  /** Conversations, by `keyOf` their names. */
+  /** All conversations, by `keyOf` their names. `keyOf` converts a name to lower case. */
   readonly talks: ReadonlyMap<string, Conversation>;
   readonly rooms: ReadonlyMap<string, Room>;
-  /** People who are online: names by their `keyOf`. */
+  /** The names of the people who are online, by their `keyOf`. */
   readonly online: ReadonlyMap<string, string>;
   /** The names of the people that the account has blocked, by their `keyOf`. */
   readonly blocked: ReadonlyMap<string, string>;
@@ -58,9 +58,9 @@ export interface ChatState {
   readonly people: ReadonlyMap<string, Person>;
   /** Messages that replies quote, by ID, with their current text; null if the account cannot see one. */
   readonly quoted: ReadonlyMap<number, ConversationLine | null>;
-  /** Rooms that were renamed while the page was open: their new names by `keyOf` the old ones. */
+  /** The new names of rooms that were renamed while the page was open, by `keyOf` the old names. */
   readonly renamed: ReadonlyMap<string, string>;
-  /** The cluster's features. `basics`: no replies, reactions, pins, notification levels or display names yet. */
+  /** What the cluster supports. With `basics`, it has no replies, reactions, pins, notification levels or display names. */
   readonly features: 'unknown' | 'basics' | 'all';
   /** Whether the cluster runs version 5 of the rules or later, which adds mark-as-unread, favourites, and rooms with restricted posting. */
   readonly hasVersion5: boolean;
@@ -71,7 +71,7 @@ export interface ChatState {
   /** The daily quiet hours, such as `22:00-07:00 Europe/Berlin`; empty if there are none. */
   readonly quietHours: string;
   readonly own: OwnAccount;
-  /** Search results, with their present text. null: no search, or no answer yet. */
+  /** Search results, with their current text; null if there is no search, or no reply yet. */
   readonly found: readonly ConversationLine[] | null;
   /** Older results may exist below this message ID; 0 if there are none. */
   readonly foundDownTo: number;
@@ -79,9 +79,14 @@ export interface ChatState {
   readonly activity: Activity | null;
   /** The list of conversations has been loaded. */
   readonly isLoaded: boolean;
+  /** The user's messages that the cluster has not confirmed yet. */
   readonly outgoing: readonly Outgoing[];
+  /** The user's messages that the cluster has rejected. */
   readonly refused: readonly Refused[];
-  /** The account's own lines that arrived while a message with the same text was not confirmed yet. */
+  /**
+   * The IDs of the account's own lines that were pushed before their confirmation arrived. They are matched with `outgoing` by text, so that they are
+   * not shown twice.
+   */
   readonly early: ReadonlySet<number>;
   /** A message for the user: `Your account has been deleted.` */
   readonly notice: string | null;
@@ -136,7 +141,7 @@ export function withConversation(
   return { ...state, talks: new Map(state.talks).set(keyOf(name), change(talk)) };
 }
 
-/** A new line has arrived. `seen`: the user is looking at the conversation. */
+/** Applies a line that has just arrived. `where` is `seen` if the user is looking at its conversation. */
 export function withNewLine(
   state: ChatState,
   line: ConversationLine,
@@ -159,7 +164,7 @@ export function withNewLine(
   });
 }
 
-/** A message of others counts as unread until it is read or deleted. */
+/** Returns a conversation's unread count after a new line. A message from another user counts until it is read or deleted. */
 function unreadAfter(
   conversation: Conversation,
   line: ConversationLine,
@@ -169,14 +174,15 @@ function unreadAfter(
   if (isMine) return readsAll(conversation, line, line.from) ? 0 : unread;
   if (isCountable(line))
     return unread + (line.id > Math.max(last, readUpTo) && where === 'elsewhere' ? 1 : 0);
+  // Only a new deletion of an unread message lowers the count.
   if (line.kind !== 'deletion' || line.id <= last || line.about <= readUpTo) return unread;
   const deleted = linesOf(conversation).findLast(({ id }) => id === line.about);
   return deleted?.isComment === true || deleted?.isContinued === true ? unread : Math.max(0, unread - 1);
 }
 
 /**
- * Applies the cluster's list of conversations. Those that are missing from it are removed, unless they got a new message since the request, or have one to be
- * sent. `asked`: the state at the time of the request.
+ * Applies the cluster's list of conversations. Those that are missing from it are removed, unless they got a new message since the request, or have
+ * one to be sent. `asked` is the state at the time of the request.
  */
 export function withChats(state: ChatState, chats: readonly Chat[], asked: ChatState): ChatState {
   const me = state.account?.name ?? '';
@@ -191,7 +197,7 @@ export function withChats(state: ChatState, chats: readonly Chat[], asked: ChatS
   return withMentionCounts({ ...state, talks: conversations, isLoaded: true });
 }
 
-/** Messages and read marks that arrived since the request are newer than the answer. */
+/** Merges the cluster's summary of a conversation into the local copy. Messages and read marks that arrived since the request take precedence. */
 function withChat(known: Conversation = newConversation(''), chat: Chat, me: string): Conversation {
   // Reading resumes at the message that was marked as unread.
   if (chat.unreadFrom > 0) {
@@ -210,6 +216,7 @@ function withChat(known: Conversation = newConversation(''), chat: Chat, me: str
       ? conversation
       : { ...conversation, unread: Math.max(chat.unread, unreadIn(conversation, me) ?? 0) };
   if (readUpTo >= last) return { ...conversation, unread: 0, mentions: 0 };
+  // The summary is stale. Counts the loaded lines if all unread ones are there, and otherwise estimates the count.
   const news = linesOf(known).filter(
     (line) => line.id > chat.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
@@ -247,10 +254,7 @@ const isTo = ({ to }: Outgoing, name: string, { renamed }: Pick<ChatState, 'rena
 export const changesIn = ({ outgoing }: Pick<ChatState, 'outgoing'>): ReadonlyMap<number, string> =>
   new Map(outgoing.flatMap(({ changes, text }) => (changes === undefined ? [] : [[changes, text] as const])));
 
-/**
- * The messages to a person or room that are still to be sent, without those that have arrived already: a message may come back as a line before its
- * confirmation does.
- */
+/** Returns the unconfirmed messages to a person or room. Omits those whose line has been pushed already, which can happen before the confirmation. */
 export function waitingFor(state: ChatState, { name, pages }: Conversation): readonly Outgoing[] {
   const { outgoing, early } = state;
   const waiting = outgoing.filter((one) => one.changes === undefined && isTo(one, name, state));
@@ -267,7 +271,7 @@ export function waitingFor(state: ChatState, { name, pages }: Conversation): rea
 export const isQuiet = ({ quietUntil }: Pick<ChatState, 'quietUntil'>): boolean =>
   quietUntil !== '' && Date.parse(quietUntil) > Date.now();
 
-/** The account has joined or left a room. After leaving, it can no longer read the room's messages. */
+/** Records that the account has joined or left a room. After leaving, it can no longer read the room's messages. */
 function withMembership(state: ChatState, name: string, role: 'member' | 'none'): ChatState {
   const key = keyOf(name);
   const room = state.rooms.get(key);
@@ -294,7 +298,7 @@ export function withBlocked(state: ChatState, blocked: ChatState['blocked']): Ch
   return { ...state, blocked, talks: new Map(conversations), found };
 }
 
-/** A room was renamed. Everything that is loaded of it stays. */
+/** Renames a room, and keeps everything that is loaded for it. */
 export function withRename(state: ChatState, from: string, to: string): ChatState {
   const [conversations, rooms] = [new Map(state.talks), new Map(state.rooms)];
   const [conversation, room] = [conversations.get(keyOf(from)), rooms.get(keyOf(from))];
@@ -415,7 +419,7 @@ export function withReactions(
   return { ...conversation, reactions };
 }
 
-/** Messages that are answered by these lines, and are not known yet. */
+/** Returns the IDs of the messages that these lines reply to, and that are not in `quoted` yet. */
 export function unknownQuotes(
   quoted: ChatState['quoted'],
   lines: readonly ConversationLine[],
@@ -424,7 +428,7 @@ export function unknownQuotes(
   return [...new Set(wanted.map(({ about }) => about))];
 }
 
-/** Quotes show the present text of their message. */
+/** Applies an edit, a deletion or a purge to the quoted messages. */
 function withQuotesChanged(quoted: ChatState['quoted'], line: ConversationLine): ChatState['quoted'] {
   if (line.kind === 'clearing') return withoutCleared(quoted, line);
   const before = quoted.get(line.about);

@@ -16,10 +16,11 @@ export interface Conversation {
   readonly time: string;
   /** The number of unread messages from others. 100 means 100 or more. */
   readonly unread: number;
-  /** How many of these mention the account by its name or `@all`, or answer its messages. */
+  /** How many unread messages mention the account by its name or `@all`, or reply to its messages. */
   readonly mentions: number;
   /** The notification level. */
   readonly notify: NotifyLevel;
+  /** The read mark, which is the ID of the last line that the user has read. */
   readonly readUpTo: number;
   /** The message from which the account marked the conversation as unread again; 0 if none. */
   readonly unreadFrom: number;
@@ -27,11 +28,11 @@ export interface Conversation {
   readonly isStarred: boolean;
   /** The last of the account's messages that the others have received. */
   readonly receivedUpTo: number;
-  /** What is loaded: the newest lines without a gap, the oldest page first. */
+  /** The loaded lines, oldest page first. They reach the newest line without a gap. */
   readonly pages: readonly Page[];
-  /** Whether there are lines before the loaded ones. `unknown`: nothing was requested yet. */
+  /** Whether there are lines before the loaded ones; `unknown` if no history was requested yet. */
   readonly older: 'unknown' | 'more' | 'nothing';
-  /** Counts gaps. An answer to a request from before the last gap does not fit the loaded lines. */
+  /** Incremented whenever lines were missed and `pages` was cleared. Replies to earlier history requests are then stale. */
   readonly gaps: number;
   /** The excerpt that is shown while the user looks at older messages. */
   readonly excerpt: Excerpt | null;
@@ -76,10 +77,14 @@ export const isOfPeople = (state: Pick<ChatState, 'rooms'>, name: string): boole
 /** The map key for a name. Names are case-insensitive. */
 export const keyOf = (name: string): string => name.toLowerCase();
 
+/** Whether a line is a message, as opposed to an event such as a join or a deletion. */
 export const isText = ({ kind }: ConversationLine): boolean =>
   kind === 'text' || kind === 'edited' || kind === 'notice';
 
-/** Whether a line can be unread in its conversation. A comment stays in its thread, and several files count once. */
+/**
+ * Whether a line counts towards its conversation's unread messages. A comment (a reply that appears only in its thread) does not, and a message with
+ * several files counts once.
+ */
 export const isCountable = (line: ConversationLine): boolean =>
   isText(line) && line.isComment !== true && line.isContinued !== true;
 
@@ -87,7 +92,7 @@ export const isCountable = (line: ConversationLine): boolean =>
 export const hasComments = (state: ChatState, name: string): boolean =>
   state.hasVersion6 && !isOfPeople(state, name);
 
-/** Writing in a conversation marks it as read. A reply does not: its author may have seen only the thread. */
+/** Whether a line marks its conversation as read, because the user wrote it. A reply does not, because its author may have seen only the thread. */
 export const readsAll = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
   unreadFrom === 0 && isText(line) && line.about === 0 && keyOf(line.from) === keyOf(me);
 
@@ -132,14 +137,14 @@ export function isInMutedThread({ activity, quoted }: ChatState, { id, about }: 
   return activity.muted.includes(first);
 }
 
-/** Whether this person has reacted with it. Their own name is always first in the list. */
+/** Whether this person has added the reaction. The user's own name is always first in `by`. */
 export const isBy = ({ by }: Reaction, name: string): boolean => by.some((one) => keyOf(one) === keyOf(name));
 
 /** The target in the hash of the page's address. */
 export interface Route {
-  /** A person or a room; null: the list of conversations, or the conversation of the line. */
+  /** The name of a person or a room. If it is null, the page shows the conversation of `line`, or else the list of conversations. */
   readonly talk: string | null;
-  /** ID of the line that is to be shown; null: the newest. */
+  /** The ID of the line to show; null for the newest. */
   readonly line: number | null;
 }
 
@@ -147,18 +152,18 @@ const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
 /** A room, a person, or a deleted account (`ann~17`). */
 const CONVERSATION = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
 const NOWHERE: Route = { talk: null, line: null };
-/** The target that shows Activity instead of a conversation. */
+/** The route that shows Activity instead of a conversation. It differs from `NOWHERE` only by identity. */
 export const ACTIVITY: Route = { talk: null, line: null };
-/** It cannot collide with a conversation, because no name contains a slash. */
+/** The URL hash of Activity. It cannot collide with a conversation, because no name contains a slash. */
 export const ACTIVITY_ADDRESS = '#/activity';
 
-/** `#ann`, `#%23lobby` */
+/** Returns the URL hash of a conversation: `#ann`, `#%23lobby`. */
 export const conversationAddress = (name: string): string => `#${encodeURIComponent(name)}`;
 
-/** `#ann/17` */
+/** Returns the URL hash of a line in a conversation: `#ann/17`. */
 export const lineAddress = (name: string, id: number): string => `${conversationAddress(name)}/${id}`;
 
-/** `/#/17`: leads to a message in any conversation, for everyone who can see it. */
+/** Returns a link such as `/#/17`. It names no conversation, so it works for everyone who can see the message. */
 export const messageAddress = (id: number): string => `/#/${id}`;
 
 /** Parses the hash of the page's address. The hash is untrusted, so an invalid name leads to the list and never reaches a command. */
@@ -181,8 +186,8 @@ const ABOUT_SOMEBODY =
   /^(no-(member|place|conversation)|not-(a-member|invited|the-owner|an-operator)|member-already|blocked-by|owns-the-room|banned-(there|from)|room-full|too-many-hooks|operators-write|nobody-writes|only-posts|unread-by|mailbox-full|in-too-many-talks)$/;
 
 /**
- * A node's refusal in the reader's language. For an unknown reason, the node's own words as a sentence.
- * @param shown the display name of a person, a room or a group conversation.
+ * Translates a node's refusal into the user's language. For an unknown reason, it returns the node's own text as a sentence.
+ * @param shown returns the display name of a person, a room or a group conversation.
  */
 export function refusalSentence(text: string, shown = (name: string): string => name): string {
   const refusal = refusalIn(text);

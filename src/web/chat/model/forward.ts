@@ -14,15 +14,16 @@ export const MAX_COMMENT = 500;
 
 const WHEN = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
-/** A word joiner after `@` is invisible, and keeps a quoted mention from notifying anybody again. */
+/** Inserts an invisible word joiner after each `@` outside code and URLs, so that a quoted mention does not notify anybody again. */
 const withoutMentions = (text: string): string =>
   splitProse(text)
     .map((part, at) => (at % 2 === 1 ? part : part.replaceAll(/(?<![\w.-])@(?=\w)/g, '@\u2060')))
     .join('');
 
+/** Formats a text as a block quote, and shortens it until it fits into `MAX_QUOTE_BYTES`. */
 function quoteOf(text: string): string {
   for (let most = text.length; ; most = Math.floor(most * 0.8)) {
-    // Not in the middle of a surrogate pair.
+    // Does not cut a surrogate pair in half.
     const start = text.slice(0, most).replace(/\p{Cs}$/u, '');
     const lines = (most < text.length ? `${start} …` : text).split('\n');
     const quote = withoutMentions(lines.map((line) => `> ${line}`).join('\n'));
@@ -30,7 +31,10 @@ function quoteOf(text: string): string {
   }
 }
 
-/** The message that forwards or saves another: the comment, a quote with its author and a link, and its file. Only open rooms are named to others. */
+/**
+ * Builds the text that forwards or saves a message: the user's comment, a quote with its author and a link, and its file. The source room is named
+ * only if it is open, or if the user is the recipient.
+ */
 export function forwardedText(
   state: ChatState,
   line: ConversationLine,
@@ -49,7 +53,7 @@ export function forwardedText(
   return file === undefined ? text : textWithFile(text, file);
 }
 
-/** The lines with the other files of a message. */
+/** Returns the loaded lines with a message's other files. Each file after the first is a line of its own, with the next ID and `isContinued` set. */
 export function furtherFiles(
   state: ChatState,
   { conversation, id }: ConversationLine,

@@ -24,12 +24,12 @@ export function withHistory(
 ): Conversation {
   const firstLoaded = firstId(conversation.pages) ?? Infinity;
   const before = lines.filter(({ id }) => id < firstLoaded);
-  // Other lines arrived during the request, or were known before.
+  // The remaining lines overlap the loaded ones, which may have arrived during the request.
   const pages = lines.filter(({ id }) => id >= firstLoaded).reduce(insert, conversation.pages);
   return { ...conversation, pages: joined(paginate(before), pages), older };
 }
 
-/** The account has read the conversation up to this line, on any device. The notice comes also when nothing has changed. */
+/** Advances the read mark to this line, which the account has read on any device. An ID at or below the mark changes nothing. */
 export function withRead(conversation: Conversation, id: number, me: string): Conversation {
   if (id <= conversation.readUpTo) return conversation;
   const marked = { ...conversation, readUpTo: id, unreadFrom: 0 };
@@ -37,7 +37,7 @@ export function withRead(conversation: Conversation, id: number, me: string): Co
   return { ...marked, unread, mentions: Math.min(conversation.mentions, unread) };
 }
 
-/** The unread messages, as the cluster counts them. null: not all of them are loaded. */
+/** Returns the unread messages, as the cluster counts them; null if not all of them are loaded. */
 export function unreadLines(conversation: Conversation, me: string): readonly ConversationLine[] | null {
   const lines = linesOf(conversation);
   const end = lines.findLastIndex(
@@ -54,7 +54,7 @@ export const unreadIn = (conversation: Conversation, me: string): number | null 
 export const notifiedCount = ({ notify, unread, mentions }: Conversation): number =>
   notify === 'all' ? unread : notify === 'mentions' ? mentions : 0;
 
-/** Lines are missing: the loaded ones no longer reach the newest, and must be loaded again. */
+/** Discards the loaded lines after some were missed, so that they are loaded again. */
 export const withGap = (conversation: Conversation): Conversation => ({
   ...conversation,
   pages: [],
@@ -65,18 +65,18 @@ export const withGap = (conversation: Conversation): Conversation => ({
 
 /** Lines from the middle of a conversation. Some lines between them and the newest ones are not loaded. */
 export interface Excerpt {
-  /** At least one. */
+  /** Never empty. */
   readonly pages: readonly Page[];
   readonly older: 'more' | 'nothing';
 }
 
-/** A piece of history, and whether there is more in the direction in which it was asked for. */
+/** A range of history, and whether more lines exist in the requested direction. */
 export interface HistoryRange {
   readonly lines: readonly ConversationLine[];
   readonly beyond: 'more' | 'nothing';
 }
 
-/** Opens the conversation in its middle. `before` ends where `after` begins. */
+/** Shows an excerpt from the middle of the conversation. `before` ends where `after` begins. */
 export function withExcerpt(
   conversation: Conversation,
   before: HistoryRange,
@@ -87,6 +87,7 @@ export function withExcerpt(
   return withNewer({ ...conversation, excerpt: { pages, older: before.beyond } }, after);
 }
 
+/** Prepends older lines to the excerpt. */
 export function withOlder(conversation: Conversation, { lines, beyond }: HistoryRange): Conversation {
   const { excerpt } = conversation;
   if (excerpt === null) return conversation;
@@ -179,7 +180,10 @@ function insert(pages: readonly Page[], line: ConversationLine): readonly Page[]
   return pages.with(end, { ...page, lines });
 }
 
-/** Applies an `edit` or a `deletion` to the line that it is about, and a `clearing` to all that it names. The text of a deleted line is the operator who deleted it. */
+/**
+ * Applies an `edit` or a `deletion` to its target line, and a `clearing` (an operator's purge) to all lines that it covers. The text of a deleted
+ * line is the name of the operator who deleted it.
+ */
 export function changed(pages: readonly Page[], change: ConversationLine): readonly Page[] {
   const { kind, about, text, conversation } = change;
   const clearing = clearingIn(change);
@@ -251,7 +255,7 @@ export type ReplySummaries = ReadonlyMap<number, ReplySummary>;
 export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   const begunBy = new Map<number, number>();
   const all = new Map<number, ReplySummary>();
-  /** The last line of the only answer, for each message that has it right below. */
+  /** For each message whose only reply is directly below it: the last line of that reply. */
   const near = new Map<number, ConversationLine>();
   let before = 0;
   for (const line of pages.flatMap(({ lines }) => lines)) {

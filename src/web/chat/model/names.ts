@@ -8,7 +8,7 @@ import { nameFault } from '../../../chat/text/visible-text.ts';
 /** Non-Latin letters. Account names cannot contain them, and some look like Latin ones. */
 const OF_OTHER_SCRIPTS = /(?!\p{Script=Latin})\p{L}/u;
 
-/** A person's display name, or else the name of the account. For lists that name the account, too. */
+/** Returns a person's display name, or else the account name. Use it only where the account name is shown too, and `shownName` elsewhere. */
 export const displayName = (people: ChatState['people'], name: string): string =>
   people.get(keyOf(name))?.displayName || name;
 
@@ -21,7 +21,7 @@ export function shownName(people: ChatState['people'], name: string): string {
   return OF_OTHER_SCRIPTS.test(shown) ? `${shown} (${name})` : shown;
 }
 
-/** Latin letters beside Cyrillic or Greek ones, only letters that look Latin, or full-width and mathematical forms of Latin letters. */
+/** Matches text that may imitate a Latin name: Latin letters beside Cyrillic or Greek ones, only look-alike letters, or full-width and mathematical forms. */
 const IMITATES_LATIN =
   /[A-Za-z][\u0370-\u052f]|[\u0370-\u052f][A-Za-z]|^(?=.*\p{L})[\P{L}аеорсухіјѕАВЕКМНОРСТХΑΒΕΗΙΚΜΝΟΡΤΧο]+$|[ａ-ｚ\u{1d400}-\u{1d6a3}]/u;
 const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/;
@@ -29,7 +29,7 @@ const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/;
 /** `#Büro`, or the name of a room without a display name. A display name that may imitate another room is followed by the name. */
 export function roomTitle({ name, displayName }: Pick<Room, 'name' | 'displayName'>): string {
   if (!displayName) return name;
-  // The isolate keeps the name from reordering the sentence around it.
+  // Unicode isolate characters keep a right-to-left name from reordering the sentence around it.
   const title = RIGHT_TO_LEFT.test(displayName) ? `#\u2068${displayName}\u2069` : `#${displayName}`;
   return IMITATES_LATIN.test(displayName) ? `${title} (${name})` : title;
 }
@@ -57,7 +57,7 @@ export const lettersOf = (state: Pick<ChatState, 'people' | 'rooms'>, name: stri
 /** A person who can be mentioned. */
 export interface Mentionable {
   readonly name: string;
-  /** The display name; empty if it is the same. */
+  /** The display name; empty if it equals the account name. */
   readonly displayName: string;
 }
 
@@ -81,11 +81,11 @@ export function findNames<Person extends Mentionable>(
 }
 
 const MAX_CHARACTERS = 32;
-/** A person's two names: the account's name has a limited alphabet, the display name any letters. */
+/** A person's two names. The account name has a limited alphabet, and the display name can have any letters. */
 export interface OwnName {
   /** Empty if no account name can be made of it, as for 王芳. */
   readonly account: string;
-  /** The display name; empty if it is the same. */
+  /** The display name; empty if it equals the account name. */
   readonly displayName: string;
 }
 
@@ -103,6 +103,6 @@ export function ownName(typed: string): OwnName {
   };
 }
 
-/** Another name to try: `ann2`, `ann3`, … */
+/** Suggests another account name after one was taken: `ann2`, `ann3`, … */
 export const nextAccount = (taken: string): string =>
   taken.slice(0, MAX_CHARACTERS - 4).replace(/\d{0,3}$/, (digits) => `${Number(digits || 1) + 1}`);

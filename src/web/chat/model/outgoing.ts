@@ -8,7 +8,7 @@ import { say } from '../words/say.ts';
 export interface Outgoing {
   readonly to: string;
   readonly text: string;
-  /** The message that it answers; 0: none. */
+  /** The ID of the message that it replies to; 0 if none. */
   readonly about: number;
   /** Set for a reply that stays in its thread. */
   readonly isComment?: true;
@@ -16,7 +16,7 @@ export interface Outgoing {
   readonly changes?: number;
 }
 
-/** A text that the cluster refused for good: it is kept until its author has dealt with it. */
+/** A text that the cluster refused permanently. It is kept until its author resends or dismisses it. */
 export interface Refused extends Outgoing {
   readonly why: string;
 }
@@ -24,7 +24,7 @@ export interface Refused extends Outgoing {
 /** The conversations of messages that are being replied to or edited, by message ID. These commands contain only the ID. */
 export type ConversationsById = Readonly<Record<number, string>>;
 
-/** The line of the protocol that sends a text. */
+/** Builds the protocol line that sends a text. Command `3` sends a plain message. */
 export function sendLine({ to, text, about, changes, isComment }: Outgoing): string {
   const reply = `${isComment === true ? 'comment' : 'reply'}|${about}`;
   const fields = changes !== undefined ? `edit|${changes}` : about > 0 ? reply : `3|${to}`;
@@ -50,7 +50,8 @@ export function readSendLine(line: string, places: ConversationsById): Outgoing 
 }
 
 /**
- * The texts that a client still has to send, in order. The client's saved state is authoritative, as it outlives the tab. `but`: lines that are shown elsewhere.
+ * Returns the texts that a client still has to send, in order. They come from the client's saved state, because it outlives the tab. `exclude` lists
+ * protocol lines that are shown elsewhere.
  */
 export const outgoingOf = (
   { unanswered, waiting }: SavedState,

@@ -6,7 +6,10 @@ const SPECIAL = /[\\^$.*+?()[\]{}|/]/g;
 /** Turns the display names of rooms in parsed text into room links. */
 export type RoomLinker = (parts: readonly Markup[]) => readonly Markup[];
 
-/** The markup parser knows no rooms and only ASCII names, so it reads `#Büro` as the room `#B` and the words `üro`. This joins them and splits again. */
+/**
+ * Creates a `RoomLinker` for these rooms. The markup parser only recognizes ASCII names, so it reads `#Büro` as the room `#B` and the text `üro`. The
+ * linker joins such parts and splits them again at the display names.
+ */
 export function roomLinker(rooms: Iterable<Pick<Room, 'name' | 'displayName'>>): RoomLinker {
   const titles = [...rooms].flatMap(({ name, displayName }) => (displayName ? { name, displayName } : []));
   if (titles.length === 0) return (parts) => parts;

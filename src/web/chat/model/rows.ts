@@ -22,7 +22,7 @@ export const isLineShown = (
   answers.has(id) ||
   (text !== '' && isContinued !== true && nowMs - Date.parse(time) < REMOVAL_SHOWN_MS);
 
-/** The last line that is shown above the page at this position. */
+/** Returns the last line that is shown above the page with this index. */
 export function lineBefore(
   pages: readonly Page[],
   place: number,
@@ -39,7 +39,7 @@ export function lineBefore(
 export const sharesQuote = (before: ConversationLine | undefined, about: number): boolean =>
   about > 0 && before !== undefined && isText(before) && before.about === about;
 
-/** The first line of a message. */
+/** A message's first line, together with the lines that continue it. */
 export interface WholeMessage extends ConversationLine {
   /** The lines with its other files, if it has several. */
   readonly further?: readonly ConversationLine[];
@@ -63,7 +63,7 @@ function wholeMessages(lines: readonly ConversationLine[]): readonly WholeMessag
   return messages;
 }
 
-/** The words of a message with several files. Other clients can add words to each file. */
+/** Joins the captions of a message with several files. Other clients can give each file a caption. */
 export const captionOf = (lines: readonly ConversationLine[]): string =>
   lines.flatMap(({ text }) => (fileIn(text)?.caption ?? text) || []).join('\n');
 
@@ -88,6 +88,7 @@ export function runsOf(lines: readonly ConversationLine[], firstUnread: number):
   return runs;
 }
 
+/** Whether `line` is a file without a caption that belongs in one run with `last`, the same author's previous message. */
 function continues(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;

@@ -12,7 +12,7 @@ const endOf = ({ statusUntil }: { readonly statusUntil?: string }): number =>
 export const nextStatusEnd = (people: ChatState['people']): number =>
   [...people.values()].reduce((first, person) => Math.min(first, endOf(person)), Infinity);
 
-/** Removes the statuses that have ended. No notice reports that. */
+/** Clears the statuses that have expired. The node sends no notice for that. */
 export function withoutEndedStatuses(state: ChatState, nowMs: number): ChatState {
   const people = new Map(state.people);
   for (const [key, person] of people) {

@@ -13,12 +13,12 @@ export type Effect =
   | { readonly kind: 'leave' | 'help' };
 
 interface SlashCommand {
-  /** The first one is listed. */
+  /** The command's name, followed by its aliases. */
   readonly names: readonly [string, ...string[]];
-  /** The key of its description, which includes its arguments. */
+  /** The translation key of its description, which includes its arguments. */
   readonly help: `slash${string}`;
   readonly needsRoom?: true;
-  /** @returns null if the arguments are invalid. */
+  /** Parses the arguments. @returns null if they are invalid. */
   readonly read: (rest: string, conversation: string, findRoom: FindRoom) => Effect | null;
 }
 
@@ -30,7 +30,7 @@ const MINUTE_MS = 60_000;
 const MAX_NAMES = 50;
 
 const send = (...lines: readonly string[]): Effect => ({ kind: 'send', lines });
-/** A line break would end the protocol line. */
+/** Collapses whitespace, because a line break would end the protocol line. */
 const inOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
 
 /** `ann`, `@ann` or `#lobby`, without the `@`; null if it is not a valid name. */
@@ -60,7 +60,7 @@ function message(rest: string, _: string, findRoom: FindRoom): Effect | null {
   return to === null ? null : { kind: 'message', to, text: rest.slice(word.length).trim() };
 }
 
-/** `30`, `30m`, `2h` or `off`. The default is an hour. */
+/** Parses the duration of `/dnd`: `30`, `30m`, `2h` or `off`. The default is an hour. */
 function pause(rest: string): Effect | null {
   if (rest === 'off') return send('profile|quiet|');
   const [, count, unit] = /^(\d{1,4}) ?(m|min|h)?$/.exec(rest || '1h') ?? [];
@@ -69,7 +69,7 @@ function pause(rest: string): Effect | null {
   return send(`profile|quiet|${end.toISOString()}`);
 }
 
-/** For a command without arguments. With some, the user probably means another conversation. */
+/** Rejects arguments to a command that takes none, because the user probably means another conversation. */
 const alone = (rest: string, effect: Effect): Effect | null => (rest === '' ? effect : null);
 
 // prettier-ignore
@@ -100,7 +100,7 @@ export type Mistake =
   | { readonly kind: 'unknown' | 'needs-room'; readonly name: string }
   | { readonly kind: 'usage'; readonly name: string; readonly help: Known['help'] };
 
-/** `/etc/hosts` and `// a comment` are no commands. */
+/** Matches the start of a command, but not `/etc/hosts` or `// a comment`. */
 const COMMAND = /^(\/\/?)([a-z]+)(?:\s|$)/i;
 
 /** Parses the text of the field. A second slash posts a command as text. @returns null for an ordinary message. */

@@ -66,7 +66,7 @@ export class ActivityLoader {
     return this.#loadingAgain ?? this.#loading;
   }
 
-  /** Loads the newest. A call during a request waits for a further request, so that its answer is not outdated. */
+  /** Loads the newest entries. A call during a request queues one more request, so that its result is not stale. */
   load(): Promise<void> {
     this.#loadingAgain ??= this.#loading.then(() => {
       this.#loadingAgain = null;
@@ -76,11 +76,12 @@ export class ActivityLoader {
     return this.#loadingAgain;
   }
 
+  /** Loads the next page of older entries. */
   loadOlder(): Promise<void> {
     return this.#load(this.#state.value.activity?.downTo ?? 0);
   }
 
-  /** The user's threads below a message, or the newest; null if the node does not list them. */
+  /** Loads a page of the user's threads below a message ID, or the newest page; null if the node does not list threads. */
   async threads(below = 0): Promise<EntryPage | null> {
     const listed = await this.#list('threads', below, readEntry);
     return typeof listed === 'string' ? null : listed;
@@ -100,7 +101,7 @@ export class ActivityLoader {
     this.#change((activity) => ({ ...activity, lines: merged([entry], activity.lines) }));
   }
 
-  /** Takes the text of an `!activity-marks` notice. */
+  /** Handles an `!activity-marks` notice. The first one moves the marks that the browser has stored to the cluster. */
   marked(text: string): void {
     const isUpgrade = !this.#marks.isShared;
     this.#marks.reported(text);
@@ -134,6 +135,7 @@ export class ActivityLoader {
     this.#marks.forget(this.#account);
   }
 
+  /** Marks all entries as read. */
   finish(): void {
     this.#updateMarks(({ lines, done }) => ({
       done: mergeDone(done, { upTo: lines[0]?.id ?? 0, also: [] }),
@@ -154,9 +156,9 @@ export class ActivityLoader {
     const newest = asked.activity?.lines[0]?.id ?? 0;
     this.#state.change((state) => {
       const known = state.activity;
-      // Those that were pushed meanwhile are newer than the answer.
+      // Keeps the entries that are newer than this reply, such as those pushed during the request.
       const newer = known?.lines.filter(({ id }) => id >= (below || newest + 1)) ?? [];
-      // After a long absence, entries may be missing between this answer and the known ones.
+      // Keeps older entries only if they connect to this reply. After a long absence, there may be a gap between them.
       const older = newest >= foundDownTo ? (known?.lines.filter(({ id }) => id < foundDownTo) ?? []) : [];
       const lines = merged(found, [...newer, ...older]);
       const downTo = older.length > 0 ? (known?.downTo ?? 0) : foundDownTo;
@@ -164,7 +166,7 @@ export class ActivityLoader {
       const activity = { lines, downTo, done: done ?? initialDone(state, lines, downTo), muted };
       return withMentionCounts({ ...state, activity });
     });
-    // Otherwise a reload would start from the rooms' read marks again.
+    // Saves the initial marks. Otherwise a reload would derive them from the rooms' read marks again.
     if (isFirst) this.#updateMarks(() => ({}));
   }
 
@@ -211,7 +213,10 @@ export class ActivityLoader {
 const merged = (fresh: readonly Entry[], known: readonly Entry[]): readonly Entry[] =>
   [...new Map([...known, ...fresh].map((line) => [line.id, line])).values()].sort((a, b) => b.id - a.id);
 
-/** A node of an earlier release does not name the thread. Most replies answer its first message. */
+/**
+ * Parses an entry from a node of an earlier release, which does not name the thread. It assumes that a reply answers the thread's first message, as
+ * most do.
+ */
 function readOlderEntry(fields: string): Entry | undefined {
   const line = parseConversationLine(fields);
   return line && { ...line, thread: line.about };

@@ -28,7 +28,7 @@ export class MarkStorage {
     return this.#shared !== null;
   }
 
-  /** Takes the text of an `!activity-marks` notice. */
+  /** Records the cluster's marks from the text of an `!activity-marks` notice. */
   reported(text: string): void {
     const [upTo, also, muted] = text.split('|');
     this.#shared = { done: { upTo: Number(upTo), also: idsIn(also) }, muted: idsIn(muted) };
@@ -44,6 +44,7 @@ export class MarkStorage {
     };
   }
 
+  /** Sends the changes to the cluster, or writes the marks to the browser's storage if the cluster does not store them. */
   save(account: string, marks: Marks): void {
     const { done, muted } = marks;
     const before = this.#shared;
@@ -65,7 +66,7 @@ export class MarkStorage {
     try {
       this.#storage.setItem(KEY + keyOf(account), json);
     } catch {
-      // The browser's storage is full: after a reload, some entries are new again.
+      // The browser's storage is full, so some entries are unread again after a reload.
     }
   }
 

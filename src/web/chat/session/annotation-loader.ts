@@ -12,6 +12,7 @@ export class AnnotationLoader {
   readonly #ask: (line: string) => Promise<ClientReply>;
   /** The pages whose reactions, and the conversations whose pins, were requested since the last connection. */
   #known = new Set<string>();
+  /** The IDs of the quoted messages that are being loaded. */
   readonly #quotes = new Set<number>();
   #shown: string | null = null;
 
@@ -67,7 +68,7 @@ export class AnnotationLoader {
     );
   }
 
-  /** A message by its ID, from any conversation; null if the account cannot see it. */
+  /** Loads a message by its ID, from any conversation; null if the account cannot see it. */
   async find(id: number): Promise<ConversationLine | null> {
     const reply = await this.#ask(`show|${id}`);
     return reply.code === 'ok' ? (parseConversationLine(reply.lines[0] ?? '') ?? null) : null;
@@ -111,6 +112,7 @@ export class AnnotationLoader {
     this.#state.change((state) => ({ ...state, quoted: new Map(state.quoted).set(id, line) }));
   }
 
+  /** Records a request key, and returns whether it was new. */
   #isNew(what: string): boolean {
     const isNew = !this.#known.has(what);
     this.#known.add(what);

@@ -67,13 +67,13 @@ export type SignInOutcome =
   | { readonly kind: 'needs-invitation' }
   /** The name is taken. */
   | { readonly kind: 'taken' }
-  /** A one-time password from an operator. It only allows choosing another one. */
+  /** The user gave a one-time password from an operator, and must choose a new one. */
   | { readonly kind: 'needs-own-password' };
 
 export interface SessionEvents {
   /** Returns the account's drafts. */
   readonly draftsOf: (account: string) => Drafts;
-  /** A message has arrived. @returns whether the user is looking at it. */
+  /** Called for each line that arrives. @returns whether the user is looking at it. */
   readonly said: (line: ConversationLine) => 'seen' | 'elsewhere';
 }
 
@@ -101,7 +101,7 @@ export class ChatSession {
   readonly #fileLines = new Set<string>();
   /** Loads the user's mentions and thread replies. */
   readonly activity: ActivityLoader;
-  /** Conversations, rooms, and who is online. */
+  /** Loads the lists of conversations, rooms and online people. */
   readonly lists: ListLoader;
   /** The conversations of the messages that are being replied to or edited. */
   #places: ConversationsById;
@@ -109,7 +109,7 @@ export class ChatSession {
   /** The name of the account that was signed in last. */
   #lastName: string | null = null;
   readonly marks: ReadMarks;
-  /** The user has signed out: nothing is saved in the browser any more. */
+  /** True after a sign-out. Nothing is saved in the browser from then on. */
   #isForgotten = false;
 
   /** A node's refusal as a sentence for the user, with display names. */
@@ -198,7 +198,7 @@ export class ChatSession {
     return room === undefined ? { kind: 'done' } : { kind: 'welcomed', room };
   }
 
-  /** @param password a one-time password is followed by a bar and the new password. */
+  /** @param password the password, or a one-time password followed by `|` and the new password. */
   async signIn(name: string, password: string): Promise<SignInOutcome> {
     const id = accountId(name);
     const reply = await this.#askAbortably(password === '' ? `0|${id}` : `0|${id}|${password}`);
@@ -304,11 +304,12 @@ export class ChatSession {
     return [...members, { name: 'all', displayName: say('everybodyHere') }];
   }
 
+  /** Lists the users who are invited to a room, or were removed or banned. */
   async outsiders(room: string): Promise<readonly Outsider[]> {
     return (await this.ask(`outsiders|${room}`)).lines.map(readOutsider);
   }
 
-  /** Any other command of the protocol. */
+  /** Sends any protocol command, and applies its effect to the state. */
   async command(line: string): Promise<Outcome> {
     if (line.startsWith('unread|')) this.marks.opened(null);
     const { code, text } = await this.ask(line);

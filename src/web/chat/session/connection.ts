@@ -23,6 +23,7 @@ export const webClientOptions = (): Pick<
   limits: { maxInFlight: 1 },
 });
 
+/** Opens a WebSocket connection to a node for the client library. */
 export const connectWeb: ClientPlatform['connect'] = (node, listener) => {
   const known = webNodes().find((one) => one.node.host === node.host && one.node.port === node.port);
   return new WebSocketConnection(known?.url ?? location.origin, listener);
@@ -47,7 +48,7 @@ export function webNodes(): readonly WebNode[] {
   });
 }
 
-/** The hash of a link to the chat page of any node of this cluster; null: it leads elsewhere. */
+/** Returns the hash of a link to the chat page on any node of this cluster; null if the link leads elsewhere. */
 export function hashOfOwn(link: string): string | null {
   const [, origin = '', hash = null] = /^(https?:\/\/[^/?#]+)\/?(#.+)$/i.exec(link) ?? [];
   const own = [location.origin, ...siteNodes().map(({ url }) => url)];

@@ -9,7 +9,7 @@ import { say } from '../words/say.ts';
 /** The part of the browser's storage that is used. */
 export type BrowserStorage = Pick<Storage, 'getItem' | 'setItem' | 'removeItem' | 'key' | 'length'>;
 
-/** A device that the cluster knows. Each tab uses one, and leaves it for a later tab. */
+/** A client identity that is registered with the cluster, with its saved state. Each tab holds one device, and releases it for a later tab when it closes. */
 export interface Device {
   readonly name: string;
   readonly account: Account | null;
@@ -19,7 +19,7 @@ export interface Device {
   readonly outgoing: readonly Outgoing[];
   /** The conversations of the messages that its pending commands reply to or edit. */
   readonly places: ConversationsById;
-  /** The tab that uses it, and when that tab was closed; null if it may be open. */
+  /** The tab that holds the device, and when that tab was closed. `leftAtMs` is null if the tab may still be open. */
   readonly holder: { readonly tab: string; readonly leftAtMs: number | null } | null;
 }
 
@@ -64,7 +64,7 @@ export class DeviceStorage {
     };
   }
 
-  /** Takes the device for this tab, even from another one. */
+  /** Claims the device for this tab, even if another tab holds it. */
   take(name: string): Device {
     this.#hold(name, null);
     return this.read(name);
@@ -106,7 +106,7 @@ export class DeviceStorage {
     this.#storage.setItem(HOLDER + name, JSON.stringify({ tab: this.tab, leftAtMs }));
   }
 
-  /** Foreign data in the storage must not cause a failure. */
+  /** Parses a stored JSON object. Returns an empty one for missing or invalid data. */
   #json<Value extends object>(key: string): Partial<Value> {
     try {
       const value: unknown = JSON.parse(this.#storage.getItem(key) ?? '{}');
@@ -117,7 +117,7 @@ export class DeviceStorage {
   }
 }
 
-/** Whether no tab uses it. `open`: the tabs that are open. */
+/** Whether no tab holds the device. `open` contains the IDs of the open tabs. */
 export const isFree = ({ holder }: Device, open: ReadonlySet<string>): boolean =>
   holder === null || holder.leftAtMs !== null || !open.has(holder.tab);
 
@@ -126,8 +126,8 @@ export const hasHeldDevice = (devices: readonly Device[]): boolean =>
   devices.some(({ holder }) => holder !== null && holder.leftAtMs === null);
 
 /**
- * Chooses the device for a tab; null: a new one. It takes its own device from before a reload, or else a signed-in one: first that with the most to send,
- * then the most recent.
+ * Chooses a free device for a tab; null if it needs a new one. It prefers the tab's own device from before a reload. Otherwise it takes the signed-in
+ * device with the most unsent messages, and among those the most recently used.
  */
 export function chooseDevice(
   devices: readonly Device[],
@@ -151,6 +151,7 @@ export interface Neighbour {
   readonly account: Account;
 }
 
+/** Finds an open tab that is signed in; null if there is none. */
 export function neighbourIn(devices: readonly Device[], open: ReadonlySet<string>): Neighbour | null {
   for (const device of devices) {
     const { account, holder } = device;
@@ -159,7 +160,7 @@ export function neighbourIn(devices: readonly Device[], open: ReadonlySet<string
   return null;
 }
 
-/** The browser's storage; if there is none, one in memory. */
+/** Returns the browser's storage, or an in-memory replacement if it is unavailable. */
 export function browserStorage(kind: 'localStorage' | 'sessionStorage'): BrowserStorage {
   try {
     const storage = globalThis[kind];
@@ -171,7 +172,7 @@ export function browserStorage(kind: 'localStorage' | 'sessionStorage'): Browser
   }
 }
 
-/** Keeps things in memory. */
+/** An in-memory replacement for the browser's storage. */
 export class MemoryStorage implements BrowserStorage {
   readonly #items = new Map<string, string>();
 
@@ -218,7 +219,7 @@ export interface Held {
 
 /** Stores an account's unsent text for each conversation, on every key press. Also stores the messages that the cluster refused. */
 export class Drafts {
-  /** Counts changes that the fields did not make themselves. */
+  /** Incremented when a draft changes outside its composer, which then reloads the text. */
   readonly returned = new Store(0);
   readonly #storage: BrowserStorage;
   readonly #prefix: string;
@@ -274,7 +275,7 @@ export class Drafts {
     this.returned.change((times) => times + 1);
   }
 
-  /** The message that the draft answers; 0: none. */
+  /** Returns the ID of the message that the draft replies to; 0 if none. */
   replyIn(conversation: string): number {
     return Number(this.#read(conversation + REPLY)) || 0;
   }
@@ -319,7 +320,7 @@ export class Drafts {
     return this.#keys().filter((key) => !key.endsWith(REPLY) && !key.endsWith(REFUSED)).length;
   }
 
-  /** Called when the user signs out. */
+  /** Deletes all drafts of the account at sign-out. */
   forget(): void {
     for (const key of this.#keys()) this.#storage.removeItem(key);
     this.#written.clear();
@@ -358,7 +359,7 @@ export class Drafts {
     }
   }
 
-  /** Foreign data in the storage must not cause a failure. */
+  /** Parses a stored JSON value. Returns `otherwise` for missing or invalid data. */
   #json<Value>(name: string, otherwise: Value): Value {
     try {
       return (JSON.parse(this.#read(name)) as Value) ?? otherwise;
@@ -370,7 +371,6 @@ export class Drafts {
 
 const USED = 'conclave.emoji';
 const MAX_EMOJI = 16;
-/** The defaults. */
 const FIRST = ['👍', '❤️', '😂', '🎉', '😮', '🙏', '👀', '✅'];
 
 /** The emoji that the user has chosen, the most recent first. */

@@ -30,7 +30,10 @@ import { readPerson, type Person } from '../../../client/people.ts';
 const MAX_PREVIEWS = 12;
 const PREVIEW_LINES = 5;
 
-/** Loads the lists after each connection, as changes during a disconnection are not reported. */
+/**
+ * Loads the lists of conversations, rooms, and online and blocked people. It runs after each connection, because changes during a disconnection are
+ * not reported.
+ */
 export class ListLoader {
   readonly #state: Store<ChatState>;
   readonly #ask: (line: string) => Promise<ClientReply>;
@@ -54,7 +57,7 @@ export class ListLoader {
 
   /** Resolves when conversations, rooms and online people are loaded. */
   load(): Promise<void> {
-    // A call during a request waits for a further request, so that its answer is not outdated.
+    // A call during a request queues one more request, so that its result is not stale.
     this.#loadingAgain ??= this.#loading.then(() => {
       this.#loadingAgain = null;
       this.#loading = this.#askAll();
@@ -187,7 +190,7 @@ export class HistoryLoader {
     return this.#conversation(name);
   }
 
-  /** Loads the first unread message, and returns its ID; 0: there is none. */
+  /** Loads the first unread message, and returns its ID; 0 if there is none. */
   async findUnread(name: string): Promise<number> {
     this.leave(name);
     const conversation = await this.loadUnread(name);
@@ -242,7 +245,7 @@ export class HistoryLoader {
     );
   }
 
-  /** Shows the newest lines again. */
+  /** Closes the excerpt, so that the newest lines are shown again. */
   leave(name: string): void {
     this.#wanted.delete(keyOf(name));
     if (this.#conversation(name).excerpt !== null)
@@ -299,6 +302,7 @@ export class HistoryLoader {
     return this.#fetchRange(name, direction, last.id, count);
   }
 
+  /** Runs `load`, unless a load for this conversation is in progress. In that case it returns the running one. */
   #once(name: string, load: () => Promise<void>): Promise<void> {
     const key = keyOf(name);
     const running = this.#loading.get(key) ?? load().finally(() => this.#loading.delete(key));
@@ -321,7 +325,7 @@ const hasLine = (pages: readonly Page[], id: number): boolean =>
 /** Pages of 100 profiles to load at the start. Other people are loaded when they are searched for, or write something. */
 const MAX_PAGES = 3;
 
-/** The profiles of people: display names, statuses and away messages. */
+/** Loads and caches people's profiles: display names, statuses and away messages. */
 export class ProfileLoader {
   readonly #state: Store<ChatState>;
   readonly #ask: (line: string) => Promise<ClientReply>;
@@ -362,7 +366,7 @@ export class ProfileLoader {
     this.#asked.clear();
   }
 
-  /** People with these words in one of their names. */
+  /** Searches for people with these words in one of their names. */
   async find(words: string): Promise<readonly Person[]> {
     const reply = await this.#ask(`people|${words.replaceAll(/[|@]/g, '')}`);
     const found = reply.code === 'ok' ? reply.lines.map(readPerson) : [];

@@ -7,7 +7,7 @@ import { keyOf, refusalSentence } from '../model/conversation.ts';
 import { say } from '../words/say.ts';
 import { refusalIn, type Reason } from '../../../chat/text/refusals.ts';
 
-/** Notices of a node (docs/protocol.md, "Notices for devices"). */
+/** A parsed notice, which is a line starting with `!` that a node pushes to report a change (docs/protocol.md, "Notices for devices"). */
 export type Notice =
   | { readonly kind: 'read' | 'received'; readonly conversation: string; readonly id: number }
   | { readonly kind: 'presence'; readonly name: string; readonly now: 'online' | 'offline' }
@@ -25,6 +25,7 @@ export type Notice =
   | ({ readonly kind: 'place' } & QueuePlace)
   | { readonly kind: 'logged-out'; readonly why: string };
 
+/** The translation key for each reason in a `!logged-out` notice. */
 const WHY = {
   deleted: 'accountDeleted',
   password: 'passwordChanged',
@@ -99,7 +100,7 @@ export function linkAfter(link: Link, status: ClientStatus): Link {
     case 'lost':
       return { kind: 'moving', from: status.node.id };
     case 'waiting':
-      // A node that was reached gives the reason itself.
+      // `NOT_REACHED` means that no node was reached. Any other reason comes from a node.
       return status.why.endsWith(NOT_REACHED)
         ? { kind: 'alone' }
         : { kind: 'held', node: '', trouble: troubleOf('unavailable', status.why) };
@@ -125,14 +126,14 @@ export type Trouble =
   /** Anything else, as a sentence. */
   | { readonly kind: 'other'; readonly why: string };
 
-/** The servers work, but have no capacity for the command now. The page repeats it by itself. */
+/** Refusals that mean that the servers are overloaded. The page retries the command automatically. */
 const OVERLOADS: ReadonlySet<Reason | undefined> = new Set([
   'passwords-busy',
   'guessed-too-often',
   'too-many-commands',
 ] as const);
 
-/** @param text the reply of a node that could not carry out a command. */
+/** Classifies a temporary refusal. @param text the reply of a node that could not carry out a command. */
 export function troubleOf(code: string, text: string): Trouble {
   const reason = refusalIn(text)?.reason;
   if (reason === 'no-leader' || reason === 'no-majority') return { kind: 'too-few' };

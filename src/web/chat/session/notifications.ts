@@ -24,10 +24,10 @@ import { listed } from '../words/say.ts';
 
 const WANTED = 'conclave.notifications';
 const MAX_CHARACTERS = 200;
-/** How long to wait, as the user may be reading the message in another tab or on another device. */
+/** The delay before a notification is shown, because the user may be reading the message in another tab or on another device. */
 const NOTIFY_DELAY_MS = 500;
 
-/** `unavailable`: browsers show notifications only for pages that came by HTTPS, or from this machine. */
+/** The state of browser notifications. They are `unavailable` unless the browser supports them and the page came by HTTPS or from localhost. */
 export type Notifications = 'on' | 'off' | 'blocked' | 'unavailable';
 
 /** The data attached to a notification. It identifies the message. */
@@ -103,7 +103,7 @@ export class Notifier {
     return this.state;
   }
 
-  /** Another person has sent or edited a message. */
+  /** Handles a line from another user. Shows a notification for a message, or updates one after an edit, a deletion or a purge. */
   async heard(line: ConversationLine): Promise<void> {
     if (this.state !== 'on') return;
     const { kind, about, conversation, id } = line;
@@ -298,12 +298,14 @@ function goTo(address: string): void {
 
 /** Storage key for the account that has push notifications in this browser. */
 const PUSHED_TO = 'conclave.push';
-/** How long signing out waits for the cluster. After that, the push service reports the ended subscription later. */
+/** How long signing out waits for the cluster to remove the subscription. After a timeout, the cluster finds out from the push service. */
 const TIMEOUT_MS = 2_000;
 
 /**
- * `not-offered`: the operator of the server has not turned it on. `needs-installing`: iPhones only allow it for pages on the home screen. `unavailable`: the
- * browser does not support it for this page.
+ * The state of push notifications.
+ * - `not-offered`: the server's operator has not enabled them.
+ * - `needs-installing`: iPhones only allow them for pages on the home screen.
+ * - `unavailable`: the browser does not support them for this page.
  */
 export type PushState = 'on' | 'off' | 'blocked' | 'not-offered' | 'needs-installing' | 'unavailable';
 
@@ -335,7 +337,7 @@ export class PushNotices {
     return this.#storage.getItem(PUSHED_TO) === account && !this.#hasStopped.value ? 'on' : 'off';
   }
 
-  /** Asks the person for permission, so it must follow a click. */
+  /** Enables push notifications. It requests the browser's permission, so it must follow a click. */
   async turnOn(account: string): Promise<Outcome> {
     if ((await Notification.requestPermission()) !== 'granted')
       return { kind: 'refused', why: say('notAllowed') };
@@ -410,7 +412,7 @@ async function subscribed(applicationServerKey: string): Promise<PushSubscriptio
   }
 }
 
-/** In base64url, as the cluster writes its key. */
+/** Encodes bytes in base64url, the format of the cluster's key. */
 const asText = (bytes: ArrayBuffer): string =>
   btoa(String.fromCharCode(...new Uint8Array(bytes)))
     .replaceAll('+', '-')

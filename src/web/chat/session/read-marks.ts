@@ -6,7 +6,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { isForMe, keyOf, knownLine, type Conversation } from '../model/conversation.ts';
 import type { Store } from './store.ts';
 
-/** Moves the account's read marks, and keeps the counts of unread messages in step with them. */
+/** Moves the account's read marks, and keeps the unread counts in step with them. A read mark is the last line that the user has read in a conversation. */
 export class ReadMarks {
   readonly #state: Store<ChatState>;
   readonly #ask: (line: string) => Promise<ClientReply>;
@@ -39,7 +39,8 @@ export class ReadMarks {
     const isHeld = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
     if (isHeld || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
     if (conversation.unreadFrom === 0) return this.#move(conversation, last, `read|${name}|${last}`);
-    // The cluster's read mark is further on already, so `read` would end the marking for all lines.
+    // The conversation was marked as unread, so the cluster's read mark is further on. `read` would clear the marking for all lines, so this moves
+    // the marking to the next unseen message.
     const next =
       textsAfter(conversation, last, this.#me)[0]?.id ?? (conversation.excerpt === null ? 0 : last);
     if (next === 0) this.#reopened = null;
@@ -53,7 +54,7 @@ export class ReadMarks {
       this.#move(conversation, conversation.last, `read|${name}|${conversation.last}|seen`);
   }
 
-  /** The cluster reports the account's read mark, which any device may have moved. */
+  /** Applies a read mark that the cluster has reported. Any device may have moved it. */
   reported(name: string, id: number): void {
     // A notice about a conversation that has been left must not bring it back.
     const conversation = this.#conversation(name);
@@ -73,9 +74,10 @@ export class ReadMarks {
   }
 
   /**
-   * Counts unread messages and mentions among the loaded lines.
-   * @param when Only a check of the screen raises the count: until then, the newest lines may be about to be seen.
-   * @returns false if some of them are not loaded.
+   * Recounts unread messages and mentions among the loaded lines.
+   * @param when `after-check` if the visible lines have just been marked as read. Only then may the count rise, because the newest lines may
+   * otherwise be about to be seen.
+   * @returns false if some unread messages are not loaded.
    */
   recount(name: string, when: 'after-check' | 'other' = 'other'): boolean {
     const conversation = this.#conversation(name);
@@ -102,7 +104,10 @@ export class ReadMarks {
     if (!isInFlight) void this.#send(name);
   }
 
-  /** In a busy room the mark moves with every line. Only the latest one is sent, so that other commands are not delayed. */
+  /**
+   * Sends the queued read commands one at a time. In a busy room the mark moves with every line, so only the latest is sent, and other commands are
+   * not delayed.
+   */
   async #send(name: string): Promise<void> {
     for (let line = this.#next.get(name); typeof line === 'string'; line = this.#next.get(name)) {
       this.#next.set(name, null);

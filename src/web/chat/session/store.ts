@@ -26,7 +26,7 @@ export class Store<Value> {
   }
 }
 
-/** The value of a store, as of now and after each change. */
+/** A hook that returns a store's current value, and renders the component again after each change. */
 export function useStore<Value>(store: Store<Value>): Value {
   const [value, setValue] = useState(store.value);
   useEffect(() => {

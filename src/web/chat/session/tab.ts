@@ -179,7 +179,7 @@ export class Tab {
   async signOut(): Promise<void> {
     const { account } = this.session.state.value;
     if (account === null) return;
-    // First, so that nothing is left if the tab is closed at once.
+    // Clears the storage first, so that nothing is left if the tab is closed at once.
     this.#forget(account);
     this.#conversation.signedOut(account);
     await this.session.signOut(async () => {
@@ -195,12 +195,12 @@ export class Tab {
     location.replace('/');
   }
 
-  /** Another tab has signed out. */
+  /** Signs this tab out after another tab has signed the same account out. */
   #signedOutElsewhere(account: Account): void {
     if (this.session.state.value.account?.id !== account.id) return;
     this.#isSigningOut = true;
     this.#tabStorage.setItem(SIGNED_OUT, 'yes');
-    // Only its own device: this tab may have been frozen, and the user may have signed in again since.
+    // Removes only this tab's device, because the tab may have been frozen, and the user may have signed in again since.
     this.#devices.remove(this.#device);
     void this.session.signOut(() => Promise.resolve());
     location.replace('/');
@@ -218,7 +218,10 @@ export class Tab {
     forceSsoPrompt(true);
   }
 
-  /** Keeps refused messages under the name of their author, who may have signed out by then. */
+  /**
+   * Reacts to state changes. It renews the push subscription after a sign-in, and moves the drafts of renamed rooms. It saves refused messages under
+   * the name of their author, who may have signed out by then.
+   */
   #followAccount(): void {
     const { state } = this.session;
     let { account, refused, renamed, activity } = state.value;
@@ -302,7 +305,7 @@ export class Tab {
 
   #onLine(line: ConversationLine): 'seen' | 'elsewhere' {
     const isMine = keyOf(line.from) === keyOf(this.session.state.value.account?.name ?? '');
-    // The announced message was edited or deleted.
+    // Clears the screen reader's announcement if its message was edited or deleted.
     this.heard.change((heard) => (heard?.id === line.about ? null : heard));
     if (line.isComment !== true && this.#sees(line.conversation)) {
       if (!isMine && isCountable(line)) this.heard.change(() => line);
@@ -314,11 +317,12 @@ export class Tab {
 
   async #notify(line: ConversationLine): Promise<void> {
     const alarms = await this.#loadNotifiers();
-    // It may be in one of the user's threads.
+    // Waits for Activity, which shows whether the line is in one of the user's threads.
     await this.session.activity.isLoaded;
     await alarms?.notifier.heard(line);
   }
 
+  /** Sends the messages that closed tabs have left unsent. */
   async #adopt(): Promise<void> {
     const isLeft = this.#devices
       .all()
@@ -346,7 +350,7 @@ type Message =
   | { readonly kind: 'let-me-in'; readonly to: string; readonly code: string }
   | { readonly kind: 'come-in'; readonly code: string };
 
-/** Tabs reply within milliseconds. A frozen tab does not, and finds that it has lost its device when it wakes. */
+/** How long to wait for other tabs, which reply within milliseconds. A frozen tab does not reply, and has lost its device when it wakes. */
 const ANSWERS_WITHIN_MS = 250;
 /** Timeout for another tab to activate a login code, which takes a request to the cluster. */
 const LETS_IN_WITHIN_MS = 5_000;
@@ -389,7 +393,7 @@ class TabChannel {
     });
   }
 
-  /** The other tabs that are open. */
+  /** Polls the other tabs, and returns the IDs of those that reply. */
   async others(): Promise<ReadonlySet<string>> {
     this.#here.clear();
     this.#broadcast({ kind: 'who-is-there', from: this.#tab });

@@ -49,9 +49,9 @@ const RETRY_AFTER_MS = 2_000;
 export function Completion(props: CompletionProps): JSX.Element | null {
   const { keys, field, text, caret } = props;
   const unfinished = unfinishedAt(text, caret);
-  /** The option that the user has moved to, and the word for which that applies. */
+  /** The option that the user has selected with the arrow keys, and the word that was being completed then. */
   const [choice, setChoice] = useState<{ readonly of: string; readonly at: number } | null>(null);
-  /** The word for which the user has closed the list. */
+  /** The offset of the word for which the user has closed the list. */
   const [closedAt, setClosedAt] = useState<number | null>(null);
   const choices = useChoices(unfinished, props);
   const isOpen = unfinished !== null && unfinished.start !== closedAt && choices.length > 0;
@@ -182,7 +182,7 @@ const groupChoice = ([name, room]: readonly [string, Room]): Choice => ({
   names: [name],
 });
 
-/** A command that was typed in full comes first, under the name that was typed. */
+/** Returns the slash commands that start with the word. An exact match comes first, under the alias that was typed. */
 const commandChoices = (word: string, conversation: string): readonly Choice[] =>
   SLASH_COMMANDS.flatMap((command): Choice | [] => {
     const names: readonly string[] = command.names;
@@ -191,7 +191,7 @@ const commandChoices = (word: string, conversation: string): readonly Choice[] =
     return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
   }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
 
-/** Other characters in a display name could be read as markup or a mention, so the room's name is inserted instead. */
+/** Matches display names that are safe to insert. Other characters could be read as markup or a mention, so the room's name is inserted instead. */
 const ONLY_WORDS = /^\p{L}[\p{L}\p{M}\p{N} &-]*$/u;
 
 const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
@@ -205,7 +205,7 @@ const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
 /** Replaces each `:name:` by its emoji, if the emoji list has been loaded. */
 export const withKnownEmoji = (text: string): string => withEmoji(text, knownEmoji() ?? []);
 
-/** With its second colon, `:tada:` becomes the emoji. Undo brings the name back. */
+/** Replaces `:tada:` with its emoji as soon as the second colon is typed. Undo brings the name back. */
 export function writeEmoji(field: HTMLTextAreaElement): void {
   const before = field.value.slice(0, field.selectionEnd);
   const typed = /:[a-z0-9_+-]+:$/i.exec(before)?.[0];
@@ -242,7 +242,7 @@ const PATTERNS = [
   ['emoji', EMOJI],
 ] as const;
 
-/** @param caret where the next letter goes. */
+/** Returns the word before the caret if it can be completed, or null. */
 export function unfinishedAt(text: string, caret: number): Unfinished | null {
   const before = text.slice(Math.max(0, caret - MAX_UNITS), caret);
   if (caret < MAX_UNITS && /^\/[a-z]*$/i.test(before))
@@ -255,7 +255,7 @@ export function unfinishedAt(text: string, caret: number): Unfinished | null {
   return null;
 }
 
-/** Replaces the typed word by the choice and a space. `caret`: the new position of the caret. */
+/** Replaces the typed word with the choice and a space. Returns the new text and caret position. */
 export function completed(
   text: string,
   { start, end }: Unfinished,
@@ -305,7 +305,7 @@ export function linkOver(text: string, start: number, end: number, pasted: strin
   const selected = text.slice(start, end);
   const words = selected.trim();
   if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
-  // The selection must lie within one part of `splitProse`.
+  // The selection must lie within one stretch of prose. The odd parts of `splitProse` are code and URLs.
   let partEnd = 0;
   const part = splitProse(text).findIndex(({ length }) => (partEnd += length) > start);
   const isLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
@@ -346,6 +346,7 @@ function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): b
   return hasModifier ? key.toLowerCase() === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
 }
 
+/** Returns the sidebar entry after or before the open one, wrapping around. `which` is a CSS selector that filters the entries. */
 function nextEntry(step: 1 | -1, which: string): HTMLElement | undefined {
   const entries = [
     ...document.querySelectorAll<HTMLElement>(

@@ -26,28 +26,28 @@ const OVERHEAD_BYTES = 96;
 const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
 /** Bytes of the IDs of nine more files. */
 const FILES_BYTES = 297;
-/** From this length on, the remaining characters are shown. */
+/** The remaining space is shown once fewer than this many bytes are left. */
 const COUNTED_BYTES = 1_000;
 /** The markup that Ctrl or ⌘ with these keys puts around the selection. */
 const MARKUP_KEYS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
 
 interface ComposerProps {
-  /** Where the draft is kept: the conversation, or one of its threads. */
+  /** The key under which the draft is stored. It names the conversation, or one of its threads. */
   readonly talk: string;
   readonly conversation: string;
   /** The room to which mentioned people can be invited; null if there is none. */
   readonly room: string | null;
   readonly session: ChatSession;
-  /** What the field is for. */
+  /** The field's placeholder and accessible name. */
   readonly label: string;
   readonly drafts: Drafts;
   readonly recentEmoji: RecentEmoji;
   /** Loads the people who can be mentioned here. */
   readonly people: () => Promise<readonly Mentionable[]>;
-  /** The message that is being answered. */
+  /** The message that is being replied to. */
   readonly answering: ConversationLine | null;
   readonly onStopAnswering: () => void;
-  /** The message that is being changed. */
+  /** The message that is being edited. */
   readonly editing: ConversationLine | null;
   /** The attached files, shown above the field; null if files cannot be sent here. */
   readonly files: FileField | null;
@@ -73,6 +73,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const [caret, setCaret] = useState(0);
   /** The last message that may mention people. */
   const [sent, setSent] = useState<{ readonly text: string } | null>(null);
+  /** Set by `SlashCommands` once its code has loaded. It runs the text as a command, or posts it. */
   const submitText = useRef<(() => void) | null>(null);
   /** Whether a slash command is held back because the code that runs it has not loaded. */
   const [isStuck, setIsStuck] = useState(false);
@@ -117,7 +118,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   };
   const submit = (): void => {
     if (!isSendable) return;
-    // `/msg ann a secret` must not reach the room.
+    // Holds back commands until their code has loaded, because `/msg ann a secret` must not be posted to the room.
     const isHeld = submitText.current === null && /^\/\w+(\s|$)/.test(text);
     setIsStuck(isHeld);
     if (submitText.current !== null) submitText.current();
@@ -345,7 +346,7 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   const [answered, setAnswered] = useState<ConversationLine | null>(null);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
   const [stopped, setStopped] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
-  // They may be deleted on another device meanwhile.
+  // Either message may have been deleted on another device.
   const editing = edited !== null && isThere(conversation, edited) ? edited : null;
   const answering = answered !== null && isThere(conversation, answered) ? answered : null;
 
@@ -378,6 +379,7 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
     rescue();
   }, [edited, editing]);
 
+  /** Keeps a changed edit in memory, so that the user can resume it. */
   const setAside = (): void => {
     const begun = drafts.editIn(name);
     const isChanged = begun !== null && begun.text !== withoutFile(editing)?.text;
@@ -448,7 +450,7 @@ export function useSubjectProps(
     },
     onDelete: (line) => {
       subject.stop('done');
-      // The button is part of the lazy bundle.
+      // The lazy bundle is loaded, because the delete button is part of it.
       void knownPieces()?.deleteMessage(session, line).then(tell);
     },
     onStopEditing: () => subject.stop('unfinished'),
