@@ -1,7 +1,8 @@
 /*
  * The cluster page. Pure functions in `model` compute what it shows from each node's `GET /events` (`transport/http/stream-message.ts`).
- * `node/cluster-events.ts` produces that stream: elections immediately, the rest in samples, and nothing while nobody reads.
- * `cli/buttons-server.ts` serves the variant of `conclave up`, which has the buttons and merges all streams.
+ * `node/cluster-events.ts` produces that stream. It reports elections immediately and everything else in periodic samples, but only while it has a
+ * reader.
+ * `conclave up` serves a variant of this page (`cli/buttons-server.ts`), which merges all streams and has buttons that stop and restart nodes.
  */
 import { render, type JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -170,6 +171,7 @@ type MessageHandler = (message: PageMessage) => void;
  * up` merges the streams of all nodes into one.
  */
 function readFeeds(onMessage: MessageHandler): void {
+  // The streams of the other nodes are `unknown` at first. Then they are `read` directly, or `passed on` in the merged stream of `conclave up`.
   let others: 'unknown' | 'read' | 'passed on' = 'unknown';
   const followed = new Set<string>();
   const readOthers = (): void => {

@@ -24,7 +24,7 @@ const SHOW_EVERY_MS = 100;
 /** If a frame is late by this much, the browser was busy, or had suspended a hidden page. */
 const BUSY_MS = 400;
 
-/** Receives all events, and updates the view ten times a second. */
+/** Holds the cluster page's state. It receives all stream messages, and the page reads it ten times a second. */
 export class Store {
   readonly flights = new Flights();
   readonly history = new History();
@@ -40,6 +40,7 @@ export class Store {
     if (message.kind === 'sample') this.history.add(message, nowMs);
   }
 
+  /** Updates the verdict and the tutorial step, and returns the state to render. */
   show(): Shown {
     const nowMs = pageNowMs();
     if (nowMs - this.#shownAtMs > BUSY_MS) this.#view = { ...this.#view, listensSinceMs: nowMs };
@@ -75,14 +76,16 @@ export interface Columns {
   readonly rate: readonly (number | null)[];
   readonly commitMs: readonly (number | null)[];
   readonly slowestCommitMs: readonly (number | null)[];
-  /** Entries that each node lacks. */
+  /** The number of log entries by which each node is behind the leader. */
   readonly lag: ReadonlyMap<string, readonly (number | null)[]>;
   readonly syncMs: ReadonlyMap<string, readonly (number | null)[]>;
 }
 
+/** The samples of one interval of `STEP_MS`, aggregated. */
 interface Point {
   readonly step: number;
   commands: number;
+  /** The time that the leader's samples cover, for computing the rate. */
   leaderMs: number;
   commitMs: number | null;
   slowestCommitMs: number | null;
@@ -141,6 +144,7 @@ export class History {
     };
   }
 
+  /** Returns the point of an interval, and creates it if needed. Returns undefined for a missing interval before the newest one. */
   #pointAt(step: number): Point | undefined {
     const known = this.#points.findLast((point) => point.step === step);
     const last = this.#points.at(-1);
@@ -160,6 +164,7 @@ export class History {
   }
 }
 
+/** Stores the value if it is the largest so far for this name. */
 function raise(values: Map<string, number>, name: string, value: number): void {
   values.set(name, Math.max(values.get(name) ?? 0, value));
 }

@@ -30,10 +30,11 @@ interface RoomDialogProps {
   readonly begins: 'about' | 'people';
 }
 
-/** The dialog about a room, in sections. */
+/** The details dialog of a room or group conversation. Room operators also get tabs for settings and webhooks. */
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
   const { room, talk: conversation, state, session, drafts, begins, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
+  // `room.talk` lists the members of a group conversation, and is null for a named room. Adding people starts a new group conversation.
   if (isAdding)
     return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
   const me = state.account?.name ?? '';
@@ -81,13 +82,14 @@ interface RoomAboutProps {
   readonly room: Room;
   readonly talk: Conversation;
   readonly session: ChatSession;
-  /** Whether the cluster supports notification levels. */
+  /** `basics` if the cluster is too old for notification levels. */
   readonly has: 'everything' | 'basics';
+  /** Whether the cluster supports favourites. */
   readonly hasStars: boolean;
   readonly onClose: () => void;
 }
 
-/** The topic of a room, and the user's notification level. */
+/** The About tab, with the room's topic and link, the user's preferences for the room, and the button for leaving it. */
 function RoomAbout({
   room,
   talk: conversation,
@@ -146,6 +148,7 @@ function RoomAbout({
   );
 }
 
+/** Returns the warning that the user must confirm before leaving a room. */
 export function whatLeavingMeans(room: Room): string {
   const { members, entry, role, past } = room;
   const name = roomTitle(room);
@@ -166,10 +169,11 @@ interface RoomSettingsProps {
   readonly hasWriters: boolean;
 }
 
+/** The protocol's names for who may join, whether new members see earlier history, who may write, and who may set the topic. */
 type Setting = 'entry' | 'shows' | 'writes' | 'topics';
 const NO_PROBLEM = { entry: '', shows: '', writes: '', topics: '' };
 
-/** For the owner and the operators: what a room is called, who may join, and what newcomers may read. */
+/** The Settings tab, where the owner and room operators change the room's name and permissions. */
 function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Element {
   const { name, entry, past } = room;
   const [problem, setProblem] = useState(NO_PROBLEM);
@@ -251,6 +255,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
     await load();
     return outcome;
   };
+  /** Creates a webhook with a random secret code. For an existing name, the new code replaces the old one. */
   const make = async (name: string): Promise<Outcome> => {
     const code = randomName();
     const outcome = await change(`hook|${room.name}|${name}|${code}`);
@@ -328,7 +333,7 @@ interface PersonDialogProps {
   readonly onClose: () => void;
 }
 
-/** About another person: their profile, and the user's settings for them. */
+/** The details dialog of a direct conversation. It shows the other person's profile, and the user's preferences for them. */
 export function PersonDialog({
   talk: conversation,
   state,
@@ -409,7 +414,7 @@ interface NotifyChoiceProps {
   readonly session: ChatSession;
 }
 
-/** The notification level of a conversation, on all devices. */
+/** Sets the notification level of a conversation, for all of the user's devices. */
 function NotifyChoice({ talk: conversation, session }: NotifyChoiceProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const choose = async (level: NotifyLevel): Promise<void> => {

@@ -36,6 +36,7 @@ import { Avatar, Icon } from './elements.tsx';
 import { Lock } from './sidebar.tsx';
 import { say, sayWith } from '../words/say.ts';
 
+// These components are in the lazy bundle, which is loaded separately (see `later.tsx`).
 const JoinRoom = laterInPlace((all) => all.JoinRoom);
 const PersonDialog = later((all) => all.PersonDialog);
 const RoomDialog = later((all) => all.RoomDialog);
@@ -54,15 +55,17 @@ interface ConversationViewProps {
   readonly onSeen: (seen: Seen) => void;
 }
 
-/** A conversation: header, messages and the field for writing. */
+/** The open conversation, with its header, messages and composer. An open thread is shown beside it. */
 export function ConversationView(props: ConversationViewProps): JSX.Element {
   const { name, place, state, session, drafts, recentEmoji, onSeen } = props;
   const talk = state.talks.get(keyOf(name)) ?? newConversation(name);
   const room = state.rooms.get(keyOf(name));
   const me = state.account?.name ?? '';
+  // The message that the user is replying to or editing, if any.
   const subject = useSubject(talk, session, drafts);
   const { answering, editing } = subject;
   const [problem, setProblem] = useState('');
+  // The tab on which the details dialog opens; null while it is closed.
   const [asks, setAsks] = useState<'about' | 'people' | null>(null);
   const isOther = !isRoom(name) && keyOf(name) !== keyOf(me);
   // Commands keep their order, so the user can write while the cluster still creates or joins the room.
@@ -74,6 +77,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     setIsEntering(false);
     if (outcome.kind === 'refused') setProblem(outcome.why);
   };
+  // A user who is not a member sees a prompt to join instead of the messages.
   const isOutside = isRoom(name) && state.isLoaded && !isInside(room?.role) && !isEntering;
   const isReadOnly = room !== undefined && (isEntering ? room.writes !== 'all' : !room.mayWrite);
   const changes = useMemo(() => changesIn(state), [state.outgoing]);
@@ -110,7 +114,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     const id = await history.findUnread(name);
     if (id > 0 && location.hash === here) location.replace(lineAddress(name, id));
   };
-  /** For a link to a comment: the place to show in the room, beside the thread. */
+  /** A link to a comment (a reply that appears only in its thread) opens the thread. The room then scrolls to `to` instead of `from`. */
   const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
   useEffect(() => {
     let isWanted = true;
@@ -128,6 +132,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       isWanted = false;
     };
   }, [place]);
+  // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
   const { pages } = talk.excerpt ?? talk;
   const answers = useMemo(() => summarizeReplies(pages), [pages]);
   useEffect(() => {
@@ -145,7 +150,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     const answered = answering === null ? null : { id: answering.id, to: talk.name };
     if (hasFiles && (answered === null || state.hasVersion5))
       return session.files.attachments?.send(talk.name, text, answered);
-    // With older rules a file cannot be a reply, so the text is sent as the reply, and the files follow.
+    // Before version 5 of the rules, a file cannot be a reply. The text is then sent as the reply, and the files follow.
     const isAnswer = answered !== null && text.trim() !== '';
     if (!hasFiles || isAnswer) session.send({ to: talk.name, text, about: answered?.id ?? 0 });
     if (hasFiles) session.files.attachments?.send(talk.name, isAnswer ? '' : text);
@@ -159,13 +164,14 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     onRewrite: (message) => {
       session.dismiss(message);
       const text = fileIn(message.text)?.caption ?? message.text;
-      // A comment must not return to the room's composer.
+      // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's first message.
       const first = message.isComment === true ? message.about : 0;
       drafts.giveBack(first > 0 ? `/${first}` : talk.name, text);
       if (first > 0) thread.open(first, { isToWrite: true });
     },
     onDismiss: (message) => session.dismiss(message),
   };
+  /** Starts editing the user's last message, or the one before the message that is being edited. */
   const editEarlier = (): void => {
     const mine = linesOf(talk).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
     const earlier = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
@@ -283,7 +289,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   );
 }
 
-/** The first message of a line's thread. Without the lazy bundle it is the line itself, and the thread panel reports the failure. */
+/** Returns the first message of a line's thread. If the lazy bundle fails to load, returns the line itself, and the thread panel reports the failure. */
 async function firstOf(session: ChatSession, line: ConversationLine): Promise<ConversationLine> {
   const pieces = line.about > 0 ? await loadPieces() : '';
   return typeof pieces === 'string' ? line : pieces.firstOf(session, line);
@@ -295,7 +301,7 @@ const isOnlyHere = /^(localhost|127\.|\[::1\])/.test(location.hostname);
 /** The introduction above the first message. It names the conversation, and suggests next steps while the user is alone. */
 function Beginning({ name, state }: Pick<ConversationViewProps, 'name' | 'state'>): JSX.Element {
   const isAlone = state.people.size < 2 && state.online.size < 2;
-  // Older lines may be hidden from later members, and expire.
+  // Earlier lines may exist but be hidden, if the room does not show its history to new members.
   const hasHidden = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
   return (
     <>
@@ -319,11 +325,11 @@ interface ConversationHeaderProps {
   readonly talk: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
-  /** null: there are no details. */
+  /** Opens the details dialog on the given tab; null if there is no such dialog. */
   readonly onMore: ((of: 'about' | 'people') => void) | null;
 }
 
-/** The name and status of the other person, or the room. */
+/** The header of a conversation, with the name and status of the other person, or the name, member count and topic of the room. */
 function ConversationHeader({
   talk: conversation,
   state,
@@ -377,6 +383,7 @@ function ConversationHeader({
   );
 }
 
+/** Returns the text below the title, which is a room's topic or a person's presence and status. */
 function aboutConversation(name: string, { account, rooms, people, online, blocked }: ChatState): string {
   const key = keyOf(name);
   const topic = rooms.get(key)?.topic ?? '';
@@ -388,7 +395,7 @@ function aboutConversation(name: string, { account, rooms, people, online, block
   return [away === '' ? presence : say('away', { why: away }), status].filter(Boolean).join(' · ');
 }
 
-/** How many webhooks a room has: the cluster counts them as members. */
+/** Returns the number of a room's webhooks. The header subtracts it, because the cluster counts webhooks as members. */
 function useWebhooks(room: Room | undefined, session: ChatSession): number {
   const [bots, setBots] = useState(0);
   const isInside = room?.role === 'owner' || room?.role === 'member';
@@ -410,7 +417,7 @@ function useIsNobody({ name, last }: Conversation, session: ChatSession): boolea
     let isWanted = true;
     if (last > 0) setIsNobody(false);
     else if (!isRoom(name)) void session.exists(name).then((exists) => isWanted && setIsNobody(!exists));
-    // The answer no longer matters once there are messages.
+    // Ignores a late result, for example if a message has arrived meanwhile.
     return () => {
       isWanted = false;
     };
@@ -422,11 +429,11 @@ const PinnedList = later((all) => all.PinnedList);
 
 export interface PinnedProps {
   readonly pins: readonly ConversationLine[];
-  /** null: the reader may not unpin them. */
+  /** Null if the user may not unpin messages. */
   readonly onUnpin: ((line: ConversationLine) => void) | null;
 }
 
-/** The pinned messages, above the conversation: the last one, and a list of all. */
+/** The bar above the conversation that shows the last pinned message. A click opens the list of all pins. */
 function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
   const [isOpen, setIsOpen] = useState(false);
   const { shown } = useContext(NamesContext);

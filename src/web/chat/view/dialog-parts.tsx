@@ -1,3 +1,5 @@
+/* Controls that the chat page's dialogs share: a confirmation button, a one-field form, radio buttons, tabs and a popup. */
+
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
@@ -6,14 +8,15 @@ import { FIELDS, hasKeyboard } from './elements.tsx';
 import { say } from '../words/all.ts';
 
 interface ConfirmButtonProps {
-  /** The text of the button, and of the confirmation. */
+  /** The content of the button before it is pressed. */
   readonly children: ComponentChildren;
-  /** What will happen, and cannot be undone. */
+  /** The confirmation prompt, which explains the effect. */
   readonly question: string;
   /** The label of the button that confirms. */
   readonly yes: string;
+  /** The label of the button that cancels. */
   readonly no?: string;
-  /** How the button looks before the question. */
+  /** The CSS class of the button before it is pressed. */
   readonly look?: string;
   readonly onYes: () => void;
 }
@@ -26,7 +29,7 @@ export function AskFirst(props: ConfirmButtonProps): JSX.Element {
   const safe = useRef<HTMLButtonElement>(null);
   const hasAsked = useRef(false);
   useEffect(() => {
-    // The button that had the focus is gone.
+    // The focused button has just been replaced, so the focus must be moved.
     if (isAsking) safe.current?.focus();
     else if (hasAsked.current) button.current?.focus();
     hasAsked.current ||= isAsking;
@@ -66,14 +69,14 @@ interface AskProps {
   /** Whether an empty field is allowed. */
   readonly empty?: 'allowed' | 'not-sent';
   readonly maxLength?: number;
-  /** A note on the text while it is typed; empty: none. */
+  /** Returns a hint to show while the user types, or an empty string for none. */
   readonly hintFor?: (text: string) => string;
   readonly onAnswer: (text: string) => Promise<Outcome>;
   /** Further controls, shown above the button. With them, the button is styled as the dialog's main action. */
   readonly children?: ComponentChildren;
 }
 
-/** A field with its button and the outcome. */
+/** A form with one text field and a submit button. It shows whether the command succeeded. */
 export function Ask({
   label,
   button,
@@ -146,10 +149,14 @@ export function Copyable({ label, text }: { readonly label: string; readonly tex
   );
 }
 
-/** What was typed into dialogs that were closed before it was sent. */
+/** The unsent text of dialog fields, by field key. */
 const kept = new Map<string, string>();
 
-/** Text state that survives closing and reopening its dialog. @param name a key that is unique among all fields. */
+/**
+ * Text state that survives closing and reopening its dialog.
+ * @param name a key that is unique among all fields.
+ * @returns the text, its setter, and a function that discards the saved copy.
+ */
 export function useKeptText(
   name: string,
   value: string,
@@ -167,12 +174,12 @@ interface OptionsProps<Value extends string> {
   readonly legend: string;
   readonly chosen: Value;
   readonly options: readonly (readonly [value: Value, says: string])[];
-  /** Why it could not be changed; empty: no error. */
+  /** The error from the last attempt to change the value; empty if there was none. */
   readonly problem?: string;
   readonly onChoose: (value: Value) => void;
 }
 
-/** A choice between a few options. */
+/** A group of radio buttons. */
 export function Options<Value extends string>(props: OptionsProps<Value>): JSX.Element {
   const { legend, chosen, options, problem = '', onChoose } = props;
   const name = useId();
@@ -310,6 +317,7 @@ export function moveInGrid(event: KeyboardEvent & { readonly currentTarget: HTML
   next.focus();
 }
 
+/** Returns the element that an arrow key moves to. Up and down choose the horizontally nearest element of the adjacent row. */
 function nextStop(
   stops: readonly HTMLElement[],
   at: number,

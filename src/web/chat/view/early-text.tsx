@@ -7,7 +7,7 @@ import { useKeptText } from './dialog-parts.tsx';
 import { isImeKey, isHardwareKey } from './elements.tsx';
 import { say } from '../words/all.ts';
 
-/** Opens a conversation before the next key arrives. */
+/** Opens a conversation synchronously, so that the next keystroke goes to its composer. */
 export function openConversation(conversation: string): void {
   location.hash = conversationAddress(conversation);
   // The browser's own event comes later, and a key pressed before it would go to the previous conversation.
@@ -15,19 +15,21 @@ export function openConversation(conversation: string): void {
 }
 
 interface EarlyText {
-  /** The field; null until the user has to wait. Enter in it submits the form around it. */
+  /** The text area for the first message; null until `open` is first called. Enter in it submits the surrounding form. */
   readonly field: JSX.Element | null;
   /** Marks the text typed so far as a message, to be sent when the conversation opens. */
   readonly send: () => void;
-  /** Shows the field while `prepare` runs, and then opens the conversation that it returns. With null, the dialog stays open. */
+  /** Shows the field while `prepare` runs, and then opens the conversation that it returns. If it returns null, the dialog stays open. */
   readonly open: (prepare: (hasMessage: () => boolean) => Promise<string | null>) => Promise<void>;
 }
 
-/** For a dialog that leads to a conversation: the user can type the first message while the cluster still creates it. */
+/** Lets the user type the first message in a dialog while the cluster is still creating the conversation. */
 export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () => void): EarlyText {
+  // Counts the calls of `open`. Each one focuses the field again.
   const [round, setRound] = useState(0);
   const [text, setText, forget] = useKeptText('first message', '');
   const element = useRef<HTMLTextAreaElement>(null);
+  // The first `sentLength` characters were submitted with Enter. The rest becomes the new conversation's draft.
   const { current: early } = useRef({ text, sentLength: 0, isBusy: false });
   useLayoutEffect(() => element.current?.focus(), [round]);
   const message = (): string => early.text.slice(0, early.sentLength).trim();

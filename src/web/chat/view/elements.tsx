@@ -6,6 +6,7 @@ import { CLOSE, Glyph, hasKeyboard, lookAtHeight } from './first-elements.tsx';
 
 export { Dialog, FIELDS, Field, hasKeyboard } from './first-elements.tsx';
 
+/** The SVG path data of each icon. */
 const PATHS = {
   back: 'M15 5l-7 7 7 7',
   send: 'M4 12l16-8-6 16-3-7z',
@@ -39,9 +40,9 @@ const PATHS = {
   person: 'M12 4a4 4 0 1 0 0 8 4 4 0 0 0 0-8M4 20c1-4 4-5 8-5s7 1 8 5',
 } as const;
 
-/** A decorative icon. The text beside it, or the element around it, says what it means. */
 export type IconName = keyof typeof PATHS;
 
+/** A decorative icon. The text beside it, or the element around it, must provide the label. */
 export function Icon({ name }: { readonly name: IconName }): JSX.Element {
   return <Glyph name={name} path={PATHS[name]} />;
 }
@@ -70,7 +71,7 @@ export const IsBotContext = createContext<(name: string) => boolean>(() => false
 /** Renders an account's picture, if it has one. */
 export const PortraitContext = createContext<(name: string) => JSX.Element | null>(() => null);
 
-/** A picture, or the first letter of a name on its colour: round for a person, square for a bot. The name stands beside it. */
+/** An account's picture, or its initial on a coloured background. It is round for a person and square for a bot. Screen readers skip it. */
 export function Avatar({ name, shown = name, letters = '', presence = 'offline' }: AvatarProps): JSX.Element {
   const isBot = useContext(IsBotContext);
   const portrait = useContext(PortraitContext);

@@ -90,6 +90,7 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
   );
 }
 
+/** Returns the picker's sections. These are the search results or, without a query, the recent emoji followed by all categories. */
 function shownEmoji(
   categories: readonly EmojiCategory[],
   sought: string,
@@ -110,7 +111,7 @@ declare const EMOJI: Readonly<Record<LanguageCode, string>>;
 let known: readonly EmojiCategory[] | null = null;
 let loading: Promise<readonly EmojiCategory[] | null> | null = null;
 
-/** The list, if it has been loaded. */
+/** Returns the emoji list; null until it is loaded. */
 export const knownEmoji = (): readonly EmojiCategory[] | null => known;
 
 /** Loads the emoji list on first use, from any node that is up. Resolves with null if no node responds, and the next call retries. */
@@ -175,6 +176,7 @@ export function findEmoji(categories: readonly EmojiCategory[], typed: string, m
   return found.flat().slice(0, most);
 }
 
+/** Returns 0 for an exact name, 1 for a name prefix, 2 for any other match, and null for no match. */
 function rankOf({ names, words, called }: Emoji, word: string): number | null {
   const own = [...names, called.toLowerCase().replaceAll(' ', '_')];
   if (own.includes(word)) return 0;
@@ -185,7 +187,7 @@ function rankOf({ names, words, called }: Emoji, word: string): number | null {
 /** One or more adjacent `:name:` codes. */
 const NAMED = /(?::[a-z0-9_+-]+:)+/gi;
 
-/** Writes the emoji for each `:name:`, where there is one. Code, addresses and `key:value:more` stay as they were typed. */
+/** Replaces each known `:name:` with its emoji. Code, URLs and text like `key:value:more` are left unchanged. */
 export function withEmoji(text: string, categories: readonly EmojiCategory[]): string {
   if (text.search(NAMED) === -1) return text;
   const byName = new Map(
@@ -199,6 +201,7 @@ export function withEmoji(text: string, categories: readonly EmojiCategory[]): s
         ? typed
         : typed.replaceAll(/:([^:]+):/g, (one, name: string) => byName.get(name.toLowerCase()) ?? one);
     });
+  // `splitProse` puts code and URLs at odd indexes.
   return splitProse(text)
     .map((part, place) => (place % 2 === 1 ? part : written(part)))
     .join('');

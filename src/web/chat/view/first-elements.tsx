@@ -3,6 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { say } from '../words/say.ts';
 
+/** The SVG path data of the close icon. */
 export const CLOSE = 'M6 6l12 12M18 6L6 18';
 
 /** Draws an icon's path. */
@@ -41,7 +42,7 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
       tabIndex={-1}
       onClose={onClose}
       onClick={({ target }) => {
-        // A click on the backdrop.
+        // A click on the backdrop has the dialog itself as its target.
         if (target === element.current) element.current?.close();
       }}
     >
@@ -70,7 +71,7 @@ interface FieldProps {
   readonly maxLength?: number;
 }
 
-/** A name, a password or a code, with its label. */
+/** A labelled input for a name, a password or a code. */
 export function Field(props: FieldProps): JSX.Element {
   const { label, value, onInput, type, autocomplete, required = false, maxLength } = props;
   const attributes = {
@@ -101,7 +102,7 @@ export function Field(props: FieldProps): JSX.Element {
 /** The greatest viewport height seen at each width, because a phone can be rotated. */
 const heights = new Map<number, number>();
 
-/** Records the viewport's height. @returns how much of it is covered. */
+/** Records the viewport's height, and returns how many pixels of it are covered, usually by an on-screen keyboard. */
 export const lookAtHeight = (): number => {
   const { width, height } = visualViewport ?? { width: innerWidth, height: innerHeight };
   const most = Math.max(height, heights.get(Math.round(width)) ?? 0);
@@ -109,7 +110,7 @@ export const lookAtHeight = (): number => {
   return most - height;
 };
 
-// Tests load this file where there is no page.
+// Tests import this file without a DOM.
 if ('document' in globalThis) {
   visualViewport?.addEventListener('resize', lookAtHeight);
   lookAtHeight();

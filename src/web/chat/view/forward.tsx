@@ -23,7 +23,7 @@ interface ForwardDialogProps {
   readonly onClose: () => void;
 }
 
-/** Chooses a conversation or a person, forwards a message, and opens that conversation. */
+/** The dialog for forwarding a message. The user picks a conversation or a person, and that conversation opens after sending. */
 export function ForwardDialog({ line, state, session, onClose }: ForwardDialogProps): JSX.Element {
   const { isPerson } = useContext(NamesContext);
   const [typed, setTyped] = useState('');
@@ -42,7 +42,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
     .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
     .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
   const shown = findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
-  // Without a choice or a search, Enter would send it to whatever is listed first.
+  // Nothing is preselected until the user searches. Otherwise Enter would forward the message to whatever is listed first.
   const to = shown.includes(chosen) ? chosen : word === '' ? undefined : shown[0];
   const forward = (event: Event): void => {
     event.preventDefault();

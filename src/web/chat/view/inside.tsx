@@ -35,6 +35,7 @@ export interface InsideProps {
 export function Inside({ tab, state }: InsideProps): JSX.Element {
   const { session } = tab;
   const alarms = useStore(tab.alarms);
+  // The incoming message to announce to screen readers.
   const heard = useStore(tab.heard);
   const hasStopped = useStore(tab.hasPushStopped);
   const place = useRoute();
@@ -55,6 +56,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
 
   useStatusEnds(state.people, session);
   useUnreadBadge(unreadTotals(state));
+  // If the open room is renamed, the address follows.
   const renamed = open === null ? undefined : state.renamed.get(keyOf(open));
   useEffect(() => {
     if (renamed !== undefined) location.replace(conversationAddress(renamed));
@@ -75,7 +77,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
     if (now !== ACTIVITY && now.talk === null && now.line === null && last !== undefined && hasRoom)
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
-  // An open conversation reports the details itself.
+  // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
   useLayoutEffect(() => tab.looksAt(open, NOTHING_SEEN), [tab, open]);
   const onSeen = useCallback((seen: Seen) => tab.looksAt(open, seen), [tab, open, state.isLoaded]);
 
@@ -145,7 +147,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
 /** Timers stop while a device sleeps, so the clock is read at least this often. */
 const LONGEST_WAIT_MS = 30_000;
 
-/** Removes each status when it ends. */
+/** Removes each user's status text when it expires. */
 function useStatusEnds(people: ChatState['people'], session: ChatSession): void {
   useEffect(() => {
     const endMs = nextStatusEnd(people);
@@ -160,7 +162,10 @@ function useStatusEnds(people: ChatState['people'], session: ChatSession): void 
   }, [people, session]);
 }
 
-/** Follows a link to a message without its conversation: `/#/17`. @returns the text to show meanwhile; null: this is another link. */
+/**
+ * Resolves a link that has only a message ID, such as `/#/17`, and redirects to the message's conversation.
+ * @returns the text to show meanwhile, or null if the route is not such a link.
+ */
 function useMessageLink(
   { talk: conversation, line }: Route,
   session: ChatSession,
@@ -190,15 +195,15 @@ function useUnreadBadge({ calls, others }: UnreadTotals): void {
     document.title = calls > 0 ? `(${calls}) Conclave` : others > 0 ? '• Conclave' : 'Conclave';
     const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
     icon?.setAttribute('href', calls > 0 ? '/icon-new.svg' : '/icon.svg');
-    // Not all browsers have it, and some refuse it in private windows.
+    // Not all browsers support app badges, and some reject the call in private windows.
     if ('setAppBadge' in navigator) navigator.setAppBadge(calls).catch(() => undefined);
   }, [calls, others]);
 }
 
-/** The current route. It is kept in the page's address, so that a phone's back button leads to the list. Changes whenever a link is followed. */
+/** Returns the current route, as a new object whenever a link is followed. The route is kept in the URL, so that a phone's back button leads to the list. */
 function useRoute(): Route {
   const [place, setPlace] = useState(() => parseRoute(location.hash));
-  // A layout effect, because a link that is followed just after the first render would be missed.
+  // A normal effect would run too late, and miss a link that is followed just after the first render.
   useLayoutEffect(() => {
     const look = (): void => setPlace(parseRoute(location.hash));
     addEventListener('hashchange', look);

@@ -1,6 +1,6 @@
 import { Component, type ComponentChild, type FunctionComponent } from 'preact';
 
-/** Renders a component again only if one of its properties has changed. For items of long lists. */
+/** Wraps a component so that it renders again only if one of its props has changed. It is meant for the items of long lists. */
 export function memo<Props extends object>(part: (props: Props) => ComponentChild): FunctionComponent<Props> {
   const render = part as FunctionComponent<Props>;
   return class extends Component<Props> {

@@ -1,3 +1,5 @@
+/* Handles mentions in the composer: aliases of `@all`, rooms mentioned as groups, and offers to invite mentioned non-members. */
+
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { mentions, namesIn, splitProse } from '../../../chat/text/links.ts';
@@ -13,7 +15,7 @@ import { listed } from '../words/say.ts';
 const MENTION = /(?<![\w.-])@(\w(?:[\w.-]*\w)?)/g;
 const FOR_ALL: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
 
-/** Replaces mentions outside code and addresses. `replace` gets the name in lower case; undefined leaves it as typed. */
+/** Replaces mentions outside code and URLs. `replace` gets the name in lower case, and returns undefined to leave the mention unchanged. */
 const withMentions = (text: string, replace: (name: string) => string | undefined): string =>
   (text.includes('@') ? splitProse(text) : [text])
     .map((part, at) =>
@@ -21,14 +23,17 @@ const withMentions = (text: string, replace: (name: string) => string | undefine
     )
     .join('');
 
-/** Replaces `@here`, `@channel` and `@everyone`, which nodes do not know, by `@all`. Code, addresses and the names of accounts stay. */
+/** Replaces `@here`, `@channel` and `@everyone` with `@all`, the only one that nodes recognize. Code, URLs and accounts with such a name are left unchanged. */
 export const withAll = (text: string, isPerson: (name: string) => boolean): string =>
   withMentions(text, (name) => (FOR_ALL.has(name) && !isPerson(name) ? '@all' : undefined));
 
-/** A larger room is not a group, and its names would fill the screen. */
+/** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
 const MAX_GROUP = 50;
 
-/** The user's rooms that can be mentioned as groups in a conversation, by their names without `#`. An account with the same name comes first. */
+/**
+ * Returns the user's rooms that can be mentioned as groups in a conversation, keyed by name without `#`. For example, `@devs` mentions the members of
+ * `#devs`. An account with the same name takes precedence.
+ */
 export function groupsIn({ rooms, people }: ChatState, conversation: string): ReadonlyMap<string, Room> {
   const groups = new Map<string, Room>();
   for (const [key, room] of isRoom(conversation) ? rooms : []) {
@@ -44,7 +49,7 @@ export function groupsIn({ rooms, people }: ChatState, conversation: string): Re
 
 interface Groups {
   readonly isLoading: boolean;
-  /** Why the text cannot be sent; null: it can. */
+  /** Why the text cannot be sent; null if it can. */
   readonly problem: string | null;
   /** Replaces `@devs` by `#devs (@ann @ben)`, which every client understands. */
   readonly expand: (text: string) => string;
@@ -55,6 +60,7 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
   const state = session.state.value;
   const named = new Map<string, Room>();
   const all = text.includes('@') ? groupsIn(state, conversation) : named;
+  // This call only collects the mentioned rooms. It replaces nothing.
   withMentions(text, (name) => {
     const room = all.get(name);
     if (room !== undefined) named.set(name, room);
@@ -62,6 +68,7 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
   });
   const isHere = ({ name }: Room): boolean => keyOf(name) === keyOf(conversation);
   const others = [...named.values()].filter((room) => !isHere(room));
+  // The members are loaded again when the mentioned rooms or their sizes change.
   const key = others.map(({ name, members }) => `${name} ${members}`).join();
   const [loaded, setLoaded] = useState({ key: '', members: new Map<string, readonly Member[]>() });
   useEffect(() => {
@@ -135,6 +142,7 @@ export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersPr
   );
 }
 
+/** Returns the accounts that a text mentions and that are not members of the room. */
 async function outsidersIn(text: string, room: string, session: ChatSession): Promise<readonly string[]> {
   const named = [...new Set(namesIn(text))].slice(0, MAX_GROUP);
   const called = named.filter((name) => name !== 'all' && mentions(text, name, { all: false }));

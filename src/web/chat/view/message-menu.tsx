@@ -25,20 +25,20 @@ interface MessageMenuProps {
   readonly line: ConversationLine;
   readonly anchor: Element;
   readonly isMine: boolean;
-  /** Whether the user may delete other people's messages, as room operators can. */
+  /** Whether the user may delete this message, as its author or as a room operator. */
   readonly mayDelete: boolean;
   readonly me: string;
   readonly recentEmoji: RecentEmoji;
   readonly reactions: readonly Reaction[];
-  /** null: the reader may not pin anything here. */
+  /** Whether the message is pinned; null if the user may not pin messages here. */
   readonly pin: 'pinned' | 'not-pinned' | null;
-  /** Whether the cluster supports replies, reactions and pins. */
+  /** `basics` if the cluster is too old for replies, reactions and pins. */
   readonly has: 'everything' | 'basics';
   readonly onReact: (emoji: string) => void;
   readonly onPickEmoji: () => void;
-  /** null: the reader may not write here. */
+  /** Starts a reply; null if the user may not write here. */
   readonly onAnswer: (() => void) | null;
-  /** Opens the thread that this message replies in; null if it is not a reply. */
+  /** Opens the thread that this reply belongs to; null if the message is not a reply, or the thread is already open. */
   readonly onThread: (() => void) | null;
   readonly onEdit: (() => void) | null;
   readonly onForward: () => void;
@@ -51,7 +51,7 @@ interface MessageMenuProps {
   readonly onClose: () => void;
 }
 
-/** All actions for a message. */
+/** The popup menu with all actions for a message. */
 export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, has, onReact, onPickEmoji } =
     props;
@@ -63,6 +63,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
       if (isDone) setTimeout(onClose, 700);
     });
   };
+  /** Saves the message to the user's notes, which are their conversation with themselves. */
   const save = (): void => {
     if (copied === say('savedToNotes')) return;
     const state = session.state.value;
@@ -71,6 +72,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
     setCopied(say('savedToNotes'));
     setTimeout(onClose, 700);
   };
+  /** Returns a click handler that closes the menu and then runs the action. */
   const then = (act: () => void) => (): void => {
     onClose();
     // Waits until the popup has released the focus.
@@ -178,8 +180,8 @@ async function copyText(text: string): Promise<boolean> {
 const WHEN = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
 /**
- * Copies a selection of several messages with their authors and times. A selection within one message is left to the browser. @param me the user's
- * display name.
+ * Copies a selection of several messages with their authors and times. A selection within one message is left to the browser.
+ * @param me the user's display name.
  */
 export function copyMessages(
   event: ClipboardEvent & { readonly currentTarget: HTMLElement },
@@ -213,7 +215,7 @@ export function moveAmongMessages(
 ): void {
   const { key, target, currentTarget } = event;
   const row = rowOf(target);
-  // A link or a button in the message has keys of its own.
+  // A focused link or button in the message handles its own keys.
   if (target !== row && target !== currentTarget) return;
   if (row !== null && (key === 'Enter' || key === 'ContextMenu')) {
     event.preventDefault();
@@ -228,7 +230,7 @@ export function moveAmongMessages(
   next.focus();
 }
 
-/** All pinned messages of a conversation. */
+/** The dialog that lists all pinned messages of a conversation. */
 export function PinnedList({
   pins,
   onUnpin,
@@ -261,11 +263,11 @@ export function PinnedList({
   );
 }
 
-/** Messages of a conversation that the cluster refused, and what their author can do. */
+/** The messages of a conversation that the cluster refused, with callbacks to retry, edit or discard them. */
 export interface Refusals {
   readonly all: readonly Refused[];
   readonly onAgain: (message: Refused) => void;
-  /** Puts the text back into the field. */
+  /** Puts the text back into the composer. */
   readonly onRewrite: (message: Refused) => void;
   readonly onDismiss: (message: Refused) => void;
 }

@@ -19,19 +19,20 @@ export interface MessageSheetsProps {
   readonly recentEmoji: RecentEmoji;
   readonly onAnswer: (line: ConversationLine) => void;
   readonly onEdit: (line: ConversationLine) => void;
-  /** null: the thread is open already. */
+  /** Opens the thread that begins with this message ID; null inside the thread panel. */
   readonly onThread: ((first: number) => void) | null;
-  /** The outcome of an action without a visible effect. */
+  /** Receives the outcome of a command, such as a reaction or a deletion, so that a refusal can be shown. */
   readonly onOutcome: (outcome: Outcome) => void;
 }
 
+/** A sheet is the popup that is open for one message: its menu, the emoji picker or the forward dialog. */
 export interface Sheet {
   readonly kind: 'menu' | 'emoji' | 'forward';
   readonly line: ConversationLine;
   readonly anchor: Element;
 }
 
-/** The menu of a message and the emoji picker, with their actions. */
+/** Returns the actions that message rows can trigger, and the sheet to render if one is open. */
 export function useMessageSheets(props: MessageSheetsProps): {
   readonly actions: MessageActions;
   readonly sheet: JSX.Element | null;
@@ -58,6 +59,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
     [has, conversation.name, me, onAnswer, onThread, state.rooms],
   );
   if (open === null) return { actions, sheet: null };
+  // Leaves the state alone if another sheet has already replaced this one.
   const close = (): void => setOpen((now) => (now === open ? null : now));
   return {
     actions,
@@ -68,12 +70,12 @@ export function useMessageSheets(props: MessageSheetsProps): {
 const LargePicture = later((all) => all.LargePicture);
 
 interface GalleryProps {
-  /** The pictures of the conversation, as far as it is loaded. */
+  /** The loaded lines. The user can step through their pictures. */
   readonly lines: readonly ConversationLine[];
   readonly children: ComponentChildren;
 }
 
-/** Shows pictures of the conversation in full size. */
+/** Lets its children open a picture of the conversation at full size. */
 export function Gallery({ lines, children }: GalleryProps): JSX.Element {
   const [shown, setShown] = useState<SentFile | null>(null);
   const open = useCallback((file: SentFile) => setShown(file), []);

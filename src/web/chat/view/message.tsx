@@ -48,18 +48,18 @@ export type Watch = (element: Element, onMove: (near: boolean, height: number) =
 
 interface MessagePageProps {
   readonly page: Page;
-  /** The line before its first one. */
+  /** The line before the page's first line. */
   readonly before: ConversationLine | undefined;
   readonly me: string;
-  /** Messages up to here have been received. */
+  /** Messages up to this ID have been delivered. */
   readonly receivedUpTo: number;
-  /** The first line that was unread when the conversation was opened; 0: none. */
+  /** ID of the first line that was unread when the conversation was opened; 0 if none. */
   readonly firstUnread: number;
   /** ID of the line to scroll to; null once that is done. */
   readonly awaited: number | null;
   /** ID of a line that is shown even if it was deleted: the target of a link, or the start of a thread. */
   readonly keptId: number | null;
-  /** Only a thread shows comments. */
+  /** Set in the thread panel. Comments (replies that were not also sent to the room) are shown only there. */
   readonly isThread?: true;
   readonly watch: Watch;
   /** The messages that replies quote. */
@@ -67,10 +67,11 @@ interface MessagePageProps {
   /** The new texts of pending edits, by message ID. */
   readonly changes: ReadonlyMap<number, string>;
   readonly reactions: Conversation['reactions'];
+  /** Called when the row of `awaited` has been rendered. */
   readonly onFound: (row: Element, line: ConversationLine) => void;
 }
 
-/** Some lines of a conversation. Far from the visible part, only an empty space of their height is rendered. */
+/** One page of a conversation's lines. While it is far from the viewport, only an empty placeholder of the same height is rendered. */
 export function MessagePage(props: MessagePageProps): JSX.Element {
   const { page, before, me, receivedUpTo, firstUnread, awaited, watch, onFound } = props;
   const { keptId, isThread, quoted, changes, reactions } = props;
@@ -87,15 +88,15 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
         : watch(element.current, (near, now) => setHeight(near ? null : now)),
     [watch],
   );
-  // Its first line looks different now, so the old measured height would shift the visible part.
+  // A different preceding line changes the layout of the first row. The measured height is then stale, and would shift the viewport.
   useLayoutEffect(() => setHeight(null), [before?.id]);
   const last = page.lines.at(-1)?.id ?? 0;
   const received = Math.min(receivedUpTo, last);
   const unread = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
   const isFar = height !== null;
-  // Memoized rows let Preact skip diffing them.
   const { shown } = useContext(NamesContext);
   const arrived = useMemo(() => arrivals(page.lines, shown), [page.lines, shown]);
+  // Memoized rows let Preact skip diffing them.
   const rows = useMemo(
     () =>
       isFar
@@ -128,15 +129,16 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
 }
 
 interface RowProps {
+  /** One message, or several files or pictures that are shown together as tiles. */
   readonly run: Run;
   readonly before: ConversationLine | undefined;
   readonly isFirstUnread: boolean;
-  /** In a thread, it stands apart from the first message. */
+  /** Whether this is a thread's first reply, which is never grouped with the message above it. */
   readonly isFirstReply: boolean;
-  /** The text of a line about joining; null if it is merged into a later line. */
+  /** The text for a join event; null if it is merged into a later one, and undefined for other lines. */
   readonly arrived: string | null | undefined;
   readonly known: Pick<MessagePageProps, 'me' | 'changes' | 'quoted' | 'reactions'> & {
-    /** Messages up to here have been received. */
+    /** Messages up to this ID have been delivered. */
     readonly received: number;
   };
 }
@@ -196,23 +198,23 @@ function Row({ run, before, isFirstUnread, isFirstReply, arrived, known }: RowPr
   );
 }
 
-/** On touch screens, each message has a button for its menu. */
+/** False on touch screens, where each message always shows the button for its menu. */
 const CAN_HOVER = matchMedia('(hover: hover)').matches;
 
 interface MessageProps {
   readonly line: WholeMessage;
   readonly by: 'me' | 'other';
-  /** Whether it follows a message of the same person, so the name is not repeated. A tile stands beside other files. */
+  /** `follows` omits the author, because the message above has the same one. A `tile` is shown in a grid with other files. */
   readonly place: 'first' | 'follows' | 'tile';
   readonly state: 'sending' | 'saved' | 'delivered';
-  /** The message that it answers; undefined: it is being loaded; null: the account cannot see it. */
+  /** The message that this one replies to; undefined while it is loading, and null if the account cannot see it. */
   readonly quoted: ConversationLine | null | undefined;
-  /** The message above replies to the same one. */
+  /** Whether the message above replies to the same message, so that the quote is omitted. */
   readonly repeatsQuote: boolean;
   readonly reactions: Conversation['reactions'];
 }
 
-/** One line of a conversation. */
+/** One line of a conversation. If rendering fails, the raw text is shown. */
 const Message = (props: MessageProps): JSX.Element => (
   <ErrorBoundary
     of={props.line}
@@ -263,7 +265,7 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
         ) : (
           text !== '' && <Text text={text} from={line.from} />
         )}
-        {/* Other clients can react and reply to each file. */}
+        {/* Each file is a line of its own, which other clients can react and reply to. */}
         {parts.map((part) => (
           <Fragment key={part.id}>
             {part.kind !== 'deleted' && <Reactions line={part} reactions={reactions.get(part.id)} />}
@@ -300,7 +302,7 @@ function Gutter({ line: { from, time }, place }: GutterProps): JSX.Element {
   );
 }
 
-/** Who wrote a message, and when. */
+/** The author and time of a message. Unless `isShown`, only screen readers get them. */
 function Head({
   line: { from, time },
   isShown,
@@ -325,7 +327,7 @@ function Head({
 
 const MAX_CHARACTERS = 160;
 
-/** The quoted message, as a link to it. undefined: it is being loaded; null: the account cannot see it. */
+/** The quoted message, as a link to it. `line` is undefined while it is loading, and null if the account cannot see it. */
 export function Quote({ line }: { readonly line: ConversationLine | null | undefined }): JSX.Element {
   const { shown } = useContext(NamesContext);
   if (line === undefined) return <span class="quote soft">{say('loading')}</span>;
@@ -397,14 +399,14 @@ function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null
   );
 }
 
-/** What a reader can do with a message. */
+/** What the user can do with a message. */
 export interface MessageActions {
   /** `basics` if the cluster is too old for replies, reactions and pins. */
   readonly has: 'everything' | 'basics';
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
-  /** null: the reader may not write here. */
+  /** Starts a reply; null if the user may not write here. */
   readonly onAnswer: ((line: ConversationLine) => void) | null;
-  /** Shows a message with all answers to it. */
+  /** Opens the thread of a message. */
   readonly onThread: (id: number) => void;
   readonly onReact: (line: ConversationLine, emoji: string) => void;
   readonly onPickEmoji: (line: ConversationLine, anchor: Element) => void;
@@ -421,7 +423,7 @@ export const MessageActionsContext = createContext<MessageActions>({
   onPickEmoji: nothing,
 });
 
-/** The most common actions, beside the message under the mouse. On touch screens, the button for its menu. */
+/** The toolbar with the most common actions, shown on hover. On touch screens, it has only the button for the menu. */
 function MessageTools({
   line,
   has,
@@ -466,7 +468,7 @@ const Tool = ({ icon, says, onUse }: ToolProps): JSX.Element => (
 
 const ICONS = { sending: 'clock', saved: 'saved', delivered: 'delivered' } as const;
 
-/** Whether the user's own message was sent and received. */
+/** The icon that shows whether the user's own message is being sent, saved or delivered. */
 export function MessageState({ name }: { readonly name: keyof typeof ICONS }): JSX.Element {
   return (
     <span class={`state ${name}`} title={say(name)}>

@@ -19,17 +19,18 @@ import { say } from '../words/say.ts';
 
 const RefusedMessages = laterInPlace((all) => all.RefusedMessages);
 
-/** Pages within this distance of the visible part are drawn; the rest is empty space. */
+/** Pages within this margin of the viewport are rendered. The others are empty placeholders. */
 const NEAR = '1200px 0px';
-/** Closer to the end than this counts as being there. */
+/** Within this distance of the bottom, the view counts as scrolled to the end. */
 const AT_END_PX = 80;
 const MAX_SMOOTH_PX = 1_500;
-/** In Safari the view may move once more while pages around it are drawn. */
+/** The delays after which the scroll to the first unread message is repeated. Safari may shift the view while nearby pages are rendered. */
 const SETTLING_MS = [0, 50, 200, 500];
+/** Scroll events later than this after that automatic scroll are attributed to the user. */
 const SETTLED_MS = 1_000;
 /** How long the line that was jumped to is highlighted. */
 const MARKED_MS = 2_500;
-/** Comments fill no space, so scrolling alone loads at most this many. A button loads as many again. */
+/** Comments (replies shown only in their thread) take no space here, so scrolling loads at most this many. A button loads as many again. */
 const MAX_COMMENTS = 2_000;
 
 /** Scrolls to a row, and highlights it briefly. */
@@ -42,6 +43,7 @@ interface MessagesProps {
   readonly talk: Conversation;
   readonly me: string;
   readonly stop: ReadPosition;
+  /** The user's messages that the cluster has not confirmed yet. */
   readonly waiting: readonly Outgoing[];
   /** The new texts of pending edits, by message ID. */
   readonly changes: ReadonlyMap<number, string>;
@@ -73,6 +75,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
   const { firstUnread } = stop;
   const { shown: shownName } = useContext(NamesContext);
+  // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
   const { pages, older } = conversation.excerpt ?? conversation;
   const answers = useContext(RepliesContext);
   const lastLine = lineBefore(pages, pages.length, answers);
@@ -83,7 +86,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const top = useRef<HTMLDivElement>(null);
   const bottom = useRef<HTMLDivElement>(null);
 
-  // Loads more while the top is near, and likewise at the bottom, unless the newest lines are there.
+  // Loads older lines while the top is near. In an excerpt, also loads newer lines while the bottom is near.
   const [isTopNear, setIsTopNear] = useState(false);
   const [isBottomNear, setIsBottomNear] = useState(false);
   useEffect(() => (top.current === null ? undefined : watch(top.current, setIsTopNear)), [watch]);
@@ -124,10 +127,12 @@ export function Messages(props: MessagesProps): JSX.Element {
   const move = (): void => {
     hasMoved.current = true;
   };
+  /** The route whose target line has been scrolled to, and that line's ID. */
   const [found, setFound] = useState<{ readonly place: Route; readonly id: number } | null>(null);
   const isOnItsWay = sought.line !== null && found?.place !== sought;
   // The view stays at the bottom until the target line is loaded.
   const isSettled = isPlaced && (!isOnItsWay || hasMoved.current);
+  // Reports the visible lines. At the end, all lines count as seen. Elsewhere, `from: Infinity` keeps them unread until the user scrolls.
   const sight = useVisibleRows(scroller, isSettled, (seen) => {
     const isFollowing = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
     if (isFollowing && seen !== NOTHING_SEEN) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
@@ -140,10 +145,12 @@ export function Messages(props: MessagesProps): JSX.Element {
     if (placedAtMs.current > 0 && Date.now() - placedAtMs.current > SETTLED_MS) move();
     sight.checkSoon();
   };
+  // Whether to offer a jump to the first unread message. It is above the range seen, or the user has marked a message as unread.
   const hasSkipped =
     conversation.unread > 0 &&
     sight.from !== null &&
     (hasUnreadBefore(conversation, sight.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
+  // On opening, the view scrolls to the first unread message, unless the route names a line.
   const seeksUnread = stop.isKnown && !isPlaced && firstUnread > 0 && sought.line === null;
   useLayoutEffect(() => {
     if (!stop.isKnown || seeksUnread) return;
@@ -174,7 +181,7 @@ export function Messages(props: MessagesProps): JSX.Element {
     if (seeksUnread) {
       showUnread(scroller.current);
       look();
-      // Lines that arrive meanwhile must not pull a view that follows them back to the divider.
+      // Stops repeating once the user scrolls or a line arrives, so that the view is not pulled back to the unread divider.
       const isUnchanged = (): boolean => !hasMoved.current && newestId.current === conversation.last;
       for (const afterMs of SETTLING_MS)
         setTimeout(() => isUnchanged() && showUnread(scroller.current), afterMs);
@@ -187,7 +194,7 @@ export function Messages(props: MessagesProps): JSX.Element {
     look();
   };
   const awaited = seeksUnread ? firstUnread : found?.place === sought ? null : sought.line;
-  // The present text, as it may be edited or deleted while it is shown.
+  // Looks up the target line again for screen readers, because it may have been edited or deleted.
   const shown = found && pages.flatMap(({ lines }) => lines).find(({ id }) => id === found.id);
 
   const openMenu = (row: HTMLElement): void => {
@@ -212,7 +219,7 @@ export function Messages(props: MessagesProps): JSX.Element {
         }}
         onCopy={(event) => knownPieces()?.copyMessages(event, shownName(me))}
         onContextMenu={(event) => {
-          // A long press, on a phone. A mouse has the browser's own menu there.
+          // A long press on a touch screen opens the message's menu. With a mouse, the browser's own menu opens.
           const row = hasKeyboard() ? null : knownPieces()?.rowOf(event.target);
           if (!row || !getSelection()?.isCollapsed) return;
           event.preventDefault();
@@ -283,7 +290,7 @@ export function Messages(props: MessagesProps): JSX.Element {
       {!isAtNewest && (
         <button class="to-end" type="button" onClick={toEnd}>
           <Icon name="down" />
-          {/* In the middle of a conversation, not all of them are counted. */}
+          {/* In an excerpt, the unread count may be only a lower bound. */}
           {conversation.unread === 0
             ? say('newest')
             : isExcerpt && conversation.unread >= MAX_COUNTED
@@ -296,7 +303,8 @@ export function Messages(props: MessagesProps): JSX.Element {
 }
 
 /**
- * Keeps the position when lines are loaded below an excerpt, although the scroller counts from its end. Browsers do that themselves, except at the very end.
+ * Keeps the view still when lines are appended to an excerpt, which would shift it because the scroll position is measured from the bottom. Browsers
+ * do this themselves, except at the very bottom.
  */
 function useScrollAnchor(
   scroller: { readonly current: HTMLElement | null },
@@ -317,7 +325,7 @@ function useScrollAnchor(
   }, [isExcerpt, pages]);
 }
 
-/** Reports to elements inside a scroller whether they are near its visible part. */
+/** Returns a function that observes whether an element of the scroller is near its viewport. */
 function useNearness(scroller: { readonly current: HTMLElement | null }): Watch {
   const observer = useRef<IntersectionObserver | null>(null);
   const watched = useMemo(() => new Map<Element, (near: boolean, height: number) => void>(), []);
@@ -357,15 +365,18 @@ function showUnread(scroller: HTMLElement | null): void {
   if (at.top < view.top) mark.scrollIntoView({ block: 'start', behavior: 'instant' });
 }
 
-/** Where the reader of a conversation has stopped. */
+/** Where the user stopped reading a conversation. */
 interface ReadPosition {
-  /** The first unread message at that time; 0 if none. The divider above it stays until the user leaves the conversation. */
+  /** ID of the first unread message; 0 if none. The divider above it stays until the user leaves the conversation. */
   readonly firstUnread: number;
-  /** Whether that is known. */
+  /** Whether `firstUnread` has been determined. */
   readonly isKnown: boolean;
 }
 
-/** Finds the first unread message when the conversation opens, and when a message arrives unseen. @param isLoaded whether the unread counts are loaded. */
+/**
+ * Finds the first unread message when the conversation opens, and when a message arrives unseen.
+ * @param isLoaded whether the unread counts are loaded.
+ */
 export function useReadPosition(
   conversation: Conversation,
   history: HistoryLoader,
@@ -393,7 +404,7 @@ export function useReadPosition(
   useEffect(() => {
     if (isKnown && hasUnread) setReadUpTo(readTo(conversation, me));
   }, [isKnown && hasUnread]);
-  // The reader has marked an earlier message as unread.
+  // Moves the divider up when the user marks an earlier message as unread.
   useEffect(() => {
     if (isKnown && conversation.unreadFrom > 0)
       setReadUpTo((now) => Math.min(now ?? Infinity, conversation.unreadFrom - 1));

@@ -10,11 +10,12 @@ import type { MessageSheetsProps, Sheet } from './message-sheets.tsx';
 interface OpenSheetProps extends MessageSheetsProps {
   readonly sheet: Sheet;
   readonly onReact: (line: ConversationLine, emoji: string) => Promise<void>;
+  /** Replaces this sheet with another, such as the menu with the emoji picker. */
   readonly onSwitch: (sheet: Sheet) => void;
   readonly onClose: () => void;
 }
 
-/** The menu, emoji picker or forward dialog that is open for a message. */
+/** Renders the sheet that is open for a message, which is its menu, the emoji picker or the forward dialog. */
 export function OpenSheet(props: OpenSheetProps): JSX.Element {
   const { talk: conversation, state, session, recentEmoji, onAnswer, onEdit, onThread, onOutcome } = props;
   const { onReact, onSwitch, onClose } = props;

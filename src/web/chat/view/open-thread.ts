@@ -9,17 +9,18 @@ export interface ThreadPurpose {
 }
 
 interface OpenThread {
-  /** The ID of its first message; 0: none is open. */
+  /** The ID of the thread's first message; 0 if no thread is open. */
   readonly first: number;
   readonly purpose: ThreadPurpose;
   readonly open: (first: number, purpose?: ThreadPurpose) => void;
   readonly close: () => void;
 }
 
-/** The state of an entry in the browser's history that shows a thread. */
+/** The `history.state` of a browser history entry in which a thread is open. */
 export interface ThreadEntry {
+  /** The ID of the thread's first message. */
   readonly thread?: number;
-  /** Whether its replies stay in the thread. After a reload, the page cannot know that until it is connected. */
+  /** Whether replies stay in the thread by default. It is stored because, after a reload, the page cannot determine it until it is connected. */
   readonly hasComments?: boolean;
 }
 
@@ -30,7 +31,7 @@ const threadHere = (): Pick<OpenThread, 'first' | 'purpose'> => ({
   purpose: {},
 });
 
-/** The thread that is open beside the conversation. It has its own entry in the browser's history, so that a phone's back button closes it. */
+/** Tracks the thread that is open beside the conversation. The thread has its own browser history entry, so that a phone's back button closes it. */
 export function useOpenThread(): OpenThread {
   const [thread, setThread] = useState(threadHere);
   useEffect(() => {

@@ -20,7 +20,7 @@ interface PersonFieldProps {
   readonly session: ChatSession;
   /** People who are not suggested. */
   readonly exclude: readonly string[];
-  /** Called when a suggestion is chosen. `clear` is a name that identifies the person unambiguously. */
+  /** Called when a suggestion is chosen. The second argument is the display name if that is unique, and otherwise the account name. */
   readonly onChoose: (person: Mentionable, clear: string) => void;
   /** Called on Enter if no suggestion is highlighted, and the text is a full name or matches nobody. Without it, the form is submitted. */
   readonly onEnter?: (() => void) | undefined;
@@ -54,7 +54,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
           MAX_SHOWN,
         )
       : [];
-  /** The suggestion that Enter adds. There is none if the text is already somebody's full name. */
+  /** The suggestion that Enter chooses if none is highlighted. There is none if the text is already somebody's full name. */
   const best = onEnter !== undefined && matchPerson(people, word).kind === 'nobody' ? shown[0] : undefined;
   const choose = (person: Mentionable): void => {
     // Two people may have the same display name.
@@ -106,7 +106,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
             id={`${id}-${place}`}
             role="option"
             aria-selected={place === marked}
-            // The field keeps the focus.
+            // Keeps the focus in the field.
             onMouseDown={(event) => event.preventDefault()}
             onClick={() => choose(person)}
           >
@@ -128,6 +128,7 @@ type Named =
   | { readonly kind: 'one' | 'perhaps'; readonly name: string; readonly shown: string }
   | { readonly kind: 'unclear'; readonly why: string };
 
+/** Resolves a typed account name or display name to an account. */
 export async function resolvePerson(session: ChatSession, typed: string): Promise<Named> {
   const word = wordIn(typed);
   const people = await session.peopleWith(word);
@@ -152,17 +153,17 @@ export async function resolvePerson(session: ChatSession, typed: string): Promis
 
 interface AskPersonProps extends Pick<PersonFieldProps, 'label' | 'session' | 'exclude'> {
   readonly button: string;
-  /** The room. */
+  /** The room's name, which is part of the key for the field's unsent text. */
   readonly about: string;
-  /** Several names are separated by commas. */
+  /** Whether the field accepts one name, or several separated by commas. */
   readonly takes: 'one' | 'several';
-  /** @param name the account's name. */
+  /** Called with the account name of each person. */
   readonly onAnswer: (name: string) => Promise<Outcome>;
   /** Called after all names have been processed. */
   readonly onDone: () => void;
 }
 
-/** A field for people with its button and the outcome. Names that were refused, or completed from a part, stay in the field. */
+/** A form that runs a command for each person named in its field. Refused names stay in the field. A partial name is completed, and must be submitted again. */
 export function AskPerson(props: AskPersonProps): JSX.Element {
   const { label, button, about, takes, session, exclude, onAnswer, onDone } = props;
   const [typed, setTyped] = useKeptText(`${about} ${label}`, '');
@@ -170,6 +171,7 @@ export function AskPerson(props: AskPersonProps): JSX.Element {
   const { current: form } = useRef({ typed, isBusy: false });
   form.typed = typed;
   const parts = takes === 'one' ? [typed] : typed.split(',').map((part) => part.trim());
+  // A display name with a comma would be split, so the list uses the account name instead.
   const inList = (shown: string, name: string): string => (shown.includes(',') ? name : shown);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();

@@ -7,8 +7,9 @@ import { Icon } from './elements.tsx';
 
 const MINUTE_MS = 60_000;
 
-/** The moon beside the user's name while notifications are held back. */
+/** The moon icon beside the user's name while notifications are paused. */
 export function QuietSign({ state }: { readonly state: ChatState }): JSX.Element | null {
+  // A counter that forces a render every minute, because the pause depends on the time.
   const [minute, setMinute] = useState(0);
   const mayChange = state.quietUntil !== '' || state.quietHours !== '';
   useEffect(() => {

@@ -1,3 +1,5 @@
+/* Creating and renaming rooms. A room has a restricted name, such as `#sales-eu`. Since version 6 of the rules, it can also have a display name. */
+
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { displayNameFault, nameFault } from '../../../chat/text/visible-text.ts';
@@ -13,11 +15,11 @@ import { Ask, Options } from './dialog-parts.tsx';
 import { useEarlyText } from './early-text.tsx';
 import { Dialog } from './elements.tsx';
 
-/** The longest name and display name, with a `#`. */
+/** The maximum lengths of a name and a display name, including the `#`. */
 const MAX_NAME = 33;
 const MAX_DISPLAY_NAME = 65;
 
-/** Shows the name that the room gets, if that is not what the user typed. For names without a display name. */
+/** Returns a hint if the typed text is invalid as a room name, or will be changed to become one. Used where display names do not apply. */
 function nameHint(typed: string): string {
   const room = roomName(typed);
   if (nameFault(room.slice(1)) !== null) return room === '#' ? '' : (answer('bad-room-name') ?? '');
@@ -32,7 +34,7 @@ function displayNameProblem(typed: string): string {
   return fault === null ? '' : refusalSentence(fault);
 }
 
-/** Refuses a display name before it is sent, because a `|` would end the command's field. */
+/** Validates a display name, and returns a refusal or null. The page must check it, because a `|` would end the field in the command. */
 function refusalOf(typed: string): Outcome | null {
   const why = typedName(typed) === '' ? say('nameMissing') : displayNameProblem(typed);
   return why === '' ? null : { kind: 'refused', why };

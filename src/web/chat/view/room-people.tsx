@@ -11,13 +11,13 @@ import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { Avatar } from './elements.tsx';
 import { say } from '../words/all.ts';
 
-/** The number of members from which a search field is shown. */
+/** A search field is shown if the room has more members than this. */
 const MANY = 15;
 const MAX_SHOWN = 100;
 
 interface RoomPeopleProps {
   readonly room: Room;
-  /** For a group conversation: starts another one with more people. */
+  /** Starts a new group conversation with more people. Not used for named rooms. */
   readonly onAdd: () => void;
   readonly me: string;
   readonly session: ChatSession;
@@ -31,7 +31,7 @@ function counted(members: readonly Member[], isBot: (name: string) => boolean): 
   return bots === 0 ? all : say('membersAndBots', { members: all, bots: say('bots', { n: bots }) });
 }
 
-/** The members of a room, and the people who are invited or banned. */
+/** The People tab of a room's dialog. It lists the members, and the outsiders (people who are invited, removed or banned). */
 export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProps): JSX.Element {
   const { name, rank } = room;
   const { shown, isBot } = useContext(NamesContext);
@@ -51,7 +51,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   };
   const isOperator = rank === 'owner' || rank === 'operator';
   const found = findNames(members ?? [], sought.trim(), MAX_SHOWN);
-  // Pictures come from the profiles, and a large cluster's are not all loaded.
+  // Loads the profiles of listed members who have a picture. In a large cluster, not all profiles are loaded in advance.
   useEffect(
     () => void session.people.need(found.flatMap((it) => (it.picture === undefined ? [] : it.name))),
     [session, members, sought],
@@ -177,6 +177,7 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
   );
 }
 
+/** The buttons that change a member's rank, or remove or ban them. A speaker may write in a room where otherwise only operators can. */
 function Deeds({
   member,
   room,

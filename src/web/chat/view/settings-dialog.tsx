@@ -98,6 +98,7 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
   const account = state.account?.name ?? '';
   const person = state.people.get(keyOf(account));
   const known = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
+  // Each value is a tuple of the text, its setter, and a function that discards the saved copy.
   const parts = {
     name: useKeptText('profile name', known.name),
     status: useKeptText('profile status', known.status),
@@ -119,7 +120,7 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
       forget();
     }
     const next = status === '' ? '' : timeOfEnd(end, until);
-    // A new status has no end.
+    // Changing the status clears its expiry time. A command is needed only if the chosen time differs from what is stored now.
     if (next !== (status === known.status ? until : '')) {
       const outcome = await session.command(`profile|until|${next}`);
       if (outcome.kind === 'refused') return setSaid({ kind: 'refused', text: outcome.why });
@@ -179,7 +180,7 @@ function LanguageChoice(): JSX.Element {
   );
 }
 
-/** Light or dark, in this browser. */
+/** Chooses the light or dark theme in this browser. */
 function ThemeChoice(): JSX.Element {
   return (
     <label class="field">
@@ -199,13 +200,14 @@ function ThemeChoice(): JSX.Element {
 interface AccountSettingsProps {
   readonly state: ChatState;
   readonly session: ChatSession;
-  /** How many texts were typed and not sent. */
+  /** The number of unsent drafts. */
   readonly drafts: number;
   readonly onSignOut: () => void;
 }
 
 /** The user's password, devices, and signing out. */
 function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsProps): JSX.Element {
+  // The number of unsent texts that signing out would discard.
   const waiting = state.outgoing.length + state.refused.length + drafts + session.unsentElsewhere;
   const { link } = state;
   return (
@@ -273,7 +275,7 @@ function morning(): Date {
   );
 }
 
-/** Holds back notifications for a while, on all devices. */
+/** Pauses notifications until a chosen time, on all devices. */
 function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const until = async (end: Date | null): Promise<void> => {
@@ -350,7 +352,7 @@ interface PushSettingsProps {
   readonly account: string;
 }
 
-/** The setting for push notices in this browser. */
+/** The setting for push notifications in this browser, which arrive while the page is closed. */
 function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
   const [state, setState] = useState<PushState | null>(null);
   const [problem, setProblem] = useState('');
@@ -380,7 +382,7 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
 }
 
 interface BlockedPeopleProps {
-  /** Their names. */
+  /** The account names of the blocked people. */
   readonly names: readonly string[];
   /** The display name of an account. */
   readonly shown: (name: string) => string;

@@ -50,7 +50,7 @@ interface SidebarProps {
 export function Sidebar(props: SidebarProps): JSX.Element {
   const { state, session, open, showsActivity, drafts, hasStopped, onAccount } = props;
   const [sought, setSought] = useState('');
-  /** After a click on a message, the conversations are listed again until the user returns to the search field. */
+  /** Whether the search results are hidden. That is the case after a click on a message, until the user returns to the search field. */
   const [isSearchAside, setIsSearchAside] = useState(false);
   const showsList = sought.trim() === '' || isSearchAside;
   const seek = (words: string): void => {
@@ -109,7 +109,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       )}
     </li>
   );
-  // A layout effect, because focusing later could take the focus from a field that the user is typing in.
+  // A normal effect would run later, and could take the focus from a field that the user is typing in.
   useLayoutEffect(() => {
     if (open === null && !showsActivity && hasKeyboard()) search.current?.focus();
   }, []);
@@ -252,7 +252,7 @@ function useVisited(open: string | null): readonly string[] {
   return visited.current;
 }
 
-/** Conversations with unread mentions. The one that is open stays here until the user leaves it. */
+/** Returns the conversations for the "For you" section, which have unread mentions. The open one stays there until the user leaves it. */
 function useWaiting(
   conversations: readonly Conversation[],
   isOpen: (conversation: Conversation) => boolean,
@@ -316,11 +316,11 @@ interface ConversationListProps {
   readonly talks: readonly Conversation[];
   readonly isOpen: (conversation: Conversation) => boolean;
   readonly link: (conversation: Conversation) => JSX.Element;
-  /** Buttons beside the name. */
+  /** Buttons beside the title. */
   readonly children?: ComponentChildren;
 }
 
-/** Conversations of one kind. When folded, only unread ones are shown. */
+/** A collapsible section of the sidebar. While collapsed, it shows only the open conversation and the unread ones that are not muted. */
 function ConversationList({
   name,
   title,
@@ -380,7 +380,7 @@ interface RoomLinkProps {
   readonly hasDraft: boolean;
 }
 
-/** A room in the list: one line, so that many can be seen at once. */
+/** A room in the list. It takes only one line, so that many rooms fit on the screen. */
 const RoomLink = memo(
   ({
     talk: conversation,
@@ -456,7 +456,7 @@ const PersonLink = memo(
   },
 );
 
-/** Follows the name of a room that needs an invitation. */
+/** The lock icon after the name of a private room. */
 export const Lock = (): JSX.Element => (
   <span class="lock" title={say('private')}>
     <Icon name="lock" />

@@ -1,15 +1,16 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
 
-/** The screen is checked this long after a change. Lines that were pushed off the screen by then stay unread. */
+/** The delay between a change and the visibility check. Lines that were pushed off the screen by then stay unread. */
 const CHECK_AFTER_MS = 300;
 
 interface VisibleRows {
-  /** `Seen.from` at the last check; null: there was none. */
+  /** ID of the first message of the range that the user has scrolled through without a jump (`Seen.from`); null before the first check. */
   readonly from: number | null;
+  /** Measures and reports the visible messages now. */
   readonly check: () => void;
   readonly checkSoon: () => void;
-  /** The page is about to scroll by itself. The reader does not see the lines in between. */
+  /** Call this before scrolling programmatically, so that the skipped lines do not count as seen. */
   readonly jumped: () => void;
 }
 
@@ -40,7 +41,8 @@ export function useVisibleRows(
       return onSeen(NOTHING_SEEN);
     }
     const { first, last } = rowsOnScreen(scroller.current);
-    // New lines move the rows, too, but not the scroll position, which counts from the end.
+    // The seen range continues if the user scrolled, or if the top row is the same. It restarts if new lines pushed the rows up, which does not
+    // change the scroll position (measured from the bottom).
     const { scrollTop } = scroller.current;
     const continues = scrollTop !== own.scrollTop || first === own.before.first;
     own.before = { first, last, from: Math.min(first, continues ? own.before.from : first), isAtEnd: false };
@@ -50,7 +52,7 @@ export function useVisibleRows(
   };
   useLayoutEffect(
     () => () => {
-      // The reader may leave right after a message has arrived.
+      // Checks once more on unmounting, because the user may leave right after a message has arrived.
       own.check();
       clearTimeout(own.timer);
     },
@@ -71,7 +73,7 @@ const isCovered = (scroller: HTMLElement): boolean =>
   getComputedStyle(scroller).visibility === 'hidden' ||
   document.querySelector('dialog[open]') !== null;
 
-/** The first and the last message whose end is on the screen. Rows are in order, so a binary search measures few of them. */
+/** Returns the IDs of the first and last message whose bottom edge is on the screen. Rows are in order, so a binary search measures few of them. */
 function rowsOnScreen(scroller: HTMLElement): Pick<Seen, 'first' | 'last'> {
   const rows = scroller.querySelectorAll<HTMLElement>('.message[data-id]');
   const { top, bottom } = scroller.getBoundingClientRect();

@@ -13,32 +13,33 @@ interface SlashCommandsProps {
   /** Receives the function that the composer calls to submit its text. */
   readonly submit: { current: (() => void) | null };
   readonly text: string;
-  /** The text replaces that of a message, so it is not a command. */
+  /** Whether the user is editing a message. The text is then never treated as a command. */
   readonly isEdit: boolean;
   readonly conversation: string;
   readonly session: ChatSession;
   /** Sends a message, and clears the field. */
   readonly onPost: (text: string) => void;
+  /** Replaces the text in the field. */
   readonly onType: (text: string) => void;
-  /** Returns a text to the draft, above what was typed since. */
+  /** Puts a text back into the draft, above anything typed since. */
   readonly onGiveBack: (text: string) => void;
 }
 
-/** The line above the field, with an optional button. */
+/** The status line above the composer, with an optional button. */
 interface Feedback {
   readonly text: string;
   readonly button?: readonly [label: string, onUse: () => void];
-  /** It is shown while the field has this text. */
+  /** If set, the feedback is shown only while the field contains exactly this text. */
   readonly about?: string;
 }
 
-/** Turns the text of the field into a message or a command, and reports the outcome. A command that fails returns to the field. */
+/** Submits the composer's text as a message or a slash command, and shows the outcome. The text of a failed command is put back into the field. */
 export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   const { submit, text, isEdit, conversation, session, onPost, onType, onGiveBack } = props;
   const { isPerson } = useContext(NamesContext);
   const groups = useGroups(text, conversation, session);
   const [feedback, setFeedback] = useState<Feedback | null>(null);
-  /** The text that is sent as soon as the members of its groups are known. */
+  /** A submitted text that is held until the members of the groups that it mentions are loaded. */
   const [waiting, setWaiting] = useState<string | null>(null);
   useEffect(() => {
     if (waiting === null || (waiting === text && groups.isLoading)) return;
@@ -130,7 +131,7 @@ function mistakeText(mistake: Mistake): string {
   return say(mistake.kind === 'unknown' ? 'unknownCommand' : 'commandNeedsRoom', { command });
 }
 
-/** Types into the sidebar's search field. On a phone, the conversation covers it. */
+/** Runs a search through the sidebar's search field. On a phone, it first closes the conversation, which covers that field. */
 function search(words: string): void {
   const field = document.querySelector<HTMLInputElement>('.search input');
   if (field === null) return;

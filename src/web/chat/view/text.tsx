@@ -1,3 +1,5 @@
+/* Renders the markup of messages, and formats the names, times and previews around them. */
+
 import { Component, createContext, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
 import { ME, markup, plainText } from '../../../chat/text/markup.ts';
@@ -16,10 +18,13 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 
 const MENTIONED_NAME = /(^|[^\w.-])@(\w[\w.-]*)/g;
 
-/** Replaces the account names in mentions by display names. @param shown returns an account's display name. */
+/**
+ * Replaces the account names in mentions with display names.
+ * @param shown returns an account's display name.
+ */
 export const withNames = (text: string, shown: (name: string) => string): string =>
   text.replaceAll(MENTIONED_NAME, (_, before: string, called: string) => {
-    // A full stop behind a name ends the sentence.
+    // Trailing dots and hyphens are punctuation, and not part of the name.
     let end = called.length;
     while ('.-'.includes(called.charAt(end - 1))) end -= 1;
     return `${before}@${shown(called.slice(0, end))}${called.slice(end)}`;
@@ -54,7 +59,7 @@ const MAX_LARGE_EMOJI = 3;
 
 interface TextProps {
   readonly text: string;
-  /** The author's account, for the subject of an action. The default is the user. */
+  /** The author's account, whose name begins a `/me` message. The default is the user. */
   readonly from?: string | undefined;
 }
 
@@ -106,7 +111,7 @@ interface PartsProps {
   readonly parts: readonly Markup[];
 }
 
-/** Only text with a `#` depends on the list of rooms, and is rendered again when that changes. */
+/** Renders parsed markup. Only text with a `#` subscribes to the list of rooms, so other text is not rendered again when that changes. */
 const Parts = ({ parts }: PartsProps): JSX.Element =>
   parts.some((part) => part.type === 'room' || (part.type === 'words' && part.text.includes('#'))) ? (
     <WithRoomLinks parts={parts} />
@@ -222,7 +227,7 @@ function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): 
   );
 }
 
-/** A link to a conversation or a message opens in this page, whichever node it names: the user may have no login at that node. */
+/** Returns a link's attributes. A link to a conversation or message opens in this page even if it names another node, where the user may not be signed in. */
 function targetOf(url: string): { readonly href: string; readonly target?: string; readonly rel?: string } {
   const hash = hashOfOwn(url) ?? '';
   const { talk: conversation, line } = parseRoute(hash);
@@ -317,7 +322,7 @@ export const NamesContext = createContext<Names>({
   rooms: [],
 });
 
-/** Times as the reader's country writes them, in the language of the page. */
+/** Date and time formats for the user's region, in the page's language. */
 const CLOCK = new Intl.DateTimeFormat(locale, { hour: 'numeric', minute: '2-digit' });
 const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: 'long' });
 const DAY = new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' });
@@ -329,7 +334,7 @@ export const clock = (time: string): string => CLOCK.format(new Date(time));
 
 export const shortDay = (time: string): string => SHORT_DAY.format(new Date(time));
 
-/** Whole days between a time and now, by the reader's calendar. */
+/** Returns the number of calendar days between a time and now, in the user's time zone. */
 export const daysAgo = (time: string, now: Date): number =>
   Math.round((startOfDay(now) - startOfDay(new Date(time))) / DAY_MS);
 

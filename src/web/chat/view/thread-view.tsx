@@ -35,7 +35,7 @@ import { NamesContext, isTogether } from './text.tsx';
 import { say } from '../words/all.ts';
 
 interface ThreadViewProps {
-  /** The ID of its first message. */
+  /** The ID of the thread's first message. */
   readonly first: number;
   readonly purpose: ThreadPurpose;
   readonly talk: Conversation;
@@ -48,7 +48,7 @@ interface ThreadViewProps {
 }
 
 const NO_ANSWERS = new Map();
-/** A thread is always rendered in full, because few threads are long. */
+/** A `Watch` that does nothing. A thread is always rendered in full, because few threads are long. */
 const watchNothing = () => (): void => undefined;
 
 /** The thread panel beside the conversation. It shows a message, all its replies, and a composer. */
@@ -80,12 +80,13 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const changes = useMemo(() => changesIn(state), [state.outgoing]);
   const [problem, setProblem] = useState('');
   const tell = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
-  // What is typed here is kept apart from the draft of the conversation.
+  // The thread has its own draft key, so that its draft and files are separate from the conversation's.
   const place = `/${first}`;
   const subject = useSubject({ ...conversation, name: place }, session, drafts);
   const { answering } = subject;
   const subjectProps = useSubjectProps(subject, conversation.name, session, tell);
   const files = useFiles(place, session, state.hasVersion5, setProblem);
+  // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the room.
   const mayStay = useHasComments(first, conversation.name, state);
   const [isToRoom, setIsToRoom] = useState(false);
   const send = (text: string): void => {
@@ -114,12 +115,12 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     onOutcome: tell,
   });
   useEffect(() => {
-    // The reactions of a page are requested only once, so it must be complete.
+    // The reactions of a page are requested only once, so this waits until the whole thread is loaded.
     if (isLoaded) session.annotations.loadPages(conversation.name, [page]);
     void session.people.need(lines.map(({ from }) => from));
   }, [session, page, isLoaded]);
   const scroller = useRef<HTMLDivElement>(null);
-  // Replies that are read here stay unread in the room, whose read mark cannot skip other messages.
+  // Marks the visible replies as seen in Activity. They stay unread in the room, whose read mark cannot skip other messages.
   const sight = useVisibleRows(scroller, true, ({ first: top, last }) => {
     if (isLookedAt()) session.activity.see(({ id }) => ids.has(id) && id >= top && id <= last);
   });
@@ -140,7 +141,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   useLayoutEffect(() => {
     if (purpose.isToWrite === true) card.current?.querySelector('textarea')?.focus();
   }, [purpose]);
-  /** The purpose whose reply was scrolled to. */
+  /** The last `purpose` whose target reply has been scrolled to, so that it is scrolled to only once. */
   const [served, setServed] = useState<ThreadPurpose | null>(null);
   const openMenu = (row: HTMLElement): void => {
     const line = lines.find(({ id }) => id === Number(row.dataset['id']));
@@ -279,7 +280,10 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
 const asAnswer = (line: ConversationLine, first: number): ConversationLine =>
   line.about === first ? { ...line, about: 0 } : line;
 
-/** Whether replies stay in this thread by default. A reply that is written offline after a reload must not go to the room. */
+/**
+ * Whether replies stay in this thread by default. The value is saved in `history.state`, so that a reply written offline after a reload does not go
+ * to the room.
+ */
 function useHasComments(first: number, name: string, state: ChatState): boolean {
   const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
   const mayStay = stored ?? hasComments(state, name);
@@ -327,7 +331,7 @@ function useThread(
     };
     // Reloads after a reconnection or a gap, because lines may have been missed.
   }, [first, session, isConnected, conversation.gaps]);
-  // Edits and deletions reach the copies in `quoted`, even if the room has not loaded these lines.
+  // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded these lines.
   const known = useMemo(
     () => loaded.flatMap((line) => (state.quoted.has(line.id) ? (state.quoted.get(line.id) ?? []) : line)),
     [loaded, state.quoted],

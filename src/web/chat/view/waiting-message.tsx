@@ -11,7 +11,7 @@ interface WaitingMessageProps extends Pick<Outgoing, 'text'> {
   /** The message that it replies to, if known. Showing it now keeps the layout from shifting on confirmation. */
   readonly quoted: ConversationLine | null | undefined;
   readonly repeatsQuote: boolean;
-  /** The user wrote the message above it, too. */
+  /** Whether the message above is also the user's, so that the name is not repeated. */
   readonly follows: boolean;
 }
 

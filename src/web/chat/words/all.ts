@@ -1,3 +1,5 @@
+/* The translation functions for the lazy bundle. Importing this file registers the English texts that the sign-in page does not need. */
+
 import type { ComponentChildren } from 'preact';
 import { englishAnswers } from './answers.ts';
 import { rest } from './en.ts';

@@ -113,6 +113,7 @@ export const englishAnswers = {
   Flags: 'Flags',
 } as const;
 
+/** The translations of `englishAnswers`, by language. */
 // prettier-ignore
 export const answers: Readonly<Record<'de' | 'fr' | 'es', Readonly<Record<keyof typeof englishAnswers, string>>>> = {
   de: {

@@ -2,6 +2,7 @@ import { roomEventIn } from '../../../chat/text/room-events.ts';
 import { roomTitle } from '../model/names.ts';
 import { say } from './say.ts';
 
+/** The translation key for each kind of room event. */
 const TEXTS = {
   'made-operator': 'madeOperator',
   'made-member': 'madeMember',

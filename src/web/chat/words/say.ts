@@ -1,3 +1,8 @@
+/*
+ * Translates the chat page's texts. `say` looks one up by key. Each language has two parts: `first` for the sign-in page, and `rest`, which is loaded
+ * lazily.
+ */
+
 import type { ComponentChildren } from 'preact';
 import { jsonFromAny } from '../../shared/connections/open-connection.ts';
 import type { rest } from './en.ts';
@@ -23,6 +28,7 @@ export interface Language {
 export const LANGUAGES = { en: 'English', de: 'Deutsch', fr: 'Français', es: 'Español' } as const;
 export type LanguageCode = keyof typeof LANGUAGES;
 
+/** The `localStorage` key of the chosen language. */
 const CHOSEN = 'conclave.language';
 
 /** Returns the language chosen in the settings; null to use the browser's. */
@@ -41,7 +47,7 @@ export function chooseLanguage(code: LanguageCode | null): void {
   else localStorage.setItem(CHOSEN, code);
 }
 
-/** `de-AT` is German. */
+/** Returns the supported language of a tag, such as `de` for `de-AT`; null if there is none. */
 function codeOf(tag: string): LanguageCode | null {
   const [code = ''] = tag.toLowerCase().split('-');
   return Object.hasOwn(LANGUAGES, code) ? (code as LanguageCode) : null;
@@ -66,9 +72,11 @@ export const locale =
 const rules = new Intl.PluralRules(language);
 const numbers = new Intl.NumberFormat(locale);
 
-/** The English texts, which are the fallback. `own` holds those of the user's language. */
+/** The English texts, which are the fallback. */
 let english: Texts = first;
+/** The texts in the user's language. */
 let own: Texts = {};
+/** The texts for refusals and emoji groups (`answers.ts`), in the user's language if available. */
 let said: Readonly<Record<string, string>> = {};
 
 /** Adds the lazily loaded English texts. */
@@ -92,6 +100,7 @@ export async function loadWords(part: 'first' | 'rest'): Promise<void> {
   said = { ...said, ...found?.said };
 }
 
+/** The union of the placeholder names in a text, such as `'name'` for `'Hello {name}'`. */
 type PlaceholdersIn<Text> = Text extends `${string}{${infer Place}}${infer Rest}`
   ? Place | PlaceholdersIn<Rest>
   : never;
@@ -131,10 +140,10 @@ export const sayWith = filled as Say<typeof first, ComponentChildren, ComponentC
 export const say = ((name: string, places?: Readonly<Record<string, string | number>>) =>
   filled(name, places).map(String).join('')) as Say<typeof first>;
 
-/** `ann, ben and carla`. English lists have no comma before `and`. */
+/** Joins names, as in `ann, ben and carla`. English uses `en-GB`, which has no comma before `and`. */
 const list = new Intl.ListFormat(language === 'en' ? 'en-GB' : language);
 export const listed = (names: readonly string[]): string => list.format(names);
 
-/** Returns the text of `answers.ts` with this key; null if there is none, or it is not loaded. */
+/** Returns the translated refusal or emoji group name for a key of `answers.ts`; null if there is none, or it is not loaded. */
 export const answer = (key: string, places: Readonly<Record<string, string>> = {}): string | null =>
   said[key]?.replaceAll(/\{(\w+)\}/g, (_, name: string) => places[name] ?? '').trim() ?? null;

@@ -19,7 +19,7 @@ export interface ClusterView {
   readonly events: readonly ClusterEvent[];
   /** The process state of each node, for the buttons; null on a page without buttons. */
   readonly controls: readonly ControlledNode[] | null;
-  /** Since when the page has received events without interruption. */
+  /** The time since which the page has been running without a stall. Nodes are not blamed for silence before it. */
   readonly listensSinceMs: number;
 }
 
@@ -28,9 +28,11 @@ export interface NodeView {
   readonly member: 'voter' | 'learner';
   /** The state of the node's event stream. */
   readonly link: 'opening' | 'open' | 'closed';
-  /** When it last sent anything; null: never. */
+  /** When the page last received a message from the node; null if never. */
   readonly heardAtMs: number | null;
+  /** The message that describes the node's process and lists the cluster's members. */
   readonly about: About | null;
+  /** The node's latest periodic report of its Raft state and metrics. */
   readonly sample: Sample | null;
   readonly clock: Clock;
 }
@@ -139,7 +141,7 @@ function withEvent(view: ClusterView, { node: id, seq, atMs, what }: Happened): 
   return [...events.slice(0, place), news, ...events.slice(place)].slice(-MAX_EVENTS);
 }
 
-/** By how much a node's clock is behind that of the page; null while that is not known. */
+/** How far a node's clock is behind the page's; null while unknown. */
 type Clock = { readonly behindMs: number } | null;
 
 const UNKNOWN_CLOCK: Clock = null;
@@ -147,7 +149,7 @@ const UNKNOWN_CLOCK: Clock = null;
 /** Smaller clock offsets are ignored. On one machine they only mean that a busy page received messages late. */
 const SAME_MS = 500;
 
-/** The fastest message gives the best estimate of a clock. */
+/** Updates the estimate of a node's clock offset. It keeps the smallest difference seen, which includes the least network delay. */
 function clockFrom(before: Clock, sentAtMs: number, heardAtMs: number): Clock {
   const behindMs = heardAtMs - sentAtMs;
   return { behindMs: before === null ? behindMs : Math.min(before.behindMs, behindMs) };
@@ -164,15 +166,16 @@ type Presence = 'opening' | 'starting' | 'up' | 'silent' | 'cut-off' | 'paused' 
 /** Samples come every 100 ms, later on a busy machine. */
 const SILENT_AFTER_MS = 900;
 
+/** Derives a node's presence from its event stream and, under `conclave up`, from its process state. */
 export function presenceOf(view: ClusterView, node: NodeView, nowMs: number): Presence {
   const newest = view.controls?.find(({ id }) => id === node.id);
-  // Messages from before a restart belong to another process.
+  // The process state applies only if the node's last messages came from the same process, and not from one before a restart.
   const control = newest?.pid === node.about?.pid ? newest : undefined;
   if (newest?.state === 'running' && control === undefined && node.link === 'closed') return 'starting';
   if (control?.state === 'ended' || node.link === 'closed') return 'down';
   if (control?.state === 'paused' || control?.state === 'cut-off') return control.state;
   if (node.heardAtMs === null || node.sample === null) return 'opening';
-  // Messages that arrived while the browser was busy may still be queued.
+  // Silence is counted only since the browser's last stall, because messages from that time may still be queued.
   return nowMs - Math.max(node.heardAtMs, view.listensSinceMs) > SILENT_AFTER_MS ? 'silent' : 'up';
 }
 
@@ -274,19 +277,21 @@ export class Flights {
   readonly #lastMs = new Map<string, number>();
   #made = 0;
 
+  /** Starts animations for the Raft messages that a node reports. */
   hear(message: PageMessage, nowMs: number): void {
     if (message.kind === 'sample')
       for (const { to, what, entries } of message.sent) {
         const look = what === 'append' && entries === 0 ? 'heartbeat' : TRAFFIC_LOOK[what];
         this.#send({ from: message.node, to, look, count: entries }, nowMs, FLIGHT_MS);
       }
-    // A message that is reported late was sent before the page was loaded.
+    // Skips votes older than a second, which were sent before the page was loaded.
     else if (message.kind === 'happened' && message.what.kind === 'vote' && nowMs - message.atMs < 1_000) {
       const { to, what } = message.what;
       this.#send({ from: message.node, to, look: VOTE_LOOK[what], count: 0 }, nowMs, VOTE_FLIGHT_MS);
     }
   }
 
+  /** Drops the finished animations, and returns the others. */
   at(nowMs: number): readonly Flight[] {
     this.#flights = this.#flights.filter(({ endMs }) => endMs > nowMs);
     return this.#flights;
@@ -306,7 +311,7 @@ const SECOND_MS = 1_000;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-/** `40 ms`, `2.4 s`, `3 min` */
+/** Formats a duration, as in `40 ms`, `2.4 s` or `3 min`. */
 export function formatDuration(ms: number): string {
   if (ms < SECOND_MS) return `${Math.max(0, Math.round(ms))} ms`;
   if (ms < 10 * SECOND_MS) return `${(ms / SECOND_MS).toFixed(1)} s`;
@@ -314,5 +319,5 @@ export function formatDuration(ms: number): string {
   return ms < 2 * HOUR_MS ? `${Math.round(ms / MINUTE_MS)} min` : `${Math.round(ms / HOUR_MS)} h`;
 }
 
-/** `12,345` */
+/** Formats a number, as in `12,345`. */
 export const formatCount = (count: number): string => count.toLocaleString('en');

@@ -1,3 +1,5 @@
+/* Reconstructs leader changes from the nodes' events, for the cluster page's failover cards, timeline and slow-motion replay. */
+
 import { VOTE_LOOK, type DiagramNode, type Flight, type ClusterEvent } from './cluster-view.ts';
 
 /** The period in which one node was leader, starting at its election. */
@@ -23,13 +25,16 @@ export interface Failover {
   readonly startsWith: 'last-message' | 'broken-connection' | 'first-doubt';
   /** When the new leader first committed an entry, and so could acknowledge commands; null if that has not been seen. */
   readonly answersMs: number | null;
-  /** `planned`: leadership was handed over. */
+  /** `died`: a connection to the old leader broke. `silent`: it only stopped responding. `planned`: it handed over leadership. */
   readonly cause: 'died' | 'silent' | 'planned';
   /** The events during the failover, oldest first. */
   readonly events: readonly ClusterEvent[];
 }
 
-/** The largest expected difference between the times at which two nodes last heard from a leader. Earlier events are not part of the failover. */
+/**
+ * The largest expected difference between the times at which two nodes last heard from a leader. Events this long before the first node lost the
+ * leader are ignored.
+ */
 const BEFORE_DOUBT_MS = 3_000;
 /** Events up to this long after a failover still belong to it, such as the last votes and new followers. */
 const AFTERMATH_MS = 100;
@@ -59,11 +64,13 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
   const ownChanges = roles.slice(followed + 1).filter(({ node }) => node === won.node);
   // When the first node stopped following the old leader.
   const doubtMs = leaderLostAt(roles, old.node) ?? ownChanges[0]?.atMs ?? won.atMs;
+  // The times at which the other nodes last received a message from the old leader.
   const heard = roles.flatMap(({ node, what, atMs }) =>
     node !== old.node && what.leaderHeardAtMs !== null && atMs >= doubtMs - BEFORE_DOUBT_MS
       ? [what.leaderHeardAtMs]
       : [],
   );
+  // The first broken connection to the old leader, if any.
   const broken = between.find(
     ({ node, what, atMs }) =>
       // If the old leader was re-elected, look for its own lost connections.
@@ -210,6 +217,7 @@ export interface Replay {
   readonly startedAtMs: number;
 }
 
+/** Returns the real duration of a failover. */
 const lastsMs = ({ lastHeardMs, events }: Failover): number =>
   Math.max(1, (events.at(-1)?.atMs ?? lastHeardMs) - lastHeardMs);
 
@@ -265,7 +273,7 @@ export function replayFlights(replay: Replay, nowMs: number): readonly Flight[] 
   });
 }
 
-/** The last step that has been reached. Pure. */
+/** Returns the last step that the replay has reached. Pure. */
 export function replayStep(replay: Replay, nowMs: number): Step | undefined {
   const { lastHeardMs } = replay.failover;
   return stepsOf(replay.failover).findLast(({ afterMs }) => seenAtMs(replay, lastHeardMs + afterMs) <= nowMs);

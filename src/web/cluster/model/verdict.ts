@@ -3,7 +3,7 @@ import { presenceOf, formatDuration, type ClusterView, type NodeView } from './c
 
 /** A one-sentence summary of the cluster's health. */
 export interface Verdict {
-  /** `unheard`: too few nodes respond, but the browser may be the problem. */
+  /** `led`: a leader has a majority. `opening`: the page is still connecting. `unheard`: too few nodes respond, but the browser may be the problem. */
   readonly kind: 'opening' | 'starting' | 'led' | 'electing' | 'no-quorum' | 'unheard';
   readonly text: string;
   /** The leader, if it has a majority; else null. */
@@ -34,6 +34,7 @@ export function summarizeHealth(view: ClusterView, ledAtMs: number | null, nowMs
     return without('opening', 'connecting to the nodes');
   const quorum = quorumOf(voters.length);
   const leader = leaderAmong(up);
+  // The followers include the leader itself.
   const followers = leader === null ? [] : up.filter((node) => follows(node, leader));
   if (leader?.sample && followers.length >= quorum) {
     const spareVotes = followers.length - quorum;
@@ -60,7 +61,7 @@ export function summarizeHealth(view: ClusterView, ledAtMs: number | null, nowMs
   return without('electing', forMs === null ? 'electing' : `electing, ${formatDuration(forMs)}`);
 }
 
-/** The verdict for screen readers, which must not announce a running clock. */
+/** Returns the verdict's text without its duration, so that screen readers do not announce every tick. */
 export const withoutDuration = ({ text }: Verdict): string =>
   text.replace(/(,| for) [\d.]+ (ms|s|min|h)(?=$|[:.])/, '');
 
@@ -74,7 +75,7 @@ const copiesAmong = (view: ClusterView, nowMs: number): Copies =>
     ),
   );
 
-/** Returns why the page cannot determine whether there is a majority, or null if it can. */
+/** Returns why the page cannot determine whether there is a majority, or null if it can. `missing` is the number of further nodes that a majority needs. */
 function whyUnheard(
   view: ClusterView,
   voters: readonly NodeView[],
@@ -88,6 +89,7 @@ function whyUnheard(
     const who = silent.length === voters.length ? 'any node' : silent.map(({ id }) => id).join(' and ');
     return `no response from ${who} for ${formatDuration(sinceMs)}. Is this machine busy?`;
   }
+  // If `conclave up` reports stopped processes, the outage is real and not a problem of the browser.
   const isKnown = view.controls?.some(({ state }) => state !== 'running') === true;
   return are('down').length === voters.length && !isKnown ? 'no node can be reached from this browser' : null;
 }
@@ -98,6 +100,7 @@ function leaderAmong(up: readonly NodeView[]): NodeView | null {
   return [...leaders].sort((a, b) => (b.sample?.term ?? 0) - (a.sample?.term ?? 0))[0] ?? null;
 }
 
+/** Whether a node votes, and recognizes this leader in the leader's term. */
 function follows({ sample }: NodeView, leader: NodeView): boolean {
   return (
     sample !== null &&

@@ -54,7 +54,7 @@ interface ChartProps {
 }
 
 const HEIGHT = 130;
-/** The colours of the lines, in order. They are not in `theme.css`. */
+/** The CSS variables with the colours of the lines, in order. They are not defined in `theme.css`. */
 const COLOURS = ['--line-0', '--line-1', '--line-2', '--line-3', '--line-4', '--line-5', '--line-6'];
 /** Dash patterns, so that lines can be told apart without colour. */
 const DASHES = [[], [6, 3], [2, 3], [10, 3, 2, 3], [], [6, 3], [2, 3]];
@@ -332,6 +332,7 @@ export interface Span {
   readonly marks: readonly number[];
 }
 
+/** The longest span, which is five minutes. */
 const LONGEST: Span = { seconds: 300, marks: [240, 180, 120, 60] };
 const SPANS: readonly Span[] = [
   { seconds: 60, marks: [45, 30, 15] },
@@ -345,6 +346,6 @@ const SPANS: readonly Span[] = [
  */
 const spanFor = (knownForS: number): Span => SPANS.find(({ seconds }) => knownForS <= seconds) ?? LONGEST;
 
-/** `−30 s`, `−2 min` */
+/** Formats an axis tick, as in `−30 s` or `−2 min`. */
 const tickLabel = (secondsAgo: number): string =>
   secondsAgo < 120 ? `−${secondsAgo} s` : `−${secondsAgo / 60} min`;

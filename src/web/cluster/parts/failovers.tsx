@@ -6,11 +6,11 @@ import type { Verdict } from '../model/verdict.ts';
 const SHOWN = 8;
 
 interface FailoversProps {
-  /** The oldest first. */
+  /** The failovers, oldest first. */
   readonly failovers: readonly Failover[];
   /** The term whose election is replayed; null if none is. */
   readonly playing: number | null;
-  /** The present outage, if there is no leader. */
+  /** The card for the current outage; null if there is none to show. */
   readonly outage: JSX.Element | null;
   /** The URL of the `conclave replay` page that `conclave up` serves; null on a node's page, which links to its own. */
   readonly stepsUrl: string | null;
@@ -140,7 +140,7 @@ interface OutageCardProps {
   readonly forMs: number;
 }
 
-/** Shown while there is no leader, above earlier failovers. */
+/** The card that is shown above earlier failovers while there is no leader. */
 export function OutageCard({ verdict, forMs }: OutageCardProps): JSX.Element {
   return (
     <article class="card failover outage">

@@ -80,7 +80,7 @@ interface NodeButtonsProps {
 /** The buttons for the actions that the node's current state allows. */
 function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Element {
   const [trouble, setTrouble] = useState<string | null>(null);
-  // `up` can neither block nor stop processes that it has not started.
+  // The process that `conclave up` started has ended, but the node responds. It was started elsewhere, so `up` cannot stop it or cut it off.
   if (controlled.state === 'ended' && node.link === 'open')
     return <p class="note">No buttons, because this node was started in another terminal.</p>;
   const press = (action: ControlAction): void => void buttons.press(node.id, action).then(setTrouble);
@@ -193,7 +193,7 @@ export function FactsTable({ view, actors, nowMs }: FactsTableProps): JSX.Elemen
   );
 }
 
-/** A fact about a node, for its card and the table. */
+/** A labelled value, such as a node's term, for its card and the table. */
 export interface Fact {
   readonly name: string;
   readonly value: string;

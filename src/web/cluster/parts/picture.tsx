@@ -8,7 +8,7 @@ interface StageProps {
   readonly flightsAt: (nowMs: number) => readonly Flight[];
 }
 
-/** The nodes in a circle, with their election timers and the messages between them. Everything in it is also available as text. */
+/** The SVG diagram of the nodes in a circle, with their election timers and the messages between them. Everything in it is also available as text. */
 export function Stage({ actors, flightsAt }: StageProps): JSX.Element {
   const places = new Map(actors.map(({ id }, place) => [id, positionOf(place, actors.length)]));
   return (
@@ -75,6 +75,7 @@ interface FlightLayerProps {
 function FlightLayer({ places, actors, flightsAt }: FlightLayerProps): JSX.Element {
   const nowMs = useFrames();
   if (nowMs === null) return <g />;
+  // A message from or to one of these nodes fades out halfway.
   const cannotHear = new Set(actors.filter(({ presence }) => presence !== 'up').map(({ id }) => id));
   return (
     <g class="flights">
@@ -147,7 +148,7 @@ const WORDS: readonly (readonly [FlightLook, string])[] = [
   ['no', 'refusal'],
 ];
 
-/** The legend of the picture. */
+/** The legend for the message shapes in the diagram. */
 export function Legend(): JSX.Element {
   return (
     <ul class="legend" aria-hidden="true">

@@ -1,3 +1,8 @@
+/*
+ * Lets a page connect to any node of the cluster. The page's Content Security Policy allows only the nodes that existed when it was served, so
+ * connections to newer nodes go through a worker (`worker.ts`).
+ */
+
 /** The values of `WebSocket.CLOSED` and `EventSource.CLOSED`. */
 const CLOSED = { socket: 3, events: 2 } as const;
 
@@ -19,11 +24,13 @@ export async function refreshNodes(): Promise<void> {
   });
 }
 
+/** Opens a WebSocket to a node, through the worker if necessary. */
 export const openSocket = (url: string): WebSocket =>
   isAllowed(url.replace(/^ws/, 'http'))
     ? new WebSocket(url)
     : (relayed({ kind: 'socket', url }) as unknown as WebSocket);
 
+/** Opens a stream of server-sent events from a node, through the worker if necessary. */
 export const openEvents = (url: string): EventSource =>
   isAllowed(url) ? new EventSource(url) : (relayed({ kind: 'events', url }) as unknown as EventSource);
 
@@ -51,7 +58,7 @@ function relayed(opening: OpenRequest): EventTarget {
   };
   port.addEventListener('message', ({ data }: MessageEvent<RelayEvent>) => tell(data));
   port.start();
-  // The script could not be loaded.
+  // Closes the connection if the worker's script fails to load.
   worker?.addEventListener('error', end);
   if (worker === null) queueMicrotask(end);
   else worker.postMessage(opening, [port2]);
