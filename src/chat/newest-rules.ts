@@ -3,7 +3,7 @@
  * refused by nodes, and absent from the help. To try them, use `test/support/trial-copy.sh` with a new cluster, because data stored by unreleased
  * rules may become unreadable.
  */
-export const NEWEST = 5;
+export const NEWEST = 6;
 
 /** From this version on, the cluster supports single sign-on and email. */
 export const VERSION_WITH_LOGINS = 5;
