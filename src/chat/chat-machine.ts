@@ -10,6 +10,7 @@ import {
   VERSION_WITH_PEOPLE,
   type Rules,
 } from './rules.ts';
+import { sharedSettingChange } from './orders/settings.ts';
 import {
   EXPIRED_FLOOR,
   newNodeRecord,
@@ -140,6 +141,11 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    */
   leaveOutsideToOperator(): void {
     suspendIntegrations(this.#state);
+  }
+
+  /** Sets shared settings, each as JSON, and deletes those that are null. Call it only outside any cluster. */
+  overrideSharedSettings(values: ReadonlyMap<string, string | null>): void {
+    for (const [name, value] of values) carryOut(this.#state, sharedSettingChange({ name, value }));
   }
 
   get rulesVersion(): number {

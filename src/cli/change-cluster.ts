@@ -6,12 +6,12 @@
  * 3. Build its text in a pure function such as `renderStatus`, and document it in docs/running.md.
  */
 import { existsSync } from 'node:fs';
-import { NEWEST, VERSION_WITH_SHARED_SETTINGS } from '../chat/newest-rules.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress } from '../config/address.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { isShared } from '../config/shared-settings.ts';
-import { differentSettings, settingsOfNodes } from './compare-settings.ts';
+import { differentSettings, settingsOfNodes, type SettingsOf } from './compare-settings.ts';
 import {
   CliError,
   EXIT,
@@ -22,7 +22,7 @@ import {
   say,
   type Colours,
 } from './output.ts';
-import { askCluster, type ClusterOptions } from './ask-cluster.ts';
+import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 import { administer, runRequest, pickNodeAddress, whyNoNode } from './admin-request.ts';
 import { historyReport, keepChanges } from './history.ts';
@@ -161,12 +161,24 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
 
 /** `conclave upgrade`: switches the cluster to the newest version that all its nodes can read. This cannot be undone. */
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
-  if (VERSION_WITH_SHARED_SETTINGS <= NEWEST) await refuseDifferentFiles(options);
+  await refuseDifferentFiles(options);
   const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, beforeUpgrade);
   if (exitCode !== EXIT.ok) return exitCode;
-  const { answers } = await askCluster(options);
-  for (const line of historyReport(answers, 'deletions')) say(line);
+  const cluster = await askCluster(options);
+  await untilSettingsShared(cluster);
+  for (const line of historyReport(cluster.answers, 'deletions')) say(line);
   return exitCode;
+}
+
+const SHARE_POLL_MS = 100;
+const SHARE_WITHIN_MS = 5_000;
+
+/** Waits until the leader has copied its shared settings into the log, so that `conclave settings` works as the next command. */
+async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
+  const hasShared = ({ settings }: SettingsOf): boolean => Object.hasOwn(Object(settings), 'shared');
+  const endMs = performance.now() + SHARE_WITHIN_MS;
+  while (performance.now() < endMs && !(await settingsOfNodes(cluster, null)).every(hasShared))
+    await sleep(SHARE_POLL_MS);
 }
 
 /** Throws if the nodes' shared settings differ. The upgrade copies the leader's values into the log, which must not change another node's behaviour. */

@@ -2,7 +2,7 @@ import { dialAddress, formatAddress, parseAddress } from '../config/address.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import { KEEP_HISTORY } from '../config/limits-schema.ts';
 import { ADVERTISED } from '../config/load-config.ts';
-import { ignoredWords, type IgnoredSetting } from '../config/shared-settings.ts';
+import type { IgnoredSetting } from '../config/shared-settings.ts';
 import { inWords } from '../node/in-words.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import type { ClusterAnswers } from './ask-cluster.ts';
@@ -45,36 +45,19 @@ export function differentSettings(
   });
 }
 
-/**
- * Reports cluster-wide settings that are still in configuration files, where they are ignored. A value that differs from the one in force goes to
- * `toDo`, and an equal one to `known`. Pure.
- */
-export function ignoredSettings(
-  all: readonly SettingsOf[],
-): Readonly<Record<'toDo' | 'known', readonly string[]>> {
-  const nodesBySetting = new Map<string, { readonly setting: IgnoredSetting; readonly nodes: string[] }>();
-  for (const { of, settings } of all)
-    for (const setting of (settings as { readonly ignored?: readonly IgnoredSetting[] }).ignored ?? []) {
-      const key = JSON.stringify(setting);
-      nodesBySetting.set(key, { setting, nodes: [...(nodesBySetting.get(key)?.nodes ?? []), of] });
-    }
-  const filesOf = (nodes: readonly string[]): string =>
-    `the ${nodes.length === 1 ? 'file' : 'files'} of ${inWords(nodes)}`;
-  const found = [...nodesBySetting.values()];
-  const equal = found.filter(({ setting }) => setting.inFile === setting.inForce);
-  const names = [...new Set(equal.map(({ setting }) => setting.name))];
-  const where = filesOf([...new Set(equal.flatMap(({ nodes }) => nodes))]);
-  return {
-    toDo: found
-      .filter((it) => !equal.includes(it))
-      .map(({ setting, nodes }) => ignoredWords(setting, filesOf(nodes))),
-    known:
-      names.length === 0
-        ? []
-        : [
-            `You can remove ${inWords(names)} from ${where}. The cluster stores these settings, and npx --no conclave settings changes them`,
-          ],
-  };
+/** Names the shared settings that files still have with the value in force. Each node warns about those that differ. Pure. */
+export function redundantSettings(all: readonly SettingsOf[]): readonly string[] {
+  const found = all.flatMap(({ of, settings }) =>
+    ((settings as { readonly ignored?: readonly IgnoredSetting[] }).ignored ?? [])
+      .filter(({ inFile, inForce }) => inFile === inForce)
+      .map(({ name }) => ({ of, name })),
+  );
+  if (found.length === 0) return [];
+  const names = [...new Set(found.map(({ name }) => name))];
+  const nodes = [...new Set(found.map(({ of }) => of))];
+  return [
+    `You can remove ${inWords(names)} from the ${nodes.length === 1 ? 'file' : 'files'} of ${inWords(nodes)}. The cluster stores these settings, and npx --no conclave settings changes them`,
+  ];
 }
 
 const TIMEOUT_MS = 5_000;

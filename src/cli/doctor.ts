@@ -6,7 +6,12 @@ import { comparedSettings, configFilePath } from '../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, say, formatSize, type Colours } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
-import { differentSettings, ignoredSettings, settingsOfNodes, type SettingsOf } from './compare-settings.ts';
+import {
+  differentSettings,
+  redundantSettings,
+  settingsOfNodes,
+  type SettingsOf,
+} from './compare-settings.ts';
 import { historyFull, historyRetention, historySize } from './history.ts';
 import { readAsOperator } from './people.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
@@ -169,14 +174,10 @@ export function examine(examination: Examination): Findings {
   const { answers, settings } = examination;
   const up = upIn(examination);
   const verdict = judgeCluster(answers);
-  const parts = [
-    disks(up),
-    files(up, verdict),
-    backups(up, examination.nowMs),
-    { ...ignoredSettings(settings), unknown: [] },
-  ];
+  const parts = [disks(up), files(up, verdict), backups(up, examination.nowMs)];
   const known = [
     ...parts.flatMap((part) => part.known ?? []),
+    ...redundantSettings(settings),
     ...historySize(up),
     // Retention is information and not a problem, because some companies must delete messages.
     ...historyRetention(up),

@@ -11,6 +11,9 @@ import {
   type FolderEnd,
 } from '../node/backups.ts';
 import { undecidedText } from '../chat/state/settings-and-hooks.ts';
+import type { ChatMachine } from '../chat/chat-machine.ts';
+import { overridesOf, valueText } from '../config/shared-settings.ts';
+import { valuesOfStored } from '../node/shared-settings.ts';
 import { readIdentity } from '../raft/storage/folder-identity.ts';
 import { NodeDisk } from '../files/node-disk.ts';
 import {
@@ -61,6 +64,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const chat = await readBackup(file);
   const words = describeChat(chat);
   chat.machine.leaveOutsideToOperator();
+  const kept = mergeSharedSettings(chat.machine, config);
   const outside = chat.machine.outside();
   const undecided = outside === null ? null : undecidedText(outside.undecided);
   for (const { path } of here) setFolderAside(path);
@@ -71,6 +75,11 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     `A new cluster is ready to start. It has ${words}.`,
     ...describeFiles(files),
     ...(undecided === null ? [] : [`It ${undecided}.`]),
+    ...(kept.length === 0
+      ? []
+      : [
+          `It keeps these settings of the backup: ${kept.join(' ')}. To change them, use npx --no conclave settings.`,
+        ]),
     ...RIGHTS_OF_THE_BACKUP,
     nextSteps(config, founder),
   );
@@ -84,6 +93,21 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
       `warning: the old cluster is still running (${inWords(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one.`,
     );
   return EXIT.ok;
+}
+
+/** Lets the file's shared settings win, as in any new cluster. Returns those that only the backup has, as NAME=VALUE. */
+function mergeSharedSettings(machine: ChatMachine, config: ClusterConfig): readonly string[] {
+  const stored = valuesOfStored(machine.people()?.sharedSettings ?? null);
+  if (stored === null) return [];
+  const overrides = overridesOf(config, stored);
+  machine.overrideSharedSettings(
+    new Map(
+      Object.entries(overrides).map(([name, value]) => [name, value === null ? null : JSON.stringify(value)]),
+    ),
+  );
+  return Object.entries(stored).flatMap(([name, value]) =>
+    name in overrides ? [] : `${name}=${valueText(value)}`,
+  );
 }
 
 /** The reminder that is printed after a restore. It omits operator keys and node settings, which are in separate files that a restore does not touch. */

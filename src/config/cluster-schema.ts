@@ -46,7 +46,7 @@ export const OpenAccountsSchema = z
   .enum(OPEN_ACCOUNTS, oneOf(OPEN_ACCOUNTS))
   .default('loopback')
   .describe(
-    'Where accounts can be created without a password. loopback: only on nodes whose client address is a loopback address.',
+    'Where accounts can be created without a password. loopback: only on nodes whose client address is a loopback address. The cluster stores this at its first start; after that, use conclave settings.',
   );
 
 const nodeIdError = 'must be 1 to 16 of the characters a-z, 0-9 and -';
@@ -70,7 +70,7 @@ export const NodeSchema = z
         'host:port for HTTP: the web pages, /status, /healthz and /readyz. Port 0 picks a free port.',
       ),
       publicUrl: originText(
-        'The URL that browsers use if it differs from the http address, such as https://chat.example.com behind a proxy. Nodes can share one URL. Accounts created there need a password.',
+        'The URL that browsers use if it differs from the http address, such as https://chat.example.com behind a proxy. Nodes can share one URL. Accounts created there need a password. The cluster stores this at its first start; after that, use conclave settings.',
       ).optional(),
       irc: addressText(
         'host:port for local IRC clients, without TLS. The host must be a loopback address, such as 127.0.0.1. For remote clients, use ircTls.',

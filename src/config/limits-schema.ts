@@ -1,5 +1,6 @@
 /*
- * To add a setting, follow `strangers.httpProxies`. (What all nodes must agree on belongs in the chat's state instead, like `historyDays`.)
+ * To add a setting, follow `strangers.httpProxies`. (Keys of `strangers` are shared through the log: see `shared-settings.ts`.
+ * What `apply` reads belongs in the chat's state instead, like `historyDays`.)
  * 1. Declare it with a description and `.optional()`, not `.default()`: joining nodes copy the settings, and 0.3.0 rejects unknown keys.
  * 2. Apply the default where you read it, and don't cache the value, because the file is reloaded. The pipe service has `options` (`pipeOptions`
  *    in `node/settings.ts`); other code has `inForce` (`node/settings-file.ts`). `timings`, `storage` and `AMONG_NODES` need a restart.
@@ -203,7 +204,9 @@ const nodeLimits = {
 /** All limits, both those for a new cluster's state and those of a node. */
 export const LimitsSchema = z
   .strictObject({ ...stateLimits, ...conversationLimits, ...nodeLimits })
-  .describe('Limits. Those on the chat apply only to a new cluster. Those on a node can change later.');
+  .describe(
+    'Limits. Those on the chat and on clients apply only to a new cluster; after that, use conclave limits and conclave settings. Those on traffic between nodes can change later.',
+  );
 
 const MINUTE_MS = 60_000;
 
@@ -326,4 +329,6 @@ export const StrangersSchema = z
         'Wrong passwords allowed for one account from one address before delays start, divided among the nodes. Each further failure doubles the delay, up to a minute.',
     }).default(5),
   })
-  .describe("Limits per client address. The node's own machine is exempt from all but wrongPasswords.");
+  .describe(
+    "Limits per client address. The node's own machine is exempt from all but wrongPasswords. The cluster stores these at its first start; after that, use conclave settings.",
+  );

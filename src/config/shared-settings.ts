@@ -116,6 +116,15 @@ const isDefault = (name: string, value: unknown): boolean => valueText(value) ==
 export const sharedIn = (config: ClusterConfig): SharedValues =>
   Object.fromEntries(valuesIn(config).filter(([name, value]) => !isDefault(name, value)));
 
+/** The changes that make a file's settings win over those of a backup. Null resets a setting. A file with any URL replaces all of them. */
+export function overridesOf(config: ClusterConfig, stored: SharedValues): SharedValues {
+  const inFile = sharedIn(config);
+  const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeIn(name) !== null;
+  const urls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
+  const defaults = ignoredIn(config, stored).map(({ name }) => name);
+  return { ...Object.fromEntries([...urls, ...defaults].map((name) => [name, null])), ...inFile };
+}
+
 /** A shared setting that a file still has. */
 export interface IgnoredSetting {
   readonly name: string;

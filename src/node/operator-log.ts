@@ -33,6 +33,7 @@ export class Alarms {
   readonly #logger: Logger;
   readonly #active = new Map<string, string>();
   readonly #proxies = new Set<string>();
+  #ignored: readonly string[] = [];
   #isProxied = false;
 
   constructor(logger: Logger) {
@@ -83,6 +84,14 @@ export class Alarms {
   restart(problem: string | null): void {
     if (problem === null) this.#clear('restart', 'this node can be restarted again');
     else this.#raise('restart', problem);
+  }
+
+  /** Sets the warnings about keys in the file that have no effect, by the name of the setting. */
+  ignored(warnings: ReadonlyMap<string, string>): void {
+    for (const name of this.#ignored.filter((it) => !warnings.has(it)))
+      this.#clear(`setting ${name}`, `${name} in the file no longer differs from the cluster's setting`);
+    for (const [name, warning] of warnings) this.#raise(`setting ${name}`, warning);
+    this.#ignored = [...warnings.keys()];
   }
 
   /** Clears the proxy warnings after the trusted proxies changed. Those that still apply will be raised again. */

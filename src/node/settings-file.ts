@@ -7,7 +7,13 @@ import { ENDPOINTS, longestFrame } from '../config/check-cluster.ts';
 import { missingNodeError } from '../config/config-error.ts';
 import { saveSettings, savedSettingsFile } from '../config/last-valid.ts';
 import { readAgain, settingsOf } from '../config/load-config.ts';
-import { ignoredIn, ignoredWords, withShared, type SharedValues } from '../config/shared-settings.ts';
+import {
+  ignoredIn,
+  ignoredWords,
+  settingsArguments,
+  withShared,
+  type SharedValues,
+} from '../config/shared-settings.ts';
 import { WatchedFiles } from '../files/durable-files.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { WaitingSetting } from '../transport/http/node-status.ts';
@@ -17,6 +23,8 @@ import { movedKeyFileError, restartAlarm } from './start-check.ts';
 
 const USES_LAST_VALID = 'The last valid settings are in use.';
 const CHECK_EVERY_MS = 5_000;
+
+type FileAlarms = Pick<Alarms, 'file' | 'restart' | 'ignored'>;
 
 /**
  * A node's effective configuration. The file is reloaded when it changes. Settings that can change at run time apply immediately, and the rest at the
@@ -30,7 +38,7 @@ export class SettingsFile {
   readonly started: ClusterConfig;
   readonly #self: NodeId;
   readonly #logger: Logger;
-  readonly #alarms: Pick<Alarms, 'file' | 'restart'>;
+  readonly #alarms: FileAlarms;
   readonly #watched: WatchedFiles | null;
   readonly #listeners: ((changed: ReadonlySet<string>) => void)[] = [];
   #waiting: readonly WaitingSetting[] = [];
@@ -46,7 +54,7 @@ export class SettingsFile {
   #readAgain: Uint8Array | null = null;
   #restartCheck: Promise<void> = Promise.resolve();
 
-  constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: Pick<Alarms, 'file' | 'restart'>) {
+  constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: FileAlarms) {
     this.started = config;
     this.#written = config;
     this.inForce = { ...config };
@@ -81,7 +89,10 @@ export class SettingsFile {
     if (shared === null && this.#shared === null) return;
     this.#shared = shared;
     if (how === 'silently') Object.assign(this.inForce, withShared(this.#written, shared));
-    else this.#apply(withShared(this.#written, shared));
+    else {
+      this.#apply(withShared(this.#written, shared));
+      this.#warnOfIgnored(this.#written);
+    }
   }
 
   /** Registers a listener that receives the keys of changed settings once they are in effect. */
@@ -154,13 +165,20 @@ export class SettingsFile {
     if (this.#timer !== undefined) this.#checkRestart();
   }
 
-  /** Warns about edits of the file that have no effect, because a shared setting from the log overrides them. */
+  /** Warns for as long as the file contradicts a shared setting, and once when a key that is still in force leaves it. */
   #warnOfIgnored(written: ClusterConfig): void {
-    if (this.#shared === null) return;
-    const before = new Map(ignoredIn(this.#written, this.#shared).map((it) => [it.name, it.inFile]));
-    for (const it of ignoredIn(written, this.#shared))
-      if (it.inFile !== it.inForce && it.inFile !== before.get(it.name))
-        this.#logger.warn({ setting: it.name }, ignoredWords(it, written.file));
+    // No operator writes `joined.json`.
+    const [before = [], now = []] = [this.#written, written].map((config) =>
+      this.#shared === null || config.origin === 'joined' ? [] : ignoredIn(config, this.#shared),
+    );
+    const different = now.filter(({ inFile, inForce }) => inFile !== inForce);
+    this.#alarms.ignored(new Map(different.map((it) => [it.name, ignoredWords(it, written.file)])));
+    for (const { name, inFile, inForce } of before)
+      if (inFile === inForce && now.every((it) => it.name !== name))
+        this.#logger.warn(
+          { setting: name },
+          `${name} was removed from ${written.file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run npx --no conclave ${settingsArguments([[name, '']])}`,
+        );
   }
 
   #apply(written: ClusterConfig): void {

@@ -6,7 +6,13 @@ import { VERSION_WITH_SHARED_SETTINGS } from '../chat/newest-rules.ts';
 import type { Order } from '../chat/orders/index.ts';
 import { MOVED_FROM } from '../chat/state/settings-and-hooks.ts';
 import { comparedSettings } from '../config/load-config.ts';
-import { reportWithShared, sharedIn, validOnly, type SharedValues } from '../config/shared-settings.ts';
+import {
+  publicUrlIn,
+  reportWithShared,
+  sharedIn,
+  validOnly,
+  type SharedValues,
+} from '../config/shared-settings.ts';
 import { NOTES_FOLDER } from '../files/disk.ts';
 import { adoptPath, replaceFile } from '../files/durable-files.ts';
 import type { AdminSource } from '../transport/http/admin-answers.ts';
@@ -72,7 +78,7 @@ export function settingsSource(
 }
 
 /** Parses the stored settings; null while they still come from the files. */
-function valuesOfStored(stored: SettingsReplica['stored']): SharedValues | null {
+export function valuesOfStored(stored: SettingsReplica['stored']): SharedValues | null {
   if (stored?.has(MOVED_FROM) !== true) return null;
   const texts = [...stored].toSorted(([a], [b]) => (a < b ? -1 : 1));
   return validOnly(Object.fromEntries(texts.map(([name, text]) => [name, jsonIn(text)])));
@@ -100,19 +106,26 @@ export class SharedSettings {
   #values: SharedValues | null;
   #saveAtMs = Infinity;
   #moveAtMs = 0;
+  /** Whether the node has yet to use the cluster's settings for the first time. */
+  #isNew: boolean;
 
   constructor(parts: SharedSettingsParts) {
     this.#parts = parts;
     this.#path = join(parts.folder, NOTES_FOLDER, 'shared-settings.json');
     this.#values = this.#load();
+    this.#isNew = this.#values === null;
     parts.file.share(this.#values, 'silently');
   }
 
   /** Call this several times a second. */
   look(replica: SettingsReplica, nowMs: number): void {
     if (this.#seen === null && !replica.hasCaughtUp()) return;
-    const { stored, isLeader } = replica;
-    if (isLeader && stored?.has(MOVED_FROM) === false && nowMs >= this.#moveAtMs) this.#move(replica, nowMs);
+    const { stored } = replica;
+    const missing = this.#missing(replica);
+    if (missing !== null && nowMs >= this.#moveAtMs) this.#move(missing, replica, nowMs);
+    // The file stays in force until the cluster has stored what it lacks.
+    if (missing !== null && this.#isNew) return;
+    if (stored?.has(MOVED_FROM) === true) this.#isNew = false;
     const seen = JSON.stringify([...(stored ?? [])]);
     if (seen !== this.#seen) {
       this.#seen = seen;
@@ -123,18 +136,25 @@ export class SharedSettings {
     if (nowMs >= this.#saveAtMs) this.#saveAtMs = this.#save() ? Infinity : nowMs + SAVE_AGAIN_MS;
   }
 
-  /** Submits the order that copies this node's file settings into the log. `MOVED_FROM` records that this was done, and by which node. */
-  #move({ operate }: SettingsReplica, nowMs: number): void {
+  /** What this node must copy from its file to the log: everything if it is the first leader, or its own URL if it is new and the cluster has none for it. */
+  #missing({ stored, isLeader }: SettingsReplica): SharedValues | null {
+    const { node, file } = this.#parts;
+    if (stored?.has(MOVED_FROM) === false)
+      return isLeader ? { ...sharedIn(file.written), [MOVED_FROM]: node } : null;
+    const url = file.written.nodes.find(({ id }) => id === node)?.publicUrl;
+    const values = this.#isNew && url !== undefined ? valuesOfStored(stored) : null;
+    return values !== null && publicUrlIn(values, node) === undefined ? { [`${node}.publicUrl`]: url } : null;
+  }
+
+  #move(missing: SharedValues, { operate }: SettingsReplica, nowMs: number): void {
     const { node, file, logger } = this.#parts;
-    const values = Object.entries({ ...sharedIn(file.written), [MOVED_FROM]: node }).map(([name, value]) => ({
-      name,
-      value: JSON.stringify(value),
-    }));
+    const values = Object.entries(missing).map(([name, value]) => ({ name, value: JSON.stringify(value) }));
     this.#moveAtMs = Infinity;
     operate(node, { kind: 'settings', values }, (outcome, result) => {
       const isRefused = outcome === 'done' && result?.kind !== 'ordered';
       this.#moveAtMs = nowMs + (isRefused ? AFTER_REFUSAL_MS : MOVE_AGAIN_MS);
-      if (isRefused)
+      if (isRefused && !(MOVED_FROM in missing)) this.#isNew = false;
+      else if (isRefused)
         logger.warn(
           `the lists of proxies in ${file.written.file} are too long for the log, so each node still uses its own file. Name networks instead of single addresses`,
         );

@@ -3,6 +3,7 @@ import { parseChanges } from '../../src/cli/settings.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import {
   ignoredIn,
+  overridesOf,
   settingError,
   sharedIn,
   validOnly,
@@ -84,6 +85,17 @@ it('reports a default in the file only if it is written there and overridden', (
   expect(ignoredIn(configWith({ openAccounts: 'loopback', limits: { lineBytes: 8_192 } }), shared)).toEqual([
     { name: 'openAccounts', inFile: 'loopback', inForce: 'nowhere' },
   ]);
+});
+
+it('lets the file of a restored cluster override the backup, and keeps the other settings', () => {
+  const stored = { 'n1.publicUrl': 'https://old.example', openAccounts: 'nowhere', 'limits.connections': 5 };
+  expect(overridesOf(configWith({}), stored)).toEqual({});
+  const url = 'https://new.example';
+  expect(overridesOf(configWith({ openAccounts: 'loopback' }, url, url), stored)).toEqual({
+    publicUrl: url,
+    'n1.publicUrl': null,
+    openAccounts: null,
+  });
 });
 
 it('applies only the first move, and no order beyond the limits', () => {

@@ -1,6 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { sendOrder } from '../../src/cli/people.ts';
+import { resolveConfig } from '../../src/config/load-config.ts';
+import { sharedIn } from '../../src/config/shared-settings.ts';
+import { unpackProgram } from '../releases/stored-release.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { BIN, Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -15,21 +20,62 @@ let raised: RealCluster;
 let ann: LineClient;
 let first: Settings;
 
-beforeAll(async () => {
-  if (!IS_DEEP) return;
-  raised = await RealCluster.raise({ nodes: 1 });
-  first = JSON.parse(readFileSync(raised.config.file, 'utf8')) as Settings;
-  ann = await raised.connect('n1');
-});
+/** Starts a node for the tests of a block. A cluster of version 5 was founded by 0.5.1, and has not been upgraded. */
+function raiseUnder(version: number): void {
+  beforeAll(async () => {
+    raised = await RealCluster.prepare({ nodes: 1 });
+    if (version === 5) {
+      raised.start('n1', unpackProgram('0.5.1', join(raised.folder, 'old')));
+      await raised.untilReady();
+      await until(
+        '0.5.1 uses its newest rules',
+        async () => (await raised.status('n1'))?.versions.behaviour === 5,
+      );
+      await raised.kill('n1', 'SIGTERM');
+    }
+    raised.start('n1');
+    await raised.untilReady();
+    await until(
+      `the rules have version ${version}`,
+      async () => (await raised.status('n1'))?.versions.behaviour === version,
+    );
+    if (version > 5)
+      await until('the cluster stores the shared settings', async () =>
+        (await Command.run(['settings'], raised.folder)).stdout.includes('publicUrl='),
+      );
+    first = JSON.parse(readFileSync(raised.config.file, 'utf8')) as Settings;
+    ann = await raised.connect('n1');
+  });
+  afterAll(() => raised?.remove());
+}
 
-afterAll(() => raised?.remove());
-
-/** Writes the configuration of the running node as it was at first, with these differences, and waits until the log says so. */
-async function change(differences: Settings, ...sentences: readonly string[]): Promise<void> {
-  const since = raised.linesOf('n1').length;
-  writeFileSync(raised.config.file, JSON.stringify({ ...first, ...differences }));
+async function untilLogged(since: number, sentences: readonly string[]): Promise<void> {
   for (const sentence of sentences)
     await raised.untilSaid('n1', JSON.stringify(sentence).slice(1, -1), since);
+}
+
+/** Writes the configuration of the running node as it was at first, with these differences, and waits until the log says so. */
+async function edit(differences: Settings, ...sentences: readonly string[]): Promise<void> {
+  const since = raised.linesOf('n1').length;
+  writeFileSync(raised.config.file, JSON.stringify({ ...first, ...differences }));
+  await untilLogged(since, sentences);
+}
+
+/** The names of the shared settings that `share` has set. */
+let shared: readonly string[] = [];
+
+/** Like `edit`, but changes the shared settings as `conclave settings` does. */
+async function share({ log, ...differences }: Settings, ...sentences: readonly string[]): Promise<void> {
+  const since = raised.linesOf('n1').length;
+  const config = raised.config.file;
+  const values = sharedIn(resolveConfig(JSON.stringify({ ...first, ...differences }), config));
+  const body = { ...Object.fromEntries(shared.map((name) => [name, null])), ...values };
+  shared = Object.keys(values);
+  expect(await sendOrder({ config }, { method: 'POST', path: '/settings', body })).toMatchObject({
+    code: 'done',
+  });
+  await edit(log === undefined ? {} : { log });
+  await untilLogged(since, sentences);
 }
 
 /** The status with which the node answers under this name. */
@@ -44,7 +90,12 @@ const answersAs = (host: string): Promise<number | undefined> =>
       .end();
   });
 
-describe.runIf(IS_DEEP)('a setting that changes in the file of a running node', () => {
+describe.runIf(IS_DEEP).each([
+  { version: 5, where: 'the file of a running node', change: edit },
+  { version: 6, where: 'the cluster', change: share },
+])('a setting that changes in $where, under version $version', ({ version, change }) => {
+  raiseUnder(version);
+
   it('holds for a connection that is open', async () => {
     await change(
       { openAccounts: 'nowhere', limits: { lineBytes: 256, commandsPerSecond: 1 } },
@@ -114,23 +165,34 @@ describe.runIf(IS_DEEP)('a setting that changes in the file of a running node', 
       'log.level changed from "info" to "debug"',
     );
     expect(await answersAs('chat.example.com')).toBe(200);
-    await change({}, 'log.level changed from "debug" to "info"');
+    await change({}, 'n1.publicUrl was removed', 'log.level changed from "debug" to "info"');
     expect(await answersAs('chat.example.com')).toBe(421);
   });
 });
 
 describe.runIf(IS_DEEP)('what status says of a file that has changed', () => {
+  raiseUnder(6);
+
+  it('is that a shared setting has no effect there, and which command applies it', async () => {
+    await edit({ limits: { lineBytes: 256 } }, 'has no effect');
+    expect((await Command.run(['status'], raised.folder)).stdout).toContain(
+      `${BIN} settings limits.lineBytes=256`,
+    );
+    expect(await ann.ask(`2|${'x'.repeat(300)}`)).not.toContain('the line is longer');
+    await edit({}, 'no longer differs');
+  });
+
   it('is why a node has to be restarted, and what is wrong with the file', async () => {
-    await change({ timings: { tickMs: 20 } }, 'Restart this node to apply it');
+    await edit({ timings: { tickMs: 20 } }, 'Restart this node to apply it');
     expect((await Command.run(['status'], raised.folder)).stdout).toContain(
       `restart n1: timings.tickMs changed from 10 to 20. On the machine of n1: stop it, then ${BIN} node n1\n`,
     );
-    await change({ openAccounts: 'perhaps' }, 'The last valid settings are in use.');
+    await edit({ openAccounts: 'perhaps' }, 'The last valid settings are in use.');
     const fault = /openAccounts in .*: must be one of .*, not "perhaps"\. The last valid settings/;
     const asked = await Command.run(['status'], raised.folder);
     expect([asked.stdout, asked.stderr]).toEqual([expect.stringMatching(fault), '']);
     expect((await Command.run(['doctor'], raised.folder)).stdout).toMatch(/^n1: openAccounts in /m);
-    await change({}, 'is valid again');
+    await edit({}, 'is valid again');
     expect((await Command.run(['status'], raised.folder)).stdout).not.toMatch(/openAccounts|restart/);
   });
 });

@@ -26,6 +26,7 @@ function start(file: object): void {
   settings = new SettingsFile(resolveConfig(JSON.stringify(file), FILE), nodeId('n1'), logger, {
     file: (_: string, problem: string | null) => (alarm = problem),
     restart: () => undefined,
+    ignored: () => undefined,
   });
   void settings.close();
   settings.whenChanged((changed) => told.push(...changed));

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,22 +6,16 @@ import pino from 'pino';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { askCluster } from '../../src/cli/ask-cluster.ts';
-import { differentSettings, ignoredSettings, settingsOfNodes } from '../../src/cli/compare-settings.ts';
+import { differentSettings, redundantSettings, settingsOfNodes } from '../../src/cli/compare-settings.ts';
 import { sendOrder } from '../../src/cli/people.ts';
 import { findFreePorts } from '../../src/cli/preflight.ts';
 import { parseChanges } from '../../src/cli/settings.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../src/node/start-node.ts';
-import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { until } from '../support/until.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
-const release = {
-  ...THIS_RELEASE,
-  program: { ...THIS_RELEASE.program, reads: { lowest: 1, highest: NEXT }, behaviour: NEXT },
-  rules: NEXT_RULES,
-};
 
 let folder: string;
 let config: string;
@@ -37,9 +31,12 @@ function writeConfig(ofNodes: object, more: object): void {
   writeFileSync(config, JSON.stringify({ nodes, dataDir: folder, ...more }));
 }
 
-async function start(id: string): Promise<void> {
+async function start(id: string, file = config): Promise<void> {
   const logger = pino({ level: 'warn' }, { write: (line) => warnings.push(line) });
-  running.set(id, await startNode({ config: loadConfig(config), nodeId: nodeId(id), logger, release }));
+  running.set(
+    id,
+    await startNode({ config: loadConfig(file), nodeId: nodeId(id), logger, release: THIS_RELEASE }),
+  );
 }
 
 async function stopAll(): Promise<void> {
@@ -82,12 +79,18 @@ async function reports(isReady: (settings: Record<string, unknown>) => boolean) 
   return all;
 }
 
+/** The warnings of all nodes about shared settings. */
+const warningsInStatus = async (): Promise<readonly string[]> =>
+  (await askCluster({ config })).answers
+    .flatMap((answer) => (answer.kind === 'up' ? answer.status.alarms : []))
+    .filter((alarm) => alarm.includes('has no effect'));
+
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-shared-settings-'));
   config = join(folder, 'cluster.config.json');
   ports = await findFreePorts(9);
   writeConfig({ publicUrl: 'https://old.example' }, { strangers: { httpProxies: ['10.0.0.5'] } });
-  await Promise.all(IDS.map(start));
+  await Promise.all(IDS.map((id) => start(id)));
 });
 
 afterAll(async () => {
@@ -102,12 +105,10 @@ it('moves the shared settings of the files into the log', async () => {
   });
   expect(all[0]?.settings, 'a node that joins copies none').toHaveProperty('strangers', {});
   expect(differentSettings(all, [])).toEqual([]);
-  expect(ignoredSettings(all)).toEqual({
-    toDo: [],
-    known: [
-      expect.stringContaining('remove publicUrl and strangers.httpProxies from the files of n1, n2 and n3'),
-    ],
-  });
+  expect(redundantSettings(all)).toEqual([
+    expect.stringContaining('remove publicUrl and strangers.httpProxies from the files of n1, n2 and n3'),
+  ]);
+  expect(await warningsInStatus()).toEqual([]);
   await allAnswerTo('old.example');
 });
 
@@ -117,11 +118,9 @@ it('applies a change on all nodes without a restart, and reports the files that 
   );
   await allAnswerTo('new.example');
   expect(await answersTo('n2', 'old.example')).toBe(false);
-  expect(ignoredSettings(await reports(() => true)).toDo).toEqual([
-    expect.stringMatching(
-      /^publicUrl in the files of n1, n2 and n3 has no effect.*\(https:\/\/new\.example\)/,
-    ),
-  ]);
+  expect(await warningsInStatus()).toEqual(
+    IDS.map(() => expect.stringMatching(/^publicUrl in \S+ has no effect.*\(https:\/\/new\.example\)/)),
+  );
 });
 
 it('changes nothing if one of several values is wrong', async () => {
@@ -150,16 +149,45 @@ it('still takes commands of operators under the strictest settings', async () =>
   await allAnswerTo('new.example');
 });
 
-it('ignores an edit of the file, and logs what to run', async () => {
+it('ignores an edit of the file, and says in the log and the status what to run', async () => {
   writeConfig({}, { openAccounts: 'everywhere' });
-  await until('a node has read the file', () =>
-    warnings.some((line) => line.includes('settings openAccounts=everywhere')),
-  );
+  await until('all nodes warn of this key alone', async () => {
+    const all = await warningsInStatus();
+    return all.length === IDS.length && all.every((it) => it.includes('settings openAccounts=everywhere'));
+  });
+  expect(warnings.join()).toContain('settings openAccounts=everywhere');
   await allAnswerTo('new.example');
+});
+
+it('logs that a key stays in force when it is removed from the file', async () => {
+  writeConfig({ publicUrl: 'https://new.example' }, {});
+  await until('no node warns', async () => (await warningsInStatus()).length === 0);
+  writeConfig({}, {});
+  await until('a node has read the file', () =>
+    warnings.some((line) => /publicUrl was removed from .* but stays https:..new.example/.test(line)),
+  );
 });
 
 it('starts with the last shared settings while there is no majority', async () => {
   await stopAll();
   await start('n3');
   expect(await answersTo('n3', 'new.example')).toBe(true);
+});
+
+it('keeps the URL that each node of a new cluster has only in its own file', async () => {
+  await stopAll();
+  const fileOf = (id: string): string => join(folder, `${id}.config.json`);
+  for (const id of IDS) {
+    writeConfig({}, { dataDir: join(folder, 'second') });
+    const written = JSON.parse(readFileSync(config, 'utf8')) as { nodes: { id: string }[] };
+    const nodes = written.nodes.map((it) =>
+      it.id === id ? { ...it, publicUrl: `https://${id}.example` } : it,
+    );
+    writeFileSync(fileOf(id), JSON.stringify({ ...written, nodes }));
+  }
+  await Promise.all(IDS.map((id) => start(id, fileOf(id))));
+  for (const id of IDS) expect(await answersTo(id, `${id}.example`)).toBe(true);
+  await reports(({ shared }) => Object.keys(shared ?? {}).length === IDS.length);
+  for (const id of IDS) await allAnswerTo(`${id}.example`);
+  expect(await warningsInStatus()).toEqual([]);
 });

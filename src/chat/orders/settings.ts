@@ -14,6 +14,17 @@ import { order } from './order.ts';
 
 const MAX_NOTE = 500;
 
+export const sharedSettingChange = ({
+  name,
+  value,
+}: {
+  readonly name: string;
+  readonly value: string | null;
+}): Change =>
+  value === null
+    ? { kind: 'drop-setting', name: SHARED + name }
+    : { kind: 'set-setting', setting: { name: SHARED + name, value } };
+
 /**
  * Stores settings that all nodes share, and deletes those without a value. The rules do not interpret them. `transport/http/settings-routes.ts`
  * validates them.
@@ -37,11 +48,7 @@ export const settings = order('settings', {
       subject: 'cluster',
       count: values.length,
       note: Array.from(note).slice(0, MAX_NOTE).join(''),
-      changes: values.map(({ name, value }): Change =>
-        value === null
-          ? { kind: 'drop-setting', name: SHARED + name }
-          : { kind: 'set-setting', setting: { name: SHARED + name, value } },
-      ),
+      changes: values.map(sharedSettingChange),
     };
   },
 
