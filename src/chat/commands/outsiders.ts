@@ -17,9 +17,7 @@ export const outsiders = question<'outsiders', { readonly room: string }>('outsi
       views.outsiders(account, room),
       room,
       ({ name, is, invitedBy }) =>
-        reader === 'program'
-          ? `${name}|is=${is}${fieldIf('by', invitedBy)}`
-          : `[${name}, ${is}${invitedBy === undefined ? '' : ` by ${invitedBy}`}]`,
+        reader === 'program' ? `${name}|is=${is}${fieldIf('by', invitedBy)}` : `[${name}, ${is}]`,
       'person',
       'people',
     ),

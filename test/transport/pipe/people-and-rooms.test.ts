@@ -78,7 +78,7 @@ describe('who is not in a room', () => {
     ann.says('create|#den', 'invite|#den|eve', 'rank|#den|dan|banned');
     phone.says('#2|join|#den');
     expect(ann.says('outsiders|#den').slice(-3)).toEqual(['[dan, banned]', '[eve, invited]', '[2 people]']);
-    expect(phone.says('#3|outsiders|#den')).toEqual(['#3|+|eve|is=invited', '#3|ok|1 person']);
+    expect(phone.says('#3|outsiders|#den')).toEqual(['#3|+|eve|is=invited;by=ann', '#3|ok|1 person']);
     expect(dan.says('outsiders|#den')).toEqual(['[you are not in #den]']);
   });
 });
