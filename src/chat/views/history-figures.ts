@@ -1,4 +1,5 @@
 import { conversationIndex } from '../ids.ts';
+import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-rules.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
 
@@ -8,6 +9,8 @@ const HOURS_A_DAY = 24;
 const GROWTH_DAYS = 3;
 /** The assumed size of a line of about 90 characters, used while there are too few lines to measure. */
 const USUAL_LINE_BYTES = 210;
+/** The same for its entry in the index, which is all that counts once its text is exempt. */
+const USUAL_INDEX_BYTES = 24;
 const ENOUGH_LINES = 1_000;
 /** The most lines counted in conversations that are at their limit. */
 const MAX_COUNTED = 200_000;
@@ -69,8 +72,9 @@ function spaceLeft(state: ChatState): Pick<HistoryFigures, 'linesLeft' | 'limite
   const { limits, messages, exemptBytes } = state;
   const { messages: lines, bytes } = state.conversations.history;
   const isKnown = lines >= ENOUGH_LINES;
-  const lineBytes = isKnown ? (bytes - exemptBytes) / lines : USUAL_LINE_BYTES;
-  const indexBytes = isKnown ? messages.chunkBytes / messages.live : 0;
+  const isExempt = state.rules >= VERSION_WITH_HISTORY_ON_DISK;
+  const lineBytes = isKnown ? (bytes - exemptBytes) / lines : isExempt ? 0 : USUAL_LINE_BYTES;
+  const indexBytes = isKnown ? messages.chunkBytes / messages.live : isExempt ? USUAL_INDEX_BYTES : 0;
   const byMemory = Math.min(
     (limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes)) / lineBytes,
     (limits.stateBytes * NEARLY_FULL - state.limitedBytes) / (lineBytes + indexBytes),
