@@ -5,12 +5,12 @@ import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber, messageId } from '../../src/chat/ids.ts';
 import { createClusterFrom } from '../../src/node/backups.ts';
 import { openHistoryFile } from '../../src/node/node-history.ts';
+import { THIS_RELEASE } from '../../src/node/release.ts';
 import { chatLimits, conversationLimits } from '../../src/node/settings.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';
 import { Replica } from '../apply/run-apply.ts';
 import type { BenchFolder } from '../system/bench-folder.ts';
-import { NEXT_RELEASE } from './next-release.ts';
 
 const ROOMS = 50;
 const BATCH = 5_000;
@@ -47,8 +47,8 @@ export async function makeChat(
   heapBytes: number,
 ): Promise<void> {
   const cold = openHistoryFile(path, () => undefined);
-  const machine = new ChatMachine({ rules: NEXT_RELEASE.rules, cold });
-  const replica = new Replica(machine, NEXT_RELEASE.program, chatLimits(config, heapBytes));
+  const machine = new ChatMachine({ cold });
+  const replica = new Replica(machine, THIS_RELEASE.program, chatLimits(config, heapBytes));
   const rooms = Array.from({ length: ROOMS }, (_, at) => `#room${at}`);
   const random = seededRandom(1);
   const texts = sampleTexts(random);

@@ -17,7 +17,7 @@ import { mostResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
 import { FIRST_LINE, makeChat } from './make-chat.ts';
 
 const MEGABYTE = 2 ** 20;
-const PROGRAM = join(import.meta.dirname, 'next-node.js');
+const PROGRAM = join(import.meta.dirname, '../../bin/conclave.js');
 const WITHIN_MS = 30 * 60_000;
 
 export interface HistoryResult {
@@ -29,7 +29,7 @@ export interface HistoryResult {
 }
 
 /**
- * Restores a chat of this many lines on one node, under the rules of version 6, and measures what grows with it. The oldest line must be found, read, edited
+ * Restores a chat of this many lines on one node, and measures what grows with it. The oldest line must be found, read, edited
  * and replied to after the restore, after a kill, and on a node that joins.
  */
 export async function runHistory(lines: number, say: (line: string) => void): Promise<HistoryResult> {

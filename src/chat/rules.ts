@@ -29,7 +29,7 @@ type Decide = (
 /** The decision for a command that a release with only these rules could not read. */
 const UNREADABLE = changeNothing({ kind: 'unreadable' });
 
-/** Builds the rules of one version from the declarations of all commands. Exported for tests of a version that is not released yet. */
+/** Builds the rules of one version from the declarations of all commands. Exported for tests, which also build the version after `NEWEST`. */
 export function rulesOfVersion(version: number): Rules {
   const known = new Map<string, Decide>();
   for (const command of LOGGED as readonly unknown[] as readonly Command[]) {

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { NEWEST, VERSION_WITH_IMPORT_UPDATES, VERSION_WITH_SHARED_SETTINGS } from '../chat/newest-rules.ts';
 import type { ReplayOptions } from './replay.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import { programFile } from '../config/folders.ts';
@@ -167,13 +166,12 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
       .option(...CONFIG_OPTION)
       .option(...NODES_DATA_OPTION)
       .option(...ASK_OPTION);
-  if (VERSION_WITH_SHARED_SETTINGS <= NEWEST)
-    withCluster(program.command('settings'))
-      .description('show or change the settings of all nodes: public URL, proxies, limits for clients')
-      .argument('[changes...]', 'NAME=VALUE pairs; NAME= resets a setting; omit them to show all settings')
-      .action(async (changes: string[], options: ClusterOptions) =>
-        finish((await import('./settings.ts')).settingsCommand(changes, options)),
-      );
+  withCluster(program.command('settings'))
+    .description('show or change the settings of all nodes: public URL, proxies, limits for clients')
+    .argument('[changes...]', 'NAME=VALUE pairs; NAME= resets a setting; omit them to show all settings')
+    .action(async (changes: string[], options: ClusterOptions) =>
+      finish((await import('./settings.ts')).settingsCommand(changes, options)),
+    );
   addPeople(program, finish, withCluster, orders);
   program
     .command('demo')
@@ -327,11 +325,7 @@ function addImportExport(program: Command, finish: Finish): void {
     .action(async (file: string, options: ImportOptions) =>
       finish((await import('./moving/import-command.ts')).importCommand(file, options)),
     );
-  if (VERSION_WITH_IMPORT_UPDATES <= NEWEST)
-    importing.option(
-      '--keep-access',
-      'do not take away rights that people have lost since an earlier import',
-    );
+  importing.option('--keep-access', 'do not take away rights that people have lost since an earlier import');
   program
     .command('export')
     .description("convert a backup to Mattermost's bulk import format")

@@ -36,7 +36,7 @@ export interface ChatClientOptions extends Omit<ClientOptions, 'nodes'> {
   readonly notices?: boolean;
   /** Marks the account as a bot at each login. People see that, and `@all` does not include it. */
   readonly bot?: boolean;
-  /** Whether lines include `isComment` and `isContinued`. Needs version 6 of the rules, which is not released. */
+  /** Whether lines include `isComment` and `isContinued`. Needs version 6 of the rules. */
   readonly flags?: boolean;
 }
 

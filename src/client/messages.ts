@@ -19,7 +19,7 @@ import type { ClientReply } from './client-types.ts';
 export interface MessageClient {
   /** Replies to a message in its conversation: `client.reply(line, 'Good idea')`. */
   reply(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
-  /** Replies in the thread only. Needs version 6 of the rules, which is not released. */
+  /** Replies in the thread only. Needs version 6 of the rules. */
   comment(message: MessageRef, text: string, options?: CommandOptions): Promise<SentMessage>;
   /**
    * Sends a text that bots do not reply to, to a room or a user. Use it for alerts, and where two bots could reply to each other forever. A direct notice
@@ -42,9 +42,9 @@ export interface MessageClient {
   unpin(message: MessageRef, options?: CommandOptions): Promise<void>;
   /** The pinned messages of a conversation, in the order of pinning. */
   pins(conversation: string, options?: CommandOptions): Promise<readonly ConversationLine[]>;
-  /** Mutes the thread that starts with this message, or unmutes it. Needs version 6 of the rules, which is not released. */
+  /** Mutes the thread that starts with this message, or unmutes it. Needs version 6 of the rules. */
   muteThread(message: MessageRef, isMuted: boolean, options?: CommandOptions): Promise<void>;
-  /** Marks Activity as read on all devices: up to this message, or `only` this entry. Needs version 6 of the rules, which is not released. */
+  /** Marks Activity as read on all devices: up to this message, or `only` this entry. Needs version 6 of the rules. */
   markActivityRead(
     message: MessageRef,
     options?: CommandOptions & { readonly only?: boolean | undefined },
@@ -106,13 +106,13 @@ export interface FileClient {
    * with `NOT_DONE`.
    */
   sendFile(to: string, file: string | FileContent, options?: SendFileOptions): Promise<SentMessage>;
-  /** Sends up to ten files as one message. Resolves with its first line. Needs version 6 of the rules, which is not released. */
+  /** Sends up to ten files as one message. Resolves with its first line. Needs version 6 of the rules. */
   sendFiles(
     to: string,
     files: readonly (string | FileContent)[],
     options?: SendFilesOptions,
   ): Promise<SentMessage>;
-  /** Sets the account's picture, or removes it. Needs version 6 of the rules, which is not released. */
+  /** Sets the account's picture, or removes it. Needs version 6 of the rules. */
   setPicture(file: string | FileContent | null, options?: CommandOptions): Promise<void>;
   /**
    * The bytes of a file that was sent with a message: `if (line.file) await client.readFile(line.file)`. Rejects with `NOT_FOUND` once the file was removed.

@@ -21,9 +21,9 @@ export interface PeopleClient {
   setName(name: string, options?: CommandOptions): Promise<void>;
   /** Sets the status, up to 100 characters. An empty text clears it. */
   setStatus(text: string, options?: CommandOptions): Promise<void>;
-  /** Lets the current status expire at this time, such as `2026-12-21T18:00Z`. Needs version 6 of the rules, which is not released. */
+  /** Lets the current status expire at this time, such as `2026-12-21T18:00Z`. Needs version 6 of the rules. */
   setStatusEnd(until: string, options?: CommandOptions): Promise<void>;
-  /** Pauses notifications every day, as in `22:00-07:00 Europe/Berlin`; empty: never. Needs version 6 of the rules, which is not released. */
+  /** Pauses notifications every day, as in `22:00-07:00 Europe/Berlin`; empty: never. Needs version 6 of the rules. */
   setQuietHours(hours: string, options?: CommandOptions): Promise<void>;
   /** Sets the away message, up to 100 characters. An empty text clears it. */
   setAway(text: string, options?: CommandOptions): Promise<void>;

@@ -110,7 +110,7 @@ export type Rank = 'owner' | 'operator' | 'speaker' | 'member' | 'banned' | 'non
 export interface RoomChanges extends CommandOptions {
   /** The new name. The previous one still finds the room. */
   readonly name?: string | undefined;
-  /** A display name in any script; empty for none. Needs version 6 of the rules, which is not released. */
+  /** A display name in any script; empty for none. Needs version 6 of the rules. */
   readonly displayName?: string | undefined;
   /** Who may join. */
   readonly entry?: Room['entry'] | undefined;

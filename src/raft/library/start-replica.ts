@@ -47,7 +47,7 @@ const THIS_PROCESS: Platform = {
 };
 
 const ASYNC_APPLY =
-  'apply returned a promise. It must be synchronous, or replicas may apply commands in different orders. The next minor release will refuse it.';
+  'apply returned a promise. It must be synchronous, or replicas may apply commands in different orders.';
 
 /** The interval between maintenance runs on the data folder. */
 const TEND_EVERY_MS = 1_000;

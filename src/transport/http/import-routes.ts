@@ -4,9 +4,8 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { importBatch } from '../../chat/commands/import-batch.ts';
 import type { CommandBody } from '../../chat/commands/index.ts';
-import { MAX_REVOKED, revokeImported } from '../../chat/commands/revoke-imported.ts';
+import { MAX_REVOKED } from '../../chat/commands/revoke-imported.ts';
 import { accountIndex, type AccountIndex } from '../../chat/ids.ts';
-import { NEWEST } from '../../chat/newest-rules.ts';
 import { TOPIC_SETTERS, WRITERS } from '../../chat/state/conversation.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import { displayNameFault, nameFault, profileFault } from '../../chat/text/visible-text.ts';
@@ -244,20 +243,19 @@ export function addImportRoutes(
     const count = result.kind === 'ordered' ? result.count : 0;
     return reply.send({ code: 'done', message: `Removed ${count}.`, count });
   });
-  if (revokeImported.since <= NEWEST)
-    app.post('/import/revoke', options, async (request, reply) => {
-      const body = read(request, reply, RevokeBody);
-      if (body === null) return reply;
-      if (!source.whole().takesUpdates) return send(reply, NO_UPDATES);
-      const by = request.operator;
-      note(by, `${request.method} ${request.url}`);
-      const result = await submit(reply, { kind: 'revoke-imported', by, ...body });
-      if (result === null) return reply;
-      return send(
-        reply,
-        result.kind === 'ordered' ? { code: 'done', message: `Changed ${result.count}.` } : NO_UPDATES,
-      );
-    });
+  app.post('/import/revoke', options, async (request, reply) => {
+    const body = read(request, reply, RevokeBody);
+    if (body === null) return reply;
+    if (!source.whole().takesUpdates) return send(reply, NO_UPDATES);
+    const by = request.operator;
+    note(by, `${request.method} ${request.url}`);
+    const result = await submit(reply, { kind: 'revoke-imported', by, ...body });
+    if (result === null) return reply;
+    return send(
+      reply,
+      result.kind === 'ordered' ? { code: 'done', message: `Changed ${result.count}.` } : NO_UPDATES,
+    );
+  });
   app.post('/import/ticket', options, async (request, reply) => {
     const body = read(request, reply, TicketBody);
     if (body === null) return reply;
