@@ -16,6 +16,8 @@ export interface Contents {
     /** The login of somebody who is banned, and what it is answered. */
     readonly refused: { readonly command: string; readonly reply: readonly string[] };
   };
+  /** Commands of one connection with their replies. Absent before version 6 of the rules. */
+  readonly version6?: StoredTalk['asked'];
   /** State hashes, each with the index of the last entry that was applied then. */
   readonly hashes: readonly (readonly [index: number, hash: string])[];
 }

@@ -4,13 +4,14 @@ import type { Dialogue } from './dialogue.ts';
 
 /** Asks for all that a release has stored, as people and programs do: everything is there, as it was. The mail is taken out by it. */
 export async function expectWhole(
-  { accounts, program, forgotten, talk, operated }: Contents,
+  { accounts, program, forgotten, talk, operated, version6 }: Contents,
   connect: () => Dialogue | Promise<Dialogue>,
 ): Promise<void> {
   await expectProgram(program, await connect());
   const [expired] = await (await connect()).askTagged(`#hello|hello|${forgotten}|2`);
   expect(expired).toMatch(/^#hello\|expired\|/);
   if (talk !== undefined) await expectTalk(talk, connect);
+  if (version6 !== undefined) await expectReplies(version6, await connect());
   if (operated !== undefined) {
     const { command, reply } = operated.refused;
     expect(await (await connect()).askTagged(`#q|${command}`)).toEqual(reply);
@@ -32,11 +33,15 @@ async function expectTalk(
 ): Promise<void> {
   const person = await connect();
   await person.ask(`0|${account}123`);
-  for (const { command, reply } of asked)
-    expect(withoutNewFacts(await person.askTagged(`#q|${command}`), reply)).toEqual(reply);
+  await expectReplies(asked, person);
   const phone = await connect();
   expect(await phone.askTagged(`#hello|hello|${device}|3|device`)).toEqual(['#hello|ok|Hello']);
   expect(await phone.takePushed(unacknowledged.length)).toEqual(unacknowledged);
+}
+
+async function expectReplies(asked: StoredTalk['asked'], person: Dialogue): Promise<void> {
+  for (const { command, reply } of asked)
+    expect(withoutNewFacts(await person.askTagged(`#q|${command}`), reply)).toEqual(reply);
 }
 
 /** By the protocol, later releases may add facts at the end of a line, each behind a `;`. */

@@ -2,6 +2,7 @@ import type { Contents, StoredAccount } from '../contents.ts';
 import type { Dialogue } from '../dialogue.ts';
 import { operate } from './operators.ts';
 import { Talk } from './talk.ts';
+import { Version6 } from './version-6.ts';
 
 /** The same word in two ways of writing it in Unicode: two passwords, as a release may or may not see it. */
 const COMPOSED = 'Crème brûlée'.normalize('NFC');
@@ -80,7 +81,9 @@ export async function tellStory(stage: Stage): Promise<Omit<Contents, 'nodes' | 
   await program.begin(ann);
   const talk = await Talk.begin(stage);
   const operated = await operate(stage);
+  const version6 = await Version6.begin(stage);
   await stage.takeSnapshots();
+  await version6?.goOn();
   await talk?.goOn();
   await write(['after the snapshot', ...TEXTS]);
   await program.goOn(ann);
@@ -92,6 +95,7 @@ export async function tellStory(stage: Stage): Promise<Omit<Contents, 'nodes' | 
     program: program.left(),
     forgotten,
     ...(operated === undefined ? {} : { operated }),
+    ...(version6 === null ? {} : { version6: await version6.asked() }),
     ...(talk === null ? {} : { talk: await talk.left() }),
   };
 }

@@ -162,7 +162,7 @@ export class Talk {
   }
 }
 
-async function must(dialogue: Dialogue, ...commands: readonly string[]): Promise<void> {
+export async function must(dialogue: Dialogue, ...commands: readonly string[]): Promise<void> {
   for (const command of commands) {
     const reply = await dialogue.askTagged(`#t|${command}`);
     if (reply.at(-1)?.startsWith('#t|ok|') !== true) throw new Error(`${command}: ${reply.join('\n')}`);

@@ -1,0 +1,158 @@
+/* Stores every record, field and flag that version 6 of the rules has added. */
+
+import type { Dialogue } from '../dialogue.ts';
+import type { Stage } from './story.ts';
+import { must } from './talk.ts';
+
+/** One pixel. */
+const GIF = Buffer.from('R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7', 'base64');
+/** A deleted account leaves one of them every 100 ms, while `roomsOfAccount` is 5. */
+const ROOMS_TO_LEAVE = 150;
+const IMPORTED_MS = Date.UTC(2020, 0, 31);
+const LATER_MS = 60_000;
+
+/** The story's first two accounts. */
+const [WAYNE, MASON] = [1, 2];
+
+export class Version6 {
+  readonly #stage: Stage;
+  readonly #ida: Dialogue;
+  readonly #jon: Dialogue;
+  #round = 0;
+
+  private constructor(stage: Stage, ida: Dialogue, jon: Dialogue) {
+    this.#stage = stage;
+    this.#ida = ida;
+    this.#jon = jon;
+  }
+
+  /** Null if the release is older. Otherwise a deleted account is still leaving its rooms, so take the snapshots next. */
+  static async begin(stage: Stage): Promise<Version6 | null> {
+    const ida = await stage.connect('n1');
+    const [answer = ''] = await ida.ask('mute|1|no');
+    if (answer.includes('is no command')) return null;
+    const it = new Version6(stage, ida, await stage.connect('n2'));
+    await must(it.#ida, '1|ida');
+    await must(it.#jon, '1|jon');
+    await it.#storeAll();
+    await it.#beginDeparture();
+    return it;
+  }
+
+  /** Call it after the snapshots. Repeats everything, so that the log after them has each command too. */
+  async goOn(): Promise<void> {
+    const [last = ''] = await this.#jon.askTagged(`#q|create|#left-${ROOMS_TO_LEAVE}`);
+    if (!last.startsWith('#q|taken|'))
+      throw new Error('The departure ended before the snapshots. Record again.');
+    await this.#order('/limits', { roomsOfAccount: 500 });
+    await this.#storeAll();
+  }
+
+  /** Questions with their replies. None shows a file, whose URL names the node. */
+  async asked(): Promise<readonly { command: string; reply: readonly string[] }[]> {
+    const asked = [];
+    for (const command of ['0|jon123', 'flags|on', 'history|#Büro 1', 'history|#Büro 2', 'people|@jon'])
+      asked.push({ command, reply: await this.#jon.askTagged(`#q|${command}`) });
+    return asked;
+  }
+
+  async #storeAll(): Promise<void> {
+    const round = ++this.#round;
+    const [ida, jon, room] = [this.#ida, this.#jon, `#Büro ${round}`];
+    await must(ida, `create|${room}|invited|all`, `invite|${room}|jon`);
+    await must(
+      ida,
+      `create|#album-${round}`,
+      `room|#album-${round}|display|Álbum ${round}`,
+      `invite|#album-${round}|jon`,
+    );
+    await must(jon, `join|${room}`);
+    const question = await idOf(jon, `3|${room}|lunch?`);
+    const [first, second] = [
+      await idOf(ida, `comment|${question}|soon`),
+      await idOf(ida, `comment|${question}|now`),
+    ];
+    await must(ida, `edit|${first}|at noon`);
+    await must(jon, `activity-read|${question}`, `activity-read|${second}|only`, `mute|${question}|yes`);
+    await must(ida, `files|#album-${round}|${await upload(ida)},${await upload(ida)}|two dots`);
+    await must(
+      jon,
+      `picture|${await upload(jon)}`,
+      `profile|status|at lunch ${round}`,
+      'profile|until|2100-01-01T00:00Z',
+      'profile|hours|22:00-07:00 Europe/Berlin',
+    );
+    await this.#order('/settings', { invitationsPerUser: 5, 'strangers.accountsPerHour': 1_000 + round });
+    await must(ida, `invitation|theUsedCodeOfRound${round}`, `invitation|theOpenCodeOfRound${round}`);
+    await must(
+      await this.#stage.connect('n3'),
+      `register|theUsedCodeOfRound${round}|kim${round}|secret`,
+      'bye',
+    );
+    await this.#import(round);
+  }
+
+  /** A room and a direct conversation with late lines, a reaction of somebody who left, and a revoked member. */
+  async #import(round: number): Promise<void> {
+    const authors = [{ account: WAYNE, name: 'wayne' }];
+    const line = { by: 0, answersBeforeMs: 0, kind: 'text', reactions: [], file: null, isPinned: false };
+    const lines = [{ ...line, text: 'early', laterMs: IMPORTED_MS, reactions: [{ emoji: '👍', by: [0] }] }];
+    const comment = { ...line, text: 'in the thread', laterMs: LATER_MS, answersBeforeMs: LATER_MS };
+    const room = {
+      origin: `slack C-${round}`,
+      beginning: { kind: 'room', name: `#tokyo-${round}`, topic: '', aside: '' },
+      authors,
+    };
+    const pair = { origin: 'slack D', beginning: { kind: 'pair', one: WAYNE, other: MASON }, authors };
+    const members = [WAYNE, MASON].map((account) => ({ account, rank: 'member' }));
+    const opening = { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' };
+    await this.#order('/import', {
+      ...room,
+      after: 0,
+      lines: [...lines, comment],
+      comments: [1],
+      opening,
+      displayName: `東京 ${round}`,
+    });
+    if (round === 1) await this.#order('/import', { ...pair, after: 0, lines, opening: null });
+    const late = { lines: [{ ...line, text: 'late', laterMs: LATER_MS }], opening: null, isLate: true };
+    for (const [batch, after] of [
+      [room, IMPORTED_MS + LATER_MS],
+      [pair, IMPORTED_MS + (round - 1) * LATER_MS],
+    ] as const) {
+      const { lastMs } = await this.#order('/import', { ...batch, ...late, after });
+      if (lastMs !== after + LATER_MS) throw new Error(`${batch.origin} did not take its late line`);
+    }
+    const revoked = { members: [{ account: MASON, rank: 'none' }], closes: false, archives: true };
+    await this.#order('/import/revoke', { origin: room.origin, ...revoked });
+  }
+
+  async #beginDeparture(): Promise<void> {
+    const leaver = await this.#stage.connect('n3');
+    const rooms = Array.from({ length: ROOMS_TO_LEAVE }, (_, at) => `create|#left-${at + 1}|invited`);
+    await must(leaver, '1|lea', ...rooms);
+    await this.#order('/limits', { roomsOfAccount: 5 });
+    await must(leaver, '5|lea123');
+  }
+
+  async #order(path: string, body: Readonly<Record<string, unknown>>) {
+    const answer = await this.#stage.order(path, body);
+    if (answer === null) throw new Error(`${path} does not exist`);
+    return answer;
+  }
+}
+
+/** Sends a message, and returns its ID. */
+async function idOf(dialogue: Dialogue, command: string): Promise<string> {
+  const reply = (await dialogue.ask(command)).join('\n');
+  const [, id] = /^id=(\d+)/.exec(reply) ?? [];
+  if (id === undefined) throw new Error(`${command}: ${reply}`);
+  return id;
+}
+
+async function upload(dialogue: Dialogue): Promise<string> {
+  const [url = ''] = /http:[^\s"]+/.exec((await dialogue.ask(`upload|${GIF.length}`)).join('\n')) ?? [];
+  const response = await fetch(url, { method: 'POST', body: GIF });
+  if (!response.ok) throw new Error(`upload: ${await response.text()}`);
+  return ((await response.json()) as { readonly id: string }).id;
+}
