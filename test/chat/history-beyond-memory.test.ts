@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
-import { RULES } from '../../src/chat/rules.ts';
 import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { Chat, n1, nextChat } from './harness.ts';
@@ -81,8 +80,10 @@ describe('the text of history', () => {
     expect(chat.machine.counts().messages).toBe(brought);
   });
 
-  it('counts on every released node, because none has version 6', () => {
-    expect(RULES).toHaveLength(5);
-    expect(() => new ChatMachine().behaviourChanged(6)).toThrow(/version 6/);
+  it('stops counting when a chat is upgraded from version 5', () => {
+    const machine = after(200, 5);
+    const before = machine.room().usedBytes;
+    machine.behaviourChanged(6);
+    expect(machine.room().usedBytes).toBeLessThan(before - 200 * 200);
   });
 });

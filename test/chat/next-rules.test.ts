@@ -18,14 +18,14 @@ describe('the rules that are being built', () => {
     expect(later).toEqual([]);
   });
 
-  it('write snapshots of format 8, while released rules keep format 7', () => {
-    const formats = [NEWEST, NEXT].map((version) => {
+  it('write snapshots of format 8 like version 6, while version 5 keeps format 7', () => {
+    const formats = [5, 6, NEXT].map((version) => {
       const { machine } = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
       machine.behaviourChanged(version);
       // The length and the kind of the first item come before it.
       return machine.takeSnapshot().next().value?.[2];
     });
-    expect(formats).toEqual([7, 8]);
+    expect(formats).toEqual([7, 8, 8]);
   });
 
   it('keep what was stored by the rules before them, and their own snapshots have the same state', () => {

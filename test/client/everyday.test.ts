@@ -198,7 +198,7 @@ it('a room is changed, and its people have ranks', async () => {
   const [hall] = (await ray!.rooms()).filter(({ name }) => name === '#hall');
   expect(hall).toMatchObject({ entry: 'invited', past: 'shown', rank: 'operator' });
   await ray!.invite('#hall', 'sue');
-  expect(await quinn!.outsiders('#hall')).toEqual([{ name: 'sue', is: 'invited' }]);
+  expect(await quinn!.outsiders('#hall')).toEqual([{ name: 'sue', is: 'invited', invitedBy: 'ray' }]);
   await sue.joinRoom('#hall');
   await ray!.remove('#hall', 'sue');
   await ray!.setRank('#hall', 'sue', 'banned');

@@ -66,7 +66,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     }
     expect(await post('n3', '/limits', { memoryMB: 1 })).toEqual({
       status: 409,
-      message: expect.stringContaining(`version ${RULES.length} of the chat rules`),
+      message: expect.stringContaining('version 5 of the chat rules'),
     });
     expect(await conclave('people', 'unsay', 'visitor-at-n1')).toMatch(/cannot do this/);
     expect(new Set(await cluster.hashesAtOneIndex()).size).toBe(1);
@@ -120,7 +120,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
     cluster.start('n1', old);
     await cluster.untilEnded('n1');
     expect(cluster.process('n1').failure?.sentence).toMatch(
-      /^The cluster writes version 5 .* Nothing was changed\. Start this node with a program that reads version 5/,
+      /^The cluster writes version 6 .* Nothing was changed\. Start this node with a program that reads version 6/,
     );
     cluster.start('n1');
     await cluster.untilHealed('n1');

@@ -55,7 +55,7 @@ describe('what a command declares', () => {
     );
   });
 
-  it.each([1, 2, 3, 4, 5])(
+  it.each([1, 2, 3, 4, 5, 6])(
     'the help of version %i has what is typed in one column, and what it does in another',
     (version) => {
       const { before, text } = pipeHelpFor(version);

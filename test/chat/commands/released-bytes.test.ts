@@ -328,7 +328,76 @@ const WITH_LOGINS: readonly (readonly [CommandBody, string])[] = [
   ],
 ];
 
-const ALL_COMMANDS = [...COMMANDS, ...WITH_MARGINS, ...WITH_LOGINS];
+const CAT = { id: KEY, name: 'cat.png', type: 'image/png', bytes: 300, checksum: 'ff' } as const;
+const CAT_BYTES = `01${KEY}076361742e706e6709696d6167652f706e67ac02026666`;
+
+/** Of version 6 of the rules. */
+const WITH_COMMENTS: readonly (readonly [CommandBody, string])[] = [
+  [{ kind: 'comment', message: messageId(42), text: 'hi' }, '56 2a026869'],
+  [
+    {
+      kind: 'files',
+      target: { kind: 'conversation', to: '#den' },
+      parts: [
+        { text: 'hi', file: CAT },
+        { text: '', file: CAT },
+      ],
+    },
+    `57 00042364656e02026869${CAT_BYTES}00${CAT_BYTES}`,
+  ],
+  [
+    { kind: 'files', target: { kind: 'reply', message: messageId(42) }, parts: [{ text: '', file: CAT }] },
+    `57 012a0100${CAT_BYTES}`,
+  ],
+  [
+    { kind: 'files', target: { kind: 'comment', message: messageId(42) }, parts: [{ text: '', file: CAT }] },
+    `57 022a0100${CAT_BYTES}`,
+  ],
+  [{ kind: 'activity-read', message: messageId(42), only: true }, '58 2a01'],
+  [{ kind: 'mute', message: messageId(42), muted: true }, '59 2a01'],
+  [{ kind: 'picture', file: CAT }, `5a 01${CAT_BYTES}`],
+  [{ kind: 'picture', file: null }, '5a 00'],
+  [
+    {
+      kind: 'revoke-imported',
+      by: 'root',
+      origin: 'C1',
+      members: [{ account: accountIndex(300), rank: 'speaker' }],
+      closes: true,
+      archives: false,
+    },
+    '5c 04726f6f7402433101ac02020100',
+  ],
+  [{ kind: 'depart' }, '5f'],
+  [{ kind: 'invitation', key: KEY }, `60 01${KEY}`],
+  [
+    { kind: 'found', room: '#buro', entry: 'open', shows: 'all', displayName: 'Büro' },
+    '0a 05236275726f0001020542c3bc726f',
+  ],
+  [{ kind: 'room', room: '#den', setting: 'display', to: 'Den' }, '34 042364656e050344656e'],
+  [{ kind: 'profile', part: 'until', words: '300' }, '32 0503333030'],
+  [{ kind: 'profile', part: 'hours', words: '' }, '32 0600'],
+  [
+    {
+      kind: 'operate',
+      by: 'root',
+      order: {
+        kind: 'settings',
+        values: [
+          { name: 'a', value: '1' },
+          { name: 'b', value: null },
+        ],
+      },
+    },
+    '1d 04726f6f7414020161010131016200',
+  ],
+  [
+    { kind: 'operate', by: 'root', order: { kind: 'remove-picture', name: 'ann' } },
+    '1d 04726f6f741503616e6e',
+  ],
+];
+
+const ALL_COMMANDS = [...COMMANDS, ...WITH_MARGINS, ...WITH_LOGINS, ...WITH_COMMENTS];
 
 const RESULTS: readonly (readonly [ChatResult, string])[] = [
   [{ kind: 'created', name: 'Ann' }, '00 03416e6e'],

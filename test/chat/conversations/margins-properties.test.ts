@@ -8,17 +8,16 @@ import { copyOf } from '../snapshot/carry.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { randomMargins, Talk } from './random-talk.ts';
 
-const VERSION = RULES.length;
 const ROOMY = { ...TIGHT, storedMessages: 60, mailboxMessages: 15, outstandingPerClient: 50 };
 const RUNS = { numRuns: randomRuns(60) };
 
-describe('replies, notices, reactions and pins, over random logs', () => {
+describe.each([5, 6])('replies, notices, reactions and pins, over random logs of version %i', (version) => {
   it('come to what the reference model says, and show everybody what they may see by it', () => {
     fc.assert(
       fc.property(randomMargins, fc.nat(30), fc.constantFrom(TIGHT, ROOMY), (log, at, limits) => {
         const talk = new Talk(limits, RULES);
         talk.play(log.slice(0, at));
-        talk.begin(VERSION);
+        talk.begin(version);
         for (const [place, step] of log.slice(at).entries()) {
           talk.play([step]);
           if (place % 16 === 0) talk.judge.compareReading();
@@ -33,7 +32,7 @@ describe('replies, notices, reactions and pins, over random logs', () => {
     fc.assert(
       fc.property(randomMargins, fc.nat(200), (log, at) => {
         const talk = new Talk(ROOMY, RULES);
-        talk.begin(VERSION);
+        talk.begin(version);
         talk.play(log.slice(0, at));
         const { machine } = talk.chat;
         const other = talk.chat.with(copyOf(machine, RULES));

@@ -21,20 +21,21 @@ const ROOMY = {
   outstandingPerClient: 50,
 };
 
-const restoredInBetween = fc.property(randomTalk, fc.nat(40), fc.nat(200), (log, begins, at) => {
-  const talk = new Talk();
-  talk.play(log.slice(0, begins));
-  talk.begin();
-  talk.play(log.slice(begins, begins + at));
-  const other = talk.chat.with(copyOf(talk.chat.machine, RULES));
-  expect(other.machine.stateHash()).toBe(talk.chat.machine.stateHash());
-  const before = talk.steps.length;
-  talk.play(log.slice(begins + at));
-  for (const step of talk.steps.slice(before)) take(other, step);
-  expect(other.machine.stateHash()).toBe(talk.chat.machine.stateHash());
-  expect(other.machine.room()).toEqual(talk.chat.machine.room());
-  checkConversations(other.machine);
-});
+const restoredInBetween = (version: number) =>
+  fc.property(randomTalk, fc.nat(40), fc.nat(200), (log, begins, at) => {
+    const talk = new Talk();
+    talk.play(log.slice(0, begins));
+    talk.begin(version);
+    talk.play(log.slice(begins, begins + at));
+    const other = talk.chat.with(copyOf(talk.chat.machine, RULES));
+    expect(other.machine.stateHash()).toBe(talk.chat.machine.stateHash());
+    const before = talk.steps.length;
+    talk.play(log.slice(begins + at));
+    for (const step of talk.steps.slice(before)) take(other, step);
+    expect(other.machine.stateHash()).toBe(talk.chat.machine.stateHash());
+    expect(other.machine.room()).toEqual(talk.chat.machine.room());
+    checkConversations(other.machine);
+  });
 
 describe('conversations, over random logs', () => {
   it('come to what the reference model says, and show everybody what he may read by it', () => {
@@ -62,10 +63,10 @@ describe('conversations, over random logs', () => {
 
   it('are in a state that can be after each command, with the hash and the size of what is in it', () => {
     fc.assert(
-      fc.property(randomTalk, fc.nat(40), (log, at) => {
+      fc.property(randomTalk, fc.nat(40), fc.constantFrom(5, 6), (log, at, version) => {
         const talk = new Talk();
         talk.play(log.slice(0, at));
-        talk.begin();
+        talk.begin(version);
         const { machine } = talk.chat;
         for (const step of log.slice(at)) {
           talk.play([step]);
@@ -78,11 +79,14 @@ describe('conversations, over random logs', () => {
     );
   });
 
-  it('are restored by a snapshot, and go on like those that it was taken of', () => {
-    fc.assert(restoredInBetween, RUNS);
-  });
+  it.each([5, 6])(
+    'are restored by a snapshot under version %i, and go on like those that it was taken of',
+    (version) => {
+      fc.assert(restoredInBetween(version), RUNS);
+    },
+  );
 
   it('give a mailbox back without what the device has received that held it', () => {
-    fc.assert(restoredInBetween, { seed: 885503483, path: '79', endOnFailure: true });
+    fc.assert(restoredInBetween(5), { seed: 885503483, path: '79', endOnFailure: true });
   });
 });

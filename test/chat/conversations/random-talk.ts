@@ -9,7 +9,6 @@ import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE, type Rules } from '../../../src/chat/rules.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
-import { NEXT } from '../../support/next-rules.ts';
 import { Judged } from './judged.ts';
 
 /** Limits of conversations that random logs run into. */
@@ -189,6 +188,7 @@ export class Talk {
     if (version > 2) this.judge.model.beginPeople();
     if (version > 3) this.judge.model.beginMargins();
     if (version > 4) this.judge.model.beginOrder();
+    if (version > 5) this.judge.model.beginDepartures();
     const body = { kind: 'configure' as const, limits: TIGHT_TALK };
     this.judge.take({ kind: 'command', seat: { node: n1, number: 0 }, number: null, body });
   }
@@ -201,7 +201,7 @@ export class Talk {
 
   /** From the fourth version on to the sixth. */
   beginOrder(): void {
-    this.chat.machine.behaviourChanged(NEXT);
+    this.chat.machine.behaviourChanged(RULES.length);
     this.judge.model.beginOrder();
     this.judge.model.beginDepartures();
   }

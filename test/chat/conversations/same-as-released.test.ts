@@ -9,14 +9,14 @@ import { MessageMetadata } from '../../../src/chat/state/message-metadata.ts';
 import { seededRandom } from '../../../src/raft/core/random.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { copyOf } from '../snapshot/carry.ts';
-import { Typed } from './typed.ts';
+import { TypedUnderVersion5 } from './typed.ts';
 
 const PEOPLE = Array.from({ length: 12 }, (_, at) => `p${at}`);
 const EMOJI = ['👍', '🎉', '👀'];
 
 /** Plays a fixed log that keeps hitting the limits of rooms, talks and memory. Returns a digest of every reply, hash and size, and the replies. */
 function play(snapshotEvery: number): { readonly digest: string; readonly replies: string } {
-  const people = new Typed(...PEOPLE);
+  const people = new TypedUnderVersion5(...PEOPLE);
   const { chat } = people;
   people.node({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, roomsOfAccount: 2 } });
   people.node({

@@ -3,8 +3,8 @@ import type { Order } from '../../../src/chat/orders/index.ts';
 import { conversationReply } from '../../../src/chat/pipe/replies.ts';
 import { parseLine } from '../../../src/chat/pipe/requests.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import { NEXT } from '../../support/next-rules.ts';
 import { n1 } from '../harness.ts';
+import { NEWEST } from '../../../src/chat/newest-rules.ts';
 import { PeopleByName } from './people-by-name.ts';
 
 const replyOf = (result: ChatResult): string =>
@@ -14,13 +14,16 @@ export const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
 
 /** People who type lines. */
 export class Typed extends PeopleByName {
+  /** The version of the rules that a new one starts with. */
+  static readonly version: number = NEWEST;
+
   constructor(...names: readonly string[]) {
-    super(names);
+    super(names, { version: new.target.version });
   }
 
-  /** Switches to the unreleased version of the rules. */
+  /** Switches to the newest version of the rules. */
   upgraded(): this {
-    this.chat.machine.behaviourChanged(NEXT);
+    this.chat.machine.behaviourChanged(NEWEST);
     return this;
   }
 
@@ -63,4 +66,9 @@ export class Typed extends PeopleByName {
     const members = this.views.members(this.account(asked), room);
     return typeof members === 'string' ? members : members.find(({ role }) => role === 'owner')?.name;
   }
+}
+
+/** The same in a cluster that has not run `conclave upgrade` since 0.5. */
+export class TypedUnderVersion5 extends Typed {
+  static override readonly version = 5;
 }

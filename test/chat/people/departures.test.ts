@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
-import { Typed } from '../conversations/typed.ts';
+import { Typed, TypedUnderVersion5 } from '../conversations/typed.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
 const ROOMS = Array.from({ length: 250 }, (_, at) => `#r${at}`);
@@ -9,7 +9,7 @@ const LAST = '#r249';
 
 /** Ann owns 250 rooms. Ben joined each of them, and then cleo. */
 function crowded(): Typed {
-  const talk = new Typed('ann', 'ben', 'cleo', 'dora');
+  const talk = new TypedUnderVersion5('ann', 'ben', 'cleo', 'dora');
   talk.node({ kind: 'configure', limits: { ...talk.views.limits, rooms: 100_000 } });
   for (const room of ROOMS) talk.type('ann', `create|${room}`);
   for (const name of ['ben', 'cleo']) for (const room of ROOMS) talk.type(name, `join|${room}`);
@@ -115,7 +115,7 @@ describe('a deleted account', () => {
 
 describe("an operator's clear", () => {
   it('removes 500 unread messages a command under version 6', () => {
-    const talk = new Typed('ann', 'ben');
+    const talk = new TypedUnderVersion5('ann', 'ben');
     talk.chat.do(
       { ...talk.seat('ann'), number: 0 },
       { kind: 'limit-chat', memoryMB: null, storedMessages: 10_000, accounts: null, mailboxMessages: 10_000 },

@@ -93,7 +93,7 @@ const DISGUISED: Readonly<Record<string, Caller>> = {
 const options: HttpServerOptions = {
   address: { host: '127.0.0.1', port: 0 },
   source: { status: () => statusWith({ stateHash: 'abcd' }), ready: () => ({ ready: true, why: '' }) },
-  admin: adminSourceWith(),
+  admin: adminSourceWith({ sharedSettings: () => ({ stored: null, nodes: [] }) }),
   metrics: { scrape: async () => ({ type: 'text/plain', text: '' }), answered: () => undefined },
   events: { subscribe: () => () => undefined },
   hooks: {

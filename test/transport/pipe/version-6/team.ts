@@ -2,7 +2,8 @@ import type { Upload } from '../../../../src/file-store/upload.ts';
 import type { ChatLimits } from '../../../../src/chat/state/records.ts';
 import type { FileService } from '../../../../src/transport/pipe/files.ts';
 import { copyOf } from '../../../chat/snapshot/carry.ts';
-import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
+import { NEWEST } from '../../../../src/chat/newest-rules.ts';
+import { RULES } from '../../../../src/chat/rules.ts';
 import { PipeHarness, type Person } from '../pipe-harness.ts';
 
 /** ann, ben and cleo in #hall, on plain connections, under a version of the rules. */
@@ -16,7 +17,7 @@ export class Team {
   readonly #due: (() => void)[] = [];
   #devices = 0;
 
-  constructor(version = NEXT, limits: Partial<ChatLimits> = {}) {
+  constructor(version = NEWEST, limits: Partial<ChatLimits> = {}) {
     const files: FileService = {
       site: null,
       makeKey: () => 'key',
@@ -26,7 +27,7 @@ export class Team {
         this.#due.push(() => done(upload?.account === account ? upload : null));
       },
     };
-    this.chat = new PipeHarness({}, limits, NEXT_RULES.slice(0, version), undefined, [], { files });
+    this.chat = new PipeHarness({}, limits, RULES.slice(0, version), undefined, [], { files });
     [this.ann, this.ben, this.cleo] = [
       this.chat.person('ann'),
       this.chat.person('ben'),
@@ -100,6 +101,6 @@ export class Team {
 
   /** The machine of a node that has loaded a snapshot of the present state. */
   restored() {
-    return copyOf(this.machine, NEXT_RULES);
+    return copyOf(this.machine, RULES);
   }
 }
