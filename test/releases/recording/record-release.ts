@@ -1,4 +1,4 @@
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { compress, packFolder } from '../archive.ts';
@@ -14,6 +14,9 @@ const SEGMENT_BYTES = 65_536;
 
 const DATA = 'data/';
 
+/** The `THREADS` of `bin/program.js`, which a node loads from `dist`. Earlier releases have fewer. */
+const THREADS = ['file-store/file-look', 'node/search-thread'];
+
 /** Bundles the program in a checkout, lets it store what the story tells, and keeps both. Returns a sentence about it. */
 export async function recordRelease(checkout: string): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-release-'));
@@ -21,6 +24,11 @@ export async function recordRelease(checkout: string): Promise<string> {
     const program = join(folder, PROGRAM);
     mkdirSync(dirname(program));
     writeFileSync(program, await bundleProgram(checkout));
+    for (const entry of THREADS.filter((it) => existsSync(join(checkout, `src/${it}.ts`)))) {
+      const file = join(folder, `dist/${entry}.js`);
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, await bundleProgram(checkout, `import './src/${entry}.ts';`));
+    }
     copyFileSync(join(checkout, 'package.json'), join(folder, 'package.json'));
     const contents = await recordData(program, folder);
 
