@@ -1,7 +1,8 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Workplace, slackWith, type Contents } from '../archives/made-archives.ts';
+import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -18,12 +19,14 @@ afterAll(async () => {
 });
 
 /** What a command says. Fails if it does. */
-async function type(...args: readonly string[]): Promise<string> {
-  const command = new Command(args, cluster.folder);
+async function typeAt({ folder }: RealCluster, ...args: readonly string[]): Promise<string> {
+  const command = new Command(args, folder);
   const { code } = await command.ended;
   expect(code, `${command.stdout}${command.stderr}`).toBe(0);
   return command.stdout;
 }
+
+const type = (...args: readonly string[]): Promise<string> => typeAt(cluster, ...args);
 
 const day = (text: string): Contents => ({
   'general/2020-09-14.json': [{ user: 'U1', text, ts: '1600084800.1' }],
@@ -58,29 +61,39 @@ it.runIf(IS_DEEP)('a chat moves in, more of it later, out again, and is taken ba
   expect(await type('import', later, '--yes')).toMatch(/^Imported 4 messages\./);
 });
 
-it.runIf(IS_DEEP)(
-  'the printed commands take away the access that a newer export does not grant',
-  async () => {
-    const workspace = (channel: object, zoe: object = {}): Contents => ({
-      'users.json': ['uma', 'vic', 'zoe'].map((name) => ({
-        id: name,
-        team_id: 'T0002',
-        name,
-        ...(name === 'zoe' && zoe),
-      })),
-      'channels.json': [{ id: 'C7', name: 'layoffs', creator: 'uma', ...channel }],
-    });
-    await type('import', await place.zip('open.zip', workspace({ members: ['uma', 'vic'] })), '--yes');
-    const path = await place.zip(
-      'closed.zip',
-      workspace({ members: ['uma'], is_private: true }, { deleted: true }),
-    );
-    const report = await type('import', path);
-    expect(report).toContain('#layoffs is private in Slack and open here.');
-    const commands = [...report.matchAll(/ (people ban .*|import .*--restrict.*)/g)];
-    expect(commands).toHaveLength(2);
-    for (const [, command = ''] of commands) await type(...command.split(' '));
-    expect(await type('import', path)).not.toContain('fix access');
-    expect(await type('people', 'list')).not.toContain('import-');
-  },
-);
+/** Imports a workspace with an open channel. Returns a newer export, in which vic has lost access to it, and zoe has left. */
+async function newerExport(target: RealCluster, name: string): Promise<string> {
+  const workspace = (channel: object, zoe: object = {}): Contents => ({
+    'users.json': ['uma', 'vic', 'zoe'].map((user) => ({
+      id: user,
+      team_id: 'T0002',
+      name: user,
+      ...(user === 'zoe' && zoe),
+    })),
+    'channels.json': [{ id: 'C7', name: 'layoffs', creator: 'uma', ...channel }],
+  });
+  const open = await place.zip(`${name}-open.zip`, workspace({ members: ['uma', 'vic'] }));
+  await typeAt(target, 'import', open, '--yes');
+  return place.zip(`${name}-closed.zip`, workspace({ members: ['uma'], is_private: true }, { deleted: true }));
+}
+
+it.runIf(IS_DEEP)('an import takes away the access that a newer export does not grant', async () => {
+  const path = await newerExport(cluster, 'new');
+  expect(await type('import', path)).toMatch(/^ *revokes /m);
+  await type('import', path, '--yes');
+  expect(await type('import', path)).not.toMatch(/revokes|fix access/);
+  expect(await type('people', 'list')).toMatch(/zoe.*banned/);
+});
+
+it.runIf(IS_DEEP)('under version 5, the printed commands take that access away', async () => {
+  const old = await raiseUnderVersion5();
+  onTestFinished(() => old.remove());
+  const path = await newerExport(old, 'old');
+  const report = await typeAt(old, 'import', path);
+  expect(report).toContain('#layoffs is private in Slack and open here.');
+  const commands = [...report.matchAll(/ (people ban .*|import .*--restrict.*)/g)];
+  expect(commands).toHaveLength(2);
+  for (const [, command = ''] of commands) await typeAt(old, ...command.split(' '));
+  expect(await typeAt(old, 'import', path)).not.toContain('fix access');
+  expect(await typeAt(old, 'people', 'list')).not.toContain('import-');
+});

@@ -1,11 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sendOrder } from '../../src/cli/people.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { sharedIn } from '../../src/config/shared-settings.ts';
-import { unpackProgram } from '../releases/stored-release.ts';
+import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { BIN, Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -20,21 +19,10 @@ let raised: RealCluster;
 let ann: LineClient;
 let first: Settings;
 
-/** Starts a node for the tests of a block. A cluster of version 5 was founded by 0.5.1, and has not been upgraded. */
+/** Starts a node for the tests of a block. */
 function raiseUnder(version: number): void {
   beforeAll(async () => {
-    raised = await RealCluster.prepare({ nodes: 1 });
-    if (version === 5) {
-      raised.start('n1', unpackProgram('0.5.1', join(raised.folder, 'old')));
-      await raised.untilReady();
-      await until(
-        '0.5.1 uses its newest rules',
-        async () => (await raised.status('n1'))?.versions.behaviour === 5,
-      );
-      await raised.kill('n1', 'SIGTERM');
-    }
-    raised.start('n1');
-    await raised.untilReady();
+    raised = await (version === 5 ? raiseUnderVersion5() : RealCluster.raise({ nodes: 1 }));
     await until(
       `the rules have version ${version}`,
       async () => (await raised.status('n1'))?.versions.behaviour === version,

@@ -1,0 +1,19 @@
+import { join } from 'node:path';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+import { unpackProgram } from './stored-release.ts';
+
+/** One node of today's program, in a cluster that 0.5.1 has founded and that has not run `conclave upgrade`. */
+export async function raiseUnderVersion5(): Promise<RealCluster> {
+  const cluster = await RealCluster.prepare({ nodes: 1 });
+  cluster.start('n1', unpackProgram('0.5.1', join(cluster.folder, 'old')));
+  await cluster.untilReady();
+  await until(
+    '0.5.1 uses its newest rules',
+    async () => (await cluster.status('n1'))?.versions.behaviour === 5,
+  );
+  await cluster.kill('n1', 'SIGTERM');
+  cluster.start('n1');
+  await cluster.untilReady();
+  return cluster;
+}
