@@ -74,7 +74,10 @@ async function newerExport(target: RealCluster, name: string): Promise<string> {
   });
   const open = await place.zip(`${name}-open.zip`, workspace({ members: ['uma', 'vic'] }));
   await typeAt(target, 'import', open, '--yes');
-  return place.zip(`${name}-closed.zip`, workspace({ members: ['uma'], is_private: true }, { deleted: true }));
+  return place.zip(
+    `${name}-closed.zip`,
+    workspace({ members: ['uma'], is_private: true }, { deleted: true }),
+  );
 }
 
 it.runIf(IS_DEEP)('an import takes away the access that a newer export does not grant', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
-import { Typed, TypedUnderVersion5 } from '../conversations/typed.ts';
+import { TypedUnderVersion5, type Typed } from '../conversations/typed.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
 const ROOMS = Array.from({ length: 250 }, (_, at) => `#r${at}`);

@@ -97,7 +97,8 @@ export class OldCluster {
   async untilQuiet(): Promise<void> {
     let before = '';
     await until('all nodes are quiet', async () => {
-      await new Promise((resolve) => setTimeout(resolve, 500));
+      // Longer than the second between a leader's `trim` commands.
+      await new Promise((resolve) => setTimeout(resolve, 1_500));
       const reached = await Promise.all(this.nodes.map((node) => this.#look(node)));
       const now = reached.join();
       const isQuiet = now === before && new Set(reached).size === 1;

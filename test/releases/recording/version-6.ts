@@ -46,6 +46,8 @@ export class Version6 {
       throw new Error('The departure ended before the snapshots. Record again.');
     await this.#order('/limits', { roomsOfAccount: 500 });
     await this.#storeAll();
+    // Each message also deletes one of the abandoned rooms. An idle leader would take a second for each.
+    await must(this.#ida, ...Array.from({ length: ROOMS_TO_LEAVE }, (_, at) => `3|#album-1|${at}`));
   }
 
   /** Questions with their replies. None shows a file, whose URL names the node. */
