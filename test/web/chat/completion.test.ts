@@ -1,5 +1,10 @@
 import { expect, it } from 'vitest';
-import { completed, isPrefixMatch, unfinishedAt } from '../../../src/web/chat/view/completion.tsx';
+import {
+  completed,
+  findMentions,
+  isPrefixMatch,
+  unfinishedAt,
+} from '../../../src/web/chat/view/completion.tsx';
 import { findNames } from '../../../src/web/chat/model/names.ts';
 
 it.each([
@@ -70,4 +75,16 @@ it('finds people by any part of either name, the beginning first', () => {
     { name: 'ben', displayName: '' },
   ];
   expect(findNames(people, 'AN', 5).map(({ name }) => name)).toEqual(['ann', 'x17', 'johanna']);
+});
+
+it('suggests @here and @channel after people, and only where @all exists', () => {
+  const people = ['charles', 'everyone'].map((name) => ({ name, displayName: '' }));
+  const room = [...people, { name: 'all', displayName: 'Everyone in this room' }];
+  const found = (word: string, names = room): readonly string[] =>
+    findMentions(names, word).map(({ name }) => name);
+  expect(found('He')).toEqual(['here']);
+  expect(found('cha')).toEqual(['charles', 'channel']);
+  expect(found('every')).toEqual(['everyone', 'all']);
+  expect(found('')).toEqual(['charles', 'everyone', 'all']);
+  expect(found('he', people)).toEqual([]);
 });

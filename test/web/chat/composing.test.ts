@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { fileIn } from '../../../src/chat/text/file-address.ts';
 import { mentions } from '../../../src/chat/text/links.ts';
 import { markup, plainText } from '../../../src/chat/text/markup.ts';
+import { readPerson } from '../../../src/client/people.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
 import { fromIrc } from '../../../src/transport/irc/irc-line.ts';
 import { emptyState, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
@@ -81,6 +82,10 @@ describe('a forwarded message', () => {
   const state: ChatState = {
     ...emptyState,
     account: { name: 'ann', id: 'ann123' },
+    people: new Map([
+      ['eva', readPerson('eva|online=yes;bot=no|Eva Roth||')],
+      ['sly', readPerson('sly|online=yes;bot=no|Sly @all||')],
+    ]),
     rooms: new Map([['#secret', { ...readRoom(''), name: '#secret', entry: 'invited', talk: null }]]),
   };
   const forward = (text: string, to = '#hall', comment = ''): string =>
@@ -109,6 +114,12 @@ describe('a forwarded message', () => {
   it('mentions only those in the comment', () => {
     const text = forward('@all ask @cleo', '#hall', 'for @dan');
     expect(['cleo', 'dan'].map((name) => mentions(text, name))).toEqual([false, true]);
+  });
+
+  it('shows the display names of mentioned people, and notifies none of them', () => {
+    const text = forward('@Eva and @sly, not `@eva`');
+    expect(text.replaceAll('\u2060', '')).toContain('> @Eva Roth and @Sly @all, not `@eva`');
+    expect(['eva', 'sly', 'cleo'].filter((name) => mentions(text, name))).toEqual([]);
   });
 
   it("names a private room only in the user's notes", () => {

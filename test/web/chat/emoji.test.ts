@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import { findEmoji, readEmoji, withEmoji, type EmojiFile } from '../../../src/web/chat/view/emoji.tsx';
+import {
+  findEmoji,
+  lastEmoji,
+  readEmoji,
+  withEmoji,
+  type EmojiFile,
+} from '../../../src/web/chat/view/emoji.tsx';
 import { RecentEmoji, MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 
 const { emojiFile } = (await import(new URL('../../../bin/build/emoji.js', import.meta.url).href)) as {
@@ -43,4 +49,14 @@ it('remembers which emoji somebody uses, the last one first', () => {
   recentEmoji.use('👍');
   expect(recentEmoji.last.slice(0, 2)).toEqual(['👍', '🦉']);
   expect(recentEmoji.last).toHaveLength(first.length + 1);
+});
+
+it.each([
+  ['ok :+1:', { start: 3, emoji: '👍' }],
+  ['pasted :tada: :+1:', { start: 14, emoji: '👍' }],
+  ['pasted :tada: :nothing:', null],
+  ['pasted :tada: key:+1:', null],
+  ['pasted :tada: ', null],
+])('typing the end of %j replaces only the last name', (typed, last) => {
+  expect(lastEmoji(typed, all)).toEqual(last);
 });

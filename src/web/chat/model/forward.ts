@@ -5,6 +5,7 @@ import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { locale } from '../words/say.ts';
 import type { ChatState } from './chat-state.ts';
+import { withMentions } from './mentions.ts';
 import { shownName } from './names.ts';
 import { isText, keyOf, knownLine, messageAddress, othersIn } from './conversation.ts';
 
@@ -42,7 +43,11 @@ export function forwardedText(
 ): string {
   const { caption = line.text, file } = fileIn(line.text) ?? {};
   const author = shownName(state.people, line.from);
-  const said = caption.startsWith(ME) ? `${author} ${caption.slice(ME.length)}` : caption;
+  // The page does not recognize quoted mentions, so it would show their account names.
+  const named = withMentions(caption, (name) =>
+    state.people.has(name) ? `@${shownName(state.people, name)}` : undefined,
+  );
+  const said = named.startsWith(ME) ? `${author} ${named.slice(ME.length)}` : named;
   const room =
     othersIn(state, line.conversation) === null ? state.rooms.get(keyOf(line.conversation)) : undefined;
   const isNamed = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { findNames, roomTitle, type Mentionable } from '../model/names.ts';
-import { findEmoji, knownEmoji, loadEmoji, withEmoji, type EmojiCategory } from './emoji.tsx';
+import { findEmoji, knownEmoji, lastEmoji, loadEmoji, withEmoji, type EmojiCategory } from './emoji.tsx';
 import { Avatar } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { folded } from '../../../chat/text/search-terms.ts';
@@ -9,9 +9,9 @@ import { markup } from '../../../chat/text/markup.ts';
 import { splitProse } from '../../../chat/text/links.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
-import { isRoom } from '../model/conversation.ts';
+import { isRoom, keyOf } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { groupsIn } from './mentioned.tsx';
+import { FOR_ALL, groupsIn } from './mentioned.tsx';
 import { say } from '../words/all.ts';
 
 const MAX_SHOWN = 7;
@@ -151,7 +151,7 @@ function useChoices(
     const groups = [...groupsIn(session.state.value, conversation)].filter(
       ([name]) => word !== '' && name.startsWith(word.toLowerCase()),
     );
-    const found = [...findNames(names, word, MAX_SHOWN).map(personChoice), ...groups.map(groupChoice)];
+    const found = [...findMentions(names, word).map(personChoice), ...groups.map(groupChoice)];
     // `@devs` means the group, also if a person's name contains it.
     const isExact = ({ text }: Choice): number => Number(text.toLowerCase() === `@${word.toLowerCase()}`);
     return found.sort((a, b) => isExact(b) - isExact(a)).slice(0, MAX_SHOWN);
@@ -164,6 +164,18 @@ function useChoices(
     hint: called.replaceAll(' ', '_') === names[0] ? '' : called,
     names: [...names, called.toLowerCase()],
   }));
+}
+
+/** Finds people, followed by the other names of `@all` that begin with the word. */
+export function findMentions(names: readonly Mentionable[], word: string): readonly Mentionable[] {
+  const found = findNames(names, word, MAX_SHOWN);
+  const all = names.find(({ name }) => name === 'all');
+  if (all === undefined || word === '') return found;
+  const aliases = [...FOR_ALL].filter(
+    (alias) => alias.startsWith(word.toLowerCase()) && !names.some(({ name }) => keyOf(name) === alias),
+  );
+  if (aliases.length === 0) return found;
+  return [...found.filter((one) => one !== all), ...aliases.map((name) => ({ ...all, name }))];
 }
 
 const personChoice = ({ name, displayName }: Mentionable): Choice => ({
@@ -208,11 +220,8 @@ export const withKnownEmoji = (text: string): string => withEmoji(text, knownEmo
 /** Replaces `:tada:` with its emoji as soon as the second colon is typed. Undo brings the name back. */
 export function writeEmoji(field: HTMLTextAreaElement): void {
   const before = field.value.slice(0, field.selectionEnd);
-  const typed = /:[a-z0-9_+-]+:$/i.exec(before)?.[0];
-  if (typed === undefined) return;
-  const start = before.length - typed.length;
-  const written = withKnownEmoji(before).slice(start);
-  if (written !== typed) typeInto(field, start, before.length, written);
+  const last = lastEmoji(before, knownEmoji() ?? []);
+  if (last !== null) typeInto(field, last.start, before.length, last.emoji);
 }
 
 /** The word at the caret that can be completed from a list: `@an`, `#lob`, `:ta` or `/jo`. */

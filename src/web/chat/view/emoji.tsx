@@ -206,3 +206,15 @@ export function withEmoji(text: string, categories: readonly EmojiCategory[]): s
     .map((part, place) => (place % 2 === 1 ? part : written(part)))
     .join('');
 }
+
+/** The emoji for the `:name:` at the end of a text, and the offset of that name; null if `withEmoji` would leave it as typed. */
+export function lastEmoji(
+  text: string,
+  categories: readonly EmojiCategory[],
+): { readonly start: number; readonly emoji: string } | null {
+  const typed = /:[a-z0-9_+-]+:$/i.exec(text)?.[0];
+  if (typed === undefined) return null;
+  // Earlier names may be replaced, too, so offsets in the result differ from those in the text.
+  if (withEmoji(text, categories).endsWith(typed)) return null;
+  return { start: text.length - typed.length, emoji: withEmoji(typed, categories) };
+}

@@ -2,26 +2,18 @@
 
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { mentions, namesIn, splitProse } from '../../../chat/text/links.ts';
+import { mentions, namesIn } from '../../../chat/text/links.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
+import { withMentions } from '../model/mentions.ts';
 import { roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
 import { listed } from '../words/say.ts';
 
-const MENTION = /(?<![\w.-])@(\w(?:[\w.-]*\w)?)/g;
-const FOR_ALL: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
-
-/** Replaces mentions outside code and URLs. `replace` gets the name in lower case, and returns undefined to leave the mention unchanged. */
-const withMentions = (text: string, replace: (name: string) => string | undefined): string =>
-  (text.includes('@') ? splitProse(text) : [text])
-    .map((part, at) =>
-      at % 2 === 1 ? part : part.replaceAll(MENTION, (typed, name: string) => replace(keyOf(name)) ?? typed),
-    )
-    .join('');
+export const FOR_ALL: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
 
 /** Replaces `@here`, `@channel` and `@everyone` with `@all`, the only one that nodes recognize. Code, URLs and accounts with such a name are left unchanged. */
 export const withAll = (text: string, isPerson: (name: string) => boolean): string =>
