@@ -395,12 +395,12 @@ function StarChoice({ talk: conversation, session }: NotifyChoiceProps): JSX.Ele
     setChosen(null);
   };
   return (
-    <label>
+    <label class="check">
       <input
         type="checkbox"
         checked={chosen ?? conversation.isStarred}
         onChange={({ currentTarget }) => void choose(currentTarget.checked)}
-      />{' '}
+      />
       {say('keepAtTop')}
       <span class="problem" role="alert">
         {problem}
