@@ -185,8 +185,8 @@ function Row({ run, before, isFirstUnread, isFirstReply, arrived, known }: RowPr
           <div class={first.about > 0 ? 'body reply' : 'body'}>
             {place === 'first' && <Head line={first} isShown />}
             {first.about > 0 && !repeatsQuote && <Quote line={known.quoted.get(first.about)} />}
-            <ol>{messages}</ol>
             {caption !== '' && <Text text={caption} from={first.from} />}
+            <ol>{messages}</ol>
           </div>
         </li>
       ) : arrived === undefined ? (
@@ -257,7 +257,6 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
       <div class={isReply ? 'body reply' : 'body'}>
         <Head line={line} isShown={place === 'first'} />
         {isReply && !repeatsQuote && <Quote line={quoted} />}
-        {parts.length > 1 && <FileTiles lines={parts} />}
         {line.kind === 'deleted' ? (
           <p class="text deleted">
             {line.text === '' ? say('deletedMessage') : say('deletedBy', { name: shown(line.text) })}
@@ -265,6 +264,7 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
         ) : (
           text !== '' && <Text text={text} from={line.from} />
         )}
+        {parts.length > 1 && <FileTiles lines={parts} />}
         {/* Each file is a line of its own, which other clients can react and reply to. */}
         {parts.map((part) => (
           <Fragment key={part.id}>

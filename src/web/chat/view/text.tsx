@@ -84,8 +84,8 @@ function Marked({ text: whole, from }: TextProps): JSX.Element {
   if (brought !== null)
     return (
       <>
-        <FileView file={{ ...brought.file, caption: text }} />
         {text !== '' && <Marked text={text} from={from} />}
+        <FileView file={{ ...brought.file, caption: text }} />
       </>
     );
   return (
