@@ -2,10 +2,10 @@
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { displayNameFault, nameFault } from '../../../chat/text/visible-text.ts';
+import { nameFault } from '../../../chat/text/visible-text.ts';
 import { fieldReader, type Room } from '../../../client/rooms.ts';
 import { withDone, type ChatState } from '../model/chat-state.ts';
-import { conversationAddress, refusalSentence } from '../model/conversation.ts';
+import { conversationAddress } from '../model/conversation.ts';
 import { roomName, typedName } from '../model/room-name.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
@@ -26,12 +26,11 @@ function nameHint(typed: string): string {
   return [room, room.slice(1)].includes(typed.trim()) ? '' : say('roomWillBe', { room });
 }
 
-/** Why a text cannot be a display name; empty if it can. */
+/** Names a reserved character in a display name; empty if it has none. The node checks the length and invisible characters. */
 function displayNameProblem(typed: string): string {
   const name = typedName(typed);
   if (name.includes('~')) return say('noTilde');
-  const fault = displayNameFault(name);
-  return fault === null ? '' : refusalSentence(fault);
+  return name.includes('|') ? (answer('profile-bar') ?? '') : '';
 }
 
 /** Validates a display name, and returns a refusal or null. The page must check it, because a `|` would end the field in the command. */
