@@ -291,6 +291,7 @@ export const rest = {
   yourPicture: 'your picture',
   usePicture: 'Use this picture',
   cropPicture: 'Drag the picture, or move it with the arrow keys.',
+  cropByTouch: 'Drag the picture, and pinch to zoom.',
   zoom: 'Zoom',
   noPicture: 'This browser can’t read the file as a picture. Choose a JPEG or PNG.',
   yourAccountIs: 'Your account name is {name}. Others type @{name} to mention you.',
@@ -366,5 +367,6 @@ export const rest = {
   uploadBusy: 'The servers can’t store the file right now.',
   uploadNoSpace: 'The servers have no space for the file.',
   uploadTooLarge: 'The file is too large.',
+  uploaded: 'uploaded',
   waitingForTurn: 'waiting…',
 } as const;

@@ -288,6 +288,7 @@ export const es: Pick<Language, 'rest'> = {
     yourPicture: 'tu foto',
     usePicture: 'Usar esta foto',
     cropPicture: 'Arrastra la foto, o muévela con las flechas.',
+    cropByTouch: 'Arrastra la foto, y pellizca para ampliarla.',
     zoom: 'Zoom',
     noPicture: 'Este navegador no puede leer el archivo como imagen. Elige un JPEG o un PNG.',
     yourAccountIs: 'Tu cuenta se llama {name}. Los demás escriben @{name} para mencionarte.',
@@ -363,6 +364,7 @@ export const es: Pick<Language, 'rest'> = {
     uploadBusy: 'Los servidores no pueden guardar el archivo ahora mismo.',
     uploadNoSpace: 'Los servidores no tienen espacio para el archivo.',
     uploadTooLarge: 'El archivo es demasiado grande.',
+    uploaded: 'subido',
     waitingForTurn: 'en espera…',
   },
 };

@@ -288,6 +288,7 @@ export const fr: Pick<Language, 'rest'> = {
     yourPicture: 'votre photo',
     usePicture: 'Utiliser cette photo',
     cropPicture: 'Faites glisser la photo, ou déplacez-la avec les flèches.',
+    cropByTouch: 'Faites glisser la photo, et pincez pour zoomer.',
     zoom: 'Zoom',
     noPicture: 'Ce navigateur ne peut pas lire ce fichier comme une image. Choisissez un JPEG ou un PNG.',
     yourAccountIs: 'Votre compte s’appelle {name}. Les autres écrivent @{name} pour vous mentionner.',
@@ -363,6 +364,7 @@ export const fr: Pick<Language, 'rest'> = {
     uploadBusy: 'Les serveurs ne peuvent pas enregistrer le fichier pour le moment.',
     uploadNoSpace: 'Les serveurs n’ont pas de place pour le fichier.',
     uploadTooLarge: 'Le fichier est trop volumineux.',
+    uploaded: 'téléversé',
     waitingForTurn: 'en attente…',
   },
 };
