@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { readPerson } from '../../../src/client/people.ts';
 import { timeOfEnd } from '../../../src/web/chat/account/schedules.tsx';
 import { emptyState } from '../../../src/web/chat/model/chat-state.ts';
-import { largestCrop, moved, sideOf } from '../../../src/web/chat/model/crop.ts';
+import { dragged, largestCrop, moved, sideOf } from '../../../src/web/chat/model/crop.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../../../src/web/chat/model/schedules.ts';
 
 it.each([
@@ -32,4 +32,16 @@ it('the square of a picture stays within it when it is moved or zoomed out', () 
   const corner = moved({ ...largestCrop(size), zoom: 4 }, size, -9, -9);
   expect([corner.x, corner.y, sideOf(corner, size)]).toEqual([25, 25, 50]);
   expect(moved({ ...corner, zoom: 1 }, size)).toEqual({ x: 100, y: 100, zoom: 1 });
+});
+
+it('one finger moves a picture, and two fingers zoom it within the limits', () => {
+  const size = { width: 400, height: 200 };
+  const drag = (from: number, to: number, other?: { x: number; y: number }) =>
+    dragged(largestCrop(size), size, { x: from, y: 0 }, { x: to, y: 0 }, other);
+  const thumb = { x: 0, y: 0 };
+  expect(drag(0.25, 0.5)).toEqual({ x: 150, y: 100, zoom: 1 });
+  expect(drag(0.25, 0.5, thumb)).toEqual({ x: 187.5, y: 100, zoom: 2 });
+  expect(drag(0.01, 1, thumb).zoom).toBe(4);
+  expect(drag(0.5, 0, thumb).zoom).toBe(1);
+  expect(drag(0, 0, thumb)).toEqual(largestCrop(size));
 });

@@ -1,19 +1,18 @@
-import type { JSX } from 'preact';
+import type { JSX, TargetedPointerEvent } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import { uploadFile } from '../files/attachments.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
-import { largestCrop, moved, sideOf } from '../model/crop.ts';
+import { dragged, largestCrop, MAX_ZOOM, moved, sideOf, type Point } from '../model/crop.ts';
 import { shownName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { Avatar } from '../view/elements.tsx';
+import { Avatar, hasKeyboard } from '../view/elements.tsx';
 import { say } from '../words/all.ts';
 
 /** The side of the uploaded square. At this size, even a JPEG of noise stays below the cluster's limit of 256 KiB. */
 const SIDE_PX = 320;
 const QUALITY = 0.88;
-const MAX_ZOOM = 4;
 /** How far an arrow key moves the picture, as a fraction of the visible part. */
 const STEP = 0.05;
 const ARROWS: Readonly<Record<string, readonly [right: number, down: number]>> = {
@@ -114,6 +113,11 @@ const jpegOf = (canvas: HTMLCanvasElement): Promise<Blob> =>
     canvas.toBlob(done, 'image/jpeg', QUALITY);
   });
 
+const pointOf = ({ clientX, clientY, currentTarget }: TargetedPointerEvent<HTMLElement>): Point => ({
+  x: clientX / currentTarget.clientWidth,
+  y: clientY / currentTarget.clientWidth,
+});
+
 interface CropperProps {
   readonly picture: ImageBitmap;
   readonly isBusy: boolean;
@@ -125,8 +129,9 @@ interface CropperProps {
 function Cropper({ picture, isBusy, onUse, onCancel }: CropperProps): JSX.Element {
   const [crop, setCrop] = useState(() => largestCrop(picture));
   const canvas = useRef<HTMLCanvasElement>(null);
-  /** The last position of the pointer that drags. */
-  const pointer = useRef({ x: 0, y: 0 });
+  /** The last positions of the pointers that are down, by their IDs. */
+  const pointers = useRef(new Map<number, Point>()).current;
+  const hint = say(hasKeyboard() ? 'cropPicture' : 'cropByTouch');
   useLayoutEffect(() => canvas.current?.focus(), []);
   useLayoutEffect(() => {
     const context = canvas.current?.getContext('2d');
@@ -138,7 +143,6 @@ function Cropper({ picture, isBusy, onUse, onCancel }: CropperProps): JSX.Elemen
     context.imageSmoothingQuality = 'high';
     context.drawImage(picture, crop.x - side / 2, crop.y - side / 2, side, side, 0, 0, SIDE_PX, SIDE_PX);
   }, [crop, picture]);
-  const move = (right: number, down: number): void => setCrop((now) => moved(now, picture, right, down));
   return (
     <div class="stack cropper">
       <canvas
@@ -147,26 +151,29 @@ function Cropper({ picture, isBusy, onUse, onCancel }: CropperProps): JSX.Elemen
         height={SIDE_PX}
         tabIndex={0}
         role="img"
-        aria-label={say('cropPicture')}
-        onPointerDown={({ currentTarget, pointerId, clientX: x, clientY: y }) => {
-          currentTarget.setPointerCapture(pointerId);
-          pointer.current = { x, y };
+        aria-label={hint}
+        onPointerDown={(event) => {
+          event.currentTarget.setPointerCapture(event.pointerId);
+          pointers.set(event.pointerId, pointOf(event));
         }}
-        onPointerMove={({ currentTarget, pointerId, isPrimary, clientX: x, clientY: y }) => {
-          if (!isPrimary || !currentTarget.hasPointerCapture(pointerId)) return;
-          const { clientWidth } = currentTarget;
-          move((pointer.current.x - x) / clientWidth, (pointer.current.y - y) / clientWidth);
-          pointer.current = { x, y };
+        onPointerMove={(event) => {
+          const [from, to] = [pointers.get(event.pointerId), pointOf(event)];
+          if (from === undefined) return;
+          const other = [...pointers.values()].find((point) => point !== from);
+          pointers.set(event.pointerId, to);
+          setCrop((now) => dragged(now, picture, from, to, other));
         }}
+        onPointerUp={({ pointerId }) => pointers.delete(pointerId)}
+        onPointerCancel={({ pointerId }) => pointers.delete(pointerId)}
         onKeyDown={(event) => {
           const step = ARROWS[event.key];
           if (step === undefined) return;
           event.preventDefault();
-          move(...step);
+          setCrop((now) => moved(now, picture, ...step));
         }}
       />
       <p class="soft" aria-hidden="true">
-        {say('cropPicture')}
+        {hint}
       </p>
       <label>
         {say('zoom')}

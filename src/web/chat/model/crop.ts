@@ -10,6 +10,13 @@ export interface Crop {
   readonly zoom: number;
 }
 
+export interface Point {
+  readonly x: number;
+  readonly y: number;
+}
+
+export const MAX_ZOOM = 4;
+
 export const largestCrop = ({ width, height }: Size): Crop => ({ x: width / 2, y: height / 2, zoom: 1 });
 
 export const sideOf = ({ zoom }: Crop, { width, height }: Size): number => Math.min(width, height) / zoom;
@@ -24,4 +31,16 @@ export function moved(crop: Crop, size: Size, right = 0, down = 0): Crop {
     x: within(crop.x + right * side, size.width),
     y: within(crop.y + down * side, size.height),
   };
+}
+
+const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y);
+
+/** Follows a pointer, whose positions are fractions of the square's side. If another finger is down, the two also zoom. */
+export function dragged(crop: Crop, size: Size, from: Point, to: Point, other?: Point): Crop {
+  if (other === undefined) return moved(crop, size, from.x - to.x, from.y - to.y);
+  const before = distance(from, other);
+  const zoom = before === 0 ? crop.zoom : (crop.zoom * distance(to, other)) / before;
+  const zoomed = { ...crop, zoom: Math.max(1, Math.min(zoom, MAX_ZOOM)) };
+  // The point between the fingers moves half as far as one of them.
+  return moved(zoomed, size, (from.x - to.x) / 2, (from.y - to.y) / 2);
 }
