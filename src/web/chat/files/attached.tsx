@@ -14,11 +14,17 @@ interface AttachedProps {
 
 /** The list above the composer of files that are about to be sent. */
 export function Attached({ talk: conversation, files, attachments }: AttachedProps): JSX.Element | null {
+  const shown = useRef<HTMLLIElement>(null);
+  const current = currentFile(files);
+  // On a phone, the list has room for fewer than three files.
+  useEffect(() => {
+    shown.current?.scrollIntoView({ block: 'nearest' });
+  }, [current?.key, current?.state.kind]);
   if (files.length === 0 || attachments === null) return null;
   return (
     <ul class="attached" aria-label={say('filesToSend')}>
       {files.map((file) => (
-        <li key={file.key} class={file.state.kind}>
+        <li key={file.key} ref={file === current ? shown : null} class={file.state.kind}>
           {file.preview === null ? (
             <span class="ending">{/\.(\w{1,5})$/.exec(file.name)?.[1] ?? say('file')}</span>
           ) : (
@@ -55,6 +61,14 @@ export function Attached({ talk: conversation, files, attachments }: AttachedPro
 }
 
 /** Whether the user has pressed Send, and the file can still be cancelled. */
+/** The file to scroll into view: one that has failed, or else the next to be uploaded, or else the newest. */
+export const currentFile = <File extends Pick<Attachment, 'state'>>(
+  files: readonly File[],
+): File | undefined =>
+  files.find(({ state }) => state.kind === 'failed') ??
+  files.find(({ state }) => state.kind === 'on-its-way' || state.kind === 'waiting') ??
+  files.at(-1);
+
 const isSent = ({ state }: Attachment): boolean => ['waiting', 'on-its-way', 'uploaded'].includes(state.kind);
 
 interface AttachmentStateProps {
@@ -77,8 +91,9 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
         </progress>
       );
     case 'waiting':
-    case 'uploaded':
       return <small>{say('waitingForTurn')}</small>;
+    case 'uploaded':
+      return <small>{say('uploaded')}</small>;
     case 'being-saved':
       return <small>{say('beingSaved')}</small>;
     case 'failed':
