@@ -94,7 +94,7 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
           <p class="soft">{say(isThreads ? 'threadsAbout' : 'activityAbout')}</p>
         </div>
         {newActivity(state).length > 0 && (
-          <button class="as-link" type="button" onClick={() => session.activity.finish()}>
+          <button class="as-link read-all" type="button" onClick={() => session.activity.finish()}>
             {say('activityReadAll')}
           </button>
         )}
@@ -181,6 +181,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
       text: spokenText(line.text, shown),
     });
   const writers = [...new Set(lines.map((line) => line.from).toReversed())].filter((name) => !isMe(name));
+  const hasOneAuthor = lines.every((line) => line.from === from);
   const others = writers.length - MAX_NAMED;
   const names = writers.slice(0, MAX_NAMED).map(shown);
   const name = (
@@ -215,7 +216,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
         )}
         {lines.slice(-MAX_REPLIES).map((line) => (
           <span key={line.id} class="preview" dir="auto">
-            {lines.length === 1 ? spokenText(line.text, shown) : said(line)}
+            {hasOneAuthor ? spokenText(line.text, shown) : said(line)}
           </span>
         ))}
       </span>
