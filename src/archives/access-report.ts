@@ -32,14 +32,14 @@ export function accessReport(
       ...sharedMail(plan, commands),
     ]),
     ...section('revokes', lostRightsReport(differences?.lost ?? NOTHING_LOST, archive.format)),
-    ...section('fix access', differences === null ? [] : toFix(archive, differences, commands)),
+    ...section('fix access', differences === null ? [] : accessFixes(archive, differences, commands)),
     ...section('appends', appended(differences?.gaps ?? [])),
     ...section('cannot add', cannotAdd(differences?.gaps ?? [], commands)),
   ];
 }
 
 /** Indents a command that the operator should run. */
-const typed = (command: string): string => `  ${command}`;
+const indented = (command: string): string => `  ${command}`;
 
 function withoutAccount({ people }: Archive, plan: Plan): readonly string[] {
   const planned = new Set(plan.people.map(({ what }) => what.id));
@@ -102,7 +102,7 @@ function sharedMail({ people }: Plan, { cluster }: Commands): readonly string[] 
   ];
 }
 
-const STALE: Readonly<Record<StaleAccount['standing'], string>> = {
+const STALE_ACCOUNT_TEXT: Readonly<Record<StaleAccount['standing'], string>> = {
   left: 'is deactivated in the export, but can log in here',
   guest: 'is a guest in the export, but can join every open room here',
   external: 'is from outside the workspace, but can join every open room here',
@@ -112,7 +112,7 @@ const STALE: Readonly<Record<StaleAccount['standing'], string>> = {
 };
 
 /** Lists where the cluster grants more access than the export, with the commands that fix it. */
-function toFix({ format }: Archive, { review, joined }: Differences, commands: Commands): readonly string[] {
+function accessFixes({ format }: Archive, { review, joined }: Differences, commands: Commands): readonly string[] {
   const { vanished, accounts, owners, isIncomplete } = review;
   // Rooms whose only difference is members who were invited or joined in the cluster. That may be intended, so they get a separate command.
   const widened = review.exposures.filter(
@@ -125,19 +125,19 @@ function toFix({ format }: Archive, { review, joined }: Differences, commands: C
   );
   const exposures = review.exposures.filter((it) => !widened.includes(it));
   const restrict = (rooms: readonly Exposure[]): string =>
-    typed(commands.again(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
+    indented(commands.again(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
   return [
     ...(isIncomplete
       ? ['Access was not checked. Upgrade all nodes to this version, then run this command again.']
       : []),
     ...accounts.flatMap(({ name, standing }) => [
-      `${name} ${STALE[standing]}:`,
-      typed(commands.cluster('people ban', name)),
+      `${name} ${STALE_ACCOUNT_TEXT[standing]}:`,
+      indented(commands.cluster('people ban', name)),
     ]),
     ...(accounts.some(({ standing }) => standing === 'guest' || standing === 'external')
       ? ['To keep such an account instead, add --guests NAME.']
       : []),
-    ...exposures.flatMap((it) => describe(it, format, joined.get(it.room.origin) ?? [])),
+    ...exposures.flatMap((it) => describeExposure(it, format, joined.get(it.room.origin) ?? [])),
     ...(exposures.length === 0
       ? []
       : ['To apply the access of the export to these rooms:', restrict(exposures)]),
@@ -161,7 +161,7 @@ function toFix({ format }: Archive, { review, joined }: Differences, commands: C
   ];
 }
 
-function describe(
+function describeExposure(
   { room, isOpen, isWritable, outsiders, hasUnknownMembers }: Exposure,
   format: string,
   joined: readonly string[],
@@ -219,8 +219,8 @@ function cannotAdd(gaps: readonly Gap[], { again }: Commands): readonly string[]
       'older',
       'Messages can only be added at the end of a room.',
       'If this export has the entire history and fits the limits, remove the earlier import and start again:',
-      typed(again('--undo --yes')),
-      typed(again('--yes')),
+      indented(again('--undo --yes')),
+      indented(again('--yes')),
     ),
     ...group(
       older.filter(({ isRemovable }) => !isRemovable),
@@ -236,7 +236,7 @@ function cannotAdd(gaps: readonly Gap[], { again }: Commands): readonly string[]
       gaps.filter(({ reason }) => reason === 'exposed'),
       'newer',
       'People without access in the export could read them. Fix access first, then import again:',
-      typed(again('--yes')),
+      indented(again('--yes')),
     ),
   ];
 }
