@@ -37,7 +37,7 @@ export interface AccessReview {
 }
 
 /** Whether people without access in the export can read the room. Nothing more is imported into it until that is fixed. */
-export const leaks = ({ isOpen, outsiders }: Exposure): boolean => isOpen || outsiders.length > 0;
+export const isLeaking = ({ isOpen, outsiders }: Exposure): boolean => isOpen || outsiders.length > 0;
 
 /** Some exports list no members of a private channel. An empty list then means that the members are unknown. */
 const listsMembers = ({ kind, members }: ArchiveRoom): boolean => kind === 'open' || members.length > 0;
@@ -48,70 +48,70 @@ export function reviewAccess(
   plan: Plan,
   facts: Pick<ImportFacts, 'people' | 'rooms'>,
 ): AccessReview {
-  const isOurs = ({ origin }: KnownPerson | KnownRoom): boolean => origin.startsWith(`${archive.origin} `);
+  const isFromThisExport = ({ origin }: KnownPerson | KnownRoom): boolean => origin.startsWith(`${archive.origin} `);
   const accounts = new Map(facts.people.map((person) => [person.account, person]));
-  const exported = new Map(archive.people.map((person) => [originOf(archive, person), person]));
+  const peopleByOrigin = new Map(archive.people.map((person) => [originOf(archive, person), person]));
   const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.what), room]));
   const rooms = facts.rooms.flatMap((room) =>
-    isOurs(room) && room.access !== undefined && !room.isComing
+    isFromThisExport(room) && room.access !== undefined && !room.isComing
       ? [{ room, access: room.access, there: planned.get(room.origin) }]
       : [],
   );
 
   /** Returns the room's members and invited users who have no access in the export. */
   function outsidersOf(
-    { members, invited, invitedBy = [], entry: here }: RoomAccess,
+    { members, invited, invitedBy = [], entry: clusterEntry }: RoomAccess,
     { what, entry }: PlannedRoom,
   ): readonly KnownPerson[] {
-    if (entry === 'open' || !listsMembers(what) || exported.size === 0) return [];
+    if (entry === 'open' || !listsMembers(what) || peopleByOrigin.size === 0) return [];
     const listed = new Set(what.members);
     const mayRead = (person: ArchivePerson | undefined): boolean =>
       person !== undefined &&
       person.standing !== 'left' &&
       (listed.has(person.id) || (what.kind === 'open' && what.team?.members?.has(person.id) === true));
     const hasAccess = (account: number): boolean =>
-      mayRead(exported.get(accounts.get(account)?.origin ?? ''));
+      mayRead(peopleByOrigin.get(accounts.get(account)?.origin ?? ''));
     // Accounts that were invited in the cluster are exempt. In an open room, an invitation counts only if the inviter has access in the export.
-    const guests = new Set(invitedBy.filter(([, by]) => here !== 'open' || hasAccess(by)).map(([it]) => it));
+    const invitedHere = new Set(invitedBy.filter(([, by]) => clusterEntry !== 'open' || hasAccess(by)).map(([it]) => it));
     return [...members, ...invited]
-      .filter((account) => !guests.has(account))
+      .filter((account) => !invitedHere.has(account))
       .flatMap((account) => accounts.get(account) ?? [])
-      .filter(({ origin, isBanned }) => isBanned !== true && !mayRead(exported.get(origin)));
+      .filter(({ origin, isBanned }) => isBanned !== true && !mayRead(peopleByOrigin.get(origin)));
   }
 
   return {
-    exposures: rooms.flatMap(({ room, access, there }) => {
-      if (there === undefined) return [];
+    exposures: rooms.flatMap(({ room, access, there: plannedRoom }) => {
+      if (plannedRoom === undefined) return [];
       const exposure = {
         room,
         access,
-        isOpen: access.entry === 'open' && there.entry !== 'open',
-        isWritable: access.writes !== 'nobody' && there.what.writes === 'nobody',
-        outsiders: outsidersOf(access, there),
-        hasUnknownMembers: !listsMembers(there.what) || exported.size === 0,
+        isOpen: access.entry === 'open' && plannedRoom.entry !== 'open',
+        isWritable: access.writes !== 'nobody' && plannedRoom.what.writes === 'nobody',
+        outsiders: outsidersOf(access, plannedRoom),
+        hasUnknownMembers: !listsMembers(plannedRoom.what) || peopleByOrigin.size === 0,
       };
-      return leaks(exposure) || exposure.isWritable ? [exposure] : [];
+      return isLeaking(exposure) || exposure.isWritable ? [exposure] : [];
     }),
     accounts: facts.people.flatMap((account) => {
-      if (!isOurs(account) || account.isBanned === true || exported.size === 0) return [];
-      const person = exported.get(account.origin);
+      if (!isFromThisExport(account) || account.isBanned === true || peopleByOrigin.size === 0) return [];
+      const person = peopleByOrigin.get(account.origin);
       if (person !== undefined && plan.admitted.has(person.id)) return [];
       return [{ name: account.name, standing: person?.standing ?? 'missing' }];
     }),
     vanished: rooms
-      .filter(({ access, there }) => there === undefined && access.entry === 'open')
+      .filter(({ access, there: plannedRoom }) => plannedRoom === undefined && access.entry === 'open')
       .map(({ room, access }) => ({ room, access, isOpen: true, isWritable: false, outsiders: [] })),
-    owners: rooms.flatMap(({ room, access, there }) => {
+    owners: rooms.flatMap(({ room, access, there: plannedRoom }) => {
       const owner = accounts.get(access.owner);
-      const id = exported.get(owner?.origin ?? '')?.id;
-      if (owner === undefined || id === undefined || there === undefined || there.hasFallbackOwner) return [];
+      const id = peopleByOrigin.get(owner?.origin ?? '')?.id;
+      if (owner === undefined || id === undefined || plannedRoom === undefined || plannedRoom.hasFallbackOwner) return [];
       // The import chose the owner arbitrarily if it is the first admitted member. Any other owner got the room by a transfer in the cluster.
       const isArbitrary =
-        there.what.owners?.includes(id) === false &&
-        there.what.members.find((it) => plan.admitted.has(it)) === id;
-      const rightful = plan.person(there.members[0] ?? '');
+        plannedRoom.what.owners?.includes(id) === false &&
+        plannedRoom.what.members.find((it) => plan.admitted.has(it)) === id;
+      const rightful = plan.person(plannedRoom.members[0] ?? '');
       return isArbitrary && rightful !== undefined ? [{ room: room.name, owner: owner.name, rightful }] : [];
     }),
-    isIncomplete: facts.people.some((person) => isOurs(person) && person.isBanned === undefined),
+    isIncomplete: facts.people.some((person) => isFromThisExport(person) && person.isBanned === undefined),
   };
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, ImportedLines } from '../chat/views/whole-views.ts';
-import { leaks, type AccessReview } from './access.ts';
+import { isLeaking, type AccessReview } from './access.ts';
 import type { Archive } from './archive.ts';
 import { isUnwritten, lateAfter, originOf } from './plan.ts';
 import type { Survey } from './survey.ts';
@@ -85,7 +85,7 @@ export async function findGaps(
   linesHere: LinesHere,
 ): Promise<readonly Gap[]> {
   const known = new Map(facts.rooms.map((room) => [room.origin, room]));
-  const exposed = new Set(review.exposures.filter(leaks).map(({ room }) => room.origin));
+  const exposed = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
   const rooms = archive.rooms.map((room) => known.get(originOf(archive, room)));
   const times = rooms.map((): number[] => []);
   for (const { room, start, end } of lines.stretches())

@@ -10,7 +10,7 @@ import {
   type Opening,
   type UploadedFile,
 } from './batch.ts';
-import { leaks, reviewAccess } from './access.ts';
+import { isLeaking, reviewAccess } from './access.ts';
 import {
   authorName,
   authorNames,
@@ -149,7 +149,7 @@ export class ImportRun {
     this.#rooms = this.#plan.rooms.map((room, at) => this.#progressOf(room, at, known, facts));
     // Nothing is imported into a room that people without access in the export can read.
     const { exposures } = reviewAccess(this.#archive, this.#plan, facts);
-    const exposed = new Set(exposures.filter(leaks).map(({ room }) => room.origin));
+    const exposed = new Set(exposures.filter(isLeaking).map(({ room }) => room.origin));
     for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.standing = 'exposed';
     await this.#addNewcomers(newcomers);
     await this.#importAll(excessLines(this.#found.lines.size, this.#archive.origin, facts));
