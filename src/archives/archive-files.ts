@@ -24,7 +24,7 @@ export interface ArchiveFiles {
 const CLUTTER = /(?:^|\/)(?:__MACOSX\/|\.DS_Store$|\._|Thumbs\.db$|desktop\.ini$)/;
 /** A safety limit, far above the size of any real export. */
 const MAX_FILES = 5_000_000;
-const MAX_LEVELS = 12;
+const MAX_DEPTH = 12;
 
 /** Opens an export as a folder, a single file or a zip, depending on the path. @throws {ArchiveError} if there is nothing to read. */
 export async function openFiles(path: string): Promise<ArchiveFiles> {
@@ -65,7 +65,7 @@ function singleFile(path: string, bytes: number): ArchiveFiles {
   const name = basename(path);
   return {
     names: [name],
-    sizeOf: (asked) => (asked === name ? bytes : undefined),
+    sizeOf: (requested) => (requested === name ? bytes : undefined),
     open: () => Promise.resolve(createReadStream(path)),
     close: () => undefined,
   };
@@ -76,16 +76,16 @@ async function folderFiles(folder: string): Promise<ArchiveFiles> {
   const sizes = new Map<string, number>();
   const open: string[] = [''];
   for (let at = open.pop(); at !== undefined; at = open.pop()) {
-    const inside = await opendir(join(folder, at)).catch((error: Error) => notThere(error));
+    const inside = await opendir(join(folder, at)).catch((error: Error) => throwUnreadable(error));
     for await (const entry of inside) {
       const name = `${at}${entry.name}`;
       if (CLUTTER.test(name) || CLUTTER.test(`${name}/`)) continue;
-      if (entry.isDirectory() && name.split('/').length < MAX_LEVELS) open.push(`${name}/`);
+      if (entry.isDirectory() && name.split('/').length < MAX_DEPTH) open.push(`${name}/`);
       if (entry.isFile()) {
-        const { size } = await stat(join(folder, name)).catch((error: Error) => notThere(error));
+        const { size } = await stat(join(folder, name)).catch((error: Error) => throwUnreadable(error));
         sizes.set(name, size);
       }
-      if (sizes.size > MAX_FILES) throw tooMany(folder);
+      if (sizes.size > MAX_FILES) throw tooManyFiles(folder);
     }
   }
   const byName = new Map([...sizes.keys()].map((name) => [name.normalize('NFC'), name]));
@@ -100,7 +100,7 @@ async function folderFiles(folder: string): Promise<ArchiveFiles> {
 }
 
 /** Reports a listed file that cannot be opened. `ENOENT` means that its name is not valid UTF-8. */
-function notThere({ path = '', code }: NodeJS.ErrnoException): never {
+function throwUnreadable({ path = '', code }: NodeJS.ErrnoException): never {
   throw new ArchiveError(
     code === 'ENOENT'
       ? `the name of ${visibleText(path)} is not written in UTF-8. Import the zip file instead of the unpacked folder.`
@@ -108,7 +108,7 @@ function notThere({ path = '', code }: NodeJS.ErrnoException): never {
   );
 }
 
-const tooMany = (path: string): ArchiveError =>
+const tooManyFiles = (path: string): ArchiveError =>
   new ArchiveError(
     `${path} has more than ${MAX_FILES.toLocaleString('en')} files, which is too many for an export. Check the path.`,
   );
@@ -134,7 +134,7 @@ const METHODS: Readonly<Record<number, string>> = {
 
 async function zipFiles(path: string): Promise<ArchiveFiles> {
   const zip = await openZip(path);
-  const places = new Map<string, EntryLocation>();
+  const locations = new Map<string, EntryLocation>();
   try {
     for await (const entry of zip.eachEntry()) {
       const name = nameOf(entry);
@@ -145,8 +145,8 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
         throw new ArchiveError(
           `${path} is compressed with ${METHODS[entry.compressionMethod] ?? 'a method'}, which is not supported. Unpack it, and import the folder.`,
         );
-      if (places.size >= MAX_FILES) throw tooMany(path);
-      places.set(name, locationOf(entry));
+      if (locations.size >= MAX_FILES) throw tooManyFiles(path);
+      locations.set(name, locationOf(entry));
     }
   } catch (error) {
     zip.close();
@@ -154,13 +154,13 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
   }
   return {
     get names() {
-      return places.keys();
+      return locations.keys();
     },
-    sizeOf: (name) => places.get(name)?.uncompressedSize,
+    sizeOf: (name) => locations.get(name)?.uncompressedSize,
     async open(name) {
-      const place = places.get(name);
-      if (place === undefined) throw new ArchiveError(`${path} has no file ${name}.`);
-      return zip.openReadStreamPromise(Object.assign(new yauzl.Entry(), place));
+      const location = locations.get(name);
+      if (location === undefined) throw new ArchiveError(`${path} has no file ${name}.`);
+      return zip.openReadStreamPromise(Object.assign(new yauzl.Entry(), location));
     },
     close: () => zip.close(),
   };
@@ -228,7 +228,7 @@ export function otherSpellings(name: string): readonly string[] {
 }
 
 /** Reads a whole file. @throws {ArchiveError} if it has more than `maxBytes` bytes. */
-export async function readWhole(files: ArchiveFiles, name: string, maxBytes: number): Promise<string> {
+export async function readText(files: ArchiveFiles, name: string, maxBytes: number): Promise<string> {
   const size = files.sizeOf(name) ?? 0;
   if (size > maxBytes) throw new TooLargeError(size, maxBytes);
   const parts: Uint8Array[] = [];
@@ -249,11 +249,11 @@ export async function readJson(
   notes: ArchiveNotes,
 ): Promise<unknown> {
   try {
-    const text = await readWhole(files, name, maxBytes);
+    const text = await readText(files, name, maxBytes);
     return text.trim() === '' ? null : JSON.parse(text);
   } catch (error) {
-    const why = error instanceof SyntaxError ? 'is not valid JSON' : (error as Error).message;
-    notes.odd(name, why);
+    const reason = error instanceof SyntaxError ? 'is not valid JSON' : (error as Error).message;
+    notes.odd(name, reason);
     return null;
   }
 }

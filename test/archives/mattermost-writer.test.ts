@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openFiles, readWhole } from '../../src/archives/archive-files.ts';
+import { openFiles, readText } from '../../src/archives/archive-files.ts';
 import { writeMattermost, type Exported } from '../../src/archives/mattermost-writer.ts';
 import { Typed } from '../chat/conversations/typed.ts';
 import { importInto } from './import-target.ts';
@@ -66,7 +66,7 @@ beforeAll(async () => {
   const source = { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1', files: '' };
   exported = await writeMattermost({ ...source, there: new Set() }, zip);
   const files = await openFiles(zip);
-  const text = await readWhole(files, 'import.jsonl', READ_BYTES);
+  const text = await readText(files, 'import.jsonl', READ_BYTES);
   files.close();
   lines = text
     .trim()

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Archive } from '../../src/archives/archive.ts';
-import { openFiles, readWhole } from '../../src/archives/archive-files.ts';
+import { openFiles, readText } from '../../src/archives/archive-files.ts';
 import { writeMattermost } from '../../src/archives/mattermost-writer.ts';
 import { openArchive } from '../../src/archives/survey.ts';
 import { textWithFile } from '../../src/chat/text/file-address.ts';
@@ -289,7 +289,7 @@ describe('a chat that goes out', () => {
 
   it('is in the order that Mattermost wants, with a mail address for everybody', async () => {
     const files = await openFiles(await out(chat()));
-    const records = (await readWhole(files, 'import.jsonl', READ_BYTES))
+    const records = (await readText(files, 'import.jsonl', READ_BYTES))
       .trim()
       .split('\n')
       .map((it) => JSON.parse(it) as { type: string; user?: { email: string }; channel?: { name: string } });
