@@ -165,37 +165,37 @@ export function addMessage(
 }
 
 /** How many malformed records are listed individually. */
-const MAX_NAMED = 10;
+const MAX_SAMPLES = 10;
 
 /** Collects the malformed and unsupported content of an export for the report. Such content never stops an import. */
 export class ArchiveNotes {
-  readonly #odd: string[] = [];
-  #oddCount = 0;
-  readonly #lost = new Map<string, number>();
+  readonly #malformed: string[] = [];
+  #malformedCount = 0;
+  readonly #unsupported = new Map<string, number>();
 
   /** Records a malformed record. @param where the file and the position in it. @param what the rest of the sentence, such as `has no time`. */
   odd(where: string, what: string): void {
-    this.#oddCount += 1;
-    if (this.#odd.length < MAX_NAMED) this.#odd.push(`${where} ${what}`);
+    this.#malformedCount += 1;
+    if (this.#malformed.length < MAX_SAMPLES) this.#malformed.push(`${where} ${what}`);
   }
 
   /** Counts something that cannot be imported. @param what a plural noun, such as `canvases`. */
   lose(what: string, count = 1): void {
-    if (count > 0) this.#lost.set(what, (this.#lost.get(what) ?? 0) + count);
+    if (count > 0) this.#unsupported.set(what, (this.#unsupported.get(what) ?? 0) + count);
   }
 
   get oddCount(): number {
-    return this.#oddCount;
+    return this.#malformedCount;
   }
 
   /** The descriptions of the first malformed records. */
   get oddities(): readonly string[] {
-    return this.#odd;
+    return this.#malformed;
   }
 
   /** The count of each kind of content that cannot be imported. */
   get lost(): ReadonlyMap<string, number> {
-    return this.#lost;
+    return this.#unsupported;
   }
 }
 
