@@ -253,7 +253,7 @@ export async function readJson(
     return text.trim() === '' ? null : JSON.parse(text);
   } catch (error) {
     const reason = error instanceof SyntaxError ? 'is not valid JSON' : (error as Error).message;
-    notes.odd(name, reason);
+    notes.addMalformed(name, reason);
     return null;
   }
 }

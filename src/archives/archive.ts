@@ -174,22 +174,22 @@ export class ArchiveNotes {
   readonly #unsupported = new Map<string, number>();
 
   /** Records a malformed record. @param where the file and the position in it. @param what the rest of the sentence, such as `has no time`. */
-  odd(where: string, what: string): void {
+  addMalformed(where: string, what: string): void {
     this.#malformedCount += 1;
     if (this.#malformed.length < MAX_SAMPLES) this.#malformed.push(`${where} ${what}`);
   }
 
   /** Counts something that cannot be imported. @param what a plural noun, such as `canvases`. */
-  lose(what: string, count = 1): void {
+  addUnsupported(what: string, count = 1): void {
     if (count > 0) this.#unsupported.set(what, (this.#unsupported.get(what) ?? 0) + count);
   }
 
-  get oddCount(): number {
+  get malformedCount(): number {
     return this.#malformedCount;
   }
 
   /** The descriptions of the first malformed records. */
-  get oddities(): readonly string[] {
+  get malformedSamples(): readonly string[] {
     return this.#malformed;
   }
 

@@ -65,7 +65,7 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
         if (kind !== 'post' && kind !== 'direct_post') return;
         const room = places.get(kind === 'post' ? roomKey(record) : directKey(membersIn(record)));
         if (room === undefined)
-          notes.odd(`${name}, line ${place}`, 'is for a room that is not in the export');
+          notes.addMalformed(`${name}, line ${place}`, 'is for a room that is not in the export');
         else reader.take(room, record, `${name}, line ${place}`);
       }, 'posts');
     },
@@ -94,7 +94,7 @@ class Records {
     for await (const line of linesOf(this.#files, this.#name, this.#maxBytes)) {
       place += 1;
       const note = (why: string): void => {
-        if (what === 'posts') this.#notes.odd(`${this.#name}, line ${place}`, why);
+        if (what === 'posts') this.#notes.addMalformed(`${this.#name}, line ${place}`, why);
       };
       if (typeof line !== 'string') note(line.message);
       // The pass for lists skips posts, which are most of the lines and slow to parse.

@@ -106,16 +106,16 @@ export class PostReader {
   #add(room: number, post: Fields, team: string, where: string, answers: number): number {
     const atMs = Math.floor(Number(post['create_at']));
     if (!(atMs > 0 && atMs < END_OF_TIME_MS)) {
-      this.#notes.odd(where, 'has no time');
+      this.#notes.addMalformed(where, 'has no time');
       return -1;
     }
     if (atMs < START_OF_TIME_MS && !this.#source.isOurs) {
-      this.#notes.odd(where, 'has a time before 1990: create_at must be in milliseconds');
+      this.#notes.addMalformed(where, 'has a time before 1990: create_at must be in milliseconds');
       return -1;
     }
     if (textOf(post['type']).startsWith('system_') || Number(post['delete_at'] ?? 0) > 0) return -1;
     const lines = this.#linesOf(post, team, atMs);
-    if (lines.length === 0) this.#notes.odd(where, 'is empty');
+    if (lines.length === 0) this.#notes.addMalformed(where, 'is empty');
     return addMessage(this.#into, room, lines, answers);
   }
 
@@ -171,7 +171,7 @@ export class PostReader {
     const name = plain.split('/').at(-1) ?? '';
     if (name === '') return [];
     if (at === undefined) {
-      this.#notes.lose('files that are not in the export');
+      this.#notes.addUnsupported('files that are not in the export');
       // Keep a placeholder, so that the message still names the file.
       return [{ id: plain, name, bytes: 0, from: 'web', at: '' }];
     }
@@ -192,7 +192,7 @@ function reactionsIn(post: Fields, ours: Fields, notes: ArchiveNotes): readonly 
     const emoji = emojiCalled(textOf(reaction['emoji_name']));
     const by = textOf(reaction['user']).toLowerCase();
     const known = found.get(emoji ?? '');
-    if (emoji === undefined) notes.lose('reactions with custom emoji');
+    if (emoji === undefined) notes.addUnsupported('reactions with custom emoji');
     else if (known === undefined) found.set(emoji, [by]);
     else known.push(by);
   }

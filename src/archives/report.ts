@@ -161,7 +161,7 @@ function whatIsLost(
 }
 
 function malformedRecords({ notes }: Archive): readonly string[] {
-  const { oddCount, oddities } = notes;
+  const { malformedCount: oddCount, malformedSamples: oddities } = notes;
   if (oddCount === 0) return [];
   const first = oddCount > oddities.length ? ` The first ${oddities.length}:` : '';
   return [

@@ -76,7 +76,7 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
       const team = { name, members: new Set(members.map((user) => textOf(user['id']))) };
       grid.push({ folder, users, admins: [...adminsAmong(users), ...admins], team });
     } else if (folder !== root && !/(?:^|\/)(?:__uploads|attachments)\//.test(folder))
-      notes.odd(`the folder ${folder}`, 'holds another export: import it separately');
+      notes.addMalformed(`the folder ${folder}`, 'holds another export: import it separately');
   }
 
   const isOrganization = grid.length > 0 || topUsers.length === 0;
@@ -86,7 +86,7 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
   const people = new Map<string, ArchivePerson>();
   for (const [at, user] of users.entries()) {
     const person = home.personOf(user);
-    if (person === null) notes.odd(`users.json, person ${at + 1}`, 'has no ID or no name');
+    if (person === null) notes.addMalformed(`users.json, person ${at + 1}`, 'has no ID or no name');
     else if (person.id !== HIDDEN && !people.has(person.id)) {
       // The export of one workspace also lists the rest of its organization.
       const isElsewhere = !isOrganization && at >= topUsers.length && person.standing === 'here';
@@ -101,11 +101,11 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
       for (const [at, channel] of (await list(workspace.folder + name)).entries()) {
         const team = workspace.team ?? (kind === 'open' ? sharedTeam(channel, grid) : null);
         const room = roomIn(channel, kind, workspace, team);
-        if (room === null) notes.odd(`${name}, room ${at + 1}`, 'has no ID');
+        if (room === null) notes.addMalformed(`${name}, room ${at + 1}`, 'has no ID');
         else rooms.set(room.id, merged(rooms.get(room.id), room));
       }
   if (rooms.size === 0) {
-    const [reason = 'Export it from Slack again'] = notes.oddities;
+    const [reason = 'Export it from Slack again'] = notes.malformedSamples;
     throw new ArchiveError(`the export lists no rooms. ${visibleText(reason)}.`);
   }
 
@@ -252,11 +252,11 @@ function daysOfRooms(
     const where = `the folder ${folder.slice(root.length)}`;
     if (room !== undefined) found.set(room.id, [...(found.get(room.id) ?? []), ...names]);
     else {
-      notes.odd(
+      notes.addMalformed(
         where,
         `belongs to ${claimants.length > 0 ? 'several private rooms' : 'no room'} of the export`,
       );
-      notes.lose('days of messages in folders without a room', names.length);
+      notes.addUnsupported('days of messages in folders without a room', names.length);
     }
   }
   const dateOf = (name: string): string => name.slice(name.lastIndexOf('/'));

@@ -158,7 +158,7 @@ export class SlackMessages {
       const message = fieldsOf(it);
       const time = asText(message['ts']);
       if (/^\d{1,11}(?:\.\d{1,9})?$/.test(time)) return [{ message, time, place: at + 1 }];
-      this.#notes.odd(`${day.slice(this.#root.length)}, message ${at + 1}`, 'has no time');
+      this.#notes.addMalformed(`${day.slice(this.#root.length)}, message ${at + 1}`, 'has no time');
       return [];
     });
     yield* found.sort((a, b) => Number(a.time) - Number(b.time) || a.place - b.place);
@@ -178,7 +178,7 @@ export class SlackMessages {
     if ((type !== undefined && type !== 'message') || SYSTEM_SUBTYPES.test(textOf(subtype))) return [];
     if (hidden === true || user === HIDDEN) return [];
     if (subtype === 'message_changed' || subtype === 'message_deleted') {
-      this.#notes.lose('records of edits and deletions');
+      this.#notes.addUnsupported('records of edits and deletions');
       return [];
     }
     const files: ArchiveFile[] = [];
@@ -189,7 +189,7 @@ export class SlackMessages {
     const words = [this.#textOf(message, names), ...links].filter((text) => text.trim() !== '');
     const texts = words.length === 0 ? [] : [...splitText(words.join('\n'))];
     if (texts.length === 0 && files.length === 0) {
-      if (listOf(message['files']).length === 0) this.#notes.odd(where.slice(this.#root.length), 'is empty');
+      if (listOf(message['files']).length === 0) this.#notes.addMalformed(where.slice(this.#root.length), 'is empty');
       return [];
     }
     const person = this.#people.get(textOf(user));
@@ -213,7 +213,7 @@ export class SlackMessages {
     const text = typedText(message);
     const all = listOf(message['attachments']).map(fieldsOf);
     const attachments = text === '' ? all : all.filter((it) => !isLinkPreview(it));
-    this.#notes.lose('link previews', all.length - attachments.length);
+    this.#notes.addUnsupported('link previews', all.length - attachments.length);
     const context = { convert: (it: string) => convertSlackText(it, names) };
     const words = slackText({ ...message, text, attachments }, MAX_CHARACTERS, context);
     return message['subtype'] === 'me_message' && words !== '' ? `/me ${words}` : words;
@@ -228,14 +228,14 @@ export class SlackMessages {
       const access = textOf(one['file_access']);
       const url = textOf(one['url_private_download']) || textOf(one['url_private']);
       const inArchive = this.#attached.get(id);
-      if (['canvas', 'quip', 'list'].includes(mode)) this.#notes.lose('canvases');
+      if (['canvas', 'quip', 'list'].includes(mode)) this.#notes.addUnsupported('canvases');
       else if (inArchive !== undefined) yield { ...fileIn(one, id), from: 'archive', at: inArchive };
       else if (
         ['tombstone', 'hidden_by_limit'].includes(mode) ||
         ['access_denied', 'file_not_found'].includes(access)
       )
-        this.#notes.lose('files that Slack no longer has');
-      else if (!url.startsWith('https://')) this.#notes.lose('files without a URL');
+        this.#notes.addUnsupported('files that Slack no longer has');
+      else if (!url.startsWith('https://')) this.#notes.addUnsupported('files without a URL');
       else if (mode === 'external') yield `${textOf(one['title'])} ${url}`.trim();
       else yield { ...fileIn(one, id), from: 'web', at: url };
     }
@@ -246,7 +246,7 @@ export class SlackMessages {
       const { name, users } = fieldsOf(it);
       const emoji = emojiCalled(textOf(name));
       if (emoji !== undefined) return [{ emoji, by: textsOf(users) }];
-      this.#notes.lose('reactions with custom emoji');
+      this.#notes.addUnsupported('reactions with custom emoji');
       return [];
     });
   }

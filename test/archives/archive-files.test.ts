@@ -115,7 +115,7 @@ describe('an archive', () => {
     );
     const archive = await openArchive(path, READ_BYTES);
     expect((await linesIn(archive)).map(({ text }) => text)).toEqual(HELLO);
-    expect(archive.notes.oddities).toEqual([
+    expect(archive.notes.malformedSamples).toEqual([
       'general/2020-09-14.json is larger than the read limit of 0 MB: add --read-mb 1 to read it',
     ]);
     await archive.close();

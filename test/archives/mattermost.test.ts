@@ -130,7 +130,7 @@ describe("Mattermost's export", () => {
       post('nanoseconds', { create_at: AT * 1_000_000 }),
     );
     expect((await linesIn(archive)).map(({ text }) => text)).toEqual(['fine']);
-    expect(archive.notes.oddities).toEqual([
+    expect(archive.notes.malformedSamples).toEqual([
       'import.jsonl, line 7 is not valid JSON',
       'import.jsonl, line 8 has no time',
       'import.jsonl, line 9 is for a room that is not in the export',
@@ -150,7 +150,7 @@ describe("Mattermost's export", () => {
     const props = { conclave: { from: 'boss', kind: 'notice' } };
     const archive = await opened(post('seconds', { create_at: AT / 1_000 }), post('hi', { props }));
     expect(await linesIn(archive)).toMatchObject([{ from: 'ann', kind: 'text' }]);
-    expect(archive.notes.oddities).toEqual([expect.stringContaining('create_at must be in milliseconds')]);
+    expect(archive.notes.malformedSamples).toEqual([expect.stringContaining('create_at must be in milliseconds')]);
   });
 
   it('finds files if the zip has a folder around the export', async () => {

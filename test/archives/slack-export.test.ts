@@ -149,7 +149,7 @@ describe("Slack's export", () => {
       ['see\nBudget https://docs.example/1', undefined, undefined],
     ]);
     expect(open?.notes.lost).toEqual(new Map([['files that Slack no longer has', 2]]));
-    expect(open?.notes.oddCount).toBe(0);
+    expect(open?.notes.malformedCount).toBe(0);
   });
 
   it('has notices of programs, with what stands in their attachments', async () => {
@@ -205,7 +205,7 @@ describe("Slack's export", () => {
       'old-name/2020-09-13.json': [{ user: 'U1', text: 'lost', ts: '1600000001.1' }],
     });
     expect((await linesIn(archive)).map(({ text }) => text)).toEqual(['fine']);
-    expect(archive.notes.oddities).toEqual([
+    expect(archive.notes.malformedSamples).toEqual([
       'users.json, person 5 has no ID or no name',
       'users.json, person 6 has no ID or no name',
       'the folder old-name belongs to no room of the export',
