@@ -90,10 +90,10 @@ export interface ArchiveLine {
 export interface LineSink {
   /**
    * @param room the index of the room.
-   * @param answers the number of the line that this one replies to; -1 for none.
+   * @param replyTo the number of the line that this one replies to; -1 for none.
    * @returns the number of the line.
    */
-  add(room: number, line: ArchiveLine, answers: number): number;
+  add(room: number, line: ArchiveLine, replyTo: number): number;
 }
 
 /** Maps the export's IDs of people and rooms to their names in the cluster, for rewriting mentions. */
@@ -155,11 +155,11 @@ export function addMessage(
   into: LineSink,
   room: number,
   lines: readonly ArchiveLine[],
-  answers: number,
+  replyTo: number,
 ): number {
   const [first, ...others] = lines;
   if (first === undefined) return -1;
-  const number = into.add(room, first, answers);
+  const number = into.add(room, first, replyTo);
   for (const line of others) into.add(room, line, -1);
   return number;
 }
@@ -223,7 +223,7 @@ export const MAX_CHARACTERS = 100_000;
 const CODE = /```[^]*?```|`[^`\n]+`/g;
 
 /** Rewrites a text with `inCode` for code spans and blocks, and with `plain` for the rest. */
-export function rewritten(
+export function rewriteAroundCode(
   text: string,
   plain: (part: string) => string,
   inCode: (code: string) => string = (code) => code,
@@ -245,16 +245,16 @@ const FENCE = '```';
 /** Splits a text that is too long for one line, at a line or word boundary in the last quarter if there is one. A code block continues in the next part. */
 export function* splitText(text: string): Generator<string> {
   let rest = text.replaceAll(CONTROL_CHARACTERS, '');
-  let most = charactersInLine(rest);
-  while (most < rest.length) {
-    const gaps = [rest.lastIndexOf('\n', most), rest.lastIndexOf(' ', most)];
-    const end = gaps.find((gap) => gap > (most * 3) / 4) ?? most;
+  let maxLength = charactersInLine(rest);
+  while (maxLength < rest.length) {
+    const gaps = [rest.lastIndexOf('\n', maxLength), rest.lastIndexOf(' ', maxLength)];
+    const end = gaps.find((gap) => gap > (maxLength * 3) / 4) ?? maxLength;
     const part = rest.slice(0, end);
     rest = rest.slice(/[ \n]/.test(rest.charAt(end)) ? end + 1 : end);
     const isInCode = part.split(FENCE).length % 2 === 0 && rest.includes(FENCE);
     yield isInCode ? `${part}\n${FENCE}` : part;
     if (isInCode) rest = `${FENCE}\n${rest}`;
-    most = charactersInLine(rest);
+    maxLength = charactersInLine(rest);
   }
   yield rest;
 }

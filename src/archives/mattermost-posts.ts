@@ -7,7 +7,7 @@ import {
   linesOfMessage,
   listOf,
   splitText,
-  rewritten,
+  rewriteAroundCode,
   textOf,
   textsOf,
   type ArchiveFile,
@@ -38,7 +38,7 @@ const NAMED =
 
 /** Converts the user mentions, channel mentions and emoji codes in a Mattermost text. */
 const convertMattermostText = (text: string, names: Names, team: string): string =>
-  rewritten(text, (part) =>
+  rewriteAroundCode(text, (part) =>
     part.replace(NAMED, (all: string, person = '', room?: string, emoji?: string) => {
       if (emoji !== undefined) return emojiCalled(emoji) ?? all;
       if (room !== undefined) {

@@ -6,7 +6,7 @@ import {
   linesOfMessage,
   listOf,
   splitText,
-  rewritten,
+  rewriteAroundCode,
   textOf,
   textsOf,
   type ArchiveFile,
@@ -30,7 +30,7 @@ const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
 
 /** Converts Slack's markup: `*bold*` becomes `**bold**`, `<https://…|words>` becomes `[words](https://…)`, and IDs become names. */
 export const convertSlackText = (text: string, names: Names): string =>
-  rewritten(
+  rewriteAroundCode(
     text,
     (part) => convertMarkup(part, names),
     // Slack encodes links and a few characters even inside code.
