@@ -40,7 +40,7 @@ export type ConversationSpec =
   | { readonly kind: 'talk'; readonly people: number[]; readonly names: string[]; readonly topic: string };
 
 /** The members and settings that a room gets once its history is imported. */
-export interface Opening extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topics'> {
+export interface RoomSetup extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topics'> {
   readonly members: { account: number; rank: 'member' | 'speaker' | 'operator' }[];
   readonly entry: 'open' | 'invited';
 }
@@ -54,7 +54,7 @@ export interface Batch {
   readonly after: number;
   readonly authors: { account: number; name: string }[];
   readonly lines: BatchLine[];
-  readonly opening: Opening | null;
+  readonly opening: RoomSetup | null;
   /** Set if the lines are appended after posts made in the cluster. */
   readonly isLate?: true;
   readonly displayName?: string;
@@ -123,14 +123,14 @@ export class BatchBuilder {
       kind: line.kind,
       text: this.#destination.isLate === true ? withTime(text, line.atMs) : text,
       reactions,
-      file: uploaded && storedOf(uploaded),
+      file: uploaded && storedFileOf(uploaded),
       isPinned: line.isPinned,
     });
     this.#lastMs = line.atMs;
     this.#characters += text.length;
   }
 
-  made(opening: Opening | null): Batch {
+  made(opening: RoomSetup | null): Batch {
     const { origin, beginning, lastMs, isLate, displayName = '' } = this.#destination;
     const newer = {
       ...(isLate === true && { isLate }),
@@ -145,7 +145,7 @@ export class BatchBuilder {
 const withTime = (text: string, atMs: number): string =>
   `[${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC]${/^(?:[\p{L}@]|\/files\/)/u.test(text) ? ' ' : '\n'}${text}`;
 
-const storedOf = ({ id, name, type, bytes, checksum }: UploadedFile): BatchLine['file'] => ({
+const storedFileOf = ({ id, name, type, bytes, checksum }: UploadedFile): BatchLine['file'] => ({
   id,
   name,
   type,

@@ -7,7 +7,7 @@ import {
   type Batch,
   type BatchLine,
   type ConversationSpec,
-  type Opening,
+  type RoomSetup,
   type UploadedFile,
 } from './batch.ts';
 import { isLeaking, reviewAccess } from './access.ts';
@@ -317,7 +317,7 @@ export class ImportRun {
   }
 
   /** Returns the members and settings that a room gets after its history. An open room without listed members gets its authors, or else any one account. */
-  #openingOf(progress: RoomProgress): Opening {
+  #openingOf(progress: RoomProgress): RoomSetup {
     const { planned, members, wrote } = progress;
     const { what, entry } = planned;
     const isListed = what.members.length > 0 || entry !== 'open';
@@ -368,7 +368,7 @@ export class ImportRun {
   }
 }
 
-const ranked = ({ planned, members }: RoomProgress, account: number): Opening['members'][number] => ({
+const ranked = ({ planned, members }: RoomProgress, account: number): RoomSetup['members'][number] => ({
   account,
   rank: planned.what.ranks.get(members.get(account) ?? '') ?? 'member',
 });
@@ -377,7 +377,7 @@ const ranked = ({ planned, members }: RoomProgress, account: number): Opening['m
 export async function addMembers(
   target: ImportTarget,
   room: KnownRoom,
-  members: Opening['members'],
+  members: RoomSetup['members'],
 ): Promise<void> {
   const batch = {
     origin: room.origin,
