@@ -130,7 +130,7 @@ export class BatchBuilder {
     this.#characters += text.length;
   }
 
-  made(opening: RoomSetup | null): Batch {
+  build(opening: RoomSetup | null): Batch {
     const { origin, beginning, lastMs, isLate, displayName = '' } = this.#destination;
     const newer = {
       ...(isLate === true && { isLate }),

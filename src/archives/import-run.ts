@@ -156,7 +156,7 @@ export class ImportRun {
     // Add members only after all rooms are complete.
     for (const progress of this.#rooms)
       if (progress.isToOpen)
-        await this.#send(progress, new BatchBuilder(progress).made(this.#openingOf(progress)));
+        await this.#send(progress, new BatchBuilder(progress).build(this.#openingOf(progress)));
     return {
       lines: this.#lines,
       known: this.#known,
@@ -269,7 +269,7 @@ export class ImportRun {
     const { lines } = this.#found;
     let batch = new BatchBuilder(progress);
     const send = async (): Promise<void> => {
-      await this.#send(progress, batch.made(null));
+      await this.#send(progress, batch.build(null));
       this.#lines += batch.size;
       this.#onProgress({ lines: this.#lines + this.#known + this.#leftBehind });
       batch = new BatchBuilder(progress);
