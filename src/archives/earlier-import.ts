@@ -74,7 +74,7 @@ export interface Gap {
 }
 
 /** Reads the cluster's lines of one conversation. */
-export type LinesHere = (origin: string) => Promise<Omit<ImportedLines, 'next'> | null>;
+export type ReadClusterLines = (origin: string) => Promise<Omit<ImportedLines, 'next'> | null>;
 
 /** Finds the messages that cannot be imported in order. Messages can only be appended, so history cannot be filled in later. */
 export async function findGaps(
@@ -82,7 +82,7 @@ export async function findGaps(
   { lines }: Survey,
   facts: Pick<ImportFacts, 'rooms' | 'limits'>,
   review: AccessReview,
-  linesHere: LinesHere,
+  readClusterLines: ReadClusterLines,
 ): Promise<readonly Gap[]> {
   const known = new Map(facts.rooms.map((room) => [room.origin, room]));
   const exposed = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
@@ -103,7 +103,7 @@ export async function findGaps(
     };
     const older = times[at]?.filter((ms) => ms <= room.broughtMs) ?? [];
     const newer = times[at]?.filter((ms) => ms > (room.lateMs ?? room.broughtMs)) ?? [];
-    const here = older.length === 0 ? null : await linesHere(room.origin);
+    const here = older.length === 0 ? null : await readClusterLines(room.origin);
     const present = new Set(here?.times ?? older);
     add(
       'older',

@@ -3,7 +3,7 @@ import type { RoomEvent } from '../chat/text/room-events.ts';
 import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/whole-views.ts';
 import { reviewAccess } from './access.ts';
 import type { Archive } from './archive.ts';
-import type { LinesHere } from './earlier-import.ts';
+import type { ReadClusterLines } from './earlier-import.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 import { counted, someOf } from './report.ts';
 import type { Survey } from './survey.ts';
@@ -55,7 +55,7 @@ export async function findLostRights(
   { lastMs }: Pick<Survey, 'lastMs'>,
   plan: Plan,
   facts: ImportFacts,
-  linesHere: LinesHere,
+  linesHere: ReadClusterLines,
 ): Promise<LostRights> {
   if (facts.takesUpdates !== true) return NOTHING_LOST;
   const isOurs = ({ origin }: KnownPerson | KnownRoom): boolean => origin.startsWith(`${archive.origin} `);
