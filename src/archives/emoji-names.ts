@@ -16,7 +16,7 @@ const EMOJI_FORM = '\ufe0f';
 /** A person or hand in a sequence. The 🤝 between two people takes no tone. */
 const TONE_BASE = /(?!(?<=\u200d)\u{1f91d})(\p{Emoji_Modifier_Base})\ufe0f?/gu;
 
-const bare = (emoji: string): string => emoji.replaceAll(EMOJI_FORM, '').replace(TONES, '');
+const withoutModifiers = (emoji: string): string => emoji.replaceAll(EMOJI_FORM, '').replace(TONES, '');
 
 const byName = new Map<string, string>();
 const names = new Map<string, string>();
@@ -27,12 +27,12 @@ for (const shortcodes of [github, iamcal])
     const isText = !/\p{Emoji_Presentation}/u.test(characters) && !codes.includes('-');
     const emoji = isText ? `${characters}${EMOJI_FORM}` : characters;
     const [first = '', ...others] = [aliases].flat();
-    if (shortcodes === iamcal) names.set(bare(emoji), first);
+    if (shortcodes === iamcal) names.set(withoutModifiers(emoji), first);
     for (const name of [first, ...others]) byName.set(name, emoji);
   }
 
 /** The emoji for `tada`, `clap::skin-tone-2` or `clap_light_skin_tone`. Undefined for a custom emoji. */
-export function emojiCalled(name: string): string | undefined {
+export function emojiByName(name: string): string | undefined {
   const suffix = TONE_SUFFIX.exec(name);
   if (suffix === null) return byName.get(name);
   const [text, first, second = first] = suffix;
@@ -53,7 +53,7 @@ export function emojiCalled(name: string): string | undefined {
 
 /** Mattermost's name of an emoji, with its first skin tone. Undefined if it has no name. */
 export function nameOfEmoji(emoji: string): string | undefined {
-  const name = names.get(bare(emoji));
+  const name = names.get(withoutModifiers(emoji));
   const tone = TONE_NAMES[(emoji.match(TONES)?.[0].codePointAt(0) ?? 0) - FIRST_TONE];
   const toned = `${name}_${tone}_skin_tone`;
   return name === undefined || tone === undefined || toned.length > MAX_NAME ? name : toned;

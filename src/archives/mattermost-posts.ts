@@ -20,7 +20,7 @@ import {
   type Names,
 } from './archive.ts';
 import type { ArchiveFiles } from './archive-files.ts';
-import { emojiCalled } from './emoji-names.ts';
+import { emojiByName } from './emoji-names.ts';
 
 /* The posts of a Mattermost bulk export. */
 
@@ -40,7 +40,7 @@ const NAMED =
 const convertMattermostText = (text: string, names: Names, team: string): string =>
   rewriteAroundCode(text, (part) =>
     part.replace(NAMED, (all: string, person = '', room?: string, emoji?: string) => {
-      if (emoji !== undefined) return emojiCalled(emoji) ?? all;
+      if (emoji !== undefined) return emojiByName(emoji) ?? all;
       if (room !== undefined) {
         const called = names.room(`${team}/${room}`.toLowerCase());
         return called === undefined ? all : `#${called}`;
@@ -189,7 +189,7 @@ function reactionsIn(post: Fields, ours: Fields, notes: ArchiveNotes): readonly 
   const found = new Map<string, string[]>();
   for (const it of listOf(post['reactions'])) {
     const reaction = fieldsOf(it);
-    const emoji = emojiCalled(textOf(reaction['emoji_name']));
+    const emoji = emojiByName(textOf(reaction['emoji_name']));
     const by = textOf(reaction['user']).toLowerCase();
     const known = found.get(emoji ?? '');
     if (emoji === undefined) notes.addUnsupported('reactions with custom emoji');

@@ -12,7 +12,7 @@ import { fileIn } from '../chat/text/file-address.ts';
 import type { WholeLine, WholePerson, WholeViews } from '../chat/views/whole-views.ts';
 import { publishFile } from '../files/durable-files.ts';
 import { ArchiveError, splitText } from './archive.ts';
-import { emojiCalled, nameOfEmoji } from './emoji-names.ts';
+import { emojiByName, nameOfEmoji } from './emoji-names.ts';
 import { GENERATOR, PLACEHOLDER_DOMAIN } from './mattermost-export.ts';
 
 /** A summary of a finished export: what it contains, and what the format could not express. */
@@ -382,7 +382,7 @@ class RecordWriter {
       return { emoji, by: by.map((account) => this.#nameOf(account)) };
     });
     // If an emoji has no Mattermost name, all reactions are also stored in `props.conclave`.
-    const isNamed = reactions.every(({ emoji }) => emojiCalled(nameOfEmoji(emoji) ?? '') === emoji);
+    const isNamed = reactions.every(({ emoji }) => emojiByName(nameOfEmoji(emoji) ?? '') === emoji);
     return {
       user: name,
       type: '',

@@ -19,7 +19,7 @@ import {
   type Names,
 } from './archive.ts';
 import { readJson, type ArchiveFiles } from './archive-files.ts';
-import { emojiCalled } from './emoji-names.ts';
+import { emojiByName } from './emoji-names.ts';
 import { SLACKBOT } from './slack-people.ts';
 
 /* The messages of a Slack export: a folder for each room, with a file for each day. */
@@ -50,7 +50,7 @@ function convertMarkup(text: string, names: Names): string {
     held
       .replace(BOLD, '**$1**')
       .replace(STRUCK, '~~$1~~')
-      .replace(EMOJI, (all, name: string) => emojiCalled(name) ?? all),
+      .replace(EMOJI, (all, name: string) => emojiByName(name) ?? all),
   );
   let next = 0;
   return plain.replaceAll('\0', () => links[next++] ?? '');
@@ -244,7 +244,7 @@ export class SlackMessages {
   #reactionsTo(message: Fields): readonly ArchiveReaction[] {
     return listOf(message['reactions']).flatMap((it) => {
       const { name, users } = fieldsOf(it);
-      const emoji = emojiCalled(textOf(name));
+      const emoji = emojiByName(textOf(name));
       if (emoji !== undefined) return [{ emoji, by: textsOf(users) }];
       this.#notes.addUnsupported('reactions with custom emoji');
       return [];
