@@ -25,7 +25,7 @@ import {
 
 export type { Batch, UploadedFile };
 
-export type BatchAnswer =
+export type BatchResult =
   /** `lastMs`: the time of the conversation's last line. */
   | { readonly kind: 'done'; readonly lastMs: number }
   /** The room's name was taken meanwhile, or the two users have already written to each other. */
@@ -42,7 +42,7 @@ export interface ImportTarget {
     from: string,
     onProgress: (people: number) => void,
   ): Promise<void>;
-  importBatch(batch: Batch): Promise<BatchAnswer>;
+  importBatch(batch: Batch): Promise<BatchResult>;
   /** Returns null if the file no longer exists. */
   upload(file: ArchiveFile, account: number): Promise<UploadedFile | null>;
 }
@@ -51,7 +51,7 @@ export interface ImportTarget {
 export type Progress = { readonly people: number } | { readonly lines: number };
 
 /** The result of an import. */
-export interface Imported {
+export interface ImportResult {
   readonly lines: number;
   /** Lines that are not newer than the last imported line of their conversation. */
   readonly known: number;
@@ -105,7 +105,7 @@ interface RoomProgress {
 /** Imports an export into a cluster. It can be interrupted at any time and run again, without importing anything twice. */
 export class ImportRun {
   readonly #archive: Archive;
-  readonly #found: Survey;
+  readonly #survey: Survey;
   readonly #plan: Plan;
   readonly #target: ImportTarget;
   readonly #onProgress: (done: Progress) => void;
@@ -115,25 +115,25 @@ export class ImportRun {
   /** Whether the cluster's version supports the newer import features (see `ImportFacts`). */
   #takesUpdates = false;
   #lines = 0;
-  #known = 0;
-  #leftBehind = 0;
+  #alreadyImported = 0;
+  #skippedForSpace = 0;
   #missingFiles = 0;
 
   constructor(
     archive: Archive,
-    found: Survey,
+    survey: Survey,
     plan: Plan,
     target: ImportTarget,
     onProgress: (done: Progress) => void,
   ) {
     this.#archive = archive;
-    this.#found = found;
+    this.#survey = survey;
     this.#plan = plan;
     this.#target = target;
     this.#onProgress = onProgress;
   }
 
-  async run(): Promise<Imported> {
+  async run(): Promise<ImportResult> {
     const newcomers = this.#plan.people.filter(({ is }) => is !== 'known');
     if (newcomers.length > 0)
       await this.#target.welcome(newcomers, this.#archive.origin, (people) => this.#onProgress({ people }));
@@ -152,15 +152,15 @@ export class ImportRun {
     const exposed = new Set(exposures.filter(isLeaking).map(({ room }) => room.origin));
     for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.standing = 'exposed';
     await this.#addNewcomers(newcomers);
-    await this.#importAll(excessLines(this.#found.lines.size, this.#archive.origin, facts));
+    await this.#importAll(excessLines(this.#survey.lines.size, this.#archive.origin, facts));
     // Add members only after all rooms are complete.
     for (const progress of this.#rooms)
       if (progress.isToOpen)
-        await this.#send(progress, new BatchBuilder(progress).build(this.#openingOf(progress)));
+        await this.#send(progress, new BatchBuilder(progress).build(this.#roomSetupOf(progress)));
     return {
       lines: this.#lines,
-      known: this.#known,
-      leftBehind: this.#leftBehind,
+      known: this.#alreadyImported,
+      leftBehind: this.#skippedForSpace,
       changed: this.#rooms.flatMap(({ standing, beginning }) =>
         standing !== 'changed' ? [] : [beginning.kind === 'room' ? beginning.name : 'a private conversation'],
       ),
@@ -187,7 +187,7 @@ export class ImportRun {
     const [one = 0, other = one] = members.keys();
     const aside = [...this.#plan.aside].find(([old]) => old.toLowerCase() === name.toLowerCase())?.[1] ?? '';
     const isDeserted = members.size === 0 && entry !== 'open';
-    const lines = this.#found.linesOf[at] ?? 0;
+    const lines = this.#survey.linesOf[at] ?? 0;
     const lateMs = lateAfter(there, lines, facts.limits.historyLines);
     const isWritten = lateMs === null && there !== undefined && !isUnwritten(there);
     return {
@@ -200,7 +200,7 @@ export class ImportRun {
         as === 'pair'
           ? { kind: 'pair', one, other }
           : as === 'talk'
-            ? this.#talkOf(room, members)
+            ? this.#groupSpecOf(room, members)
             : { kind: 'room', name, topic: topicOf(planned), aside },
       members,
       opened: there?.isComing === false ? there : null,
@@ -214,7 +214,7 @@ export class ImportRun {
   }
 
   /** Describes a group conversation, or a direct conversation with somebody who has no account. The topic names the missing participants. */
-  #talkOf(room: ArchiveRoom, members: RoomProgress['members']): ConversationSpec {
+  #groupSpecOf(room: ArchiveRoom, members: RoomProgress['members']): ConversationSpec {
     const there = new Set(members.values());
     const nameOf = (id: string): string =>
       accountName([this.#plan.person(id) ?? '', 'somebody'], () => false);
@@ -231,14 +231,14 @@ export class ImportRun {
 
   /** Adds the people who are new in this export to the rooms of an earlier import. */
   async #addNewcomers(newcomers: readonly PlannedPerson[]): Promise<void> {
-    const coming = new Set(newcomers.map(({ what }) => what.id));
+    const newcomerIds = new Set(newcomers.map(({ what }) => what.id));
     for (const progress of this.#rooms) {
-      const some = [...progress.members].filter(([, id]) => coming.has(id));
+      const some = [...progress.members].filter(([, id]) => newcomerIds.has(id));
       if (progress.opened !== null && some.length > 0)
         await addMembers(
           this.#target,
           progress.opened,
-          some.map(([account]) => ranked(progress, account)),
+          some.map(([account]) => withRank(progress, account)),
         );
     }
   }
@@ -248,16 +248,16 @@ export class ImportRun {
     const running = new Set<Promise<void>>();
     const latest = new Map<number, Promise<void>>();
     let failure: unknown = null;
-    for (const stretch of this.#found.lines.stretches()) {
+    for (const range of this.#survey.lines.stretches()) {
       while (running.size >= CONCURRENCY) await Promise.race(running);
       if (failure !== null) break;
-      const before = latest.get(stretch.room) ?? Promise.resolve();
+      const before = latest.get(range.room) ?? Promise.resolve();
       const work: Promise<void> = before
-        .then(() => (failure === null ? this.#importRange(stretch, toSkip) : undefined))
+        .then(() => (failure === null ? this.#importRange(range, toSkip) : undefined))
         .catch((error: unknown) => void (failure ??= error))
         .finally(() => running.delete(work));
       running.add(work);
-      latest.set(stretch.room, work);
+      latest.set(range.room, work);
     }
     await Promise.all(running);
     if (failure !== null) throw failure;
@@ -266,21 +266,21 @@ export class ImportRun {
   async #importRange({ room, start, end }: LineRange, toSkip: number): Promise<void> {
     const progress = this.#rooms[room];
     if (progress === undefined || progress.standing === 'deserted') return;
-    const { lines } = this.#found;
+    const { lines } = this.#survey;
     let batch = new BatchBuilder(progress);
     const send = async (): Promise<void> => {
       await this.#send(progress, batch.build(null));
       this.#lines += batch.size;
-      this.#onProgress({ lines: this.#lines + this.#known + this.#leftBehind });
+      this.#onProgress({ lines: this.#lines + this.#alreadyImported + this.#skippedForSpace });
       batch = new BatchBuilder(progress);
     };
     for (let at = start; at < end; at += 1) {
       const atMs = lines.timeAt(at);
       progress.toSkip -= 1;
-      if (atMs <= progress.lastMs) this.#known += 1;
+      if (atMs <= progress.lastMs) this.#alreadyImported += 1;
       else if (progress.standing === 'exposed') continue;
       else if (progress.standing !== 'open') progress.standing = 'changed';
-      else if (progress.toSkip >= 0 || at < toSkip) this.#leftBehind += 1;
+      else if (progress.toSkip >= 0 || at < toSkip) this.#skippedForSpace += 1;
       else {
         const line = lines.lineAt(at);
         const author = this.#authorOf(line);
@@ -305,7 +305,7 @@ export class ImportRun {
         // It was created meanwhile. A room gets another name, and a direct conversation becomes a group conversation.
         progress.beginning =
           progress.beginning.kind === 'pair'
-            ? this.#talkOf(progress.planned.what, progress.members)
+            ? this.#groupSpecOf(progress.planned.what, progress.members)
             : anotherName(progress, this.#plan);
         progress.isToOpen = true;
         return this.#send(progress, { ...batch, beginning: progress.beginning });
@@ -317,7 +317,7 @@ export class ImportRun {
   }
 
   /** Returns the members and settings that a room gets after its history. An open room without listed members gets its authors, or else any one account. */
-  #openingOf(progress: RoomProgress): RoomSetup {
+  #roomSetupOf(progress: RoomProgress): RoomSetup {
     const { planned, members, wrote } = progress;
     const { what, entry } = planned;
     const isListed = what.members.length > 0 || entry !== 'open';
@@ -326,7 +326,7 @@ export class ImportRun {
       all.add([...this.#plan.admitted].flatMap((id) => this.#accounts.get(id) ?? [])[0] ?? 0);
     const { shows, writes, topics } = what;
     return {
-      members: [...all].slice(0, MAX_MEMBERS).map((it) => ranked(progress, it)),
+      members: [...all].slice(0, MAX_MEMBERS).map((it) => withRank(progress, it)),
       entry,
       shows,
       writes,
@@ -345,8 +345,8 @@ export class ImportRun {
     return reactions.slice(0, MAX_EMOJI).flatMap(({ emoji, by }) => {
       const known = [...new Set(by)].map((id) => this.#accounts.get(id) ?? 0);
       // Each 0 is somebody without an account. They come last, so that the limit drops them first.
-      const nameless = this.#takesUpdates ? known.filter((it) => it === 0) : [];
-      const accounts = [...new Set(known.filter((it) => it !== 0)), ...nameless];
+      const withoutAccount = this.#takesUpdates ? known.filter((it) => it === 0) : [];
+      const accounts = [...new Set(known.filter((it) => it !== 0)), ...withoutAccount];
       return accounts.length === 0 ? [] : [{ emoji, by: accounts.slice(0, MAX_REACTIONS) }];
     });
   }
@@ -368,7 +368,7 @@ export class ImportRun {
   }
 }
 
-const ranked = ({ planned, members }: RoomProgress, account: number): RoomSetup['members'][number] => ({
+const withRank = ({ planned, members }: RoomProgress, account: number): RoomSetup['members'][number] => ({
   account,
   rank: planned.what.ranks.get(members.get(account) ?? '') ?? 'member',
 });
@@ -386,7 +386,7 @@ export async function addMembers(
     opening: { members, entry: 'invited', shows: 'all', writes: 'all', topics: 'all' },
   } as const;
   let after = room.lastMs;
-  for (let tries = 0; tries < TRIES; tries += 1) {
+  for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
     const answer = await target.importBatch({ ...batch, after, authors: [], lines: [] });
     if (answer.kind !== 'done' || answer.lastMs === after) return;
     // Somebody has just posted there.
@@ -401,7 +401,7 @@ export class FullError extends Error {
 
 const MAX_MEMBERS = 10_000;
 /** Attempts to add members, because a concurrent post makes one fail. */
-const TRIES = 10;
+const MAX_ATTEMPTS = 10;
 const MAX_EMOJI = 20;
 const MAX_REACTIONS = 50;
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Imported } from '../../src/archives/import-run.ts';
+import type { ImportResult } from '../../src/archives/import-run.ts';
 import { writeMattermost } from '../../src/archives/mattermost-writer.ts';
 import { originOf } from '../../src/archives/plan.ts';
 import { accountIndex } from '../../src/chat/ids.ts';
@@ -25,7 +25,7 @@ afterEach(() => place.remove());
 const imported = (
   path: string,
   { into = chat, ...choices }: ImportChoices & { readonly into?: Chat } = {},
-): Promise<Imported> => importInto(into, path, { ...choices, uploaded });
+): Promise<ImportResult> => importInto(into, path, { ...choices, uploaded });
 
 /** What somebody reads in a conversation. */
 function read(

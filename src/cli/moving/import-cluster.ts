@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Archive, ArchiveFile, ArchivePerson } from '../../archives/archive.ts';
-import type { Batch, BatchAnswer, ImportTarget, UploadedFile } from '../../archives/import-run.ts';
+import type { Batch, BatchResult, ImportTarget, UploadedFile } from '../../archives/import-run.ts';
 import type { Revocation, RightsTarget } from '../../archives/lost-rights.ts';
 import { originOf, type PlannedPerson } from '../../archives/plan.ts';
 import { profileFault, safeLine, visibleText } from '../../chat/text/visible-text.ts';
@@ -172,7 +172,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     };
   }
 
-  async importBatch(batch: Batch): Promise<BatchAnswer> {
+  async importBatch(batch: Batch): Promise<BatchResult> {
     const answer = (await this.#ask('/import', { ...batch })) as ImportAnswer;
     if (answer.code === 'done') return { kind: 'done', lastMs: answer.lastMs };
     if (answer.why === 'taken' || answer.why === 'full') return { kind: answer.why };

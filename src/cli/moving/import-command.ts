@@ -2,7 +2,7 @@ import { accessReport, type Differences } from '../../archives/access-report.ts'
 import { reviewAccess, type AccessReview } from '../../archives/access.ts';
 import type { Archive } from '../../archives/archive.ts';
 import { findGaps, withEarlierOrigin, withReusedNames, type Gap } from '../../archives/earlier-import.ts';
-import { FullError, ImportRun, type Imported } from '../../archives/import-run.ts';
+import { FullError, ImportRun, type ImportResult } from '../../archives/import-run.ts';
 import { NOTHING_LOST, afterRevoking, findLostRights, revokeLostRights } from '../../archives/lost-rights.ts';
 import { planFor, type Choices, type Plan } from '../../archives/plan.ts';
 import { counted, lossesIn, reportOn, sameNameQuestion, type Commands } from '../../archives/report.ts';
@@ -196,7 +196,7 @@ async function runImport(
   { archive, plan, commands }: Job,
   found: Survey,
   cluster: ImportCluster,
-): Promise<Imported> {
+): Promise<ImportResult> {
   const progress = new Progress();
   const run = new ImportRun(archive, found, plan, cluster, (done) =>
     progress.show(
@@ -218,7 +218,7 @@ async function runImport(
   }
 }
 
-function summaryOf(done: Imported, all: readonly Gap[], accounts: number): readonly string[] {
+function summaryOf(done: ImportResult, all: readonly Gap[], accounts: number): readonly string[] {
   const gaps = all.filter(({ reason }) => reason !== 'late');
   const sum = (some: readonly Gap[]): number => some.reduce((total, { count }) => total + count, 0);
   const present = done.known - sum(gaps.filter(({ reason }) => reason === 'older'));
