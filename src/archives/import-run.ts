@@ -37,7 +37,7 @@ export interface ImportTarget {
   /** Reads the cluster's current accounts, rooms and limits. */
   facts(): Promise<ImportFacts>;
   /** Creates accounts, and records which person of the export each belongs to. */
-  welcome(
+  createAccounts(
     people: readonly PlannedPerson[],
     from: string,
     onProgress: (people: number) => void,
@@ -136,7 +136,7 @@ export class ImportRun {
   async run(): Promise<ImportResult> {
     const newcomers = this.#plan.people.filter(({ is }) => is !== 'known');
     if (newcomers.length > 0)
-      await this.#target.welcome(newcomers, this.#archive.origin, (people) => this.#onProgress({ people }));
+      await this.#target.createAccounts(newcomers, this.#archive.origin, (people) => this.#onProgress({ people }));
     const facts = await this.#target.facts();
     this.#takesUpdates = facts.takesUpdates === true;
     const byOrigin = new Map(facts.people.map(({ origin, account }) => [origin, account]));

@@ -33,7 +33,7 @@ const clusterOf = (
   let batches = 0;
   return {
     facts: async () => chat.machine.whole().facts(),
-    async welcome(people, from) {
+    async createAccounts(people, from) {
       const coming = people.map(({ what, name, is, hasSharedMail }) => ({
         origin: originOf(archive, what),
         account: accountIndex(

@@ -94,7 +94,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   /** Imports the accounts. Their passwords are written to the file before the accounts are created, so none is lost. */
-  async welcome(
+  async createAccounts(
     people: readonly PlannedPerson[],
     from: string,
     tell: (people: number) => void,
