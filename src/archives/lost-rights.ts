@@ -20,7 +20,7 @@ interface Revoked extends Pick<KnownPerson, 'account' | 'name'> {
 }
 
 /** What is revoked in one room. */
-interface RoomLoss {
+interface RoomRevocation {
   readonly room: KnownRoom;
   readonly members: readonly Revoked[];
   /** Whether the room becomes invitation-only. */
@@ -29,7 +29,7 @@ interface RoomLoss {
 }
 
 export interface LostRights {
-  readonly rooms: readonly RoomLoss[];
+  readonly rooms: readonly RoomRevocation[];
   /** The accounts of people who were deactivated. */
   readonly banned: readonly string[];
   /** A sentence that explains why nothing is revoked, although the export grants less. */
@@ -39,7 +39,7 @@ export interface LostRights {
 export const NOTHING_LOST: LostRights = { rooms: [], banned: [] };
 
 /** The body of `POST /import/revoke`. */
-export interface Revocation extends Pick<RoomLoss, 'closes' | 'archives'> {
+export interface Revocation extends Pick<RoomRevocation, 'closes' | 'archives'> {
   readonly origin: string;
   readonly members: readonly Omit<Revoked, 'name'>[];
 }
@@ -55,28 +55,28 @@ export async function findLostRights(
   { lastMs }: Pick<Survey, 'lastMs'>,
   plan: Plan,
   facts: ImportFacts,
-  linesHere: ReadClusterLines,
+  readClusterLines: ReadClusterLines,
 ): Promise<LostRights> {
   if (facts.takesUpdates !== true) return NOTHING_LOST;
-  const isOurs = ({ origin }: KnownPerson | KnownRoom): boolean => origin.startsWith(`${archive.origin} `);
+  const isFromThisExport = ({ origin }: KnownPerson | KnownRoom): boolean => origin.startsWith(`${archive.origin} `);
   const review = reviewAccess(archive, plan, facts);
   const exposures = new Map(review.exposures.map((it) => [it.room.origin, it]));
   const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.what), room]));
   const ids = new Map(archive.people.map((person) => [originOf(archive, person), person.id]));
   const people = new Map(facts.people.map((it) => [it.account, { ...it, id: ids.get(it.origin) }]));
 
-  const rooms: RoomLoss[] = [];
+  const rooms: RoomRevocation[] = [];
   for (const room of facts.rooms) {
-    const [{ access }, there] = [room, planned.get(room.origin)];
-    if (access === undefined || there === undefined || room.isComing) continue;
+    const [{ access }, plannedRoom] = [room, planned.get(room.origin)];
+    if (access === undefined || plannedRoom === undefined || room.isComing) continue;
     const { isOpen = false, isWritable = false, outsiders = [] } = exposures.get(room.origin) ?? {};
-    const demoted = demotedIn(access, there, archive.format, people);
+    const demoted = demotedIn(access, plannedRoom, archive.format, people);
     if (!exposures.has(room.origin) && demoted.length === 0) continue;
-    const { joined = [], events = [] } = (await linesHere(room.origin)) ?? {};
+    const { joined = [], events = [] } = (await readClusterLines(room.origin)) ?? {};
     const closes = isOpen && !events.some(({ kind }) => kind === 'opened');
     // Releases before version 6 did not store who was invited in the cluster. In a private room, everybody who joined was invited.
     const isImported = (it: KnownPerson): boolean =>
-      isOurs(it) && !joined.includes(it.name) && !access.invited.includes(it.account);
+      isFromThisExport(it) && !joined.includes(it.name) && !access.invited.includes(it.account);
     const removed = isOpen && !closes ? [] : outsiders.filter((it) => closes || isImported(it));
     const members = [
       ...removed.map(({ account, name }): Revoked => ({ account, name, rank: 'none' })),
@@ -89,9 +89,9 @@ export async function findLostRights(
 
   const banned = review.accounts.filter(({ standing }) => standing === 'left').map(({ name }) => name);
   if (rooms.length + banned.length === 0) return NOTHING_LOST;
-  if (facts.rooms.some((it) => isOurs(it) && Math.max(it.broughtMs, it.lateMs ?? 0) > lastMs + SAME_TIME_MS))
+  if (facts.rooms.some((it) => isFromThisExport(it) && Math.max(it.broughtMs, it.lateMs ?? 0) > lastMs + SAME_TIME_MS))
     return { ...NOTHING_LOST, doubt: 'This export ends before an earlier one, so no access is taken away.' };
-  if (2 * banned.length > facts.people.filter((it) => isOurs(it) && it.isBanned !== true).length)
+  if (2 * banned.length > facts.people.filter((it) => isFromThisExport(it) && it.isBanned !== true).length)
     return {
       ...NOTHING_LOST,
       doubt: 'Most people are deactivated in this export, so no access is taken away.',
@@ -135,22 +135,22 @@ export async function revokeLostRights(
   for (const name of banned) await target.ban(name, `deactivated in ${format}`);
   for (const { room, members, closes, archives } of rooms) {
     // The owner goes last, so that the room passes to somebody who stays.
-    const left = members
+    const remaining = members
       .map(({ account, rank }) => ({ account, rank }))
       .toSorted(
         (a, b) => Number(a.account === room.access?.owner) - Number(b.account === room.access?.owner),
       );
     do {
-      const some = left.splice(0, MAX_REVOKED);
+      const some = remaining.splice(0, MAX_REVOKED);
       // The room is closed in the last request, because afterwards the cluster no longer removes members who accepted an invitation.
-      const isLast = left.length === 0;
+      const isLast = remaining.length === 0;
       await target.revoke({
         origin: room.origin,
         members: some,
         closes: closes && isLast,
         archives: archives && isLast,
       });
-    } while (left.length > 0);
+    } while (remaining.length > 0);
   }
 }
 
@@ -187,7 +187,7 @@ export function lostRightsReport(
 ): readonly string[] {
   const list = (title: string, names: readonly string[]): readonly string[] =>
     names.length === 0 ? [] : [`${title}: ${names.join(', ')}`];
-  const namesOf = (test: (loss: RoomLoss) => boolean): readonly string[] =>
+  const namesOf = (test: (loss: RoomRevocation) => boolean): readonly string[] =>
     rooms.filter(test).map(({ room }) => room.name);
   const closed = namesOf((it) => it.closes);
   const archived = namesOf((it) => it.archives);
