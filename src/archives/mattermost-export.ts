@@ -35,20 +35,20 @@ export const GENERATOR = 'conclave';
 export const PLACEHOLDER_DOMAIN = '@conclave.invalid';
 
 /** Receives a record's type, its fields and its line number in the file. */
-type RecordHandler = (kind: string, record: Fields, place: number) => void;
+type RecordHandler = (kind: string, record: Fields, lineNumber: number) => void;
 
 /** Opens a Mattermost export and reads its people and rooms. @param maxBytes the maximum size of a record. */
 export async function openMattermost(files: ArchiveFiles, name: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
   const records = new Records(files, name, maxBytes, notes);
-  const lists = new Lists();
+  const lists = new DirectoryBuilder();
   await records.each((kind, record) => lists.take(kind, record), 'lists');
   const [people, rooms] = [lists.people(), lists.rooms()];
   if (rooms.length === 0 && people.size === 0)
     throw new ArchiveError(
       `${visibleText(name)} has neither people nor rooms. Mattermost's bulk format has one JSON object a line, such as {"type":"version","version":1}.`,
     );
-  const places = new Map(rooms.map(({ id }, at) => [id, at]));
+  const roomIndexes = new Map(rooms.map(({ id }, at) => [id, at]));
   const { isOurs, team } = lists;
   return {
     format: isOurs ? 'Conclave' : 'Mattermost',
@@ -61,12 +61,12 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
     async readLines(into, names) {
       const folder = name.slice(0, name.lastIndexOf('/') + 1);
       const reader = new PostReader(files, { people, isOurs, folder }, notes, into, names);
-      await records.each((kind, record, place) => {
+      await records.each((kind, record, lineNumber) => {
         if (kind !== 'post' && kind !== 'direct_post') return;
-        const room = places.get(kind === 'post' ? roomKey(record) : directKey(membersIn(record)));
+        const room = roomIndexes.get(kind === 'post' ? roomKey(record) : directKey(membersIn(record)));
         if (room === undefined)
-          notes.addMalformed(`${name}, line ${place}`, 'is for a room that is not in the export');
-        else reader.take(room, record, `${name}, line ${place}`);
+          notes.addMalformed(`${name}, line ${lineNumber}`, 'is for a room that is not in the export');
+        else reader.take(room, record, `${name}, line ${lineNumber}`);
       }, 'posts');
     },
     openFile: (file) => files.open(file.at),
@@ -90,27 +90,27 @@ class Records {
 
   /** Makes one pass over the file. Malformed lines are noted only in the pass for posts. */
   async each(take: RecordHandler, what: 'lists' | 'posts'): Promise<void> {
-    let place = 0;
+    let lineNumber = 0;
     for await (const line of linesOf(this.#files, this.#name, this.#maxBytes)) {
-      place += 1;
-      const note = (why: string): void => {
-        if (what === 'posts') this.#notes.addMalformed(`${this.#name}, line ${place}`, why);
+      lineNumber += 1;
+      const note = (reason: string): void => {
+        if (what === 'posts') this.#notes.addMalformed(`${this.#name}, line ${lineNumber}`, reason);
       };
       if (typeof line !== 'string') note(line.message);
       // The pass for lists skips posts, which are most of the lines and slow to parse.
       else if (line.trim() !== '' && !(what === 'lists' && line.startsWith('{"type":"post"'))) {
-        const record = recordIn(line);
+        const record = parseRecord(line);
         if (record === null) note('is not valid JSON');
         else {
           const kind = textOf(record['type']);
-          take(kind, kind === 'version' ? record : fieldsOf(record[kind]), place);
+          take(kind, kind === 'version' ? record : fieldsOf(record[kind]), lineNumber);
         }
       }
     }
   }
 }
 
-function recordIn(line: string): Fields | null {
+function parseRecord(line: string): Fields | null {
   try {
     return fieldsOf(JSON.parse(line));
   } catch {
@@ -150,7 +150,7 @@ interface Roster {
 const emptyRoster = (): Roster => ({ owners: [], admins: [], others: [], ranks: new Map() });
 
 /** Collects people and rooms from records in any order. */
-class Lists {
+class DirectoryBuilder {
   /** Whether `conclave export` wrote the file. */
   isOurs = false;
   /** The name of the first team. */
@@ -179,19 +179,19 @@ class Lists {
       case 'team':
         this.team ||= textOf(record['name']);
         // A team that is created in Mattermost's UI has the type O even if it is private.
-        this.#teamCalled(record['name']).isOpen =
+        this.#teamNamed(record['name']).isOpen =
           record['type'] === 'O' && (record['allow_open_invite'] ?? true) === true;
         return;
       case 'channel':
-        this.#takeChannel(record);
+        this.#addChannel(record);
         return;
       case 'user':
       case 'bot':
-        this.#takePerson(record, kind);
+        this.#addPerson(record, kind);
         return;
       case 'direct_channel':
       case 'direct_post':
-        this.#takeDirect(membersIn(record));
+        this.#addDirect(membersIn(record));
         return;
       default:
       // Roles and custom emoji are not imported.
@@ -223,7 +223,7 @@ class Lists {
     return Array.from(this.#rooms.values(), (room) => {
       const channel = this.#channels.get(room.id);
       if (channel === undefined) return room;
-      const team = this.#teamCalled(channel['team']);
+      const team = this.#teamNamed(channel['team']);
       const { owners, admins, others, ranks } = this.#rosters.get(room.id) ?? emptyRoster();
       const isReadOnly = room.writes === 'all' && this.#readOnlySchemes.has(channel['scheme'] ?? NaN);
       return {
@@ -237,61 +237,61 @@ class Lists {
     });
   }
 
-  #teamCalled(value: unknown): Team {
+  #teamNamed(value: unknown): Team {
     const name = textOf(value).toLowerCase();
     const team = this.#teams.get(name) ?? { name, isOpen: false, members: new Set(), admins: [] };
     this.#teams.set(name, team);
     return team;
   }
 
-  #takeChannel(record: Fields): void {
-    const called = textOf(record['name']);
-    if (called === '') return;
+  #addChannel(record: Fields): void {
+    const channelName = textOf(record['name']);
+    if (channelName === '') return;
     // Tools that convert other chats to this format write no team record, because they import into an existing team.
     this.team ||= textOf(record['team']);
-    const id = `${this.#teamCalled(record['team']).name}/${called.toLowerCase()}`;
+    const id = `${this.#teamNamed(record['team']).name}/${channelName.toLowerCase()}`;
     const title = nameOf(record['display_name']);
-    const own = fieldsOf(record['conclave']);
-    const isTalk = own['talk'] === true;
+    const conclaveProps = fieldsOf(record['conclave']);
+    const isGroup = conclaveProps['talk'] === true;
     const isArchived = Number(record['deleted_at'] ?? record['delete_at'] ?? 0) > 0;
     // The name is part of a URL. Mattermost generates one if the display name has no Latin letters.
-    const usesTitle = title !== '' && (this.isOurs || /^[a-z0-9]{26}$/.test(called));
+    const usesTitle = title !== '' && (this.isOurs || /^[a-z0-9]{26}$/.test(channelName));
     this.#channels.set(id, record);
     this.#rooms.set(id, {
       id,
-      kind: isTalk ? 'group' : record['type'] === 'O' ? 'open' : 'invited',
-      name: isTalk ? '' : (this.isOurs && nameOf(own['name'])) || (usesTitle ? title : called),
-      ...(!isTalk && title !== '' && { title }),
+      kind: isGroup ? 'group' : record['type'] === 'O' ? 'open' : 'invited',
+      name: isGroup ? '' : (this.isOurs && nameOf(conclaveProps['name'])) || (usesTitle ? title : channelName),
+      ...(!isGroup && title !== '' && { title }),
       topic: textOf(record['header']) || textOf(record['purpose']),
       members: [],
       ranks: ROOM_DEFAULTS.ranks,
-      writes: isArchived ? 'nobody' : own['writes'] === 'operators' ? 'operators' : 'all',
-      topics: own['topics'] === 'operators' ? 'operators' : 'all',
-      shows: own['shows'] === 'joining' ? 'joining' : 'all',
+      writes: isArchived ? 'nobody' : conclaveProps['writes'] === 'operators' ? 'operators' : 'all',
+      topics: conclaveProps['topics'] === 'operators' ? 'operators' : 'all',
+      shows: conclaveProps['shows'] === 'joining' ? 'joining' : 'all',
     });
   }
 
-  #takePerson(record: Fields, kind: 'user' | 'bot'): void {
+  #addPerson(record: Fields, kind: 'user' | 'bot'): void {
     const name = textOf(record['username']);
     if (name === '') return;
     const id = name.toLowerCase();
-    const own = this.isOurs ? fieldsOf(record['conclave']) : {};
+    const conclaveProps = this.isOurs ? fieldsOf(record['conclave']) : {};
     const whole = `${nameOf(record['first_name'])} ${nameOf(record['last_name'])}`.trim();
     const mail = textOf(record['email']);
     const teams = listOf(record['teams']).map(fieldsOf);
     this.#people.set(id, {
       id,
-      name: nameOf(own['name']) || nameOf(name),
+      name: nameOf(conclaveProps['name']) || nameOf(name),
       displayName: nameOf(record['nickname']) || whole || nameOf(record['display_name']),
       mail: mail.endsWith(PLACEHOLDER_DOMAIN) ? '' : mail,
-      standing: kind === 'bot' || own['bot'] === true ? 'bot' : standingOf(record, teams),
+      standing: kind === 'bot' || conclaveProps['bot'] === true ? 'bot' : statusOf(record, teams),
     });
     if (hasRole(record, 'system_admin')) this.#systemAdmins.push(id);
-    for (const membership of teams) this.#takeMembership(id, membership);
+    for (const membership of teams) this.#addMembership(id, membership);
   }
 
-  #takeMembership(id: string, membership: Fields): void {
-    const team = this.#teamCalled(membership['name']);
+  #addMembership(id: string, membership: Fields): void {
+    const team = this.#teamNamed(membership['name']);
     if (!hasRole(membership, 'team_guest')) team.members.add(id);
     if (hasRole(membership, 'team_admin')) team.admins.push(id);
     for (const channel of listOf(membership['channels']).map(fieldsOf)) {
@@ -309,7 +309,7 @@ class Lists {
     }
   }
 
-  #takeDirect(members: readonly string[]): void {
+  #addDirect(members: readonly string[]): void {
     const id = directKey(members);
     if (id === '' || this.#rooms.has(id)) return;
     const all = id.split(' ');
@@ -318,7 +318,7 @@ class Lists {
   }
 }
 
-function standingOf(user: Fields, teams: readonly Fields[]): ArchivePerson['standing'] {
+function statusOf(user: Fields, teams: readonly Fields[]): ArchivePerson['standing'] {
   if (Number(user['delete_at'] ?? 0) > 0) return 'left';
   const isTeamGuest = teams.length > 0 && teams.every((team) => hasRole(team, 'team_guest'));
   if (isTeamGuest || hasRole(user, 'system_guest')) return 'guest';
