@@ -42,7 +42,7 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
   const notes = new ArchiveNotes();
   const records = new Records(files, name, maxBytes, notes);
   const lists = new DirectoryBuilder();
-  await records.each((kind, record) => lists.take(kind, record), 'lists');
+  await records.each((kind, record) => lists.addRecord(kind, record), 'lists');
   const [people, rooms] = [lists.people(), lists.rooms()];
   if (rooms.length === 0 && people.size === 0)
     throw new ArchiveError(
@@ -165,7 +165,7 @@ class DirectoryBuilder {
   /** Permission schemes in which ordinary members cannot post. */
   readonly #readOnlySchemes = new Set<unknown>();
 
-  take(kind: string, record: Fields): void {
+  addRecord(kind: string, record: Fields): void {
     switch (kind) {
       case 'version':
         this.isOurs = fieldsOf(record['info'])['generator'] === GENERATOR;
