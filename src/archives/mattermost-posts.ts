@@ -33,19 +33,19 @@ interface PostSource {
   readonly folder: string;
 }
 
-const NAMED =
+const MENTION_OR_EMOJI =
   /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
 
 /** Converts the user mentions, channel mentions and emoji codes in a Mattermost text. */
 const convertMattermostText = (text: string, names: Names, team: string): string =>
   rewriteAroundCode(text, (part) =>
-    part.replace(NAMED, (all: string, person = '', room?: string, emoji?: string) => {
+    part.replace(MENTION_OR_EMOJI, (all: string, person = '', room?: string, emoji?: string) => {
       if (emoji !== undefined) return emojiByName(emoji) ?? all;
       if (room !== undefined) {
-        const called = names.room(`${team}/${room}`.toLowerCase());
-        return called === undefined ? all : `#${called}`;
+        const newName = names.room(`${team}/${room}`.toLowerCase());
+        return newName === undefined ? all : `#${newName}`;
       }
-      const [name, end] = mentioned(person);
+      const [name, end] = splitMention(person);
       const called = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
       return called === undefined ? all : `@${called}${end}`;
     }),
@@ -53,14 +53,14 @@ const convertMattermostText = (text: string, names: Names, team: string): string
 
 /** Converts a text from `conclave export`. Only mentions of people who get another name are changed. */
 const convertConclaveText = (text: string, names: Names): string =>
-  text.replace(NAMED, (all: string, person = '') => {
-    const [name, end] = mentioned(person);
-    const called = name === '' ? undefined : names.person(name.toLowerCase());
-    return called === undefined || called.toLowerCase() === name.toLowerCase() ? all : `@${called}${end}`;
+  text.replace(MENTION_OR_EMOJI, (all: string, person = '') => {
+    const [name, end] = splitMention(person);
+    const newName = name === '' ? undefined : names.person(name.toLowerCase());
+    return newName === undefined || newName.toLowerCase() === name.toLowerCase() ? all : `@${newName}${end}`;
   });
 
 /** Splits a mention into the name and trailing punctuation, so `ann.` becomes `ann` and `.`. */
-function mentioned(person: string): readonly [name: string, end: string] {
+function splitMention(person: string): readonly [name: string, end: string] {
   const name = person.replace(/[._-]+$/, '');
   return [name, person.slice(name.length)];
 }
@@ -74,14 +74,14 @@ export class PostReader {
   readonly #files: ArchiveFiles;
   readonly #source: PostSource;
   readonly #notes: ArchiveNotes;
-  readonly #into: LineSink;
+  readonly #sink: LineSink;
   readonly #names: Names;
 
   constructor(files: ArchiveFiles, source: PostSource, notes: ArchiveNotes, into: LineSink, names: Names) {
     this.#files = files;
     this.#source = source;
     this.#notes = notes;
-    this.#into = into;
+    this.#sink = into;
     this.#names = names;
   }
 
@@ -94,16 +94,16 @@ export class PostReader {
     known.set(this.#conclaveProps(post)['number'], first);
     for (const [at, it] of listOf(post['replies']).entries()) {
       const reply = fieldsOf(it);
-      const answers = known.get(this.#conclaveProps(reply)['answers'] ?? null) ?? first;
+      const replyTo = known.get(this.#conclaveProps(reply)['answers'] ?? null) ?? first;
       known.set(
         this.#conclaveProps(reply)['number'],
-        this.#add(room, reply, team, `${where}, reply ${at + 1}`, answers),
+        this.#add(room, reply, team, `${where}, reply ${at + 1}`, replyTo),
       );
     }
   }
 
   /** @returns the number of the post's first line; -1 if it has none. */
-  #add(room: number, post: Fields, team: string, where: string, answers: number): number {
+  #add(room: number, post: Fields, team: string, where: string, replyTo: number): number {
     const atMs = Math.floor(Number(post['create_at']));
     if (!(atMs > 0 && atMs < END_OF_TIME_MS)) {
       this.#notes.addMalformed(where, 'has no time');
@@ -116,7 +116,7 @@ export class PostReader {
     if (textOf(post['type']).startsWith('system_') || Number(post['delete_at'] ?? 0) > 0) return -1;
     const lines = this.#linesOf(post, team, atMs);
     if (lines.length === 0) this.#notes.addMalformed(where, 'is empty');
-    return addMessage(this.#into, room, lines, answers);
+    return addMessage(this.#sink, room, lines, replyTo);
   }
 
   #linesOf(post: Fields, team: string, atMs: number): readonly ArchiveLine[] {
