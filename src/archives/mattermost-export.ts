@@ -66,7 +66,7 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
         const room = roomIndexes.get(kind === 'post' ? roomKey(record) : directKey(membersIn(record)));
         if (room === undefined)
           notes.addMalformed(`${name}, line ${lineNumber}`, 'is for a room that is not in the export');
-        else reader.take(room, record, `${name}, line ${lineNumber}`);
+        else reader.addPost(room, record, `${name}, line ${lineNumber}`);
       }, 'posts');
     },
     openFile: (file) => files.open(file.at),

@@ -86,7 +86,7 @@ export class PostReader {
   }
 
   /** Adds a post and its replies. */
-  take(room: number, post: Fields, where: string): void {
+  addPost(room: number, post: Fields, where: string): void {
     /** Maps message numbers in the source chat to line numbers, because a reply may refer to another reply. */
     const known = new Map<unknown, number>();
     const team = textOf(post['team']);
