@@ -16,7 +16,7 @@ import { emojiByName, nameOfEmoji } from './emoji-names.ts';
 import { GENERATOR, PLACEHOLDER_DOMAIN } from './mattermost-export.ts';
 
 /** A summary of a finished export: what it contains, and what the format could not express. */
-export interface Exported {
+export interface ExportSummary {
   readonly people: number;
   readonly rooms: number;
   readonly messages: number;
@@ -43,7 +43,7 @@ export interface ExportSource {
 }
 
 /** Writes the whole chat as a Mattermost bulk import. The file gets its final name only when it is complete. */
-export async function writeMattermost(source: ExportSource, path: string): Promise<Exported> {
+export async function writeMattermost(source: ExportSource, path: string): Promise<ExportSummary> {
   const part = `${path}.part`;
   const zip = new yazl.ZipFile();
   const writer = new RecordWriter(source);
@@ -115,14 +115,14 @@ const RESERVED_CHANNELS = [DEFAULT_CHANNEL, 'off-topic'];
 const RESERVED_USERNAMES = ['all', 'channel', 'here', 'matterbot', 'system', 'system-bot'];
 
 /** Truncates a text to a number of code points. */
-const cut = (text: string, characters: number): string => Array.from(text).slice(0, characters).join('');
+const truncate = (text: string, characters: number): string => Array.from(text).slice(0, characters).join('');
 
 /** Splits a text into Mattermost messages. NUL is removed, because Mattermost's database rejects it. */
 const messagesOf = (text: string): readonly string[] =>
   text.length > MAX_MESSAGE ? [...splitText(text)] : [text.replaceAll('\0', '')];
 
 /** Returns `wanted`, with a numeric suffix if it is in `taken`, and adds the result to `taken`. */
-function takeName(wanted: string, taken: Set<string>): string {
+function reserveName(wanted: string, taken: Set<string>): string {
   let name = wanted;
   for (let number = 2; taken.has(name); number += 1) name = `${wanted}-${number}`;
   taken.add(name);
@@ -167,13 +167,13 @@ class RecordWriter {
         .replaceAll(/^[-_]+|[-_]+$/g, '');
       // A channel name has at least two characters. The index keeps it the same in later exports.
       const wanted = plain.length < 2 || taken.has(plain) ? `${plain || 'room'}-${index}` : plain;
-      this.#channels.set(index, takeName(wanted, taken));
+      this.#channels.set(index, reserveName(wanted, taken));
     }
     for (const person of this.#chat.people()) this.#addUser(person.account, person.name, person);
     this.#addFormerUsers();
   }
 
-  get exported(): Exported {
+  get exported(): ExportSummary {
     const named = this.#rooms.filter(({ talk }) => talk === null);
     const namesOf = (test: (room: Readonly<Room>) => boolean): readonly string[] =>
       named.filter(test).map(({ name }) => name);
@@ -193,7 +193,7 @@ class RecordWriter {
     const key = userKey(account, name);
     if (this.#users.has(key)) return;
     const plain = name.replaceAll(/[^A-Za-z0-9_.-]/g, '') || `account-${account}`;
-    this.#users.set(key, { username: takeName(plain.toLowerCase(), this.#usernames), name: plain, person });
+    this.#users.set(key, { username: reserveName(plain.toLowerCase(), this.#usernames), name: plain, person });
   }
 
   /** Adds users for authors and reactions without a current account. Mattermost rejects a post or reaction whose user is not in the export. */
@@ -202,9 +202,9 @@ class RecordWriter {
       for (const side of [first, second]) this.#addUser(side.account, side.name);
     const reacting = new Set<AccountIndex>();
     for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
-      for (const { sender, from, margin } of this.#chat.textsIn(index)) {
+      for (const { sender, from, margin: metadata } of this.#chat.textsIn(index)) {
         this.#addUser(sender, from);
-        for (const account of margin?.reactions.flatMap(({ by }) => by) ?? []) reacting.add(account);
+        for (const account of metadata?.reactions.flatMap(({ by }) => by) ?? []) reacting.add(account);
       }
     // Account 0 stands for people who had left before an import.
     for (const account of reacting) this.#addUser(account, '');
@@ -217,10 +217,10 @@ class RecordWriter {
   /** Whether every active user may join the room. */
   #isPublic({ entry, places }: Readonly<Room>): boolean {
     const isActive = (account: AccountIndex): boolean => this.#users.get(account)?.person?.isBanned === false;
-    const keepsOut = [...places].some(
+    const excludesSomeone = [...places].some(
       ([it, { kind }]) => (kind === 'banned' || kind === 'barred') && isActive(it),
     );
-    return entry === 'open' && !keepsOut;
+    return entry === 'open' && !excludesSomeone;
   }
 
   /** Yields all records, in the order that Mattermost requires. */
@@ -248,7 +248,7 @@ class RecordWriter {
 
   #channel(room: Readonly<Room>): object {
     const { index, name, displayName, topic, writes, topics, shows, talk } = room;
-    const own = {
+    const conclaveProps = {
       // An import otherwise derives the name from the display name.
       ...(displayName !== '' && nameKey(`#${displayName}`) !== nameKey(name) && { name: name.slice(1) }),
       ...(talk !== null && { talk: true }),
@@ -261,10 +261,10 @@ class RecordWriter {
       name: this.#channels.get(index),
       display_name: displayName || name.slice(1),
       type: this.#isPublic(room) ? 'O' : 'P',
-      header: cut(topic, MAX_HEADER),
+      header: truncate(topic, MAX_HEADER),
       purpose: '',
       ...(writes === 'nobody' && { deleted_at: Date.now() }),
-      ...(Object.keys(own).length > 0 && { conclave: own }),
+      ...(Object.keys(conclaveProps).length > 0 && { conclave: conclaveProps }),
     };
     return { type: 'channel', channel };
   }
@@ -287,18 +287,18 @@ class RecordWriter {
       const mail = person?.givenMail.toLowerCase() ?? '';
       const isUsable = mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail) && !mails.has(mail);
       mails.add(mail);
-      const invented = `${username}${PLACEHOLDER_DOMAIN}`;
-      const own = { ...(name !== username && { name }), ...(person?.isWebhook === true && { bot: true }) };
+      const placeholder = `${username}${PLACEHOLDER_DOMAIN}`;
+      const conclaveProps = { ...(name !== username && { name }), ...(person?.isWebhook === true && { bot: true }) };
       const memberships = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...(channels.get(key) ?? [])];
       const user = {
         username,
         email: isUsable
           ? mail
-          : STRAY_DOT.test(invented)
+          : STRAY_DOT.test(placeholder)
             ? `${username.replaceAll('.', '+')}${PLACEHOLDER_DOMAIN}`
-            : invented,
+            : placeholder,
         auth_service: null,
-        nickname: cut(person?.displayName ?? '', MAX_NICKNAME),
+        nickname: truncate(person?.displayName ?? '', MAX_NICKNAME),
         first_name: '',
         last_name: '',
         position: '',
@@ -306,7 +306,7 @@ class RecordWriter {
         locale: null,
         delete_at: person === null || person.isBanned || person.isWebhook ? Date.now() : 0,
         teams: [{ name: this.#team, roles: 'team_user', channels: memberships }],
-        ...(Object.keys(own).length > 0 && { conclave: own }),
+        ...(Object.keys(conclaveProps).length > 0 && { conclave: conclaveProps }),
       };
       yield { type: 'user', user };
     }
@@ -352,8 +352,8 @@ class RecordWriter {
   /** One post, or several if the text is too long. The first has the file and the reactions. */
   #postsOf(line: WholeLine): readonly Post[] {
     this.#messages += 1;
-    const { text, margin, wallTimeMs } = line;
-    const hasFile = this.#source.there.has(margin?.file?.id ?? '');
+    const { text, margin: metadata, wallTimeMs } = line;
+    const hasFile = this.#source.there.has(metadata?.file?.id ?? '');
     return messagesOf(hasFile ? (fileIn(text)?.caption ?? text) : text).map((part, at) =>
       this.#post(
         at === 0
@@ -371,14 +371,14 @@ class RecordWriter {
     wallTimeMs,
     about,
     text: message,
-    margin,
+    margin: metadata,
     isPinned,
     flags,
   }: WholeLine): Post {
-    const file = margin?.file ?? null;
-    const isThere = file !== null && this.#source.there.has(file.id);
+    const file = metadata?.file ?? null;
+    const isFilePresent = file !== null && this.#source.there.has(file.id);
     const name = this.#nameOf(sender, from);
-    const reactions = (margin?.reactions ?? []).map(({ emoji, by }) => {
+    const reactions = (metadata?.reactions ?? []).map(({ emoji, by }) => {
       return { emoji, by: by.map((account) => this.#nameOf(account)) };
     });
     // If an emoji has no Mattermost name, all reactions are also stored in `props.conclave`.
@@ -401,12 +401,12 @@ class RecordWriter {
       create_at: wallTimeMs,
       edit_at: kind === 'edited' ? wallTimeMs + 1 : 0,
       reactions: reactions.flatMap(({ emoji, by }) => {
-        const called = nameOfEmoji(emoji);
-        return called === undefined
+        const emojiName = nameOfEmoji(emoji);
+        return emojiName === undefined
           ? []
-          : by.map((user) => ({ user, emoji_name: called, create_at: wallTimeMs }));
+          : by.map((user) => ({ user, emoji_name: emojiName, create_at: wallTimeMs }));
       }),
-      attachments: isThere ? [{ path: attachmentPath(file.id, file.name) }] : [],
+      attachments: isFilePresent ? [{ path: attachmentPath(file.id, file.name) }] : [],
       is_pinned: isPinned,
     };
   }
@@ -414,8 +414,8 @@ class RecordWriter {
   /** The files of all messages, with their paths in the export. */
   *files(): Generator<{ readonly id: string; readonly at: string }> {
     for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
-      for (const { margin } of this.#chat.textsIn(index)) {
-        const file = margin?.file ?? null;
+      for (const { margin: metadata } of this.#chat.textsIn(index)) {
+        const file = metadata?.file ?? null;
         if (file === null) continue;
         if (this.#source.there.has(file.id)) {
           this.#files += 1;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openFiles, readText } from '../../src/archives/archive-files.ts';
-import { writeMattermost, type Exported } from '../../src/archives/mattermost-writer.ts';
+import { writeMattermost, type ExportSummary } from '../../src/archives/mattermost-writer.ts';
 import { Typed } from '../chat/conversations/typed.ts';
 import { importInto } from './import-target.ts';
 import { READ_BYTES, Workplace } from './made-archives.ts';
@@ -29,7 +29,7 @@ interface Line {
 const place = new Workplace();
 afterAll(() => place.remove());
 
-let exported: Exported;
+let exported: ExportSummary;
 let lines: readonly Line[];
 let users: ReadonlyMap<string, User>;
 let posts: readonly Post[];
