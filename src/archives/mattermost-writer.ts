@@ -39,7 +39,7 @@ export interface ExportSource {
   /** The folder with the files of the chat, each under its ID. */
   readonly files: string;
   /** The IDs of the files that exist in that folder. */
-  readonly there: ReadonlySet<string>;
+  readonly existingFileIds: ReadonlySet<string>;
 }
 
 /** Writes the whole chat as a Mattermost bulk import. The file gets its final name only when it is complete. */
@@ -353,7 +353,7 @@ class RecordWriter {
   #postsOf(line: WholeLine): readonly Post[] {
     this.#messages += 1;
     const { text, margin: metadata, wallTimeMs } = line;
-    const hasFile = this.#source.there.has(metadata?.file?.id ?? '');
+    const hasFile = this.#source.existingFileIds.has(metadata?.file?.id ?? '');
     return messagesOf(hasFile ? (fileIn(text)?.caption ?? text) : text).map((part, at) =>
       this.#post(
         at === 0
@@ -376,7 +376,7 @@ class RecordWriter {
     flags,
   }: WholeLine): Post {
     const file = metadata?.file ?? null;
-    const isFilePresent = file !== null && this.#source.there.has(file.id);
+    const isFilePresent = file !== null && this.#source.existingFileIds.has(file.id);
     const name = this.#nameOf(sender, from);
     const reactions = (metadata?.reactions ?? []).map(({ emoji, by }) => {
       return { emoji, by: by.map((account) => this.#nameOf(account)) };
@@ -417,7 +417,7 @@ class RecordWriter {
       for (const { margin: metadata } of this.#chat.textsIn(index)) {
         const file = metadata?.file ?? null;
         if (file === null) continue;
-        if (this.#source.there.has(file.id)) {
+        if (this.#source.existingFileIds.has(file.id)) {
           this.#files += 1;
           yield { id: file.id, at: attachmentPath(file.id, file.name) };
         } else this.#missing += 1;

@@ -64,7 +64,7 @@ beforeAll(async () => {
 
   const zip = join(place.folder, 'out.zip');
   const source = { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1', files: '' };
-  exported = await writeMattermost({ ...source, there: new Set() }, zip);
+  exported = await writeMattermost({ ...source, existingFileIds: new Set() }, zip);
   const files = await openFiles(zip);
   const text = await readText(files, 'import.jsonl', READ_BYTES);
   files.close();

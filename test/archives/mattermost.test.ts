@@ -219,7 +219,7 @@ describe('a chat that goes out', () => {
     writeFileSync(join(files, ID), 'a cat');
     const path = join(place.folder, 'chat.zip');
     await writeMattermost(
-      { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1', files, there: new Set([ID]) },
+      { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1', files, existingFileIds: new Set([ID]) },
       path,
     );
     return path;
@@ -231,7 +231,7 @@ describe('a chat that goes out', () => {
     mkdirSync(join(place.folder, 'saved.files', ID), { recursive: true });
     const source = { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1' };
     const path = join(place.folder, 'chat.zip');
-    const files = { files: join(place.folder, 'saved.files'), there: new Set([ID]) };
+    const files = { files: join(place.folder, 'saved.files'), existingFileIds: new Set([ID]) };
     await expect(writeMattermost({ ...source, ...files }, path)).rejects.toThrow(/cannot be read/);
     expect(readdirSync(place.folder)).toEqual(['saved.files']);
   });

@@ -117,7 +117,7 @@ it('a chat that went out and comes in again is the same', async () => {
   writeFileSync(join(files, ID), 'a cat');
   const path = join(place.folder, 'chat.zip');
   const source = { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1', files };
-  await writeMattermost({ ...source, there: new Set([ID]) }, path);
+  await writeMattermost({ ...source, existingFileIds: new Set([ID]) }, path);
   const other = nextChat();
   other.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: AT + 3_600_000 });
   await importInto(other, path);

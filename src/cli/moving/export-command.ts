@@ -27,7 +27,7 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
       identity: createHash('sha256').update(`export ${chat.secret}`).digest('hex'),
       version: THIS_RELEASE.version,
       files: folder,
-      there: new Set(await readdir(folder).catch(() => [])),
+      existingFileIds: new Set(await readdir(folder).catch(() => [])),
     },
     path,
   );
