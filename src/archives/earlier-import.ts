@@ -3,7 +3,7 @@ import { mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, ImportedLines } from '../chat/views/whole-views.ts';
 import { isLeaking, type AccessReview } from './access.ts';
 import type { Archive } from './archive.ts';
-import { isUnwritten, lateAfter, originOf } from './plan.ts';
+import { hasNoLocalPosts, appendLateAfter, originOf } from './plan.ts';
 import type { Survey } from './survey.ts';
 
 /*
@@ -96,7 +96,7 @@ export async function findGaps(
   for (const [at, room] of rooms.entries()) {
     if (room === undefined) continue;
     const isRemovable = room.lastMs === room.broughtMs;
-    const isLate = lateAfter(room, times[at]?.length ?? 0, facts.limits.historyLines) !== null;
+    const isLate = appendLateAfter(room, times[at]?.length ?? 0, facts.limits.historyLines) !== null;
     const add = (reason: Gap['reason'], missing: readonly number[]): void => {
       const [count, firstMs = 0, lastMs = 0] = [missing.length, missing[0], missing.at(-1)];
       if (count > 0) gaps.push({ room: room.name, reason, count, firstMs, lastMs, isRemovable });
@@ -109,7 +109,7 @@ export async function findGaps(
       'older',
       older.filter((ms) => !present.has(ms)),
     );
-    if (!isLate && !isUnwritten(room)) add('written', newer);
+    if (!isLate && !hasNoLocalPosts(room)) add('written', newer);
     else if (exposed.has(room.origin)) add('exposed', newer);
     else if (isLate) add('late', newer);
   }

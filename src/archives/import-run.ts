@@ -14,8 +14,8 @@ import { isLeaking, reviewAccess } from './access.ts';
 import {
   authorName,
   authorNames,
-  isUnwritten,
-  lateAfter,
+  hasNoLocalPosts,
+  appendLateAfter,
   originOf,
   topicOf,
   type Plan,
@@ -188,8 +188,8 @@ export class ImportRun {
     const aside = [...this.#plan.aside].find(([old]) => old.toLowerCase() === name.toLowerCase())?.[1] ?? '';
     const isDeserted = members.size === 0 && entry !== 'open';
     const lines = this.#survey.linesOf[at] ?? 0;
-    const lateMs = lateAfter(there, lines, facts.limits.historyLines);
-    const isWritten = lateMs === null && there !== undefined && !isUnwritten(there);
+    const lateMs = appendLateAfter(there, lines, facts.limits.historyLines);
+    const isWritten = lateMs === null && there !== undefined && !hasNoLocalPosts(there);
     return {
       planned,
       isLate: lateMs !== null,

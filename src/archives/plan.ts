@@ -90,7 +90,7 @@ export function planFor(
   const admitted = new Set([...regulars, ...archive.people.filter(isInvited).map(({ id }) => id)]);
   const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
   const trusted = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
-  const { people, doubtful, readdressed } = planPeople(archive, facts.people, choices.same ?? [], admitted);
+  const { people, doubtful: ambiguous, readdressed } = planPeople(archive, facts.people, choices.same ?? [], admitted);
   const accounts = new Map(people.map(({ what, name }) => [what.id, name]));
   const taken = new Set([...facts.people, ...people].map(({ name }) => name.toLowerCase()));
   // People without an account are mentioned too, and must not be mistaken for an account with their name.
@@ -101,7 +101,7 @@ export function planFor(
     ]),
     ...accounts,
   ]);
-  const { rooms, met, aside } = planRooms(
+  const { rooms, met: conflicts, aside: renames } = planRooms(
     archive,
     facts.rooms,
     choices.takeNames,
@@ -114,10 +114,10 @@ export function planFor(
     admitted,
     rooms: facts.takesUpdates === true ? withDisplayNames(rooms, facts.rooms) : rooms,
     takesUpdates: facts.takesUpdates === true,
-    doubtful,
+    doubtful: ambiguous,
     readdressed,
-    met,
-    aside,
+    met: conflicts,
+    aside: renames,
     person: (id) => personNames.get(id),
     room: (id) => roomNames.get(id) || undefined,
   };
@@ -151,21 +151,21 @@ function withSharedMail(
   known: readonly KnownPerson[],
 ): readonly PlannedPerson[] {
   const holders = new Map<string, Set<string>>();
-  const coming = people
+  const newcomers = people
     .filter(({ is }) => is !== 'known')
     .map(({ name, what }) => ({ name, mail: what.mail }));
-  for (const { name, mail = '' } of [...known, ...coming])
+  for (const { name, mail = '' } of [...known, ...newcomers])
     if (mail !== '') holders.set(mailKey(mail), (holders.get(mailKey(mail)) ?? new Set<string>()).add(name));
   const isShared = ({ mail }: ArchivePerson): boolean => (holders.get(mailKey(mail))?.size ?? 0) > 1;
   return people.map((it) => (isShared(it.what) ? { ...it, hasSharedMail: true } : it));
 }
 
 /** The maximum size of a group conversation. */
-const MAX_TALKERS = 20;
+const MAX_GROUP_SIZE = 20;
 
 /** Chooses the form of a conversation. A direct conversation needs accounts for both people, and otherwise becomes a group conversation. */
 function formOf({ kind, members }: ArchiveRoom, accounts: ReadonlySet<string>): RoomForm {
-  if (kind === 'open' || kind === 'invited' || members.length > MAX_TALKERS) return 'room';
+  if (kind === 'open' || kind === 'invited' || members.length > MAX_GROUP_SIZE) return 'room';
   return kind === 'direct' && members.length <= 2 && members.every((id) => accounts.has(id))
     ? 'pair'
     : 'talk';
@@ -178,16 +178,16 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
   readonly #taken: Set<string>;
   /** The next suffix to try for each contested name. This avoids rescanning when thousands want the same name. */
   readonly #numbers = new Map<string, number>();
-  readonly #sign: string;
+  readonly #prefix: string;
   readonly #from: string;
 
-  /** @param sign the prefix of all names. @param from the origin of the export. */
-  constructor(known: readonly Known[], sign: '' | '#', from: string) {
+  /** @param prefix the prefix of all names. @param from the origin of the export. */
+  constructor(known: readonly Known[], prefix: '' | '#', from: string) {
     this.#from = `${from} `;
     this.#byName = new Map(known.map((it) => [it.name.toLowerCase(), it]));
     this.#byOrigin = new Map(known.filter(({ origin }) => origin !== '').map((it) => [it.origin, it]));
     this.#taken = new Set(this.#byName.keys());
-    this.#sign = sign;
+    this.#prefix = prefix;
   }
 
   broughtFor(origin: string): Known | undefined {
@@ -196,7 +196,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
 
   /** The current holder of the wanted name, unless it was imported from the same workspace. */
   called(wanted: readonly string[]): Known | undefined {
-    const known = this.#byName.get(`${this.#sign}${accountName(wanted, () => false)}`.toLowerCase());
+    const known = this.#byName.get(`${this.#prefix}${accountName(wanted, () => false)}`.toLowerCase());
     return known?.origin.startsWith(this.#from) === true ? undefined : known;
   }
 
@@ -207,12 +207,12 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     let tries = 0;
     const isTaken = (it: string): boolean => {
       tries += 1;
-      return this.#taken.has(`${this.#sign}${it}`.toLowerCase());
+      return this.#taken.has(`${this.#prefix}${it}`.toLowerCase());
     };
     const name = accountName(wanted, isTaken, from);
     if (tries > 1) this.#numbers.set(key, from + tries - 1);
-    this.#taken.add(`${this.#sign}${name}`.toLowerCase());
-    return `${this.#sign}${name}`;
+    this.#taken.add(`${this.#prefix}${name}`.toLowerCase());
+    return `${this.#prefix}${name}`;
   }
 
   /** Releases a name. */
@@ -227,28 +227,28 @@ function planPeople(
   same: readonly string[],
   admitted: ReadonlySet<string>,
 ): Pick<Plan, 'people' | 'doubtful' | 'readdressed'> {
-  const there = new NamesInUse(known, '', archive.origin);
+  const namesInUse = new NamesInUse(known, '', archive.origin);
   const isSame = new Set(same.map((name) => name.toLowerCase()));
   const readdressed = archive.people.flatMap((what) => {
-    const earlier = there.broughtFor(originOf({ origin: archive.origin }, what));
-    return earlier === undefined || there.broughtFor(originOf(archive, what)) !== undefined
+    const earlier = namesInUse.broughtFor(originOf({ origin: archive.origin }, what));
+    return earlier === undefined || namesInUse.broughtFor(originOf(archive, what)) !== undefined
       ? []
       : [{ name: earlier.name, here: earlier.mail ?? '', there: what.mail }];
   });
-  const doubtful = readdressed.map(({ name }) => name);
+  const ambiguous = readdressed.map(({ name }) => name);
   const people = archive.people.flatMap((what): readonly Planned<ArchivePerson>[] => {
-    const brought = there.broughtFor(originOf(archive, what));
+    const imported = namesInUse.broughtFor(originOf(archive, what));
     // A person who was imported before keeps the account, even if they have since left the source chat.
-    if (brought !== undefined) return [{ what, name: brought.name, is: 'known' }];
+    if (imported !== undefined) return [{ what, name: imported.name, is: 'known' }];
     if (!admitted.has(what.id)) return [];
     const wanted = [what.name, what.mail.split('@')[0] ?? '', what.displayName, 'person'];
-    const other = there.called(wanted);
+    const other = namesInUse.called(wanted);
     if (other !== undefined && isSame.has(other.name.toLowerCase()))
       return [{ what, name: other.name, is: 'same' }];
-    if (other !== undefined) doubtful.push(other.name);
-    return [{ what, name: there.take(wanted), is: 'new' }];
+    if (other !== undefined) ambiguous.push(other.name);
+    return [{ what, name: namesInUse.take(wanted), is: 'new' }];
   });
-  return { people, doubtful, readdressed };
+  return { people, doubtful: ambiguous, readdressed };
 }
 
 /** Chooses the name and form of every room. @param membersOf builds a name from the members, for a room that has none. */
@@ -259,33 +259,33 @@ function planRooms(
   shapeOf: (room: ArchiveRoom) => Membership & { readonly as: RoomForm },
   membersOf: (room: ArchiveRoom) => string,
 ): Pick<Plan, 'rooms' | 'met' | 'aside'> {
-  const there = new NamesInUse(known, '#', archive.origin);
-  const met: KnownRoom[] = [];
-  const aside = new Map<string, string>();
+  const namesInUse = new NamesInUse(known, '#', archive.origin);
+  const conflicts: KnownRoom[] = [];
+  const renames = new Map<string, string>();
   const uses = new Map<string, number>();
   for (const { name } of archive.rooms) uses.set(name, (uses.get(name) ?? 0) + 1);
   const rooms = archive.rooms.map((what): PlannedRoom => {
     const shape = { what, ...shapeOf(what) };
-    const brought = there.broughtFor(originOf(archive, what));
-    if (brought !== undefined) {
+    const imported = namesInUse.broughtFor(originOf(archive, what));
+    if (imported !== undefined) {
       // It keeps its form, even if a member has got or lost an account since.
-      const as = brought.name === '' ? 'pair' : shape.as === 'pair' ? 'talk' : shape.as;
-      return { ...shape, as, name: brought.name, is: 'known' };
+      const as = imported.name === '' ? 'pair' : shape.as === 'pair' ? 'talk' : shape.as;
+      return { ...shape, as, name: imported.name, is: 'known' };
     }
     if (shape.as !== 'room') return { ...shape, name: '', is: 'new' };
     const members = what.name === '' ? membersOf(what) : '';
-    if (members !== '') return { ...shape, name: there.take([members, 'room']), is: 'new' };
+    if (members !== '') return { ...shape, name: namesInUse.take([members, 'room']), is: 'new' };
     const team = (uses.get(what.name) ?? 0) > 1 ? (what.team?.name ?? '') : '';
     const wanted = [team === '' ? what.name : `${what.name}-${team}`, 'room'];
-    const other = there.called(wanted);
-    if (other !== undefined) met.push(other);
+    const other = namesInUse.called(wanted);
+    if (other !== undefined) conflicts.push(other);
     if (other !== undefined && takeNames) {
-      aside.set(other.name, there.take([`${other.name.slice(1, MAX_BEFORE_OLD)}.old`]));
-      there.giveUp(other);
+      renames.set(other.name, namesInUse.take([`${other.name.slice(1, MAX_BEFORE_OLD)}.old`]));
+      namesInUse.giveUp(other);
     }
-    return { ...shape, name: there.take(wanted), is: 'new' };
+    return { ...shape, name: namesInUse.take(wanted), is: 'new' };
   });
-  return { rooms, met, aside };
+  return { rooms, met: conflicts, aside: renames };
 }
 
 /** Where a name is cut, counting its `#`, to leave space for `.old`. */
@@ -315,7 +315,7 @@ function withDisplayNames(
 }
 
 /** Whether the room's last line was imported with its original time, so that more lines can follow in order. */
-export const isUnwritten = ({ lastMs, broughtMs, lateMs = broughtMs }: KnownRoom): boolean =>
+export const hasNoLocalPosts = ({ lastMs, broughtMs, lateMs = broughtMs }: KnownRoom): boolean =>
   lastMs === broughtMs && lateMs === broughtMs;
 
 /**
@@ -323,8 +323,8 @@ export const isUnwritten = ({ lastMs, broughtMs, lateMs = broughtMs }: KnownRoom
  * if that is not needed or not possible, for example if they would displace existing lines.
  * @param lines the number of lines that the export has for the conversation.
  */
-export function lateAfter(room: KnownRoom | undefined, lines: number, historyLines: number): number | null {
-  return room === undefined || isUnwritten(room) || room.lines + lines > historyLines
+export function appendLateAfter(room: KnownRoom | undefined, lines: number, historyLines: number): number | null {
+  return room === undefined || hasNoLocalPosts(room) || room.lines + lines > historyLines
     ? null
     : (room.lateMs ?? null);
 }

@@ -1,5 +1,5 @@
 import type { ArchivePerson, ArchiveRoom } from '../../../src/archives/archive.ts';
-import { isUnwritten, lateAfter, originOf, planFor, type Planned } from '../../../src/archives/plan.ts';
+import { hasNoLocalPosts, appendLateAfter, originOf, planFor, type Planned } from '../../../src/archives/plan.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
@@ -169,7 +169,7 @@ export class Importer {
         const closes = this.#stream.chance(0.3);
         yield { kind: 'revoke-imported', by: 'mover', origin, members, closes, archives: false };
       }
-      const after = lateAfter(known, 0, Infinity);
+      const after = appendLateAfter(known, 0, Infinity);
       if (after === null || after >= BEGAN_MS + (LINES + LATE_LINES) * LINE_MS) continue;
       const next = Math.max(LINES, (after - BEGAN_MS) / LINE_MS + 1);
       const beginning = { kind: 'room', name: '#none', topic: '', aside: '' } as const;
@@ -231,7 +231,7 @@ function* bringLines(
   author: number,
 ): Generator<OutsideCommand, number | null, ChatResult> {
   let lastMs = known?.broughtMs ?? 0;
-  if (known !== undefined && !isUnwritten(known)) return null;
+  if (known !== undefined && !hasNoLocalPosts(known)) return null;
   for (let first = 0; first < LINES; first += LINES_AT_ONCE) {
     const part = Array.from({ length: LINES_AT_ONCE }, (_, place) => first + place).filter(
       (line) => line < LINES && BEGAN_MS + line * LINE_MS > lastMs,
