@@ -190,18 +190,18 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     this.#prefix = prefix;
   }
 
-  broughtFor(origin: string): Known | undefined {
+  findByOrigin(origin: string): Known | undefined {
     return this.#byOrigin.get(origin);
   }
 
   /** The current holder of the wanted name, unless it was imported from the same workspace. */
-  called(wanted: readonly string[]): Known | undefined {
+  findByName(wanted: readonly string[]): Known | undefined {
     const known = this.#byName.get(`${this.#prefix}${accountName(wanted, () => false)}`.toLowerCase());
     return known?.origin.startsWith(this.#from) === true ? undefined : known;
   }
 
   /** Reserves and returns a free name, derived from the candidates in `wanted`. */
-  take(wanted: readonly string[]): string {
+  reserve(wanted: readonly string[]): string {
     const key = accountName(wanted, () => false).toLowerCase();
     const from = this.#numbers.get(key) ?? 2;
     let tries = 0;
@@ -216,7 +216,7 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
   }
 
   /** Releases a name. */
-  giveUp({ name }: Known): void {
+  release({ name }: Known): void {
     this.#taken.delete(name.toLowerCase());
   }
 }
@@ -230,23 +230,23 @@ function planPeople(
   const namesInUse = new NamesInUse(known, '', archive.origin);
   const isSame = new Set(same.map((name) => name.toLowerCase()));
   const readdressed = archive.people.flatMap((what) => {
-    const earlier = namesInUse.broughtFor(originOf({ origin: archive.origin }, what));
-    return earlier === undefined || namesInUse.broughtFor(originOf(archive, what)) !== undefined
+    const earlier = namesInUse.findByOrigin(originOf({ origin: archive.origin }, what));
+    return earlier === undefined || namesInUse.findByOrigin(originOf(archive, what)) !== undefined
       ? []
       : [{ name: earlier.name, here: earlier.mail ?? '', there: what.mail }];
   });
   const ambiguous = readdressed.map(({ name }) => name);
   const people = archive.people.flatMap((what): readonly Planned<ArchivePerson>[] => {
-    const imported = namesInUse.broughtFor(originOf(archive, what));
+    const imported = namesInUse.findByOrigin(originOf(archive, what));
     // A person who was imported before keeps the account, even if they have since left the source chat.
     if (imported !== undefined) return [{ what, name: imported.name, is: 'known' }];
     if (!admitted.has(what.id)) return [];
     const wanted = [what.name, what.mail.split('@')[0] ?? '', what.displayName, 'person'];
-    const other = namesInUse.called(wanted);
+    const other = namesInUse.findByName(wanted);
     if (other !== undefined && isSame.has(other.name.toLowerCase()))
       return [{ what, name: other.name, is: 'same' }];
     if (other !== undefined) ambiguous.push(other.name);
-    return [{ what, name: namesInUse.take(wanted), is: 'new' }];
+    return [{ what, name: namesInUse.reserve(wanted), is: 'new' }];
   });
   return { people, doubtful: ambiguous, readdressed };
 }
@@ -266,7 +266,7 @@ function planRooms(
   for (const { name } of archive.rooms) uses.set(name, (uses.get(name) ?? 0) + 1);
   const rooms = archive.rooms.map((what): PlannedRoom => {
     const shape = { what, ...shapeOf(what) };
-    const imported = namesInUse.broughtFor(originOf(archive, what));
+    const imported = namesInUse.findByOrigin(originOf(archive, what));
     if (imported !== undefined) {
       // It keeps its form, even if a member has got or lost an account since.
       const as = imported.name === '' ? 'pair' : shape.as === 'pair' ? 'talk' : shape.as;
@@ -274,16 +274,16 @@ function planRooms(
     }
     if (shape.as !== 'room') return { ...shape, name: '', is: 'new' };
     const members = what.name === '' ? membersOf(what) : '';
-    if (members !== '') return { ...shape, name: namesInUse.take([members, 'room']), is: 'new' };
+    if (members !== '') return { ...shape, name: namesInUse.reserve([members, 'room']), is: 'new' };
     const team = (uses.get(what.name) ?? 0) > 1 ? (what.team?.name ?? '') : '';
     const wanted = [team === '' ? what.name : `${what.name}-${team}`, 'room'];
-    const other = namesInUse.called(wanted);
+    const other = namesInUse.findByName(wanted);
     if (other !== undefined) conflicts.push(other);
     if (other !== undefined && takeNames) {
-      renames.set(other.name, namesInUse.take([`${other.name.slice(1, MAX_BEFORE_OLD)}.old`]));
-      namesInUse.giveUp(other);
+      renames.set(other.name, namesInUse.reserve([`${other.name.slice(1, MAX_BEFORE_OLD)}.old`]));
+      namesInUse.release(other);
     }
-    return { ...shape, name: namesInUse.take(wanted), is: 'new' };
+    return { ...shape, name: namesInUse.reserve(wanted), is: 'new' };
   });
   return { rooms, met: conflicts, aside: renames };
 }
@@ -358,7 +358,7 @@ export function authorNames(people: readonly ArchivePerson[]): ReadonlyMap<strin
       const wanted = authorName(name, mail.split('@')[0] ?? '', displayName)
         .slice(0, -1)
         .slice(0, MAX_AUTHOR - 5);
-      return [id, `${names.take([wanted, 'somebody'])}~`];
+      return [id, `${names.reserve([wanted, 'somebody'])}~`];
     }),
   );
 }
