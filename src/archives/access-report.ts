@@ -4,7 +4,7 @@ import type { Archive, ArchivePerson } from './archive.ts';
 import type { Gap } from './earlier-import.ts';
 import { NOTHING_LOST, lostRightsReport, type LostRights } from './lost-rights.ts';
 import type { Plan } from './plan.ts';
-import { counted, dayOf, section, someOf, type Commands } from './report.ts';
+import { counted, dayOf, section, truncatedList, type Commands } from './report.ts';
 
 /* What `conclave import` prints about access and about an earlier import, in a dry run and after an import. */
 
@@ -67,7 +67,7 @@ function roomAccess(plan: Plan): readonly string[] {
   const open = rooms.filter(({ entry }) => entry === 'open');
   const filled = rooms.filter(({ entry, members }) => entry === 'open' || members.length > 0);
   const list = (title: string, names: readonly string[]): readonly string[] =>
-    names.length === 0 ? [] : [`${title}: ${someOf(names)}`];
+    names.length === 0 ? [] : [`${title}: ${truncatedList(names)}`];
   return [
     ...list(
       'Open to every account here',
@@ -97,7 +97,7 @@ function sharedMail({ people }: Plan, { cluster }: Commands): readonly string[] 
   if (shared.length === 0) return [];
   const names = shared.map(({ name, what }) => `${name} (${visibleText(what.mail)})`);
   return [
-    `No email address is stored for people who share theirs with another account: ${someOf(names)}`,
+    `No email address is stored for people who share theirs with another account: ${truncatedList(names)}`,
     `After the import, set one with: ${cluster('people address NAME ADDRESS')}`,
   ];
 }
@@ -151,7 +151,7 @@ function accessFixes({ format }: Archive, { review, joined }: Differences, comma
     ...(vanished.length === 0
       ? []
       : [
-          `Open here, but not in this export: ${someOf(vanished.map(({ room }) => room.name))}. If they were made private:`,
+          `Open here, but not in this export: ${truncatedList(vanished.map(({ room }) => room.name))}. If they were made private:`,
           restrict(vanished),
         ]),
     ...owners.map(

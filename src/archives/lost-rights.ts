@@ -5,7 +5,7 @@ import { reviewAccess } from './access.ts';
 import type { Archive } from './archive.ts';
 import type { ReadClusterLines } from './earlier-import.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
-import { counted, someOf } from './report.ts';
+import { counted, truncatedList } from './report.ts';
 import type { Survey } from './survey.ts';
 
 /*
@@ -194,8 +194,8 @@ export function lostRightsReport(
   return [
     ...(doubt === undefined ? [] : [doubt]),
     ...list(`Ban ${counted(banned.length, 'account')} of people who are deactivated in ${format}`, banned),
-    ...(closed.length === 0 ? [] : [`Close rooms that are private in ${format}: ${someOf(closed)}`]),
-    ...(archived.length === 0 ? [] : [`Archive rooms that are archived in ${format}: ${someOf(archived)}`]),
+    ...(closed.length === 0 ? [] : [`Close rooms that are private in ${format}: ${truncatedList(closed)}`]),
+    ...(archived.length === 0 ? [] : [`Archive rooms that are archived in ${format}: ${truncatedList(archived)}`]),
     ...rooms.flatMap(({ room, members }) => {
       const named = (isRemoved: boolean): readonly string[] =>
         members.filter(({ rank }) => (rank === 'none') === isRemoved).map(({ name }) => name);

@@ -19,7 +19,7 @@ export interface Commands {
   readonly again: (options: string) => string;
 }
 
-const PLAIN: Pick<Commands, 'cluster'> = { cluster: (words) => `npx --no conclave ${words}` };
+const DEFAULT_COMMANDS: Pick<Commands, 'cluster'> = { cluster: (words) => `npx --no conclave ${words}` };
 
 const COLUMN = 16;
 /** How many names one sentence lists. */
@@ -36,7 +36,7 @@ const DISK_FACTOR = 7;
 /** Smaller disk requirements are not reported. */
 const NOTABLE_BYTES = 100 * MEGABYTE;
 /** Suggested limits have 50% headroom, because once history is full, each new message displaces an old one. */
-const SPARE = 1.5;
+const HEADROOM = 1.5;
 /** The report warns if the history would be within this factor of its limit. */
 const NEARLY_FULL = 1.1;
 
@@ -47,26 +47,26 @@ export function reportOn(
   plan: Plan,
   facts: ImportFacts | null,
   nowMs: number,
-  { cluster }: Pick<Commands, 'cluster'> = PLAIN,
+  { cluster }: Pick<Commands, 'cluster'> = DEFAULT_COMMANDS,
 ): readonly string[] {
   return [
-    `${headOf(archive, found, plan)}.`,
+    `${headline(archive, found, plan)}.`,
     '',
-    ...section('new', [whatComes(archive, found)]),
+    ...section('new', [importedContent(archive, found)]),
     ...section('needs', diskSpace(found)),
-    ...section('changes', whatChanges(archive, found, plan)),
-    ...lossesIn(archive, found, plan),
+    ...section('changes', conversions(archive, found, plan)),
+    ...lossSections(archive, found, plan),
     ...section(
       'over the limit',
       facts === null ? [] : exceededLimits(archive, found, plan, facts, nowMs, cluster),
     ),
-    ...section('conflicts', toDecide(plan)),
+    ...section('conflicts', nameConflicts(plan)),
   ];
 }
 
 /** The part of the report that is repeated after an import. */
-export const lossesIn = (archive: Archive, found: Survey, plan: Plan): readonly string[] => [
-  ...section('not imported', whatIsLost(archive, found, plan)),
+export const lossSections = (archive: Archive, found: Survey, plan: Plan): readonly string[] => [
+  ...section('not imported', unsupportedContent(archive, found, plan)),
   ...section('unreadable', malformedRecords(archive)),
 ];
 
@@ -79,7 +79,7 @@ export const counted = (count: number, one: string, many = `${one}s`): string =>
 
 export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
-function headOf(
+function headline(
   { format, rooms }: Archive,
   { lines, firstMs, lastMs, files, fileBytes }: Survey,
   { admitted }: Plan,
@@ -96,7 +96,7 @@ function headOf(
   return `${format}${when}: ${parts.join(', ')}`;
 }
 
-function whatComes({ rooms }: Archive, { answers, files }: Survey): string {
+function importedContent({ rooms }: Archive, { answers, files }: Survey): string {
   return [
     `messages with their times and authors${answers > 0 ? ', replies' : ''}, reactions and pins`,
     ...(rooms.some(({ topic }) => topic !== '') ? ['topics'] : []),
@@ -110,8 +110,8 @@ function diskSpace({ lines, textBytes, fileBytes }: Survey): readonly string[] {
   return bytes < NOTABLE_BYTES ? [] : [`up to ${sizeInWords(bytes)} of disk space on each node`];
 }
 
-function whatChanges({ format, people }: Archive, { answers }: Survey, plan: Plan): readonly string[] {
-  const talks = plan.rooms.filter(({ as, is }) => as === 'talk' && is === 'new').length;
+function conversions({ format, people }: Archive, { answers }: Survey, plan: Plan): readonly string[] {
+  const groups = plan.rooms.filter(({ as, is }) => as === 'talk' && is === 'new').length;
   const planned = new Set(plan.people.map(({ what }) => what.id));
   const left = people.filter(({ id, standing }) => standing === 'left' && !planned.has(id)).length;
   const rooms = plan.rooms.filter(({ displayName }) => displayName === undefined);
@@ -122,9 +122,9 @@ function whatChanges({ format, people }: Archive, { answers }: Survey, plan: Pla
   );
   return [
     ...(answers > 0 && format !== 'Conclave' ? ['Threads become replies in the room.'] : []),
-    ...(talks > 0
+    ...(groups > 0
       ? [
-          `${counted(talks, 'conversation')} with several people, or with a person without an account, ${talks === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
+          `${counted(groups, 'conversation')} with several people, or with a person without an account, ${groups === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
         ]
       : []),
     ...(left > 0
@@ -132,7 +132,7 @@ function whatChanges({ format, people }: Archive, { answers }: Survey, plan: Pla
           `${counted(left, 'deactivated person gets', 'deactivated people get')} no account. Their messages keep their names.`,
         ]
       : []),
-    ...(renamed.length > 0 ? [`Names: ${someOf(renamed)}`] : []),
+    ...(renamed.length > 0 ? [`Names: ${truncatedList(renamed)}`] : []),
   ];
 }
 
@@ -140,12 +140,12 @@ const sameName = (there: string, here: string): boolean =>
   there.toLowerCase() === here.replace(/^#/, '').toLowerCase();
 
 /** Lists the first names, and counts the rest. */
-export function someOf(names: readonly string[]): string {
+export function truncatedList(names: readonly string[]): string {
   const more = names.length - MAX_NAMES;
   return `${names.slice(0, MAX_NAMES).join(', ')}${more > 0 ? `, and ${more.toLocaleString('en')} more` : ''}`;
 }
 
-function whatIsLost(
+function unsupportedContent(
   { notes }: Archive,
   { reactions }: Survey,
   { people, takesUpdates }: Plan,
@@ -179,26 +179,26 @@ function exceededLimits(
   nowMs: number,
   cluster: Commands['cluster'],
 ): readonly string[] {
-  const { limits, people, rooms, takes, fileBytes: fileBytesHere } = facts;
+  const { limits, people, rooms, takes: supportsImports, fileBytes: fileBytesHere } = facts;
   const found: string[] = [];
   const exceeds = (problem: string, limit: string, needed: number, canRaise = true): void =>
     void found.push(problem, ...(canRaise ? [`  ${cluster(`limits ${limit}=${Math.ceil(needed)}`)}`] : []));
   const number = (count: number): string => Math.max(0, Math.floor(count)).toLocaleString('en');
 
-  const most = linesOf.reduce((largest, count) => Math.max(largest, count), 0);
-  if (most > limits.historyLines) {
-    const name = plan.rooms[linesOf.indexOf(most)]?.name || 'A private conversation';
-    const problem = `${name} has ${counted(most, 'message')}, but each conversation keeps only ${number(limits.historyLines)}.`;
-    exceeds(problem, 'historyLines', most);
+  const maxLines = linesOf.reduce((largest, count) => Math.max(largest, count), 0);
+  if (maxLines > limits.historyLines) {
+    const name = plan.rooms[linesOf.indexOf(maxLines)]?.name || 'A private conversation';
+    const problem = `${name} has ${counted(maxLines, 'message')}, but each conversation keeps only ${number(limits.historyLines)}.`;
+    exceeds(problem, 'historyLines', maxLines);
   }
   const kept = Math.floor(limits.storedMessages * HISTORY_SHARE);
   const others = otherLines(archive.origin, facts);
-  const inAll = lines.size + others;
-  if (inAll > kept / NEARLY_FULL) {
+  const totalLines = lines.size + others;
+  if (totalLines > kept / NEARLY_FULL) {
     const effect =
-      inAll > kept ? 'The oldest are skipped.' : 'New messages will soon displace the oldest ones.';
+      totalLines > kept ? 'The oldest are skipped.' : 'New messages will soon displace the oldest ones.';
     const problem = `The export has ${counted(lines.size, 'message')}, and the cluster has space for ${number(kept - others)}. ${effect}`;
-    exceeds(problem, 'storedMessages', (SPARE * inAll) / HISTORY_SHARE, takes);
+    exceeds(problem, 'storedMessages', (HEADROOM * totalLines) / HISTORY_SHARE, supportsImports);
   }
   const storedBytes = textBytes + lines.size * LINE_BYTES;
   const [neededBytes, share] = facts.isTextExempt
@@ -208,12 +208,12 @@ function exceededLimits(
   const historyMb = (limits.stateBytes * share) / MEGABYTE;
   if (neededMb > historyMb) {
     const problem = `The messages need about ${number(Math.ceil(neededMb))} MB of memory on each node, but history may use only ${number(historyMb)} MB.`;
-    exceeds(problem, 'memoryMB', (SPARE * neededMb) / share, takes);
+    exceeds(problem, 'memoryMB', (HEADROOM * neededMb) / share, supportsImports);
   }
   const newAccounts = plan.people.filter(({ is }) => is === 'new').length;
   if (people.length + newAccounts > limits.accounts) {
     const problem = `The import adds ${counted(newAccounts, 'account')}, but the cluster has space for ${number(limits.accounts - people.length)}.`;
-    exceeds(problem, 'accounts', people.length + newAccounts, takes);
+    exceeds(problem, 'accounts', people.length + newAccounts, supportsImports);
   }
   const newRooms = plan.rooms.filter(({ as, is }) => as === 'room' && is === 'new');
   const roomsHere = rooms.filter(({ name }) => name !== '' && !name.includes('~')).length;
@@ -254,14 +254,14 @@ const LONG_DAYS = 3_650;
 /** The question to the operator about existing accounts that have the same names as people in the export. */
 export const sameNameQuestion = ({ doubtful, readdressed }: Plan): string =>
   [
-    `Accounts here have the same names as people in the export: ${someOf(doubtful)}.`,
+    `Accounts here have the same names as people in the export: ${truncatedList(doubtful)}.`,
     ...readdressed.map(({ name, here, there }) =>
       visibleText(`${name} has the address ${here} here, but ${there} in the export.`),
     ),
     `If they are the same people, add --same ${doubtful.join(',')}. Otherwise add --same nobody.`,
   ].join(' ');
 
-function toDecide(plan: Plan): readonly string[] {
+function nameConflicts(plan: Plan): readonly string[] {
   const { doubtful, met, aside } = plan;
   const rooms = met.filter(({ name }) => !aside.has(name));
   return [

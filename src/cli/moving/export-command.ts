@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { writeMattermost } from '../../archives/mattermost-writer.ts';
-import { counted, someOf } from '../../archives/report.ts';
+import { counted, truncatedList } from '../../archives/report.ts';
 import { readBackup } from '../../node/backups.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
 import { backupFilesFolder } from '../backup.ts';
@@ -47,6 +47,6 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     [exported.moderated, 'in Mattermost, every member can post until you moderate the channel'],
   ] as const;
   for (const [names, effect] of rights)
-    if (names.length > 0) complain(`warning: ${someOf(names)}: ${effect}.`);
+    if (names.length > 0) complain(`warning: ${truncatedList(names)}: ${effect}.`);
   return EXIT.ok;
 }

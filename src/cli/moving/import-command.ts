@@ -5,7 +5,7 @@ import { findGaps, withEarlierOrigin, withReusedNames, type Gap } from '../../ar
 import { FullError, ImportRun, type ImportResult } from '../../archives/import-run.ts';
 import { NOTHING_LOST, afterRevoking, findLostRights, revokeLostRights } from '../../archives/lost-rights.ts';
 import { planFor, type Choices, type Plan } from '../../archives/plan.ts';
-import { counted, lossesIn, reportOn, sameNameQuestion, type Commands } from '../../archives/report.ts';
+import { counted, lossSections, reportOn, sameNameQuestion, type Commands } from '../../archives/report.ts';
 import { openArchive, survey, type Survey } from '../../archives/survey.ts';
 import type { ImportFacts } from '../../chat/views/whole-views.ts';
 import { ConfigError } from '../../config/config-error.ts';
@@ -175,7 +175,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       return;
     }
     say(...summaryOf(await runImport(job, found, cluster), gaps, cluster.welcomed));
-    const notes = [...lossesIn(archive, found, plan), ...accessReport(archive, plan, differences, commands)];
+    const notes = [...lossSections(archive, found, plan), ...accessReport(archive, plan, differences, commands)];
     if (notes.length > 0) say('', ...notes, '');
     say('The export may include private messages. Delete it when you no longer need it.');
   });

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { withEarlierOrigin, workspaceOf } from '../../archives/earlier-import.ts';
-import { counted, section, someOf, type Commands } from '../../archives/report.ts';
+import { counted, section, truncatedList, type Commands } from '../../archives/report.ts';
 import { openArchive } from '../../archives/survey.ts';
 import type { ImportFacts, KnownRoom } from '../../chat/views/whole-views.ts';
 import type { ClusterOptions } from '../ask-cluster.ts';
@@ -104,7 +104,7 @@ function inWords(rooms: readonly KnownRoom[]): string {
   const named = rooms.flatMap(({ name }) => (name === '' || name.includes('~') ? [] : [name]));
   const others = rooms.length - named.length;
   return [
-    ...(named.length > 0 ? [someOf(named)] : []),
+    ...(named.length > 0 ? [truncatedList(named)] : []),
     ...(others > 0 ? [counted(others, 'private conversation')] : []),
   ].join(', and ');
 }
