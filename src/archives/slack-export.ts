@@ -14,7 +14,7 @@ import {
   type Fields,
 } from './archive.ts';
 import { otherSpellings, readJson, type ArchiveFiles } from './archive-files.ts';
-import { HIDDEN, SlackMessages, convertSlackText, type RoomDays } from './slack-messages.ts';
+import { HIDDEN_USER_ID, SlackMessages, convertSlackText, type RoomDays } from './slack-messages.ts';
 import { SlackHome, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';
 
 /* Reads the people and rooms of an export of Slack or slackdump. Enterprise Grid adds a folder below `teams/` for each workspace, with lists of its own. */
@@ -87,7 +87,7 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
   for (const [at, user] of users.entries()) {
     const person = home.personOf(user);
     if (person === null) notes.addMalformed(`users.json, person ${at + 1}`, 'has no ID or no name');
-    else if (person.id !== HIDDEN && !people.has(person.id)) {
+    else if (person.id !== HIDDEN_USER_ID && !people.has(person.id)) {
       // The export of one workspace also lists the rest of its organization.
       const isElsewhere = !isOrganization && at >= topUsers.length && person.standing === 'here';
       people.set(person.id, isElsewhere ? { ...person, standing: 'external' } : person);

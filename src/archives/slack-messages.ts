@@ -42,12 +42,12 @@ const linkInCode = (_: string, inside: string): string => inside.split('|').at(-
 /** Converts markup outside code. Links are replaced by NUL placeholders during the conversion, because a URL may contain markup characters. */
 function convertMarkup(text: string, names: Names): string {
   const links: string[] = [];
-  const held = text.replaceAll('\0', '').replace(LINK, (_, inside: string) => {
+  const masked = text.replaceAll('\0', '').replace(LINK, (_, inside: string) => {
     links.push(linkOf(inside, names));
     return '\0';
   });
   const plain = unescaped(
-    held
+    masked
       .replace(BOLD, '**$1**')
       .replace(STRUCK, '~~$1~~')
       .replace(EMOJI, (all, name: string) => emojiByName(name) ?? all),
@@ -78,16 +78,16 @@ export interface RoomDays {
 const SYSTEM_SUBTYPES =
   /^(?:channel_|group_|im_|mpim_|bot_(?:add|remove|enable|disable)|(?:un)?pinned_item|app_conversation|joiner_notification|reminder_(?:add|delete)|sh_room_|huddle_|tombstone$)/;
 /** How many small files are read ahead. */
-const AHEAD = 8;
+const READ_AHEAD_FILES = 8;
 const SMALL_BYTES = 262_144;
 /** Slack's placeholder ID for users whom the exporter may not see. */
-export const HIDDEN = 'U00';
+export const HIDDEN_USER_ID = 'U00';
 
 /** Reads the day files of a Slack export, and converts their messages to lines. */
 export class SlackMessages {
   readonly #files: ArchiveFiles;
   readonly #root: string;
-  readonly #most: number;
+  readonly #maxBytes: number;
   readonly #people: ReadonlyMap<string, ArchivePerson>;
   readonly #notes: ArchiveNotes;
   /** The paths of the files inside the export, by ID. Some export tools include them. */
@@ -96,13 +96,13 @@ export class SlackMessages {
   constructor(
     files: ArchiveFiles,
     root: string,
-    most: number,
+    maxBytes: number,
     people: ReadonlyMap<string, ArchivePerson>,
     notes: ArchiveNotes,
   ) {
     this.#files = files;
     this.#root = root;
-    this.#most = most;
+    this.#maxBytes = maxBytes;
     this.#people = people;
     this.#notes = notes;
     for (const name of files.names) {
@@ -118,7 +118,7 @@ export class SlackMessages {
     for await (const { day, content } of this.#read(room.days)) {
       const seenBefore = seen;
       seen = new Set();
-      for (const { message, time, place } of this.#sorted(listOf(content), day)) {
+      for (const { message, time, place: position } of this.#sorted(listOf(content), day)) {
         // Some exports repeat messages, and some have timestamps in whole seconds.
         const key = `${time} ${textOf(message['user'])} ${textOf(message['text'])}`;
         const isRepeated = seen.has(key) || seenBefore.has(key);
@@ -128,9 +128,9 @@ export class SlackMessages {
         const file = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
         const commented = message['subtype'] === 'file_comment' ? parents.get(file) : undefined;
         const own = commented === undefined ? message : { ...message, file: undefined, files: [] };
-        const lines = this.#linesOf(own, time, room, names, `${day}, message ${place}`);
-        const answers = commented ?? (thread === time ? -1 : (parents.get(thread) ?? -1));
-        const first = addMessage(into, at, lines, answers);
+        const lines = this.#linesOf(own, time, room, names, `${day}, message ${position}`);
+        const replyTo = commented ?? (thread === time ? -1 : (parents.get(thread) ?? -1));
+        const first = addMessage(into, at, lines, replyTo);
         if (first === -1) continue;
         if (thread === time) parents.set(time, first);
         if (file !== '' && commented === undefined) parents.set(file, first);
@@ -140,13 +140,13 @@ export class SlackMessages {
 
   /** Reads small files ahead, because an export has around ten thousand, and each takes several disk round trips. */
   async *#read(days: readonly string[]): AsyncGenerator<{ readonly day: string; readonly content: unknown }> {
-    const coming: Promise<unknown>[] = [];
+    const pendingReads: Promise<unknown>[] = [];
     let next = 0;
     const isSmall = (at: number): boolean => (this.#files.sizeOf(days[at] ?? '') ?? 0) < SMALL_BYTES;
     for (const [at, day] of days.entries()) {
-      for (; next < days.length && next < at + AHEAD && (next === at || isSmall(next)); next += 1)
-        coming.push(readJson(this.#files, days[next] ?? '', this.#most, this.#notes));
-      yield { day, content: await coming.shift() };
+      for (; next < days.length && next < at + READ_AHEAD_FILES && (next === at || isSmall(next)); next += 1)
+        pendingReads.push(readJson(this.#files, days[next] ?? '', this.#maxBytes, this.#notes));
+      yield { day, content: await pendingReads.shift() };
     }
   }
 
@@ -176,7 +176,7 @@ export class SlackMessages {
     // Until 2018, a message about a file was stored as a comment.
     const user = message['user'] ?? fieldsOf(message['comment'])['user'];
     if ((type !== undefined && type !== 'message') || SYSTEM_SUBTYPES.test(textOf(subtype))) return [];
-    if (hidden === true || user === HIDDEN) return [];
+    if (hidden === true || user === HIDDEN_USER_ID) return [];
     if (subtype === 'message_changed' || subtype === 'message_deleted') {
       this.#notes.addUnsupported('records of edits and deletions');
       return [];
