@@ -15,7 +15,7 @@ import {
 } from './archive.ts';
 import { otherSpellings, readJson, type ArchiveFiles } from './archive-files.ts';
 import { HIDDEN_USER_ID, SlackMessages, convertSlackText, type RoomDays } from './slack-messages.ts';
-import { SlackHome, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';
+import { UserClassifier, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';
 
 /* Reads the people and rooms of an export of Slack or slackdump. Enterprise Grid adds a folder below `teams/` for each workspace, with lists of its own. */
 
@@ -82,7 +82,7 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
   const isOrganization = grid.length > 0 || topUsers.length === 0;
   const users = [...topUsers, ...orgUsers, ...grid.flatMap((it) => it.users)];
   const gridUsers = grid.map((it) => it.users);
-  const home = new SlackHome(isOrganization ? users : topUsers, gridUsers, isOrganization);
+  const home = new UserClassifier(isOrganization ? users : topUsers, gridUsers, isOrganization);
   const people = new Map<string, ArchivePerson>();
   for (const [at, user] of users.entries()) {
     const person = home.personOf(user);

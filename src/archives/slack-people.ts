@@ -3,7 +3,7 @@ import { fieldsOf, nameOf, textOf, textsOf, type ArchivePerson, type Fields } fr
 export const SLACKBOT = 'USLACKBOT';
 
 /** Distinguishes the members of the exported workspace or organization from guests and from people of other companies. */
-export class SlackHome {
+export class UserClassifier {
   /** The ID of the exported workspace. Empty if no user has one. */
   readonly team: string;
   readonly #teams: ReadonlySet<string>;
@@ -26,17 +26,17 @@ export class SlackHome {
     const displayName = shown.map(nameOf).find((it) => it.trim() !== '') ?? '';
     const name = nameOf(user['name']) || displayName;
     if (id === '' || name === '') return null;
-    return { id, name, displayName, mail: textOf(profile['email']), standing: this.#standingOf(user) };
+    return { id, name, displayName, mail: textOf(profile['email']), standing: this.#statusOf(user) };
   }
 
-  #standingOf(user: Fields): ArchivePerson['standing'] {
+  #statusOf(user: Fields): ArchivePerson['standing'] {
     if (user['id'] === SLACKBOT || hasFlag(user, 'is_bot', 'is_app_user', 'is_workflow_bot')) return 'bot';
     if (hasFlag(user, 'deleted', 'is_forgotten', 'suspended')) return 'left';
     if (isGuest(user)) return 'guest';
-    return isStranger(user) || !this.#isAtHome(user) ? 'external' : 'here';
+    return isExternal(user) || !this.#isInWorkspace(user) ? 'external' : 'here';
   }
 
-  #isAtHome(user: Fields): boolean {
+  #isInWorkspace(user: Fields): boolean {
     const { enterprise_id: organization, teams } = enterpriseOf(user);
     if (this.#organization !== '' && [organization, teamOf(user)].includes(this.#organization)) return true;
     return teamOf(user) === '' || [teamOf(user), ...textsOf(teams)].some((team) => this.#teams.has(team));
@@ -49,7 +49,7 @@ export const hasFlag = (record: Fields, ...flags: readonly string[]): boolean =>
 
 export const isGuest = (user: Fields): boolean => hasFlag(user, 'is_restricted', 'is_ultra_restricted');
 
-const isStranger = (user: Fields): boolean =>
+const isExternal = (user: Fields): boolean =>
   hasFlag(user, 'is_stranger', 'is_external', 'is_profile_only_user');
 
 export const teamOf = (user: Fields): string =>
@@ -59,7 +59,7 @@ const enterpriseOf = (user: Fields): Fields => fieldsOf(user['enterprise_user'])
 
 /** Returns a representative user of the exported workspace, taken from the largest team. If some teams have an admin, the others are ignored. */
 function typicalMember(users: readonly Fields[]): Fields {
-  const candidates = users.filter((user) => teamOf(user) !== '' && !isStranger(user));
+  const candidates = users.filter((user) => teamOf(user) !== '' && !isExternal(user));
   const withAdmins = new Set(candidates.filter((user) => adminRank(user) > 0).map(teamOf));
   const counts = new Map<string, number>();
   for (const team of candidates.map(teamOf))
