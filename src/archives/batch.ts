@@ -1,6 +1,6 @@
 import { fileNameOf, sizeInWords, textWithFile } from '../chat/text/file-address.ts';
 import type { ArchiveFile, ArchiveRoom } from './archive.ts';
-import type { PlacedLine } from './survey.ts';
+import type { SortedLine } from './survey.ts';
 
 /* The body of `POST /import`: some lines of one conversation. */
 
@@ -102,7 +102,7 @@ export class BatchBuilder {
   }
 
   add(
-    line: PlacedLine,
+    line: SortedLine,
     author: { readonly account: number; readonly name: string },
     file: UploadedFile | ArchiveFile | null,
     reactions: BatchLine['reactions'],

@@ -1,7 +1,7 @@
 import { accountName } from '../chat/text/visible-text.ts';
 import type { ImportFacts, KnownRoom } from '../chat/views/whole-views.ts';
 import type { Archive, ArchiveFile, ArchiveRoom } from './archive.ts';
-import type { PlacedLine, LineRange, Survey } from './survey.ts';
+import type { SortedLine, LineRange, Survey } from './survey.ts';
 import {
   BatchBuilder,
   type Batch,
@@ -334,14 +334,14 @@ export class ImportRun {
     };
   }
 
-  #authorOf({ by, from }: PlacedLine): { readonly account: number; readonly name: string } {
+  #authorOf({ by, from }: SortedLine): { readonly account: number; readonly name: string } {
     const account = this.#accounts.get(by);
     if (account !== undefined) return { account, name: 'somebody' };
     const listed = this.#archive.format === 'Conclave' ? undefined : this.#authorNames.get(by);
     return { account: 0, name: listed ?? authorName(from) };
   }
 
-  #reactionsTo({ reactions }: PlacedLine): BatchLine['reactions'] {
+  #reactionsTo({ reactions }: SortedLine): BatchLine['reactions'] {
     return reactions.slice(0, MAX_EMOJI).flatMap(({ emoji, by }) => {
       const known = [...new Set(by)].map((id) => this.#accounts.get(id) ?? 0);
       // Each 0 is somebody without an account. They come last, so that the limit drops them first.
@@ -356,7 +356,7 @@ export class ImportRun {
    * with its message.
    */
   async #fileOf(
-    { file, by, atMs }: PlacedLine,
+    { file, by, atMs }: SortedLine,
     { id }: ArchiveRoom,
   ): Promise<UploadedFile | ArchiveFile | null> {
     if (file === null) return null;

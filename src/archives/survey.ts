@@ -45,14 +45,14 @@ const levelsIn = (name: string): number => name.split('/').length;
 const WRITE_BYTES = 1_048_576;
 /** The size of the read buffer. Consecutive lines are often adjacent in the file. */
 const READ_BYTES = 16_384;
-const FIRST_SIZE = 16_384;
+const INITIAL_CAPACITY = 16_384;
 /** The target average size of a `LineRange`, because each one costs at least one command. */
 const TARGET_RANGE_LINES = 250;
 /** A safety limit, far above the text that any cluster can hold. */
 const MAX_BYTES = 64 * 2 ** 30;
 
 /** A line with its final position in its room. */
-export interface PlacedLine extends ArchiveLine {
+export interface SortedLine extends ArchiveLine {
   /** The time of the line that this one replies to; 0 for none. Times are unique within a room. */
   readonly answersMs: number;
 }
@@ -77,27 +77,27 @@ export class LineStore implements LineSink {
 
   // The arrays below are indexed by line number. `#starts` and `#sizes` locate a line in the temporary file.
   #count = 0;
-  #rooms = new Uint32Array(FIRST_SIZE);
-  #times = new Float64Array(FIRST_SIZE);
+  #rooms = new Uint32Array(INITIAL_CAPACITY);
+  #times = new Float64Array(INITIAL_CAPACITY);
   /** For each line, the number of the line that it replies to, plus one; 0 for none. */
-  #answers = new Uint32Array(FIRST_SIZE);
-  #starts = new Float64Array(FIRST_SIZE);
-  #sizes = new Uint32Array(FIRST_SIZE);
+  #parents = new Uint32Array(INITIAL_CAPACITY);
+  #starts = new Float64Array(INITIAL_CAPACITY);
+  #sizes = new Uint32Array(INITIAL_CAPACITY);
 
   /** The length of a period in months. It is longer if there are few messages. */
   #months = 1;
   /** Line numbers, sorted by period, then by room, then by time. */
   #order = new Uint32Array(0);
 
-  readonly #read = Buffer.alloc(READ_BYTES);
+  readonly #readBuffer = Buffer.alloc(READ_BYTES);
   #readFrom = 0;
   #readBytes = 0;
 
-  readonly #fewLines: number;
+  readonly #targetRangeLines: number;
 
-  /** @param fewLines the target for the average number of lines in a `LineRange`. */
-  constructor(fewLines = TARGET_RANGE_LINES) {
-    this.#fewLines = fewLines;
+  /** @param targetRangeLines the target for the average number of lines in a `LineRange`. */
+  constructor(targetRangeLines = TARGET_RANGE_LINES) {
+    this.#targetRangeLines = targetRangeLines;
     this.#folder = mkdtempSync(join(tmpdir(), 'conclave-import-'));
     this.#file = openSync(join(this.#folder, 'lines'), 'wx+', 0o600);
     this.#removeFolder();
@@ -124,25 +124,25 @@ export class LineStore implements LineSink {
     const bytes = Buffer.from(JSON.stringify([by, from, kind, text, reactions, file, ...flags]));
     this.#rooms[number] = room;
     this.#times[number] = atMs;
-    this.#answers[number] = answers + 1;
+    this.#parents[number] = answers + 1;
     this.#starts[number] = this.#written + this.#unwrittenBytes;
     this.#sizes[number] = bytes.length;
     this.#unwritten.push(bytes);
     this.#unwrittenBytes += bytes.length;
-    if (this.#unwrittenBytes > WRITE_BYTES) this.#write();
+    if (this.#unwrittenBytes > WRITE_BYTES) this.#flush();
     this.#count += 1;
     return number;
   }
 
   /** Sorts the lines. No line may be added afterwards. */
   finish(): void {
-    this.#write();
+    this.#flush();
     const count = this.#count;
     const [rooms, times] = [this.#rooms, this.#times];
     const byTime = Uint32Array.from({ length: count }, (_, number) => number).sort(
       (a, b) => (rooms[a] ?? 0) - (rooms[b] ?? 0) || (times[a] ?? 0) - (times[b] ?? 0) || a - b,
     );
-    let [room, latest, month, stretches] = [-1, 0, 0, 0];
+    let [room, latest, month, rangeCount] = [-1, 0, 0, 0];
     for (const number of byTime) {
       const isNext = rooms[number] !== room;
       if (isNext) [room, latest] = [rooms[number] ?? 0, 0];
@@ -150,11 +150,11 @@ export class LineStore implements LineSink {
       latest = Math.max(latest + 1, times[number] ?? 0);
       times[number] = latest;
       const itsMonth = monthOf(latest);
-      if (isNext || itsMonth !== month) stretches += 1;
+      if (isNext || itsMonth !== month) rangeCount += 1;
       month = itsMonth;
     }
     // `stretches` is the number of ranges with one-month periods. Lengthen the period until the average range reaches the target size.
-    this.#months = Math.max(1, Math.ceil((this.#fewLines * stretches) / Math.max(1, count)));
+    this.#months = Math.max(1, Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)));
     const periods = new Uint32Array(count);
     for (const number of byTime) periods[number] = this.#periodOf(times[number] ?? 0);
     this.#order = byTime.sort(
@@ -185,17 +185,17 @@ export class LineStore implements LineSink {
   }
 
   /** The time of the line at this position in the sorted order. Times are unique within a room. */
-  timeAt(place: number): number {
-    return this.#times[this.#order[place] ?? 0] ?? 0;
+  timeAt(position: number): number {
+    return this.#times[this.#order[position] ?? 0] ?? 0;
   }
 
-  #roomAt(place: number): number {
-    return this.#rooms[this.#order[place] ?? 0] ?? 0;
+  #roomAt(position: number): number {
+    return this.#rooms[this.#order[position] ?? 0] ?? 0;
   }
 
   /** The line at this position in the sorted order. */
-  lineAt(place: number): PlacedLine {
-    const number = this.#order[place] ?? 0;
+  lineAt(position: number): SortedLine {
+    const number = this.#order[position] ?? 0;
     const [by, from, kind, text, reactions, file, isPinned, isComment] = JSON.parse(
       this.#bytesAt(this.#starts[number] ?? 0, this.#sizes[number] ?? 0).toString(),
     ) as [
@@ -209,8 +209,8 @@ export class LineStore implements LineSink {
       0 | 1,
     ];
     const atMs = this.#times[number] ?? 0;
-    const answered = this.#answers[number] ?? 0;
-    const answersMs = answered === 0 ? 0 : (this.#times[answered - 1] ?? 0);
+    const parent = this.#parents[number] ?? 0;
+    const answersMs = parent === 0 ? 0 : (this.#times[parent - 1] ?? 0);
     return {
       atMs,
       by,
@@ -239,12 +239,12 @@ export class LineStore implements LineSink {
     }
     if (start < this.#readFrom || start + size > this.#readFrom + this.#readBytes) {
       this.#readFrom = start;
-      this.#readBytes = readSync(this.#file, this.#read, 0, READ_BYTES, start);
+      this.#readBytes = readSync(this.#file, this.#readBuffer, 0, READ_BYTES, start);
     }
-    return this.#read.subarray(start - this.#readFrom, start - this.#readFrom + size);
+    return this.#readBuffer.subarray(start - this.#readFrom, start - this.#readFrom + size);
   }
 
-  #write(): void {
+  #flush(): void {
     const bytes = Buffer.concat(this.#unwritten, this.#unwrittenBytes);
     this.#unwritten.length = 0;
     this.#unwrittenBytes = 0;
@@ -265,7 +265,7 @@ export class LineStore implements LineSink {
     const size = 2 * this.#rooms.length;
     this.#rooms = grown(this.#rooms, new Uint32Array(size));
     this.#times = grown(this.#times, new Float64Array(size));
-    this.#answers = grown(this.#answers, new Uint32Array(size));
+    this.#parents = grown(this.#parents, new Uint32Array(size));
     this.#starts = grown(this.#starts, new Float64Array(size));
     this.#sizes = grown(this.#sizes, new Uint32Array(size));
   }
@@ -305,7 +305,7 @@ export async function survey(
   names: Names,
   onProgress: (lines: number) => void,
 ): Promise<Survey> {
-  const counter = new Counter(archive.rooms.length, onProgress);
+  const counter = new SurveyCollector(archive.rooms.length, onProgress);
   try {
     await archive.readLines(counter, names);
     counter.lines.finish();
@@ -317,7 +317,7 @@ export async function survey(
 }
 
 /** Passes lines on to a `LineStore`, and collects the statistics of a `Survey`. */
-class Counter implements LineSink, Survey {
+class SurveyCollector implements LineSink, Survey {
   readonly lines = new LineStore();
   readonly #onProgress: (lines: number) => void;
   #reportedMs = performance.now();

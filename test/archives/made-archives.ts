@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import yazl from 'yazl';
 import type { Archive, ArchiveLine, Names } from '../../src/archives/archive.ts';
-import { LineStore, type PlacedLine } from '../../src/archives/survey.ts';
+import { LineStore, type SortedLine } from '../../src/archives/survey.ts';
 
 /** Files by their names: a text, or what becomes JSON. */
 export type Contents = Readonly<Record<string, unknown>>;
@@ -44,7 +44,7 @@ export class Workplace {
   }
 }
 
-export interface ReadLine extends PlacedLine {
+export interface ReadLine extends SortedLine {
   readonly room: string;
 }
 
