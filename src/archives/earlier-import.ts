@@ -88,7 +88,7 @@ export async function findGaps(
   const exposed = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
   const rooms = archive.rooms.map((room) => known.get(originOf(archive, room)));
   const times = rooms.map((): number[] => []);
-  for (const { room, start, end } of lines.stretches())
+  for (const { room, start, end } of lines.ranges())
     if (rooms[room] !== undefined)
       for (let at = start; at < end; at += 1) times[room]?.push(lines.timeAt(at));
 

@@ -248,7 +248,7 @@ export class ImportRun {
     const running = new Set<Promise<void>>();
     const latest = new Map<number, Promise<void>>();
     let failure: unknown = null;
-    for (const range of this.#survey.lines.stretches()) {
+    for (const range of this.#survey.lines.ranges()) {
       while (running.size >= CONCURRENCY) await Promise.race(running);
       if (failure !== null) break;
       const before = latest.get(range.room) ?? Promise.resolve();

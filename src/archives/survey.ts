@@ -153,7 +153,7 @@ export class LineStore implements LineSink {
       if (isNext || itsMonth !== month) rangeCount += 1;
       month = itsMonth;
     }
-    // `stretches` is the number of ranges with one-month periods. Lengthen the period until the average range reaches the target size.
+    // `ranges` is the number of ranges with one-month periods. Lengthen the period until the average range reaches the target size.
     this.#months = Math.max(1, Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)));
     const periods = new Uint32Array(count);
     for (const number of byTime) periods[number] = this.#periodOf(times[number] ?? 0);
@@ -170,7 +170,7 @@ export class LineStore implements LineSink {
   }
 
   /** Yields the lines of each room, period by period. */
-  *stretches(): Generator<LineRange> {
+  *ranges(): Generator<LineRange> {
     let start = 0;
     for (let at = 1; at <= this.#count; at += 1) {
       const room = this.#roomAt(start);

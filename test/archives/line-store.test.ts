@@ -12,7 +12,7 @@ const AUGUST = Date.UTC(2020, 7, 31, 23, 59);
 const SEPTEMBER = Date.UTC(2020, 8, 1);
 
 const all = () =>
-  [...store.stretches()].map(({ room, start, end }) => [
+  [...store.ranges()].map(({ room, start, end }) => [
     room,
     ...Array.from({ length: end - start }, (_, at) => store.lineAt(start + at).text),
   ]);
@@ -37,7 +37,7 @@ it('gives several months at once where people write little', () => {
   for (const room of [0, 1, 0]) quiet.add(room, line('a', { atMs: AUGUST }), -1);
   quiet.add(0, line('b', { atMs: SEPTEMBER }), -1);
   quiet.finish();
-  expect([...quiet.stretches()]).toEqual([
+  expect([...quiet.ranges()]).toEqual([
     { room: 0, start: 0, end: 3 },
     { room: 1, start: 3, end: 4 },
   ]);

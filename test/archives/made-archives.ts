@@ -56,7 +56,7 @@ export async function linesIn(archive: Archive, names: Names = AS_THERE): Promis
   try {
     await archive.readLines(store, names);
     store.finish();
-    return [...store.stretches()].flatMap(({ room, start, end }) =>
+    return [...store.ranges()].flatMap(({ room, start, end }) =>
       Array.from({ length: end - start }, (_, at) => {
         const { id, name } = archive.rooms[room] ?? { id: '', name: '' };
         return { ...store.lineAt(start + at), room: name === '' ? id : name };
