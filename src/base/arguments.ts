@@ -14,24 +14,24 @@ export const isAbortSignal = (value: unknown): value is AbortSignalLike =>
   typeof value.addEventListener === 'function';
 
 /** Calls `act` once when the signal is aborted. Returns a function that removes the listener. Does nothing without a signal. */
-export function whenAborted(signal: AbortSignalLike | undefined, act: () => void): () => void {
+export function whenAborted(signal: AbortSignalLike | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined;
   const stop = (): void => signal.removeEventListener('abort', onAbort);
   const onAbort = (): void => {
     stop();
-    act();
+    callback();
   };
   signal.addEventListener('abort', onAbort);
   return stop;
 }
 
-const LONGEST = 60;
+const MAX_QUOTED_LENGTH = 60;
 
 /** Describes an invalid argument for an error message: `"10"`, `undefined`, `an array`. */
 export function describeValue(value: unknown): string {
   switch (typeof value) {
     case 'string':
-      return JSON.stringify(value.length > LONGEST ? `${value.slice(0, LONGEST)}…` : value);
+      return JSON.stringify(value.length > MAX_QUOTED_LENGTH ? `${value.slice(0, MAX_QUOTED_LENGTH)}…` : value);
     case 'function':
       return 'a function';
     case 'object':
