@@ -1,4 +1,4 @@
-import { SLAB_BYTES, uncountedBytes } from '../../src/base/memory.ts';
+import { SLAB_BYTES, allocateUncounted } from '../../src/base/memory.ts';
 
 const NEWLINE = 10;
 const BAR = 124;
@@ -15,7 +15,7 @@ const LENGTH_BYTES = 4;
 export class BareChat {
   readonly #mailboxes = new Map<string, number[]>();
   /** The texts, one behind the other. The last slab is written to. */
-  readonly #slabs = [uncountedBytes(SLAB_BYTES)];
+  readonly #slabs = [allocateUncounted(SLAB_BYTES)];
   #view = viewOf(this.#slabs[0]);
   #used = 0;
   #hash = 0;
@@ -48,7 +48,7 @@ export class BareChat {
   #store(lines: Buffer, start: number, end: number): number {
     const length = end - start;
     if (this.#used + LENGTH_BYTES + length > SLAB_BYTES) {
-      const slab = uncountedBytes(SLAB_BYTES);
+      const slab = allocateUncounted(SLAB_BYTES);
       this.#slabs.push(slab);
       this.#view = viewOf(slab);
       this.#used = 0;

@@ -2,8 +2,8 @@
 
 /** The size of a slab: a block of memory that is allocated at once and then cut into pieces. */
 export const SLAB_BYTES = 256 * 1024;
-/** The share of bytes that V8 counts is one in this many. See `uncountedBytes`. */
-const COUNTED_OF = 4;
+/** The share of bytes that V8 counts is one in this many. See `allocateUncounted`. */
+const COUNTED_ONE_IN = 4;
 
 let allocatedBytes = 0;
 let countedBytes = 0;
@@ -17,9 +17,9 @@ let countedBytes = 0;
  *
  * A quarter of the bytes is still counted, so that V8 collects at least every 256 MiB and frees unreferenced buffers.
  */
-export function uncountedBytes(bytes: number): Uint8Array {
+export function allocateUncounted(bytes: number): Uint8Array {
   allocatedBytes += bytes;
-  if (countedBytes * COUNTED_OF >= allocatedBytes) return new Uint8Array(new SharedArrayBuffer(bytes));
+  if (countedBytes * COUNTED_ONE_IN >= allocatedBytes) return new Uint8Array(new SharedArrayBuffer(bytes));
   countedBytes += bytes;
   return new Uint8Array(bytes);
 }
@@ -28,12 +28,12 @@ const SCRATCH_BYTES = 16 * 1024;
 const WORD_BYTES = 8;
 const scratch = new Uint8Array(SCRATCH_BYTES + WORD_BYTES);
 
-/** Copies a large array into memory from `uncountedBytes`. */
+/** Copies a large array into memory from `allocateUncounted`. */
 export function copyToUncounted(from: Uint8Array, to: Uint8Array, at: number): void {
   copyThrough((to.byteOffset + at) % WORD_BYTES, from, to, at);
 }
 
-/** Copies a large array out of memory from `uncountedBytes`. */
+/** Copies a large array out of memory from `allocateUncounted`. */
 export function copyFromUncounted(from: Uint8Array, to: Uint8Array, at: number): void {
   copyThrough(from.byteOffset % WORD_BYTES, from, to, at);
 }
@@ -66,9 +66,9 @@ export class SlabAllocator {
 
   /** Allocates `bytes` bytes, aligned to 8. */
   cut(bytes: number): Uint8Array {
-    if (bytes > LARGE_BYTES) return uncountedBytes(bytes);
+    if (bytes > LARGE_BYTES) return allocateUncounted(bytes);
     if (this.#used + bytes > this.#slab.byteLength) {
-      this.#slab = uncountedBytes(SLAB_BYTES);
+      this.#slab = allocateUncounted(SLAB_BYTES);
       this.#used = 0;
     }
     const from = this.#used;
@@ -86,7 +86,7 @@ export class SlabAllocator {
 
 const REUSED_SLAB_BYTES = 2 * 1024 * 1024;
 /** A piece larger than this fraction of a slab gets its own allocation. */
-const LARGE = 1 / 4;
+const LARGE_FRACTION = 1 / 4;
 const MAX_SPARE = 4;
 
 /**
@@ -111,7 +111,7 @@ export class ReusedSlabs {
 
   /** Allocates `bytes` uninitialized bytes, aligned to 8. */
   cut(bytes: number): Uint8Array {
-    if (bytes > this.#slabBytes * LARGE) {
+    if (bytes > this.#slabBytes * LARGE_FRACTION) {
       this.#lastFrom = this.#used;
       return new Uint8Array(bytes);
     }

@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
 import { TEMP_SUFFIX, adoptFile, makeFolder, replaceFile, syncFolder, writeWhole } from './durable-files.ts';
-import { uncountedBytes } from '../base/memory.ts';
+import { allocateUncounted } from '../base/memory.ts';
 import {
   DiskError,
   SYNC_EVERY_BYTES,
@@ -53,7 +53,7 @@ export class NodeDisk implements Disk {
     return this.#runSync('read', path, () => {
       const file = fs.openSync(path, 'r');
       try {
-        return readAll(file, 0, uncountedBytes(fs.fstatSync(file).size));
+        return readAll(file, 0, allocateUncounted(fs.fstatSync(file).size));
       } finally {
         fs.closeSync(file);
       }

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { copyFromUncounted, copyToUncounted, uncountedBytes } from '../../src/base/memory.ts';
+import { copyFromUncounted, copyToUncounted, allocateUncounted } from '../../src/base/memory.ts';
 
 const isCounted = ({ buffer }: Uint8Array): boolean => buffer instanceof ArrayBuffer;
 
 describe('uncounted memory', () => {
   it('is zero at first, and as long as was asked for', () => {
     for (const bytes of [0, 1, 4096]) {
-      const memory = uncountedBytes(bytes);
+      const memory = allocateUncounted(bytes);
       expect(memory.byteLength).toBe(bytes);
       expect(memory.every((byte) => byte === 0)).toBe(true);
     }
@@ -14,8 +14,8 @@ describe('uncounted memory', () => {
 
   it('lets the collector count a quarter of its bytes, whatever the sizes of the pieces', () => {
     // What was made before may have left more counted than a quarter.
-    while (!isCounted(uncountedBytes(1_024)));
-    const pieces = Array.from({ length: 4_000 }, (_, i) => uncountedBytes(i % 2 === 0 ? 4_096 : 1_024));
+    while (!isCounted(allocateUncounted(1_024)));
+    const pieces = Array.from({ length: 4_000 }, (_, i) => allocateUncounted(i % 2 === 0 ? 4_096 : 1_024));
     const bytesOf = (some: readonly Uint8Array[]): number =>
       some.reduce((sum, { byteLength }) => sum + byteLength, 0);
     const share = bytesOf(pieces.filter(isCounted)) / bytesOf(pieces);
@@ -35,7 +35,7 @@ describe('uncounted memory', () => {
           [4, 12],
           [1, 1],
         ] as const) {
-          const to = uncountedBytes(40_000).fill(0xa5);
+          const to = allocateUncounted(40_000).fill(0xa5);
           copy(source.subarray(from, from + length), to, at);
           const expected = new Uint8Array(40_000).fill(0xa5);
           expected.set(source.subarray(from, from + length), at);

@@ -93,7 +93,7 @@ export class ByteWriter {
       this.#bytes[this.#length++] = Number.parseInt(value.slice(at, at + 2), 16);
   }
 
-  /** Copies raw bytes whose memory was allocated by `uncountedBytes`. */
+  /** Copies raw bytes whose memory was allocated by `allocateUncounted`. */
   rawOfUncounted(bytes: BytesInPlace): void {
     const length = bytes.end - bytes.start;
     this.#reserve(length);

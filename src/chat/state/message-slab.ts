@@ -1,6 +1,6 @@
 import { messageId, type MessageId } from '../ids.ts';
 import type { ColdBytes, ColdStore, PendingReads } from '../../base/cold-store.ts';
-import { copyFromUncounted, copyToUncounted, uncountedBytes } from '../../base/memory.ts';
+import { copyFromUncounted, copyToUncounted, allocateUncounted } from '../../base/memory.ts';
 import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import {
   SHORT_BYTES,
@@ -96,7 +96,7 @@ export class MessageSlab {
   static empty(size: number, used?: Uint8Array): MessageSlab {
     // Clear a reused buffer, because records are padded with zeros. Shared memory is filled element by element, so 32-bit elements are faster.
     if (used !== undefined) new Uint32Array(used.buffer, 0, size >> 2).fill(0);
-    return new MessageSlab(used ?? uncountedBytes(size), 0, 0);
+    return new MessageSlab(used ?? allocateUncounted(size), 0, 0);
   }
 
   /** The slab's bytes in the cold store; null while it is in memory. */

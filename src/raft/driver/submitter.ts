@@ -6,7 +6,7 @@ import {
   type SubmitAnswer,
 } from '../../base/ordered-log.ts';
 import { FIRST_BATCH_FORMAT, type BatchFormat, type CommandBatch } from './payloads.ts';
-import { uncountedBytes } from '../../base/memory.ts';
+import { allocateUncounted } from '../../base/memory.ts';
 import { Deque } from '../../base/deque.ts';
 
 export interface SubmitterLimits extends BatchLimits {
@@ -353,7 +353,7 @@ export class CommandPool {
   }
 }
 
-const newSlab = (bytes: number): CommandSlab => ({ bytes: uncountedBytes(bytes), commands: 0 });
+const newSlab = (bytes: number): CommandSlab => ({ bytes: allocateUncounted(bytes), commands: 0 });
 
 /** Collects the commands of one batch as byte ranges, and merges adjacent ones. */
 export class BatchPieces {
