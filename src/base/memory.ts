@@ -134,7 +134,7 @@ export class ReusedSlabs {
   }
 
   /** Undoes the latest allocation, so that the next one reuses its space. The caller must keep no reference to it. */
-  takeBackLast(): void {
+  undoLast(): void {
     this.#used = this.#lastFrom;
   }
 

@@ -29,10 +29,10 @@ it('a piece that is taken back at once makes room for the next one, and for no o
   const buffers = new Set<ArrayBufferLike>();
   for (let n = 0; n < 100; n += 1) {
     buffers.add(memory.copy(new Uint8Array(200).fill(9)).buffer);
-    memory.takeBackLast();
-    memory.takeBackLast();
+    memory.undoLast();
+    memory.undoLast();
     memory.cut(10_000);
-    memory.takeBackLast();
+    memory.undoLast();
   }
   expect(buffers).toEqual(new Set([kept.buffer]));
   expect([...kept]).toEqual([1, 2, 3]);

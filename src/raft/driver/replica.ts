@@ -288,7 +288,7 @@ export class Replica<Result> {
   #takeMessage(from: NodeId, received: Message): void {
     const message = this.room.fitting(received);
     if (message !== null) this.runner.step({ kind: 'receive', from, message });
-    if (received.kind === 'append-entries' && !this.#hasTaken(message)) this.#parts.memory?.takeBackLast();
+    if (received.kind === 'append-entries' && !this.#hasTaken(message)) this.#parts.memory?.undoLast();
   }
 
   /** Whether the log now ends with this message's entries. A node with a full disk accepts none, and may receive them again for days. */

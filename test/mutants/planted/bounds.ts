@@ -42,7 +42,7 @@ export const boundsBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.4.1'),
     breaks: 'Entries for which a full disk has no room stay in memory, until there is none of that either.',
     file: 'src/raft/driver/replica.ts',
-    find: '!this.#hasTaken(message)) this.#parts.memory?.takeBackLast();',
+    find: "!this.#hasTaken(message)) this.#parts.memory?.undoLast();",
     replace: 'message === received && this.#hasTaken(message)) return;',
     heldBy: 'test/raft/driver/bounds.test.ts',
   },
