@@ -8,7 +8,7 @@ const SLOTS = 4_096;
  * A cache of short ASCII strings, keyed by their bytes. A lookup is cheaper than decoding, and reusing one string object makes map lookups faster.
  * The cache is direct-mapped, so it never grows. The result depends only on the bytes.
  */
-class ShortTexts {
+class ShortTextCache {
   readonly #texts: string[] = Array.from({ length: SLOTS }, () => '');
   readonly #bytes = new Uint8Array(SLOTS * MAX_BYTES);
 
@@ -46,10 +46,10 @@ const REPLACEMENT = '\u{fffd}';
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const NOT_UTF8 = 'A text is not valid UTF-8.';
 
-const NOTHING = Buffer.alloc(0);
-const NOTHING_VIEW = new DataView(NOTHING.buffer, NOTHING.byteOffset, 0);
+const EMPTY = Buffer.alloc(0);
+const EMPTY_VIEW = new DataView(EMPTY.buffer, EMPTY.byteOffset, 0);
 /** Shared by all readers; it keeps no state per caller. */
-const shortTexts = new ShortTexts();
+const shortTextCache = new ShortTextCache();
 
 /** Thrown by `ByteReader` if the bytes do not hold the expected value. The decoders catch it and return null. */
 export class UnreadableBytesError extends Error {
@@ -60,19 +60,19 @@ export class UnreadableBytesError extends Error {
 /** Reads what `ByteWriter` wrote. Every method throws `UnreadableBytesError` rather than read past the end or guess. */
 export class ByteReader {
   /** The buffer that holds the bytes. Its views are reused while the reader stays in the same buffer. */
-  #source: Uint8Array | DataView = NOTHING;
-  #bytes: Buffer = NOTHING;
-  #view: DataView = NOTHING_VIEW;
-  #at = 0;
+  #source: Uint8Array | DataView = EMPTY;
+  #bytes: Buffer = EMPTY;
+  #view: DataView = EMPTY_VIEW;
+  #offset = 0;
   #end = 0;
 
-  constructor(bytes: Uint8Array = NOTHING) {
+  constructor(bytes: Uint8Array = EMPTY) {
     this.open(bytes);
   }
 
   /** Switches to these bytes, from `start` to `end` (exclusive). */
   open(bytes: Uint8Array | DataView, start = 0, end = bytes.byteLength): void {
-    this.#at = start;
+    this.#offset = start;
     this.#end = end;
     if (bytes === this.#source) return;
     this.#source = bytes;
@@ -81,9 +81,9 @@ export class ByteReader {
   }
 
   byte(): number {
-    if (this.#at >= this.#end) throw new UnreadableBytesError('The bytes end too early.');
-    const value = this.#view.getUint8(this.#at);
-    this.#at += 1;
+    if (this.#offset >= this.#end) throw new UnreadableBytesError('The bytes end too early.');
+    const value = this.#view.getUint8(this.#offset);
+    this.#offset += 1;
     return value;
   }
 
@@ -106,35 +106,35 @@ export class ByteReader {
   text(): string {
     const length = this.whole();
     const start = this.#take(length);
-    const text = this.#bytes.toString('utf8', start, this.#at);
-    return text.includes(REPLACEMENT) ? this.#strictly(start) : text;
+    const text = this.#bytes.toString('utf8', start, this.#offset);
+    return text.includes(REPLACEMENT) ? this.#decodeStrict(start) : text;
   }
 
   /** Like `text`, but faster for short texts that repeat, such as names. */
   name(): string {
     const length = this.whole();
     const start = this.#take(length);
-    const known = shortTexts.find(this.#bytes, start, this.#at);
-    return known ?? this.#strictly(start);
+    const known = shortTextCache.find(this.#bytes, start, this.#offset);
+    return known ?? this.#decodeStrict(start);
   }
 
   /** Reads a text that was validated as UTF-8 before it was stored. Bytes that have been damaged since become U+FFFD instead of causing an error. */
   storedText(): string {
     const start = this.#take(this.whole());
-    return this.#bytes.toString('utf8', start, this.#at);
+    return this.#bytes.toString('utf8', start, this.#offset);
   }
 
   /** Like `storedText`, but faster for short texts that repeat. */
   storedName(): string {
     const start = this.#take(this.whole());
-    return shortTexts.find(this.#bytes, start, this.#at) ?? this.#bytes.toString('utf8', start, this.#at);
+    return shortTextCache.find(this.#bytes, start, this.#offset) ?? this.#bytes.toString('utf8', start, this.#offset);
   }
 
   /** Reads and validates a text without copying or decoding it. Throws where `text` would. */
   textInPlace(): TextInPlace {
     const start = this.#take(this.whole());
-    if (!isUtf8(this.#view, start, this.#at)) throw new UnreadableBytesError(NOT_UTF8);
-    return { view: this.#view, start, end: this.#at };
+    if (!isUtf8(this.#view, start, this.#offset)) throw new UnreadableBytesError(NOT_UTF8);
+    return { view: this.#view, start, end: this.#offset };
   }
 
   /** Skips a text without checking its bytes. */
@@ -149,7 +149,7 @@ export class ByteReader {
   /** Reads what `ByteWriter.digest` wrote: 32 hex digits packed into 16 bytes, or any other text. */
   digest(): string {
     if (!this.flag()) return this.text();
-    return this.#bytes.toString('hex', this.#take(16), this.#at);
+    return this.#bytes.toString('hex', this.#take(16), this.#offset);
   }
 
   flag(): boolean {
@@ -160,16 +160,16 @@ export class ByteReader {
 
   /** Peeks at the next byte. Returns undefined at the end. */
   get nextByte(): number | undefined {
-    return this.#at < this.#end ? this.#view.getUint8(this.#at) : undefined;
+    return this.#offset < this.#end ? this.#view.getUint8(this.#offset) : undefined;
   }
 
   get leftBytes(): number {
-    return this.#end - this.#at;
+    return this.#end - this.#offset;
   }
 
   /** Reads the next `length` bytes without copying them. */
   part(length: number): BytesInPlace {
-    return { view: this.#view, start: this.#take(length), end: this.#at };
+    return { view: this.#view, start: this.#take(length), end: this.#offset };
   }
 
   /** Throws if bytes are left over, which means that the writer used another format. */
@@ -179,16 +179,16 @@ export class ByteReader {
 
   /** Consumes `length` bytes, and returns the offset at which they start. */
   #take(length: number): number {
-    const start = this.#at;
+    const start = this.#offset;
     const end = start + length;
     if (end > this.#end) throw new UnreadableBytesError('The bytes end too early.');
-    this.#at = end;
+    this.#offset = end;
     return start;
   }
 
-  #strictly(start: number): string {
+  #decodeStrict(start: number): string {
     try {
-      return strictUtf8.decode(this.#bytes.subarray(start, this.#at));
+      return strictUtf8.decode(this.#bytes.subarray(start, this.#offset));
     } catch (cause) {
       throw new UnreadableBytesError(NOT_UTF8, { cause });
     }
@@ -201,7 +201,7 @@ export function isUtf8(view: DataView, start: number, end: number): boolean {
   while (at < end) {
     while (at + 4 <= end && (view.getInt32(at, true) & 0x80808080) === 0) at += 4;
     if (at === end) return true;
-    const length = sequenceAt(view, at, end);
+    const length = sequenceLengthAt(view, at, end);
     if (length === 0) return false;
     at += length;
   }
@@ -209,7 +209,7 @@ export function isUtf8(view: DataView, start: number, end: number): boolean {
 }
 
 /** The byte length of the character that starts here; 0 if it is invalid (Unicode, table 3-7: no overlong forms, no surrogates). */
-function sequenceAt(view: DataView, at: number, end: number): number {
+function sequenceLengthAt(view: DataView, at: number, end: number): number {
   const first = view.getUint8(at);
   if (first < 0x80) return 1;
   let length = 2;
