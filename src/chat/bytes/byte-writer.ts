@@ -16,7 +16,7 @@ export class ByteWriter {
   #bytes = plainBytes(this.#buffer);
   #dataView = new DataView(this.#buffer.buffer);
   /** The cached views, indexed by length. */
-  #views = noViews();
+  #views = emptyViewCache();
   /** Where the command that is being written begins. */
   #start = 0;
   #length = 0;
@@ -58,7 +58,7 @@ export class ByteWriter {
       throw new RangeError(`A command can carry whole numbers from 0 to 2^53 - 1, not ${value}.`);
     }
     this.#reserve(8);
-    this.#length = putWhole(this.#bytes, this.#length, value);
+    this.#length = putVarint(this.#bytes, this.#length, value);
   }
 
   /** Writes a text as UTF-8, prefixed with its length in bytes. A lone surrogate is written as U+FFFD. */
@@ -66,11 +66,11 @@ export class ByteWriter {
     if (value.length <= SHORT_TEXT && this.#shortAscii(value)) return;
     this.#reserve(LENGTH_BYTES + 3 * value.length);
     // Leaves space for the length prefix of an ASCII text, and moves the bytes if the real prefix is longer.
-    const at = this.#length + wholeBytes(value.length);
+    const at = this.#length + varintBytes(value.length);
     const written = this.#buffer.write(value, at);
-    const belongsAt = this.#length + wholeBytes(written);
+    const belongsAt = this.#length + varintBytes(written);
     if (belongsAt !== at) this.#bytes.copyWithin(belongsAt, at, at + written);
-    this.#length = putWhole(this.#bytes, this.#length, written);
+    this.#length = putVarint(this.#bytes, this.#length, written);
     this.#length += written;
   }
 
@@ -97,7 +97,7 @@ export class ByteWriter {
   rawOfUncounted(bytes: BytesInPlace): void {
     const length = bytes.end - bytes.start;
     this.#reserve(length);
-    if (length > SHORT_BYTES) copyFromUncounted(viewed(bytes), this.#bytes, this.#length);
+    if (length > SHORT_BYTES) copyFromUncounted(asBytes(bytes), this.#bytes, this.#length);
     else putInPlace(this.#dataView, this.#length, bytes);
     this.#length += length;
   }
@@ -125,20 +125,20 @@ export class ByteWriter {
     this.#buffer = slab;
     this.#bytes = plainBytes(slab);
     this.#dataView = new DataView(slab.buffer);
-    this.#views = noViews();
+    this.#views = emptyViewCache();
     this.#length -= this.#start;
     this.#start = 0;
   }
 }
 
 /** How many bytes `whole` writes for a number below 2^31. */
-function wholeBytes(value: number): number {
+function varintBytes(value: number): number {
   let bytes = 1;
   for (let rest = value; rest >= 0x80; rest >>>= 7) bytes += 1;
   return bytes;
 }
 
-function noViews(): (Uint8Array | undefined)[] {
+function emptyViewCache(): (Uint8Array | undefined)[] {
   return Array.from<Uint8Array | undefined>({ length: CACHED_VIEWS }).fill(undefined);
 }
 
@@ -152,8 +152,8 @@ const BITS_28 = 2 ** 28;
  * Writes a whole number from 0 to 2^53 - 1 as a varint: seven bits a byte, the lowest first, with the high bit set in all but the last byte. There
  * must be room for up to eight bytes. Returns the end offset.
  */
-export function putWhole(bytes: Uint8Array, at: number, value: number): number {
-  if (value < BITS_28) return putSmall(bytes, at, value);
+export function putVarint(bytes: Uint8Array, at: number, value: number): number {
+  if (value < BITS_28) return putSmallVarint(bytes, at, value);
   // Four bytes at a time, so that nearly all of it is done in small integers.
   const high = Math.floor(value / BITS_28);
   let low = value - high * BITS_28;
@@ -161,10 +161,10 @@ export function putWhole(bytes: Uint8Array, at: number, value: number): number {
     bytes[at + byte] = (low & 0x7f) | 0x80;
     low >>>= 7;
   }
-  return putSmall(bytes, at + 4, high);
+  return putSmallVarint(bytes, at + 4, high);
 }
 
-function putSmall(bytes: Uint8Array, at: number, value: number): number {
+function putSmallVarint(bytes: Uint8Array, at: number, value: number): number {
   let to = at;
   let rest = value;
   while (rest >= 0x80) {
@@ -190,20 +190,20 @@ export interface BytesInPlace {
 export type TextInPlace = BytesInPlace;
 
 /** The range that covers a whole array. */
-const wholeInPlace = ({ buffer, byteOffset, byteLength }: Uint8Array): BytesInPlace => ({
+const fullRange = ({ buffer, byteOffset, byteLength }: Uint8Array): BytesInPlace => ({
   view: new DataView(buffer, byteOffset, byteLength),
   start: 0,
   end: byteLength,
 });
 
 export const textInPlace = (text: string | TextInPlace): TextInPlace =>
-  typeof text === 'string' ? wholeInPlace(utf8.encode(text)) : text;
+  typeof text === 'string' ? fullRange(utf8.encode(text)) : text;
 
 export const plainText = (text: string | TextInPlace): string =>
-  typeof text === 'string' ? text : Buffer.from(viewed(text)).toString('utf8');
+  typeof text === 'string' ? text : Buffer.from(asBytes(text)).toString('utf8');
 
 /** Returns the range as a `Uint8Array`, without copying. */
-export const viewed = ({ view, start, end }: BytesInPlace): Uint8Array =>
+export const asBytes = ({ view, start, end }: BytesInPlace): Uint8Array =>
   new Uint8Array(view.buffer, view.byteOffset + start, end - start);
 
 /** Copies the bytes to this offset in a loop. Meant for at most `SHORT_BYTES`. */

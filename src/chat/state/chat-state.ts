@@ -55,7 +55,7 @@ import { MessageStore, type FrozenMessages } from './message-store.ts';
 import { StateHash } from '../declare/state-hash.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
 import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-rules.ts';
-import { viewed } from '../bytes/byte-writer.ts';
+import { asBytes } from '../bytes/byte-writer.ts';
 
 /** The limits before the cluster is created, which allow nothing. */
 const NO_LIMITS: ChatLimits = {
@@ -327,7 +327,7 @@ function sumOfFacts(state: FrozenState): StateHash {
     sum.add(Account.fact(account));
     for (const message of account.mailbox) sum.add(keptFact(account.index, message));
   }
-  for (const record of state.messages.records()) sum.add(messageFact(record.id, viewed(record)));
+  for (const record of state.messages.records()) sum.add(messageFact(record.id, asBytes(record)));
   for (const client of state.clients.values()) {
     sum.add(Client.fact(client));
     if (client.receivedUpTo !== null) sum.add(deviceFact(client.key, client.receivedUpTo));

@@ -1,5 +1,5 @@
 import { ByteReader, UnreadableBytesError } from '../bytes/byte-reader.ts';
-import { ByteWriter, putWhole, type BytesInPlace } from '../bytes/byte-writer.ts';
+import { ByteWriter, putVarint, type BytesInPlace } from '../bytes/byte-writer.ts';
 import {
   accountIndex,
   conversationIndex,
@@ -76,9 +76,9 @@ export function putLineHead(bytes: Uint8Array, start: number, head: LineHead): n
   bytes[start] = MARK[0];
   bytes[start + 1] = MARK[1];
   bytes[start + 2] = LINE_KINDS.indexOf(head.kind) | head.flags;
-  let at = putWhole(bytes, start + 3, head.conversation);
-  at = putWhole(bytes, at, head.sender);
-  return putWhole(bytes, at, head.about);
+  let at = putVarint(bytes, start + 3, head.conversation);
+  at = putVarint(bytes, at, head.sender);
+  return putVarint(bytes, at, head.about);
 }
 
 /** Reads what `putLineHead` wrote. Throws an `UnreadableBytesError`. */

@@ -5,8 +5,8 @@ import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import {
   SHORT_BYTES,
   putInPlace,
-  putWhole,
-  viewed,
+  putVarint,
+  asBytes,
   type BytesInPlace,
   type TextInPlace,
 } from '../bytes/byte-writer.ts';
@@ -134,15 +134,15 @@ export class MessageSlab {
     const start = this.#end + HEAD_BYTES;
     let at = head === null ? start : putLineHead(this.#bytes, start, head);
     at = this.#putText(at, from);
-    at = putWhole(this.#bytes, at, wallTimeMs);
-    at = putWhole(this.#bytes, at, text.end - text.start);
+    at = putVarint(this.#bytes, at, wallTimeMs);
+    at = putVarint(this.#bytes, at, text.end - text.start);
     return this.#finish(id, at - start, text);
   }
 
   /** Appends consecutive records unchanged, starting at offset `usedBytes`. */
   append(records: BytesInPlace): void {
     const bytes = records.end - records.start;
-    if (bytes > SHORT_BYTES) copyToUncounted(viewed(records), this.#bytes, this.#end);
+    if (bytes > SHORT_BYTES) copyToUncounted(asBytes(records), this.#bytes, this.#end);
     else putInPlace(this.#view, this.#end, records);
     this.#end += bytes;
     this.#liveBytes += bytes;
@@ -180,7 +180,7 @@ export class MessageSlab {
     const bytes = this.bytesAt(at);
     this.#isLent = true;
     if (this.#cold === null) return bytes;
-    const copy = viewed(bytes).slice();
+    const copy = asBytes(bytes).slice();
     return { view: new DataView(copy.buffer), start: 0, end: copy.length };
   }
 
@@ -268,7 +268,7 @@ export class MessageSlab {
   /** The slow path of `#putText`, for a text that is long or not ASCII. Account names are neither. */
   #putAnyText(at: number, text: string): number {
     const encoded = utf8.encode(text);
-    const to = putWhole(this.#bytes, at, encoded.length);
+    const to = putVarint(this.#bytes, at, encoded.length);
     this.#bytes.set(encoded, to);
     return to + encoded.length;
   }

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import { viewed } from '../../../src/chat/bytes/byte-writer.ts';
+import { asBytes } from '../../../src/chat/bytes/byte-writer.ts';
 import { SnapshotError } from '../../../src/chat/snapshot/snapshot-format.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { Fitter } from '../fitter.ts';
@@ -137,7 +137,7 @@ const idsOf = (machine: ChatMachine): readonly number[] =>
 /** Whether both store the same messages, as they lie in memory. */
 function hasMessagesOf(one: ChatMachine, other: ChatMachine): boolean {
   const [found, expected] = [one, other].map((machine) =>
-    Buffer.concat(Array.from(machine.freeze().messages.runs(), viewed)),
+    Buffer.concat(Array.from(machine.freeze().messages.runs(), asBytes)),
   );
   return expected?.equals(found ?? Buffer.of()) === true;
 }
