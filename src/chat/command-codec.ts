@@ -83,7 +83,7 @@ export function encodeGenesis(founded: ChatLimits): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(FOUNDING_FORMAT);
   limits.write(writer, founded);
-  return writer.taken();
+  return writer.take();
 }
 
 /** Decodes the initial limits of a cluster. Returns null if this version cannot read them. Never throws. */

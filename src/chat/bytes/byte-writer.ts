@@ -32,7 +32,7 @@ export class ByteWriter {
   }
 
   /** Returns the bytes written since the last `clear` or `taken`, as a view that is never overwritten. */
-  taken(): Uint8Array {
+  take(): Uint8Array {
     const taken = this.#bytes.subarray(this.#start, this.#length);
     this.#start = this.#length;
     return taken;
@@ -94,7 +94,7 @@ export class ByteWriter {
   }
 
   /** Copies raw bytes whose memory was allocated by `allocateUncounted`. */
-  rawOfUncounted(bytes: BytesInPlace): void {
+  copyUncounted(bytes: BytesInPlace): void {
     const length = bytes.end - bytes.start;
     this.#reserve(length);
     if (length > SHORT_BYTES) copyFromUncounted(asBytes(bytes), this.#bytes, this.#length);

@@ -102,7 +102,7 @@ function* writtenItems(state: FrozenState, writer: ByteWriter): Generator<void> 
 function* writtenMessages(messages: FrozenMessages, writer: ByteWriter): Generator<void> {
   beginItem(writer, ITEM.records);
   for (const run of messages.runs()) {
-    writer.rawOfUncounted(run);
+    writer.copyUncounted(run);
     if (writer.writtenBytes < GATHERED_BYTES) continue;
     yield;
     beginItem(writer, ITEM.records);

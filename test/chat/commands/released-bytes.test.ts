@@ -454,7 +454,7 @@ const DONE = { kind: 'done', subject: '', name: '', id: 0, wallTimeMs: 0 } as co
 const codeOf = (result: ChatResult): number | undefined => {
   const writer = new ByteWriter();
   chatResult.write(writer, result);
-  return writer.taken()[1];
+  return writer.take()[1];
 };
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
@@ -484,7 +484,7 @@ describe('what releases have stored', () => {
   it.each(RESULTS)('%j', (result, bytes) => {
     const writer = new ByteWriter();
     chatResult.write(writer, result);
-    const written = writer.taken();
+    const written = writer.take();
     expect(hex(written)).toBe(bytes.replace(' ', ''));
     expect(chatResult.read(new ByteReader(written))).toEqual(result);
   });

@@ -29,7 +29,7 @@ const KEY = '0123456789abcdef0123456789abcdef';
 function bytesOf<Value>(field: Codec<Value>, value: Value): string {
   const writer = new ByteWriter();
   field.write(writer, value);
-  return Buffer.from(writer.taken()).toString('hex');
+  return Buffer.from(writer.take()).toString('hex');
 }
 
 function readBack<Value>(field: Codec<Value>, hex: string): Value {

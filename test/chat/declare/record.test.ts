@@ -33,7 +33,7 @@ function bytesOf(
 ): string {
   const writer = new ByteWriter();
   kind.write(writer, it);
-  return Buffer.from(writer.taken()).toString('hex');
+  return Buffer.from(writer.take()).toString('hex');
 }
 
 const read = (hex: string): Thing => Thing.read(new ByteReader(Buffer.from(hex, 'hex')));

@@ -134,7 +134,7 @@ describe('is stored as ever:', () => {
   it.each(STORED)('$what', ({ codec, value, fact }, bytes, hash) => {
     const writer = new ByteWriter();
     codec.write(writer, value);
-    const written = writer.taken();
+    const written = writer.take();
     expect([Buffer.from(written).toString('hex'), fact]).toEqual([bytes, hash]);
     const reader = new ByteReader();
     reader.open(written);

@@ -93,7 +93,7 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 function bytesOf(result: ChatResult): Uint8Array {
   const writer = new ByteWriter();
   chatResult.write(writer, result);
-  return writer.taken();
+  return writer.take();
 }
 
 function hashOf(result: ChatResult): string {

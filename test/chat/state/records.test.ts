@@ -58,5 +58,5 @@ test('copied records are to V8 what new ones are: code that is fast before a sna
   expect(areOfOneKind(account, connection)).toBe(false);
   const writer = new ByteWriter();
   Account.write(writer, account);
-  expect(areOfOneKind(Account.read(new ByteReader(writer.taken())), account)).toBe(true);
+  expect(areOfOneKind(Account.read(new ByteReader(writer.take())), account)).toBe(true);
 });
