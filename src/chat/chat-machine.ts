@@ -59,7 +59,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   readonly #cold: ColdStore | null;
   #state: ChatState;
   #conversations: ConversationViews | null = null;
-  #outside: OutsideViews | null = null;
+  #integrations: OutsideViews | null = null;
   #lastSentMs = 0;
   /** The cluster time at which the last message was applied. */
   #lastSentAtMs = 0;
@@ -209,10 +209,10 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     this.#rulesOf(version);
     // Tests can supply their own list of rules, so features are detected by the rules themselves and not by the version number.
     const known = new Set(this.#rules.slice(0, version));
-    const knows = (since: number): boolean => RULES.slice(since - 1).some((rules) => known.has(rules));
-    const withPeople = knows(VERSION_WITH_PEOPLE);
-    const withConversations = knows(VERSION_WITH_CONVERSATIONS);
-    const withMetadata = knows(VERSION_WITH_METADATA);
+    const supports = (since: number): boolean => RULES.slice(since - 1).some((rules) => known.has(rules));
+    const withPeople = supports(VERSION_WITH_PEOPLE);
+    const withConversations = supports(VERSION_WITH_CONVERSATIONS);
+    const withMetadata = supports(VERSION_WITH_METADATA);
     carryOut(this.#state, {
       kind: 'set-rules',
       version,
@@ -338,8 +338,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   outside(): OutsideViews | null {
     if (this.#state.conversations.marginsFrom === 0) return null;
-    if (this.#outside?.shows(this.#state) !== true) this.#outside = new OutsideViews(this.#state);
-    return this.#outside;
+    if (this.#integrations?.shows(this.#state) !== true) this.#integrations = new OutsideViews(this.#state);
+    return this.#integrations;
   }
 
   files(): FileViews | null {
