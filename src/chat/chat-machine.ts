@@ -139,7 +139,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    * Turns off push notifications, webhooks, single sign-on and email until an operator turns them on again. A restored backup needs this, because the
    * restore may be a rehearsal. Call it only on a state outside any cluster.
    */
-  leaveOutsideToOperator(): void {
+  suspendIntegrations(): void {
     suspendIntegrations(this.#state);
   }
 

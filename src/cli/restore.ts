@@ -63,7 +63,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   }
   const chat = await readBackup(file);
   const words = describeChat(chat);
-  chat.machine.leaveOutsideToOperator();
+  chat.machine.suspendIntegrations();
   const kept = mergeSharedSettings(chat.machine, config);
   const outside = chat.machine.outside();
   const undecided = outside === null ? null : undecidedText(outside.undecided);

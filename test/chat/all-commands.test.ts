@@ -111,7 +111,7 @@ it('all commands together come to the same on every replica, by whatever way it 
         for (const { machine } of [chat, other]) {
           machine.expireClients();
           machine.skipMessageNumbers(100);
-          machine.leaveOutsideToOperator();
+          machine.suspendIntegrations();
         }
         expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
       }

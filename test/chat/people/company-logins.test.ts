@@ -191,7 +191,7 @@ describe('a login with the company', () => {
     expect(chat.do(chat.seat(), vouch('c-ann'))).toMatchObject({ why: 'no-provider' });
     order({ ...PROVIDER, login: 'on', issuer: '' });
     expect(chat.do(chat.seat(), vouch('c-ann')).kind, 'it is as it was before').toBe('created');
-    chat.machine.leaveOutsideToOperator();
+    chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     expect(chat.do(chat.seat(), vouch('c-ann'))).toMatchObject({ why: 'no-provider' });
     expect(chat.machine.outside()?.undecided).toEqual({ push: false, webhooks: 0, login: true });

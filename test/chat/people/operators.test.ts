@@ -64,7 +64,7 @@ describe('what reaches out of a chat', () => {
     const chat = chatWithHooks();
     order(chat, { kind: 'push', push: 'on', contact: '' });
     expect(left(chat)).toEqual({ push: false, webhooks: 0 });
-    chat.machine.leaveOutsideToOperator();
+    chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     const restored = chat.with(copyOf(chat.machine));
     expect(restored.machine.outside()?.isOn).toBe(false);
@@ -80,7 +80,7 @@ describe('what reaches out of a chat', () => {
   it('needs no decision if it was off', () => {
     const chat = withPeople();
     order(chat, { kind: 'push', push: 'off', contact: '' });
-    chat.machine.leaveOutsideToOperator();
+    chat.machine.suspendIntegrations();
     expect(left(chat)).toEqual({ push: false, webhooks: 0 });
   });
 });
