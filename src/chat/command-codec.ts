@@ -14,19 +14,19 @@ const FORMAT = 1;
 const WITH_REQUEST = 0x80;
 
 /** The code and codec of one kind of command. */
-interface Coded {
+interface CodecEntry {
   readonly code: number;
   readonly codec: Codec<CommandBody>;
 }
 
-const BY_KIND = new Map<string, Coded>();
-const BY_CODE: (Coded | undefined)[] = Array.from({ length: WITH_REQUEST });
+const BY_KIND = new Map<string, CodecEntry>();
+const BY_CODE: (CodecEntry | undefined)[] = Array.from({ length: WITH_REQUEST });
 for (const { kind, code, codec } of LOGGED) {
   if (code >= WITH_REQUEST || BY_CODE[code] !== undefined)
     throw new Error(`The command ${kind} needs another code than ${code}.`);
-  const coded = { code, codec: codec as unknown as Codec<CommandBody> };
-  BY_KIND.set(kind, coded);
-  BY_CODE[code] = coded;
+  const entry = { code, codec: codec as unknown as Codec<CommandBody> };
+  BY_KIND.set(kind, entry);
+  BY_CODE[code] = entry;
 }
 
 /** Encoding and decoding are synchronous, so one writer and one reader are shared by all. */
@@ -40,17 +40,17 @@ export function encodeCommand(command: ChatCommand): Uint8Array {
 
 /** Encodes a command without copying the result, for a log that copies it anyway. The bytes are valid until the next command is encoded. */
 export function commandView({ connection, request, body }: ChatCommand): Uint8Array {
-  const coded = BY_KIND.get(body.kind);
-  if (coded === undefined) throw new TypeError(`There is no command ${body.kind}.`);
+  const entry = BY_KIND.get(body.kind);
+  if (entry === undefined) throw new TypeError(`There is no command ${body.kind}.`);
   writer.clear();
   writer.byte(FORMAT);
-  writer.byte(request === null ? coded.code : coded.code | WITH_REQUEST);
+  writer.byte(request === null ? entry.code : entry.code | WITH_REQUEST);
   writer.whole(connection);
   if (request !== null) {
     writer.whole(request.number);
     writer.digest(request.fingerprint);
   }
-  coded.codec.write(writer, body);
+  entry.codec.write(writer, body);
   return writer.view();
 }
 
@@ -76,13 +76,13 @@ const readRequest = (reader: ByteReader): ClientRequest => ({
   fingerprint: reader.digest(),
 });
 
-const FOUNDING_FORMAT = 2;
+const GENESIS_FORMAT = 2;
 
 /** Encodes the initial data of a new cluster, which is its limits. Throws a RangeError for a limit that is not a non-negative integer. */
-export function encodeGenesis(founded: ChatLimits): Uint8Array {
+export function encodeGenesis(initialLimits: ChatLimits): Uint8Array {
   const writer = new ByteWriter();
-  writer.byte(FOUNDING_FORMAT);
-  limits.write(writer, founded);
+  writer.byte(GENESIS_FORMAT);
+  limits.write(writer, initialLimits);
   return writer.take();
 }
 
@@ -90,10 +90,10 @@ export function encodeGenesis(founded: ChatLimits): Uint8Array {
 export function decodeGenesis(bytes: Uint8Array): ChatLimits | null {
   try {
     const reader = new ByteReader(bytes);
-    if (reader.byte() !== FOUNDING_FORMAT) return null;
-    const founded = limits.read(reader);
+    if (reader.byte() !== GENESIS_FORMAT) return null;
+    const initialLimits = limits.read(reader);
     reader.end();
-    return founded;
+    return initialLimits;
   } catch (error) {
     if (error instanceof UnreadableBytesError) return null;
     throw error;
