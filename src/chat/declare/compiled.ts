@@ -7,7 +7,7 @@ type AnyFunction = (...args: readonly never[]) => unknown;
  * A loop over the fields would take a quarter more time, because V8 only inlines calls that always reach the same function. The source text comes
  * from declarations in the code, never from outside. Compile these functions when the program starts.
  */
-export class Source {
+export class FunctionBuilder {
   readonly #values: unknown[] = [];
 
   /** Captures a value, and returns the identifier by which the source text refers to it. */
@@ -25,4 +25,4 @@ export class Source {
 }
 
 /** Returns the source text that reads a property of the object `it`. */
-export const member = (name: string): string => `it[${JSON.stringify(name)}]`;
+export const propertyAccess = (name: string): string => `it[${JSON.stringify(name)}]`;

@@ -1,5 +1,5 @@
 import { UnreadableBytesError, type ByteReader, wordAt } from '../bytes/byte-reader.ts';
-import { member, Source } from './compiled.ts';
+import { propertyAccess, FunctionBuilder } from './compiled.ts';
 import { constant, nothing, type Codec, type Field, type ValueOf } from './field.ts';
 
 /* Combines fields into codecs for objects (`group`, `codecOf`) and tagged unions (`oneOf`). Their functions are generated as source text, for speed. */
@@ -106,19 +106,19 @@ function withCodes(fields: Codecs): readonly (readonly [name: string, field: Any
 
 /** Compiles `(into, it) => { write0(into, it.name0); write1(into, it.name1); … }`, or its equivalent for `hash`. */
 export function perField(label: string, fields: Codecs, method: 'write' | 'hash'): unknown {
-  const source = new Source();
+  const source = new FunctionBuilder();
   return source.compiled(`${method}_${label}`, `(into, it) { ${linesOf(fields, method, source)} }`);
 }
 
 /** The statements that write or hash each field. */
-function linesOf(fields: Codecs, method: 'write' | 'hash', source: Source): string {
+function linesOf(fields: Codecs, method: 'write' | 'hash', source: FunctionBuilder): string {
   const put = method === 'write' ? 'byte' : 'whole';
   const lines = withCodes(fields).map(([name, field, code]) => {
     const act = (field as AnyField)[method];
     if (act === nothing) return '';
-    const line = `${source.name(act)}(into, ${member(name)});`;
+    const line = `${source.name(act)}(into, ${propertyAccess(name)});`;
     return isLater(field)
-      ? `if (${member(name)} !== ${source.name(field.unset)}) { into.${put}(${code}); ${line} }`
+      ? `if (${propertyAccess(name)} !== ${source.name(field.unset)}) { into.${put}(${code}); ${line} }`
       : line;
   });
   return lines.join('\n');
@@ -126,7 +126,7 @@ function linesOf(fields: Codecs, method: 'write' | 'hash', source: Source): stri
 
 /** Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), … })`. Any remaining bytes are read as `later` fields. */
 function readerOf(label: string, fields: Codecs): unknown {
-  const source = new Source();
+  const source = new FunctionBuilder();
   const laters = new Map<number, readonly [name: string, field: AnyCodec & Later<unknown>]>();
   const values = withCodes(fields).map(([name, field, code]) => {
     if (isLater(field)) laters.set(code, [name, field]);
@@ -186,7 +186,7 @@ function perKind(
   kinds: readonly (readonly [kind: string, fields: Codecs])[],
   method: 'write' | 'hash',
 ): unknown {
-  const source = new Source();
+  const source = new FunctionBuilder();
   const cases = kinds.map(([kind, fields], code) => {
     const which = method === 'write' ? `into.byte(${code})` : 'into.text(it.kind)';
     return `case ${JSON.stringify(kind)}: ${which}; ${linesOf(fields, method, source)} return;`;

@@ -1,5 +1,5 @@
 import { FactDigest, type Fact } from './state-hash.ts';
-import { member, Source } from './compiled.ts';
+import { propertyAccess, FunctionBuilder } from './compiled.ts';
 import { nothing, type WithInitial, type Codec, type Field } from './field.ts';
 import { group, type Fields, type ValuesOf } from './group.ts';
 
@@ -114,7 +114,7 @@ export function factOf<const F extends readonly Pick<Field<never>, 'hash'>[]>(
   ...fields: F
 ): (...values: HashedBy<F>) => Fact {
   claimCode('fact', fact, label);
-  const source = new Source();
+  const source = new FunctionBuilder();
   const digest = source.name(scratch);
   const places = fields.map((_, i) => `it${i}`);
   const lines = fields.map(({ hash }, i) => `${source.name(hash)}(${digest}, it${i});`);
@@ -134,11 +134,11 @@ type HashedBy<F extends readonly unknown[]> = {
  * optimized for one class would meet two after every snapshot.
  */
 function maker(label: string, fields: Fields, what: 'create' | 'copy'): unknown {
-  const source = new Source();
+  const source = new FunctionBuilder();
   const values = Object.entries(fields).map(([name, field]) => {
     const { begin, copy, unset } = field as Partial<WithInitial<unknown> & { readonly unset: unknown }>;
     const value =
-      what === 'copy' && copy !== undefined ? `${source.name(copy)}(${member(name)})` : member(name);
+      what === 'copy' && copy !== undefined ? `${source.name(copy)}(${propertyAccess(name)})` : propertyAccess(name);
     if (what === 'copy' || (begin === undefined && !('unset' in field)))
       return `${JSON.stringify(name)}: ${value}`;
     return `${JSON.stringify(name)}: ${begin === undefined ? source.name(unset) : `${source.name(begin)}()`}`;
