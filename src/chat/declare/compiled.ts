@@ -11,12 +11,12 @@ export class FunctionBuilder {
   readonly #values: unknown[] = [];
 
   /** Captures a value, and returns the identifier by which the source text refers to it. */
-  name(value: unknown): string {
+  capture(value: unknown): string {
     return `$${this.#values.push(value) - 1}`;
   }
 
   /** Compiles the function. `label` is its name in stack traces, and `text` is its parameters and body. */
-  compiled(label: string, text: string): AnyFunction {
+  compile(label: string, text: string): AnyFunction {
     const names = this.#values.map((_, i) => `$${i}`);
     // oxlint-disable-next-line typescript/no-implied-eval
     const make = new Function(...names, `return function ${label.replaceAll(/\W/g, '_')}${text}`);

@@ -107,7 +107,7 @@ function withCodes(fields: Codecs): readonly (readonly [name: string, field: Any
 /** Compiles `(into, it) => { write0(into, it.name0); write1(into, it.name1); … }`, or its equivalent for `hash`. */
 export function perField(label: string, fields: Codecs, method: 'write' | 'hash'): unknown {
   const source = new FunctionBuilder();
-  return source.compiled(`${method}_${label}`, `(into, it) { ${linesOf(fields, method, source)} }`);
+  return source.compile(`${method}_${label}`, `(into, it) { ${linesOf(fields, method, source)} }`);
 }
 
 /** The statements that write or hash each field. */
@@ -116,9 +116,9 @@ function linesOf(fields: Codecs, method: 'write' | 'hash', source: FunctionBuild
   const lines = withCodes(fields).map(([name, field, code]) => {
     const act = (field as AnyField)[method];
     if (act === nothing) return '';
-    const line = `${source.name(act)}(into, ${propertyAccess(name)});`;
+    const line = `${source.capture(act)}(into, ${propertyAccess(name)});`;
     return isLater(field)
-      ? `if (${propertyAccess(name)} !== ${source.name(field.unset)}) { into.${put}(${code}); ${line} }`
+      ? `if (${propertyAccess(name)} !== ${source.capture(field.unset)}) { into.${put}(${code}); ${line} }`
       : line;
   });
   return lines.join('\n');
@@ -130,11 +130,11 @@ function readerOf(label: string, fields: Codecs): unknown {
   const laters = new Map<number, readonly [name: string, field: AnyCodec & Later<unknown>]>();
   const values = withCodes(fields).map(([name, field, code]) => {
     if (isLater(field)) laters.set(code, [name, field]);
-    const value = isLater(field) ? source.name(field.unset) : `${source.name(field.read)}(reader)`;
+    const value = isLater(field) ? source.capture(field.unset) : `${source.capture(field.read)}(reader)`;
     return `${JSON.stringify(name)}: ${value}`;
   });
   const object = `{ ${values.join(', ')} }`;
-  if (laters.size === 0) return source.compiled(`read_${label}`, `(reader) { return ${object}; }`);
+  if (laters.size === 0) return source.compile(`read_${label}`, `(reader) { return ${object}; }`);
   const readLater = (reader: ByteReader, into: Record<string, unknown>): void => {
     const code = reader.byte();
     const [name, field] = laters.get(code) ?? [];
@@ -145,8 +145,8 @@ function readerOf(label: string, fields: Codecs): unknown {
     if (value === field.unset) throw new UnreadableBytesError(`The field ${name} is there, and is not set.`);
     into[name] = value;
   };
-  const rest = `while (reader.leftBytes > 0) ${source.name(readLater)}(reader, it);`;
-  return source.compiled(`read_${label}`, `(reader) { const it = ${object}; ${rest} return it; }`);
+  const rest = `while (reader.leftBytes > 0) ${source.capture(readLater)}(reader, it);`;
+  return source.compile(`read_${label}`, `(reader) { const it = ${object}; ${rest} return it; }`);
 }
 
 /** Objects of several kinds. */
@@ -191,5 +191,5 @@ function perKind(
     const which = method === 'write' ? `into.byte(${code})` : 'into.text(it.kind)';
     return `case ${JSON.stringify(kind)}: ${which}; ${linesOf(fields, method, source)} return;`;
   });
-  return source.compiled(`${method}_${label}`, `(into, it) { switch (it.kind) { ${cases.join('\n')} } }`);
+  return source.compile(`${method}_${label}`, `(into, it) { switch (it.kind) { ${cases.join('\n')} } }`);
 }

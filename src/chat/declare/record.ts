@@ -115,11 +115,11 @@ export function factOf<const F extends readonly Pick<Field<never>, 'hash'>[]>(
 ): (...values: HashedBy<F>) => Fact {
   claimCode('fact', fact, label);
   const source = new FunctionBuilder();
-  const digest = source.name(scratch);
+  const digest = source.capture(scratch);
   const places = fields.map((_, i) => `it${i}`);
-  const lines = fields.map(({ hash }, i) => `${source.name(hash)}(${digest}, it${i});`);
+  const lines = fields.map(({ hash }, i) => `${source.capture(hash)}(${digest}, it${i});`);
   const text = `(${places.join(', ')}) { ${digest}.begin(${fact}, ${bytes}); ${lines.join(' ')} return ${digest}; }`;
-  return source.compiled(`fact_${label}`, text) as (...values: HashedBy<F>) => Fact;
+  return source.compile(`fact_${label}`, text) as (...values: HashedBy<F>) => Fact;
 }
 
 /** The tuple of the value types that these fields hash. */
@@ -138,10 +138,10 @@ function maker(label: string, fields: Fields, what: 'create' | 'copy'): unknown 
   const values = Object.entries(fields).map(([name, field]) => {
     const { begin, copy, unset } = field as Partial<WithInitial<unknown> & { readonly unset: unknown }>;
     const value =
-      what === 'copy' && copy !== undefined ? `${source.name(copy)}(${propertyAccess(name)})` : propertyAccess(name);
+      what === 'copy' && copy !== undefined ? `${source.capture(copy)}(${propertyAccess(name)})` : propertyAccess(name);
     if (what === 'copy' || (begin === undefined && !('unset' in field)))
       return `${JSON.stringify(name)}: ${value}`;
-    return `${JSON.stringify(name)}: ${begin === undefined ? source.name(unset) : `${source.name(begin)}()`}`;
+    return `${JSON.stringify(name)}: ${begin === undefined ? source.capture(unset) : `${source.capture(begin)}()`}`;
   });
-  return source.compiled(`${what}_${label}`, `(it) { return { ${values.join(', ')} }; }`);
+  return source.compile(`${what}_${label}`, `(it) { return { ${values.join(', ')} }; }`);
 }
