@@ -149,7 +149,7 @@ export const list = <Value>(field: Field<Value>): Field<readonly Value[]> => ({
  * Adds `bytes` to the memory estimate for each value, besides the characters of its texts. The estimate is computed during hashing. Use it for list
  * elements.
  */
-export const taking = <Value>(bytes: number, field: Field<Value>): Field<Value> => ({
+export const withMemoryCost = <Value>(bytes: number, field: Field<Value>): Field<Value> => ({
   ...field,
   hash: (digest, value) => field.hash(digest.takes(bytes), value),
 });

@@ -6,7 +6,7 @@ import {
   message,
   messageOrNone,
   optional,
-  taking,
+  withMemoryCost,
   text,
   whole,
   type Field,
@@ -30,7 +30,7 @@ const reactors: Field<readonly AccountIndex[]> = {
       .takes(16 * accounts.length),
 };
 
-const reaction = taking(
+const reaction = withMemoryCost(
   60,
   group('reaction', {
     emoji: text,
@@ -77,7 +77,7 @@ export type Pins = ValueOf<typeof Pins>;
 export const Pins = record(
   'pins',
   { item: 27, fact: 35, bytes: 100 },
-  { conversation, messages: list(taking(8, message)) },
+  { conversation, messages: list(withMemoryCost(8, message)) },
 );
 
 /** The maximum number of pinned messages per conversation. */

@@ -1,4 +1,4 @@
-import { account, list, message, messageOrNone, taking, type ValueOf } from '../declare/field.ts';
+import { account, list, message, messageOrNone, withMemoryCost, type ValueOf } from '../declare/field.ts';
 import { initially, record } from '../declare/record.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
@@ -6,7 +6,7 @@ import { storedFile, type StoredFile } from './message-metadata.ts';
 
 /* Records that few accounts have. They are deleted with their account. */
 
-const messages = initially<readonly MessageId[]>([], list(taking(8, message)));
+const messages = initially<readonly MessageId[]>([], list(withMemoryCost(8, message)));
 
 /** What an account has read in Activity, its list of mentions and thread replies. All of its devices share these marks. */
 export type ActivityMarks = ValueOf<typeof ActivityMarks>;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { account, list, taking, text } from '../../../src/chat/declare/field.ts';
+import { account, list, withMemoryCost, text } from '../../../src/chat/declare/field.ts';
 import { FactDigest, type Fact } from '../../../src/chat/declare/state-hash.ts';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
@@ -82,7 +82,7 @@ describe('the fact of a margin', () => {
         const digest = new FactDigest().begin(34, 200).whole(7).whole(0).whole(reactions.length);
         for (const { emoji, by } of reactions) {
           text.hash(digest.takes(60), emoji);
-          list(taking(16, account)).hash(digest, by);
+          list(withMemoryCost(16, account)).hash(digest, by);
         }
         const margin = { ...MessageMetadata.create({ message: messageId(7) }), reactions };
         expect(numbersOf(MessageMetadata.fact(margin))).toEqual(numbersOf(digest.whole(0)));
