@@ -1,6 +1,6 @@
 import { command, done, refuse } from '../decide/command.ts';
 import { flag, message, text } from '../declare/field.ts';
-import { later } from '../declare/group.ts';
+import { addedWithDefault } from '../declare/group.ts';
 import { isFault, lineReader } from '../declare/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { memberOf, sideOf } from '../state/conversation.ts';
@@ -16,7 +16,7 @@ export const read = command('read', {
     conversation: text,
     message,
     /** Whether the user has opened the conversation. If not, the device may only be repeating a mark from before an `unread`. */
-    seen: later(false, flag),
+    seen: addedWithDefault(false, flag),
   },
   by: 'account',
   since: 2,

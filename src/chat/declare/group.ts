@@ -29,7 +29,7 @@ type AddedIn<F> = {
 }[keyof F];
 
 /** A field that was added in a later release than the others of its group. */
-export interface Later<Value> extends Field<Value> {
+export interface AddedField<Value> extends Field<Value> {
   readonly unset: Value;
 }
 
@@ -40,10 +40,10 @@ export interface Later<Value> extends Field<Value> {
  * Such fields must come last in their group, and the group must come last in its snapshot record. Append new ones at the end, because each one's code
  * derives from its position.
  */
-export const later = <Value>(
+export const addedWithDefault = <Value>(
   unset: Value & (string | number | boolean | null),
   field: Field<Value>,
-): Later<Value> => ({ ...field, unset });
+): AddedField<Value> => ({ ...field, unset });
 
 /**
  * Declares an optional property that older data does not have. It follows the rules of `later`, with undefined as the unset value. Use it for values
@@ -60,9 +60,9 @@ export const added = <Value>(
  * The code of a group's first `later` field. Data from version 0.3.0 can have a login code (`pass`) at the same offset, so this must differ from its
  * first byte.
  */
-export const FIRST_LATER = 2;
+export const FIRST_ADDED_CODE = 2;
 
-const isLater = (field: AnyCodec): field is AnyCodec & Later<unknown> => 'unset' in field;
+const isAdded = (field: AnyCodec): field is AnyCodec & AddedField<unknown> => 'unset' in field;
 
 /** A codec for objects that reads and writes their fields in this order. `label` names the functions in stack traces. */
 export function codecOf<F extends Codecs>(label: string, fields: F): Codec<ValuesOf<F>> {
@@ -76,11 +76,11 @@ export function codecOf<F extends Codecs>(label: string, fields: F): Codec<Value
 export function group<F extends Fields>(
   label: string,
   fields: F,
-  hashed?: readonly (keyof F & string)[],
+  hashOrder?: readonly (keyof F & string)[],
 ): Field<ValuesOf<F>> {
   return {
     ...codecOf(label, fields),
-    hash: perField(label, inOrder(fields, hashed), 'hash') as Field<ValuesOf<F>>['hash'],
+    hash: perField(label, inOrder(fields, hashOrder), 'hash') as Field<ValuesOf<F>>['hash'],
   };
 }
 
@@ -96,28 +96,28 @@ function inOrder(fields: Fields, names: readonly string[] = Object.keys(fields))
 /** Lists the fields of a group, each with its code. Only fields that are declared with `later` or `added` have a code; the others get 0. */
 function withCodes(fields: Codecs): readonly (readonly [name: string, field: AnyCodec, code: number])[] {
   const entries = Object.entries(fields);
-  const first = entries.findIndex(([, field]) => isLater(field));
+  const first = entries.findIndex(([, field]) => isAdded(field));
   return entries.map(([name, field], i) => {
-    if (first !== -1 && i > first && !isLater(field))
+    if (first !== -1 && i > first && !isAdded(field))
       throw new Error(`${name} must stand before all later fields.`);
-    return [name, field, isLater(field) ? FIRST_LATER + i - first : 0];
+    return [name, field, isAdded(field) ? FIRST_ADDED_CODE + i - first : 0];
   });
 }
 
 /** Compiles `(into, it) => { write0(into, it.name0); write1(into, it.name1); … }`, or its equivalent for `hash`. */
 export function perField(label: string, fields: Codecs, method: 'write' | 'hash'): unknown {
   const source = new FunctionBuilder();
-  return source.compile(`${method}_${label}`, `(into, it) { ${linesOf(fields, method, source)} }`);
+  return source.compile(`${method}_${label}`, `(into, it) { ${statementsOf(fields, method, source)} }`);
 }
 
 /** The statements that write or hash each field. */
-function linesOf(fields: Codecs, method: 'write' | 'hash', source: FunctionBuilder): string {
+function statementsOf(fields: Codecs, method: 'write' | 'hash', source: FunctionBuilder): string {
   const put = method === 'write' ? 'byte' : 'whole';
   const lines = withCodes(fields).map(([name, field, code]) => {
-    const act = (field as AnyField)[method];
-    if (act === nothing) return '';
-    const line = `${source.capture(act)}(into, ${propertyAccess(name)});`;
-    return isLater(field)
+    const encode = (field as AnyField)[method];
+    if (encode === nothing) return '';
+    const line = `${source.capture(encode)}(into, ${propertyAccess(name)});`;
+    return isAdded(field)
       ? `if (${propertyAccess(name)} !== ${source.capture(field.unset)}) { into.${put}(${code}); ${line} }`
       : line;
   });
@@ -127,17 +127,17 @@ function linesOf(fields: Codecs, method: 'write' | 'hash', source: FunctionBuild
 /** Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), … })`. Any remaining bytes are read as `later` fields. */
 function readerOf(label: string, fields: Codecs): unknown {
   const source = new FunctionBuilder();
-  const laters = new Map<number, readonly [name: string, field: AnyCodec & Later<unknown>]>();
+  const addedByCode = new Map<number, readonly [name: string, field: AnyCodec & AddedField<unknown>]>();
   const values = withCodes(fields).map(([name, field, code]) => {
-    if (isLater(field)) laters.set(code, [name, field]);
-    const value = isLater(field) ? source.capture(field.unset) : `${source.capture(field.read)}(reader)`;
+    if (isAdded(field)) addedByCode.set(code, [name, field]);
+    const value = isAdded(field) ? source.capture(field.unset) : `${source.capture(field.read)}(reader)`;
     return `${JSON.stringify(name)}: ${value}`;
   });
   const object = `{ ${values.join(', ')} }`;
-  if (laters.size === 0) return source.compile(`read_${label}`, `(reader) { return ${object}; }`);
-  const readLater = (reader: ByteReader, into: Record<string, unknown>): void => {
+  if (addedByCode.size === 0) return source.compile(`read_${label}`, `(reader) { return ${object}; }`);
+  const readAdded = (reader: ByteReader, into: Record<string, unknown>): void => {
     const code = reader.byte();
-    const [name, field] = laters.get(code) ?? [];
+    const [name, field] = addedByCode.get(code) ?? [];
     if (name === undefined || field === undefined)
       throw new UnreadableBytesError(`There is no field with the code ${code}.`);
     const value = field.read(reader);
@@ -145,7 +145,7 @@ function readerOf(label: string, fields: Codecs): unknown {
     if (value === field.unset) throw new UnreadableBytesError(`The field ${name} is there, and is not set.`);
     into[name] = value;
   };
-  const rest = `while (reader.leftBytes > 0) ${source.capture(readLater)}(reader, it);`;
+  const rest = `while (reader.leftBytes > 0) ${source.capture(readAdded)}(reader, it);`;
   return source.compile(`read_${label}`, `(reader) { const it = ${object}; ${rest} return it; }`);
 }
 
@@ -159,9 +159,9 @@ type OneOf<Kinds> = { [Kind in keyof Kinds]: { readonly kind: Kind } & ValuesOf<
 export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(
   label: string,
   kinds: Kinds,
-  hashed: { readonly [Kind in keyof Kinds]?: readonly (keyof Kinds[Kind] & string)[] } = {},
+  hashOrder: { readonly [Kind in keyof Kinds]?: readonly (keyof Kinds[Kind] & string)[] } = {},
 ): Field<OneOf<Kinds>> {
-  const orders: Readonly<Record<string, readonly string[] | undefined>> = hashed;
+  const orders: Readonly<Record<string, readonly string[] | undefined>> = hashOrder;
   const entries = Object.entries<Fields>(kinds);
   const readers = entries.map(
     ([kind, fields]) => codecOf(`${label}_${kind}`, { kind: constant(kind), ...fields }).read,
@@ -189,7 +189,7 @@ function perKind(
   const source = new FunctionBuilder();
   const cases = kinds.map(([kind, fields], code) => {
     const which = method === 'write' ? `into.byte(${code})` : 'into.text(it.kind)';
-    return `case ${JSON.stringify(kind)}: ${which}; ${linesOf(fields, method, source)} return;`;
+    return `case ${JSON.stringify(kind)}: ${which}; ${statementsOf(fields, method, source)} return;`;
   });
   return source.compile(`${method}_${label}`, `(into, it) { switch (it.kind) { ${cases.join('\n')} } }`);
 }

@@ -1,5 +1,5 @@
 import { message, messageOrNone, node, signed, whole, type ValueOf } from '../declare/field.ts';
-import { later } from '../declare/group.ts';
+import { addedWithDefault } from '../declare/group.ts';
 import { factOf, notInHash, record } from '../declare/record.ts';
 import {
   conversationIndex,
@@ -62,7 +62,7 @@ export const ConversationScalars = record(
     /** Added to cluster time, it gives the wall-clock time that users see. */
     offsetMs: signed,
     /** From this message on, `MessageMetadata` records hold a message's last edit; 0: the cluster's rules have no metadata yet. */
-    marginsFrom: later(0, messageOrNone),
+    marginsFrom: addedWithDefault(0, messageOrNone),
   },
 );
 

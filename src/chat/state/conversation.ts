@@ -14,7 +14,7 @@ import {
   type Field,
   type ValueOf,
 } from '../declare/field.ts';
-import { added, group, later, oneOf } from '../declare/group.ts';
+import { added, group, addedWithDefault, oneOf } from '../declare/group.ts';
 import { derived, factOf, initially, record, type Of } from '../declare/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { version } from './records.ts';
@@ -49,14 +49,14 @@ export const Pair = record(
     first: side,
     second: side,
     /** From this message on, the other side's messages are marked unread again; 0: only the read mark applies. */
-    firstUnreadFrom: later(0, messageOrNone),
-    secondUnreadFrom: later(0, messageOrNone),
+    firstUnreadFrom: addedWithDefault(0, messageOrNone),
+    secondUnreadFrom: addedWithDefault(0, messageOrNone),
     /** The first line that is pushed to devices, if the earlier lines were imported; 0: all lines are pushed. */
-    shownFrom: later(0, messageOrNone),
+    shownFrom: addedWithDefault(0, messageOrNone),
     /** The conversation's identity in the export that it was imported from; empty: not imported. */
-    origin: later('', text),
+    origin: addedWithDefault('', text),
     /** The original time of the last line that an import appended after lines written in this chat; 0: none. */
-    lateMs: later(0, whole),
+    lateMs: addedWithDefault(0, whole),
   },
 );
 
@@ -83,13 +83,13 @@ export const place = oneOf('place', {
   member: {
     since: message,
     readUpTo: message,
-    rank: later<Rank>('member', word(...RANKS)),
+    rank: addedWithDefault<Rank>('member', word(...RANKS)),
     /** The first message that the member may read, if that is older than their join; otherwise 0. */
-    readsFrom: later(0, messageOrNone),
+    readsFrom: addedWithDefault(0, messageOrNone),
     /** Whether the member may write in a room where otherwise only operators may. */
-    speaks: later(false, flag),
+    speaks: addedWithDefault(false, flag),
     /** From this message on, other users' messages are marked unread again; 0: only `readUpTo` applies. */
-    unreadFrom: later(0, messageOrNone),
+    unreadFrom: addedWithDefault(0, messageOrNone),
     /** The user whose invitation the member accepted. */
     invitedBy: added(account),
   },
@@ -128,23 +128,23 @@ export const Room = record(
       (it) => new Map(it),
     ),
     /** From this message on, new members may read lines from before they joined; 0: only `shows` applies. */
-    opensFrom: later(0, messageOrNone),
+    opensFrom: addedWithDefault(0, messageOrNone),
     /** The previous name, which still finds the room. */
-    formerName: later('', text),
-    writes: later<RoomWriters>('all', word(...WRITERS)),
-    topics: later<TopicSetters>('all', word(...TOPIC_SETTERS)),
+    formerName: addedWithDefault('', text),
+    writes: addedWithDefault<RoomWriters>('all', word(...WRITERS)),
+    topics: addedWithDefault<TopicSetters>('all', word(...TOPIC_SETTERS)),
     /** The accounts for which a group conversation was created, ascending. They are its lookup key. Null: a named room. */
-    talk: later<readonly AccountIndex[] | null>(null, talkers),
+    talk: addedWithDefault<readonly AccountIndex[] | null>(null, talkers),
     /** The creator of a group conversation. It counts against their limit for as long as it exists. 0: no local account. */
-    begunBy: later<AccountIndex | 0>(0, accountOrNone),
+    begunBy: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
     /** The room's identity in the export, by which imports find it under any name; empty: not imported. */
-    origin: later('', text),
+    origin: addedWithDefault('', text),
     /** The first line that is pushed to devices, if the earlier lines were imported; 0: all lines are pushed. */
-    shownFrom: later(0, messageOrNone),
+    shownFrom: addedWithDefault(0, messageOrNone),
     /** Shown instead of the name, in any script and without `#`; empty: none. The room can be looked up by it too. */
-    displayName: later('', text),
+    displayName: addedWithDefault('', text),
     /** The original time of the last line that an import appended after lines written in this chat; 0: none. */
-    lateMs: later(0, whole),
+    lateMs: addedWithDefault(0, whole),
   },
   [
     'index',
@@ -256,7 +256,7 @@ export const Level = record(
     account,
     level: word(...LEVELS),
     /** The conversation is starred, and shown at the top of the account's list. */
-    star: later(false, flag),
+    star: addedWithDefault(false, flag),
   },
 );
 

@@ -11,7 +11,7 @@ import {
   type Field,
   type ValueOf,
 } from '../declare/field.ts';
-import { FIRST_LATER, group, later } from '../declare/group.ts';
+import { FIRST_ADDED_CODE, group, addedWithDefault } from '../declare/group.ts';
 import { initially, record } from '../declare/record.ts';
 import type { AccountIndex, ConversationIndex } from '../ids.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
@@ -30,7 +30,7 @@ type LoginCode = ValueOf<typeof loginCodeFields>;
 /** An optional login code. An absent one takes no bytes, which the reader detects by finding the code of a later field next. */
 const pass: Field<LoginCode | null> = {
   write: (writer, value) => value !== null && loginCodeFields.write(writer, value),
-  read: (reader) => ((reader.nextByte ?? FIRST_LATER) < FIRST_LATER ? loginCodeFields.read(reader) : null),
+  read: (reader) => ((reader.nextByte ?? FIRST_ADDED_CODE) < FIRST_ADDED_CODE ? loginCodeFields.read(reader) : null),
   hash: (digest, value) => value !== null && loginCodeFields.hash(digest, value),
 };
 
@@ -62,32 +62,32 @@ export const Person = record(
     /** A one-time login code. Any login revokes it, and so does anything that ends the account's logins. */
     pass: initially(null, pass),
     /** The display name, which may have any letters. */
-    displayName: later('', text),
-    status: later('', text),
+    displayName: addedWithDefault('', text),
+    status: addedWithDefault('', text),
     /** The away message; empty: not away. */
-    away: later('', text),
-    isBot: later(false, flag),
+    away: addedWithDefault('', text),
+    isBot: addedWithDefault(false, flag),
     /** Notifications and emails are paused until this wall-clock time; 0: not paused. */
-    quietUntilMs: later(0, whole),
+    quietUntilMs: addedWithDefault(0, whole),
     /** The user's single sign-on identity: 32 hex digits of a SHA-256 of issuer and subject. Empty: none. */
-    company: later('', digest),
+    company: addedWithDefault('', digest),
     /** The cluster time of the last single sign-on. */
-    companyMs: later(0, whole),
-    mail: later('', text),
+    companyMs: addedWithDefault(0, whole),
+    mail: addedWithDefault('', text),
     /** True if an operator or an import set the address, false if the user did. A single sign-on finds the account by its address only if true. */
-    isMailGiven: later(false, flag),
+    isMailGiven: addedWithDefault(false, flag),
     /** Missed messages up to this one were emailed, and the user has not been back since; 0: no such email. */
-    mailedUpTo: later(0, messageOrNone),
+    mailedUpTo: addedWithDefault(0, messageOrNone),
     /** The user in the export for whom an import created the account; empty: not imported. */
-    origin: later('', text),
+    origin: addedWithDefault('', text),
     /** The user has opted out of emails about missed messages. */
-    isMailEnded: later(false, flag),
+    isMailEnded: addedWithDefault(false, flag),
     /** When the status expires, in wall-clock time; 0: never. */
-    statusUntilMs: later(0, whole),
+    statusUntilMs: addedWithDefault(0, whole),
     /** When notifications pause every day, such as `22:00-07:00 Europe/Berlin`; empty: never. Only nodes evaluate it. */
-    quietHours: later('', text),
+    quietHours: addedWithDefault('', text),
     /** The user whose invitation created the account; 0: none. */
-    invitedBy: later<AccountIndex | 0>(0, accountOrNone),
+    invitedBy: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
   },
 );
 
@@ -156,7 +156,7 @@ export const Invitation = record(
     /** A note by the operator who created it. */
     note: text,
     /** The user who created it; 0: an operator. */
-    inviter: later<AccountIndex | 0>(0, accountOrNone),
+    inviter: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
   },
 );
 

@@ -26,7 +26,7 @@ import {
   type Field,
   type ValueOf,
 } from '../declare/field.ts';
-import { group, later, oneOf } from '../declare/group.ts';
+import { group, addedWithDefault, oneOf } from '../declare/group.ts';
 import {
   derived,
   claimCode,
@@ -147,7 +147,7 @@ export const Connection = record(
       (it) => it.copy(),
     ),
     /** The app password that it logged in with; empty: none. */
-    app: later('', text),
+    app: addedWithDefault('', text),
   },
   ['ref', 'account', 'loggedOutBecause', 'standing', 'app'],
 );
@@ -207,7 +207,7 @@ export const Client = record(
       (it) => new Map(it),
     ),
     /** The app password that it logged in with; empty: none. */
-    app: later('', text),
+    app: addedWithDefault('', text),
   },
   ['key', 'floor', 'lastUse', 'boundTo', 'account', 'loggedOutBecause', 'connection', 'app'],
 );

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
 import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
 import { optional, text, whole, type ValueOf } from '../../../src/chat/declare/field.ts';
-import { later } from '../../../src/chat/declare/group.ts';
+import { addedWithDefault } from '../../../src/chat/declare/group.ts';
 import { derived, notInHash, initially, record, notInItem } from '../../../src/chat/declare/record.ts';
 import { StoredTables } from '../../../src/chat/state/containers/stored-tables.ts';
 import { StateHash } from '../../../src/chat/declare/state-hash.ts';
@@ -19,8 +19,8 @@ const Thing = record(
     members: derived(() => 0),
     session: notInItem<string | null>(null, optional(text).hash),
     ordinal: notInHash(0, whole),
-    pinned: later(0, whole),
-    status: later<string | null>(null, optional(text)),
+    pinned: addedWithDefault(0, whole),
+    status: addedWithDefault<string | null>(null, optional(text)),
   },
 );
 type Thing = ValueOf<typeof Thing>;
