@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader } from '../../src/chat/bytes/byte-reader.ts';
 import { COMMANDS, LOGGED, QUESTIONS, type CommandBody } from '../../src/chat/commands/index.ts';
-import type { Command, Newer } from '../../src/chat/decide/command.ts';
+import type { Command, CommandExtension } from '../../src/chat/decide/command.ts';
 import { wordOf } from '../../src/chat/declare/line.ts';
 import { ORDERS, order, type Order } from '../../src/chat/orders/index.ts';
 import { AUDIT_KINDS } from '../../src/chat/state/people.ts';
@@ -48,7 +48,7 @@ const someOf = ({ codec }: Command<CommandBody>): CommandBody => withZeros((read
 const TRIES = 200_000;
 
 /** A command with something that is newer than the command itself. */
-function newerOf({ kind, codec }: Command<CommandBody>, newer: Newer<CommandBody>): CommandBody {
+function newerOf({ kind, codec }: Command<CommandBody>, newer: CommandExtension<CommandBody>): CommandBody {
   const random = seededRandom(1);
   for (let i = 0; i < TRIES; i += 1) {
     // Mostly zeros, so that the later fields of long commands are reached.

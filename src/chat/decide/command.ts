@@ -50,11 +50,11 @@ interface RuleSpec<By extends Caller, Fields extends Codecs, Action extends stri
   /** `line`: it adds a line to a conversation, and is refused while there is no space for one. */
   readonly needs?: 'line';
   /** The options or fields that later versions of the rules added to the command. */
-  readonly newer?: Newer<ValuesOf<Fields>> | readonly Newer<ValuesOf<Fields>>[];
+  readonly newer?: CommandExtension<ValuesOf<Fields>> | readonly CommandExtension<ValuesOf<Fields>>[];
 }
 
 /** Options or fields that were added to an existing command. */
-export interface Newer<Body> {
+export interface CommandExtension<Body> {
   /** The version of the rules that introduced them. Before it, a command with them is unreadable. */
   readonly since: number;
   /** Whether a command uses them, in the log or as it was typed. */
@@ -106,7 +106,7 @@ export interface Command<Body = unknown> {
   readonly since: number;
   /** Its rules, keyed by the first version that used each. */
   readonly rules: ReadonlyMap<number, Rule<Caller, Body>>;
-  readonly newer: readonly Newer<Body>[];
+  readonly newer: readonly CommandExtension<Body>[];
 }
 
 /** A command that clients can send as a protocol line. `Request` is the parsed line. */
@@ -145,7 +145,7 @@ export function internalCommand<const Kind extends string, By extends Caller, Fi
     needs: needs ?? null,
     since: Math.min(...rules.keys()),
     rules: rules as ReadonlyMap<number, Rule<Caller, BodyOf<Kind, Fields>>>,
-    newer: [newer].flat() as unknown as readonly Newer<BodyOf<Kind, Fields>>[],
+    newer: [newer].flat() as unknown as readonly CommandExtension<BodyOf<Kind, Fields>>[],
   };
 }
 
@@ -223,16 +223,16 @@ export const changeNothing = <Action extends string = never>(result: ResultOf<Ac
 });
 
 /** Refuses the command for one of the reasons in `state/result.ts`. */
-export const refuse = (why: Refusal, subject: string, limit = 0): Decision<never> =>
-  changeNothing(refused(why, subject, limit));
+export const refuse = (reason: Refusal, subject: string, limit = 0): Decision<never> =>
+  changeNothing(refused(reason, subject, limit));
 
 /** Builds a successful decision. The first argument selects the command's reply template, which may use `subject`, `name` and `id`. */
 export const done = <const Action extends string>(
-  deed: Action,
+  action: Action,
   { subject, name = '', id = 0, wallTimeMs = 0 }: Omit<Partial<Done>, 'kind' | 'deed'> & { subject: string },
   changes: readonly Change[],
 ): Decision<Action> => ({
-  result: { kind: 'done', deed, subject, name, id, wallTimeMs },
+  result: { kind: 'done', deed: action, subject, name, id, wallTimeMs },
   changes,
 });
 

@@ -1,7 +1,7 @@
 import { helloDevice } from '../../chat/commands/hello-device.ts';
 import { HELLO_USAGE } from '../../chat/commands/hello.ts';
 import { COMMANDS, QUESTIONS, type TypedCommand } from '../../chat/commands/index.ts';
-import type { Newer } from '../../chat/decide/command.ts';
+import type { CommandExtension } from '../../chat/decide/command.ts';
 import { wordOf } from '../../chat/declare/line.ts';
 import { invalidReply, type Reply } from '../../chat/pipe/replies.ts';
 import { commandNumber, helpFor, noCommand, type Request } from '../../chat/pipe/requests.ts';
@@ -16,9 +16,9 @@ const SINCE: ReadonlyMap<string, number> = new Map(
 );
 
 /** What later versions of the rules added to older commands. */
-const NEWER: ReadonlyMap<string, readonly Newer<unknown>[]> = new Map(
+const NEWER: ReadonlyMap<string, readonly CommandExtension<unknown>[]> = new Map(
   COMMANDS.flatMap(({ kind, newer }) =>
-    newer.length === 0 ? [] : [[kind, newer as readonly Newer<unknown>[]]],
+    newer.length === 0 ? [] : [[kind, newer as readonly CommandExtension<unknown>[]]],
   ),
 );
 
