@@ -1,5 +1,5 @@
 import { changeNothing, internalCommand } from '../decide/command.ts';
-import { isForAll } from '../decide/logins.ts';
+import { isMentionAllName } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { ORDERS, decideOrder, order } from '../orders/index.ts';
 
@@ -17,7 +17,7 @@ const rejectingNameAll =
   (state, ref, body, from) => {
     const { order: given } = body;
     const decision = rule(state, ref, body, from);
-    return given.kind === 'add' && isForAll(given.name) && decision.result.kind === 'ordered'
+    return given.kind === 'add' && isMentionAllName(given.name) && decision.result.kind === 'ordered'
       ? changeNothing({ kind: 'name-taken', name: given.name })
       : decision;
   };

@@ -1,6 +1,6 @@
 import { changeNothing, command, done, internalCommand, refuse } from '../decide/command.ts';
 import { noSpace } from '../decide/limits.ts';
-import { revokeAppPassword, logIn, refuseApp } from '../decide/logins.ts';
+import { revokeAppPassword, logIn, refuseIfAppPassword } from '../decide/logins.ts';
 import { digest, messageOrNone, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
@@ -20,7 +20,7 @@ export const app = command('app', {
   by: 'account',
   since: 5,
   decide(state, account, { name, key }, from) {
-    const full = refuseApp(from) ?? noSpace(state);
+    const full = refuseIfAppPassword(from) ?? noSpace(state);
     if (full !== null) return full;
     const before = state.apps.get(appKey({ account: account.index, name }));
     if (before?.key === key) return done('app-made', { subject: before.name }, []);
@@ -64,7 +64,7 @@ export const unapp = command('unapp', {
   by: 'account',
   since: 5,
   decide(state, account, { name }, from) {
-    const refusal = refuseApp(from);
+    const refusal = refuseIfAppPassword(from);
     if (refusal !== null) return refusal;
     const app = state.apps.get(appKey({ account: account.index, name }));
     return app === undefined

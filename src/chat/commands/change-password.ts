@@ -1,5 +1,5 @@
 import { changeNothing, command, done, refuse } from '../decide/command.ts';
-import { endLogins, checkProof, loginProof, refuseApp } from '../decide/logins.ts';
+import { endLogins, checkProof, loginProof, refuseIfAppPassword } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 
@@ -10,7 +10,7 @@ export const changePassword = command('change-password', {
   by: 'account',
   since: 3,
   decide(_state, account, { proof, passwordHash }, from) {
-    const refusal = refuseApp(from);
+    const refusal = refuseIfAppPassword(from);
     if (refusal !== null) return refusal;
     // The account has no password, so the checked one belonged to an earlier account of this name.
     const isOfAnother = account.passwordHash === null && proof.kind !== 'none';

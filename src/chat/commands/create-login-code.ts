@@ -1,5 +1,5 @@
 import { command, done } from '../decide/command.ts';
-import { refuseApp } from '../decide/logins.ts';
+import { refuseIfAppPassword } from '../decide/logins.ts';
 import { digest } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 
@@ -16,7 +16,7 @@ export const createLoginCode = command('make-pass', {
   by: 'account',
   since: 3,
   decide: (state, account, { key }, from) =>
-    refuseApp(from) ??
+    refuseIfAppPassword(from) ??
     done('pass-made', { subject: account.name }, [
       {
         kind: 'set-person',

@@ -1,6 +1,6 @@
 import { leaveSomeRooms } from '../decide/departures.ts';
 import { changeNothing, command, mayUse, type Decision, type Origin } from '../decide/command.ts';
-import { refuseApp, unlessBanned } from '../decide/logins.ts';
+import { refuseIfAppPassword, unlessBanned } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -32,7 +32,7 @@ function deleteOwn(state: ChatState, from: Origin, { id }: { readonly id: string
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
   if (!mayUse(from, account)) return changeNothing({ kind: 'login-first' });
-  const refusal = account.passwordHash === null ? null : refuseApp(from);
+  const refusal = account.passwordHash === null ? null : refuseIfAppPassword(from);
   if (refusal !== null) return refusal;
   if (account.mailbox.size > 0 || account.outstanding > countsAsRead(from, account))
     return changeNothing({ kind: 'mailbox-not-empty' });

@@ -1,6 +1,6 @@
 import { command, done, refuse } from '../decide/command.ts';
 import { noSpace } from '../decide/limits.ts';
-import { refuseApp } from '../decide/logins.ts';
+import { refuseIfAppPassword } from '../decide/logins.ts';
 import { digest } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 import { createInvitation } from '../orders/invite.ts';
@@ -24,7 +24,7 @@ export const invitation = command('invitation', {
   by: 'account',
   since: 6,
   decide(state, { index: inviter, name }, { key }, from) {
-    const refusal = refuseApp(from) ?? noSpace(state);
+    const refusal = refuseIfAppPassword(from) ?? noSpace(state);
     if (refusal !== null) return refusal;
     if (state.people.registration === 'closed') return refuse('registration-closed', '');
     const limit = invitationsPerUser(state);

@@ -1,5 +1,5 @@
 import { changeNothing, command, done, internalCommand, refuse } from '../decide/command.ts';
-import { endLogins, loginChanges, recordAppPassword, refuseApp } from '../decide/logins.ts';
+import { endLogins, loginChanges, recordAppPassword, refuseIfAppPassword } from '../decide/logins.ts';
 import { refuseHookBot } from '../decide/rooms.ts';
 import { account as accountField, messageOrNone, text, whole } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
@@ -15,7 +15,7 @@ export const mail = command('mail', {
   by: 'account',
   since: 5,
   decide: (state, { index }, _body, from) =>
-    refuseApp(from) ??
+    refuseIfAppPassword(from) ??
     done('mail-removed', { subject: '' }, [
       {
         kind: 'set-person',

@@ -1,6 +1,6 @@
 import { command, done, refuse } from '../decide/command.ts';
 import { noSpace } from '../decide/limits.ts';
-import { refuseApp } from '../decide/logins.ts';
+import { refuseIfAppPassword } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 import type { Change } from '../state/change.ts';
@@ -23,7 +23,7 @@ export const push = command('push', {
   decide(state, { index, name }, { address, key, auth }, from) {
     if (!isPushOn(state)) return refuse('push-off', '');
     // An app password must not subscribe, because the notifications would continue after it is revoked.
-    const refusal = refuseApp(from);
+    const refusal = refuseIfAppPassword(from);
     if (refusal !== null) return refusal;
     const renewedMs = wallTimeNow(state);
     const known = state.subscriptions.get(address);

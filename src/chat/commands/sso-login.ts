@@ -3,11 +3,11 @@ import {
   createPerson,
   displayNameFor,
   endLogins,
-  isForAll,
+  isMentionAllName,
   loginChanges,
   logOut,
   recordAppPassword,
-  refuseApp,
+  refuseIfAppPassword,
 } from '../decide/logins.ts';
 import { digest, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
@@ -47,7 +47,7 @@ export const ssoLogin = command('vouch', {
       if (known === undefined ? person.company !== '' : known.account !== own.index)
         return refuse('other-login', own.name);
       // A login by app password must not link an identity, which would outlive that password.
-      return (known === undefined ? refuseApp(from) : null) ?? logInAs(state, from, own, who);
+      return (known === undefined ? refuseIfAppPassword(from) : null) ?? logInAs(state, from, own, who);
     }
     const owner = known ?? ownerOf(state, who.mail);
     const account = owner === undefined ? undefined : accounts.get(owner.account);
@@ -134,7 +134,7 @@ const MAX_CHARACTERS = 32;
 /** Returns the first free name among `ann`, `ann2`, `ann3` and so on. */
 function freeName(state: ChatState, wanted: string): string {
   let name = wanted;
-  for (let number = 2; isTaken(state, name) || isForAll(name); number += 1)
+  for (let number = 2; isTaken(state, name) || isMentionAllName(name); number += 1)
     name = `${wanted.slice(0, MAX_CHARACTERS - `${number}`.length)}${number}`;
   return name;
 }

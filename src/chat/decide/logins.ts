@@ -80,7 +80,7 @@ export const recordAppPassword = (from: Origin, account: AccountIndex, app: stri
   app === (from.login === account ? appOf(from) : '') ? [] : [{ kind: 'set-app', at: from.at, app }];
 
 /** Refuses a change to an account's credentials if the caller logged in with an app password; otherwise returns null. */
-export const refuseApp = (from: Origin): Decision<never> | null =>
+export const refuseIfAppPassword = (from: Origin): Decision<never> | null =>
   appOf(from) === '' ? null : refuse('only-logs-in', appOf(from));
 
 /** Revokes an app password, and ends the logins that used it. */
@@ -92,15 +92,15 @@ export function revokeAppPassword(
   const changes: Change[] = [{ kind: 'drop-app', account: index, name }];
   const holder =
     session?.kind === 'client' ? state.clients.get(session.client) : session && state.connection(session.at);
-  if (isBy(holder, name)) changes.push({ kind: 'end-session', account: index, because: 'password' });
-  const logged = devices.filter((client) => isBy(state.clients.get(client), name));
+  if (usesAppPassword(holder, name)) changes.push({ kind: 'end-session', account: index, because: 'password' });
+  const logged = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
   return [
     ...changes,
     ...logged.map((client): Change => ({ kind: 'end-device-login', client, because: 'password' })),
   ];
 }
 
-const isBy = (holder: { readonly app: string } | null | undefined, name: string): boolean =>
+const usesAppPassword = (holder: { readonly app: string } | null | undefined, name: string): boolean =>
   nameKey(holder?.app ?? '') === nameKey(name);
 
 /** The result of a node's password check. The node checks against its own replica before it submits the command, so the password stays out of the log. */
@@ -174,11 +174,11 @@ export const displayNameFor = (state: ChatState, wanted: string): string =>
   accountCalled(state, wanted) === undefined ? wanted : '';
 
 /** `@all` mentions everyone, so no new account can have this name from version 4 of the rules on. */
-export const isForAll = (name: string): boolean => nameKey(name) === 'all';
+export const isMentionAllName = (name: string): boolean => nameKey(name) === 'all';
 
 /** Turns the creation of an account called `all` into a refusal. */
 export const refuseNameAll = (decision: Decision<never>): Decision<never> =>
-  decision.result.kind === 'created' && isForAll(decision.result.name)
+  decision.result.kind === 'created' && isMentionAllName(decision.result.name)
     ? changeNothing({ kind: 'name-taken', name: decision.result.name })
     : decision;
 
@@ -212,7 +212,7 @@ export function endLogins(
     { kind: 'drop-apps', account: index },
     { kind: 'drop-subscriptions', account: index },
   ];
-  if (session !== null && !(except !== null && isOf(session, except)))
+  if (session !== null && !(except !== null && belongsTo(session, except)))
     changes.push({ kind: 'end-session', account: index, because });
   for (const client of devices)
     if (client !== except?.client?.key) changes.push({ kind: 'end-device-login', client, because });
@@ -231,7 +231,7 @@ export function logOut(
   return changes;
 }
 
-const isOf = (session: Session, { client, at }: Origin): boolean =>
+const belongsTo = (session: Session, { client, at }: Origin): boolean =>
   session.kind === 'client' ? session.client === client?.key : sameConnection(session.at, at);
 
 type ByAccountId = (state: ChatState, from: Origin, body: { readonly id: string }) => Decision<never>;
@@ -261,23 +261,23 @@ function evictAccountClients(state: ChatState, from: Origin, account: AccountInd
   const { client } = from;
   if (client === undefined || client.boundTo === account) return [];
   const bound = state.accounts.get(account)?.clients ?? [];
-  const tooMany = bound.length + 1 - state.limits.clientsPerAccount;
-  const forgotten = oldestClients(state, bound, tooMany);
-  if (forgotten.length === 0) return [];
-  const expired = forgotten.map((key): Change => ({ kind: 'expire-client', client: key }));
-  return [...evictUnboundClients(state, forgotten.length, client.key), ...expired];
+  const excess = bound.length + 1 - state.limits.clientsPerAccount;
+  const evicted = oldestClients(state, bound, excess);
+  if (evicted.length === 0) return [];
+  const expired = evicted.map((key): Change => ({ kind: 'expire-client', client: key }));
+  return [...evictUnboundClients(state, evicted.length, client.key), ...expired];
 }
 
 /** The changes that make space for this many clients without an account. `leaving` is a client that is about to log in, and so no longer counts. */
 export function evictUnboundClients(
   state: ChatState,
   count: number,
-  leaving: ClientKey | null,
+  loggingIn: ClientKey | null,
 ): readonly Change[] {
   const { unboundClients, limits } = state;
-  const isLeaving = leaving !== null && unboundClients.has(leaving);
-  const tooMany = unboundClients.size - (isLeaving ? 1 : 0) + count - limits.clientsWithoutAccount;
-  if (tooMany <= 0) return [];
-  const others = isLeaving ? [...unboundClients].filter((key) => key !== leaving) : unboundClients;
-  return oldestClients(state, others, tooMany).map((client) => ({ kind: 'forget-client', client }));
+  const isLeaving = loggingIn !== null && unboundClients.has(loggingIn);
+  const excess = unboundClients.size - (isLeaving ? 1 : 0) + count - limits.clientsWithoutAccount;
+  if (excess <= 0) return [];
+  const others = isLeaving ? [...unboundClients].filter((key) => key !== loggingIn) : unboundClients;
+  return oldestClients(state, others, excess).map((client) => ({ kind: 'forget-client', client }));
 }

@@ -31,8 +31,8 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'The password of a stolen laptop is ended, and the laptop goes on reading.',
     file: 'src/chat/decide/logins.ts',
-    find: 'devices.filter((client) => isBy(state.clients.get(client), name))',
-    replace: "devices.filter((client) => isBy(state.clients.get(client), ''))",
+    find: "devices.filter((client) => usesAppPassword(state.clients.get(client), name))",
+    replace: "devices.filter((client) => usesAppPassword(state.clients.get(client), ''))",
     heldBy: APPS,
   },
   {
