@@ -8,7 +8,7 @@ import {
   type Decision,
   type Origin,
 } from './decide/command.ts';
-import { noSpaceForLine, withTrim, freesSpace, isFullOfBytes, noReserve } from './decide/limits.ts';
+import { refuseIfNoSpaceForLine, withTrim, freesSpace, isFullOfBytes, refuseIfReserveFull } from './decide/limits.ts';
 import { hidingRooms } from './decide/rooms.ts';
 import type { ChatState } from './state/chat-state.ts';
 import type { ConnectionRef, Client, Remembered } from './state/records.ts';
@@ -89,7 +89,7 @@ function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
           decideRequest(state, from, () => {
             const account = from.login === null ? undefined : state.accounts.get(from.login);
             if (account === undefined) return changeNothing({ kind: 'not-logged-in' });
-            const full = needs === 'line' ? noSpaceForLine(state) : null;
+            const full = needs === 'line' ? refuseIfNoSpaceForLine(state) : null;
             return full ?? rule(state, account as never, body, from);
           }),
         );
@@ -170,7 +170,7 @@ function decideOnce(
   const { result, changes } = decide();
   // Nothing was decided yet, so the client may use the number again: after another check of the password, or when there is space.
   if (result.kind === 'check-again' || isFullOfBytes(result)) return changeNothing(result);
-  const full = freesSpace(changes) ? null : noReserve(state);
+  const full = freesSpace(changes) ? null : refuseIfReserveFull(state);
   if (full !== null) return full;
   return {
     result,

@@ -1,5 +1,5 @@
 import { changeNothing, command, done, internalCommand, refuse } from '../decide/command.ts';
-import { noSpace } from '../decide/limits.ts';
+import { refuseIfFull } from '../decide/limits.ts';
 import { revokeAppPassword, logIn, refuseIfAppPassword } from '../decide/logins.ts';
 import { digest, messageOrNone, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
@@ -20,7 +20,7 @@ export const app = command('app', {
   by: 'account',
   since: 5,
   decide(state, account, { name, key }, from) {
-    const full = refuseIfAppPassword(from) ?? noSpace(state);
+    const full = refuseIfAppPassword(from) ?? refuseIfFull(state);
     if (full !== null) return full;
     const before = state.apps.get(appKey({ account: account.index, name }));
     if (before?.key === key) return done('app-made', { subject: before.name }, []);

@@ -1,6 +1,6 @@
 import { changeNothing, command, refuse, type Decision, type Origin } from '../decide/command.ts';
 import { evictUnboundClients } from '../decide/logins.ts';
-import { noReserve } from '../decide/limits.ts';
+import { refuseIfReserveFull } from '../decide/limits.ts';
 import { client as clientField, whole } from '../declare/field.ts';
 import { fault, type Fault } from '../declare/line.ts';
 import type { ClientKey } from '../ids.ts';
@@ -78,7 +78,7 @@ export function helloAs(
     return { result: { kind: 'expired' }, changes };
   }
   if (known === undefined) {
-    const full = noReserve(state);
+    const full = refuseIfReserveFull(state);
     if (full !== null) return full;
     changes.push(...evictUnboundClients(state, 1, null), { kind: 'create-client', client });
     if (kind === 'device') changes.push({ kind: 'make-device', client });

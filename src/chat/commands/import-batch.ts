@@ -4,7 +4,7 @@
  * name.
  */
 import { changeNothing, done, internalCommand, refuse, type Decision } from '../decide/command.ts';
-import { GROUPS_PER_ROOM, noSpaceForLine, withTrim } from '../decide/limits.ts';
+import { GROUPS_PER_ROOM, refuseIfNoSpaceForLine, withTrim } from '../decide/limits.ts';
 import { roomCalled, roomLine } from '../decide/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
 import {
@@ -175,7 +175,7 @@ function noSpaceToImport(state: ChatState, count: number): Decision<never> | nul
   const isIndexFull = state.exemptBytes > 0 && state.limitedBytes > limits.stateBytes * IMPORT_SHARE;
   if (bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || isIndexFull)
     return changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
-  return noSpaceForLine(state);
+  return refuseIfNoSpaceForLine(state);
 }
 
 type Beginning = ValueOf<typeof beginning>;

@@ -1,5 +1,5 @@
 import { command, done, refuse } from '../decide/command.ts';
-import { noSpace } from '../decide/limits.ts';
+import { refuseIfFull } from '../decide/limits.ts';
 import { refuseIfAppPassword } from '../decide/logins.ts';
 import { digest } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
@@ -24,7 +24,7 @@ export const invitation = command('invitation', {
   by: 'account',
   since: 6,
   decide(state, { index: inviter, name }, { key }, from) {
-    const refusal = refuseIfAppPassword(from) ?? noSpace(state);
+    const refusal = refuseIfAppPassword(from) ?? refuseIfFull(state);
     if (refusal !== null) return refusal;
     if (state.people.registration === 'closed') return refuse('registration-closed', '');
     const limit = invitationsPerUser(state);

@@ -1,5 +1,5 @@
 import { command, done, refuse } from '../decide/command.ts';
-import { noSpace } from '../decide/limits.ts';
+import { refuseIfFull } from '../decide/limits.ts';
 import { optional } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
@@ -31,7 +31,7 @@ export const picture = command('picture', {
     const most = Math.floor(fileLimits(state).inAll / MAX_BYTES);
     if (before === undefined && state.pictures.size >= most) return refuse('too-many-pictures', '', most);
     return (
-      noSpace(state) ??
+      refuseIfFull(state) ??
       done('picture-set', { subject }, [
         { kind: 'set-picture', account: by.index, file: { ...file, name: 'picture' } },
       ])

@@ -1,5 +1,5 @@
 import { command, done, refuse } from '../decide/command.ts';
-import { noSpace } from '../decide/limits.ts';
+import { refuseIfFull } from '../decide/limits.ts';
 import { message } from '../declare/field.ts';
 import type { AccountIndex } from '../ids.ts';
 import { isOperatorOf, type Room } from '../state/conversation.ts';
@@ -28,7 +28,7 @@ export const pin = command('pin', {
     if (pinned.length >= MAX_PINS) return refuse('too-many-pins', '', MAX_PINS);
     const messages = [...pinned, id];
     return (
-      noSpace(state) ??
+      refuseIfFull(state) ??
       done('pinned', said, [{ kind: 'set-pins', conversation: conversation.index, messages }])
     );
   },

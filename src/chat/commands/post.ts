@@ -1,6 +1,6 @@
 import { done, internalCommand, refuse, type Decision } from '../decide/command.ts';
 import { latestIn, roomLine } from '../decide/rooms.ts';
-import { noSpaceForLine, withTrim } from '../decide/limits.ts';
+import { refuseIfNoSpaceForLine, withTrim } from '../decide/limits.ts';
 import { digest, textInPlace } from '../declare/field.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import { busyAfterPost, MAX_BURST } from '../state/settings-and-hooks.ts';
@@ -23,7 +23,7 @@ export const post = internalCommand('post', {
     if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
     const busyUntilMs = busyAfterPost(hook, state.atMs);
     if (busyUntilMs === null) return refuse('hook-busy', '', MAX_BURST);
-    const full = noSpaceForLine(state);
+    const full = refuseIfNoSpaceForLine(state);
     if (full !== null) return full;
     const wallTimeMs = timeOfLine(state, latestIn(state, room));
     const posted = done('noticed', { subject: room.name, id: state.nextMessage, wallTimeMs }, [

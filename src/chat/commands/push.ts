@@ -1,5 +1,5 @@
 import { command, done, refuse } from '../decide/command.ts';
-import { noSpace } from '../decide/limits.ts';
+import { refuseIfFull } from '../decide/limits.ts';
 import { refuseIfAppPassword } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
@@ -29,7 +29,7 @@ export const push = command('push', {
     const known = state.subscriptions.get(address);
     const isSame = known?.account === index && known.key === key && known.auth === auth;
     if (isSame && renewedMs - known.renewedMs < FRESH_MS) return done('push-begun', { subject: name }, []);
-    const full = known === undefined ? noSpace(state) : null;
+    const full = known === undefined ? refuseIfFull(state) : null;
     if (full !== null) return full;
     const others = state.subscriptionsOf
       .of(index)

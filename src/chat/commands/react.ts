@@ -1,5 +1,5 @@
 import { command, done, refuse } from '../decide/command.ts';
-import { noSpace } from '../decide/limits.ts';
+import { refuseIfFull } from '../decide/limits.ts';
 import { message, text } from '../declare/field.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
 import { openSubject } from './subject.ts';
@@ -27,7 +27,7 @@ export const react = command('react', {
       return refuse('too-many-emoji', `${id}`, MAX_KINDS);
     if (reactions.reduce((sum, it) => sum + it.by.length, 0) >= MAX_REACTIONS)
       return refuse('too-many-reactions', `${id}`, MAX_REACTIONS);
-    const full = noSpace(state);
+    const full = refuseIfFull(state);
     if (full !== null) return full;
     const after =
       same === undefined

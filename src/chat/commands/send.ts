@@ -1,6 +1,6 @@
 import { changeNothing, command, done, refuse, type Decision, type Origin } from '../decide/command.ts';
 import { latestIn, refuseHookBot, roomLine, roomToWriteIn } from '../decide/rooms.ts';
-import { noSpaceForLine, withinShares } from '../decide/limits.ts';
+import { refuseIfNoSpaceForLine, withinShares } from '../decide/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import { name, textInPlace, whole } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
@@ -67,7 +67,7 @@ function sendToUserOrRoom(
       ? conversations.offsetMs
       : wallClockOffset(withClock(conversations, clock.node, clock.offsetMs));
   const decision = body.to.startsWith('#')
-    ? (noSpaceForLine(state) ?? sendToRoom(state, sender, body, offsetMs))
+    ? (refuseIfNoSpaceForLine(state) ?? sendToRoom(state, sender, body, offsetMs))
     : sendToName(state, sender, body, offsetMs);
   if (clock === null || decision.changes.length === 0) return decision;
   return { result: decision.result, changes: [clock, ...decision.changes] };
@@ -114,7 +114,7 @@ export function sendDirect(
   const { mailboxMessages } = state.limits;
   if (recipient.mailbox.size + recipient.outstanding >= mailboxMessages)
     return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit: mailboxMessages });
-  const full = noSpaceForLine(state);
+  const full = refuseIfNoSpaceForLine(state);
   if (full !== null) return full;
   const pair = state.conversations.pairOf(sender.index, recipient.index);
   const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);

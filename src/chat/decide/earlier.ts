@@ -1,5 +1,5 @@
 import { changeNothing, type Decision, type Origin } from './command.ts';
-import { noSpace } from './limits.ts';
+import { refuseIfFull } from './limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { onlineConnection } from '../state/presence.ts';
@@ -31,7 +31,7 @@ export function keepInMailbox(
   if (state.messages.live >= storedMessages) {
     return changeNothing({ kind: 'full', what: 'messages', limit: storedMessages });
   }
-  const full = noSpace(state);
+  const full = refuseIfFull(state);
   if (full !== null) return full;
   const id = state.nextMessage;
   const pushTo = onlineConnection(state, recipient)?.ref ?? null;

@@ -14,16 +14,16 @@ const RESERVE = 1 / 8;
 const HISTORY_OVERSHOOT = 1 / 16;
 
 /** The refusal if the state has reached its byte limit; null if there is space. */
-export function noSpace(state: ChatState): Decision<never> | null {
-  return isBelow(state, state.limitedBytes, state.limits.stateBytes) ? null : fullOfBytes(state);
+export function refuseIfFull(state: ChatState): Decision<never> | null {
+  return isBelow(state, state.limitedBytes, state.limits.stateBytes) ? null : byteLimitRefusal(state);
 }
 
 /** The refusal if no further line can be stored; null if one can. */
-export function noSpaceForLine(state: ChatState): Decision<never> | null {
+export function refuseIfNoSpaceForLine(state: ChatState): Decision<never> | null {
   const limit = state.limits.storedMessages;
   if (!isBelow(state, state.messages.live, limit))
     return changeNothing({ kind: 'full', what: 'messages', limit });
-  return noSpace(state);
+  return refuseIfFull(state);
 }
 
 /** Whether there is space below this limit, or will be once history has been removed. */
@@ -33,8 +33,8 @@ function isBelow({ conversations }: ChatState, count: number, limit: number): bo
 }
 
 /** The refusal if the reserve is used up too, so that not even a result can be remembered; null if there is space. */
-export function noReserve(state: ChatState): Decision<never> | null {
-  return state.limitedBytes < state.limits.stateBytes * (1 + RESERVE) ? null : fullOfBytes(state);
+export function refuseIfReserveFull(state: ChatState): Decision<never> | null {
+  return state.limitedBytes < state.limits.stateBytes * (1 + RESERVE) ? null : byteLimitRefusal(state);
 }
 
 /** Whether these changes free more space than storing their result takes. */
@@ -45,7 +45,7 @@ export const freesSpace = (changes: readonly Change[]): boolean =>
 export const isFullOfBytes = (result: ChatResult): boolean =>
   result.kind === 'full' && result.what === 'bytes';
 
-const fullOfBytes = ({ limits }: ChatState): Decision<never> =>
+const byteLimitRefusal = ({ limits }: ChatState): Decision<never> =>
   changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
 
 /**

@@ -8,7 +8,7 @@ import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import type { Codec } from '../declare/field.ts';
 import { Person, accountCalled, accountWithId, isTaken, nameKey } from '../state/people.ts';
 import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
-import { noSpace } from './limits.ts';
+import { refuseIfFull } from './limits.ts';
 import { oldestClients } from '../state/presence.ts';
 
 /*
@@ -190,7 +190,7 @@ export function createAccount(
   if (isTaken(state, name)) return changeNothing({ kind: 'name-taken', name });
   const limit = state.limits.accounts;
   if (state.accounts.size >= limit) return changeNothing({ kind: 'full', what: 'accounts', limit });
-  const full = noSpace(state);
+  const full = refuseIfFull(state);
   if (full !== null) return full;
   return {
     result: { kind: 'created', name },

@@ -5,7 +5,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { accountCalled } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, refuse, type Decision } from './command.ts';
-import { noSpace } from './limits.ts';
+import { refuseIfFull } from './limits.ts';
 import { latestIn, refuseHookBot, roomLine, roomToWriteIn, silenced } from './rooms.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import type { Change } from '../state/change.ts';
@@ -123,7 +123,7 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   const blocks = worthKeeping(state, after, keepsAll ? Infinity : limit);
   if (keepsAll && after.length > before.length && blocks.length > limit) {
     const max = TOTAL_BLOCKS_FACTOR * limit;
-    const refusal = blocks.length > max ? refuse('too-many-blocks', '', max) : noSpace(state);
+    const refusal = blocks.length > max ? refuse('too-many-blocks', '', max) : refuseIfFull(state);
     if (refusal !== null) return refusal;
   }
   return done(deed, { subject: person.name }, [{ kind: 'set-blocks', account: by.index, blocks }]);

@@ -10,7 +10,7 @@ import type { Account } from '../state/records.ts';
 import { changeNothing, done, refuse, type Decision, type Origin } from './command.ts';
 import { knowsRoom, wallTimeNow } from '../state/conversation-tables.ts';
 import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
-import { GROUPS_PER_ROOM, noSpace } from './limits.ts';
+import { GROUPS_PER_ROOM, refuseIfFull } from './limits.ts';
 
 /*
  * Helpers that the rules of several room commands share. A room's `places` map holds each account's membership: member, invited, removed (`barred`)
@@ -349,7 +349,7 @@ function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Deci
   const { accounts: limit } = state.limits;
   return state.accounts.size >= limit
     ? changeNothing({ kind: 'full', what: 'accounts', limit })
-    : noSpace(state);
+    : refuseIfFull(state);
 }
 
 /** Deletes a webhook. */
