@@ -1,6 +1,6 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
 import { doneInRoom, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
-import { withinShares } from '../decide/limits.ts';
+import { enforceQuotas } from '../decide/limits.ts';
 import { text, word } from '../declare/field.ts';
 import { added } from '../declare/group.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
@@ -36,7 +36,7 @@ export const createRoom = command('found', {
   by: 'account',
   since: 3,
   needs: 'line',
-  decide: (state, by, body) => withinShares(state, by, decideCreateRoom(state, by, body)),
+  decide: (state, by, body) => enforceQuotas(state, by, decideCreateRoom(state, by, body)),
   earlier: { 2: decideCreateRoom },
   newer: {
     since: VERSION_WITH_COMMENTS,

@@ -1,6 +1,6 @@
 import { changeNothing, command, done, refuse, type Decision } from '../decide/command.ts';
 import { latestIn, roomLine, roomToWriteIn } from '../decide/rooms.ts';
-import { withinShares } from '../decide/limits.ts';
+import { enforceQuotas } from '../decide/limits.ts';
 import { message, name, textInPlace, type ValueOf } from '../declare/field.ts';
 import { fault, firstField, isFault, lineReader } from '../declare/line.ts';
 import { timeOfLine } from '../state/change-lines.ts';
@@ -93,7 +93,7 @@ export function sendTo(
   const recipient = accountCalled(state, to);
   return recipient === undefined
     ? changeNothing({ kind: 'no-recipient', to })
-    : withinShares(state, by, sendDirect(state, by, recipient, 0, text, state.conversations.offsetMs));
+    : enforceQuotas(state, by, sendDirect(state, by, recipient, 0, text, state.conversations.offsetMs));
 }
 
 const readAnswered = lineReader('answer|17');

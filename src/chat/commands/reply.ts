@@ -1,5 +1,5 @@
 import { changeNothing, command, done, type Decision } from '../decide/command.ts';
-import { withinShares } from '../decide/limits.ts';
+import { enforceQuotas } from '../decide/limits.ts';
 import { silenced } from '../decide/rooms.ts';
 import { message, textInPlace, type ValueOf } from '../declare/field.ts';
 import type { MessageId } from '../ids.ts';
@@ -66,7 +66,7 @@ export function replyTo(
     const other = otherSide(conversation, by.index);
     const recipient = state.accounts.get(other.account);
     if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to: other.name });
-    return withinShares(state, by, sendDirect(state, by, recipient, about, text, offsetMs));
+    return enforceQuotas(state, by, sendDirect(state, by, recipient, about, text, offsetMs));
   }
   const silence = silenced(conversation, by);
   if (silence !== null) return silence;

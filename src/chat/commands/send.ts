@@ -1,6 +1,6 @@
 import { changeNothing, command, done, refuse, type Decision, type Origin } from '../decide/command.ts';
 import { latestIn, refuseHookBot, roomLine, roomToWriteIn } from '../decide/rooms.ts';
-import { refuseIfNoSpaceForLine, withinShares } from '../decide/limits.ts';
+import { refuseIfNoSpaceForLine, enforceQuotas } from '../decide/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import { name, textInPlace, whole } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
@@ -31,7 +31,7 @@ export const send = command('send', {
   by: 'account',
   since: 3,
   decide: (state, sender, body, from) =>
-    withinShares(state, sender, sendToUserOrRoom(state, sender, body, from)),
+    enforceQuotas(state, sender, sendToUserOrRoom(state, sender, body, from)),
   earlier: { 1: keepInMailbox, 2: sendToUserOrRoom },
 
   line: '3|name|text',

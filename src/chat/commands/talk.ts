@@ -1,6 +1,6 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
 import { doneInRoom, latestIn, refuseHookBot, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
-import { checkGroupShare } from '../decide/limits.ts';
+import { checkGroupQuota } from '../decide/limits.ts';
 import { list, text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
@@ -76,7 +76,7 @@ function createGroup(
   people: readonly Person[],
   missing: readonly Person[],
 ): Decision<'talking'> {
-  const over = checkGroupShare(state, by.index);
+  const over = checkGroupQuota(state, by.index);
   if (over !== null) return over;
   const index = state.conversations.next;
   const name = groupName(

@@ -1,6 +1,6 @@
 import { command, done } from '../decide/command.ts';
 import { roomCalled, roomLine, addMember } from '../decide/rooms.ts';
-import { checkRoomShare } from '../decide/limits.ts';
+import { checkRoomQuota } from '../decide/limits.ts';
 import { conversationIndex } from '../ids.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -70,7 +70,7 @@ function mayCreate(state: ChatState, by: By, name: string, others: number): bool
   const { conversations, settings } = state;
   if (conversations.rooms + others >= conversations.limits.rooms) return false;
   if (!settings.has(WELCOME) && conversations.rooms > 0) return false;
-  return checkRoomShare(state, by.index, name, others) === null;
+  return checkRoomQuota(state, by.index, name, others) === null;
 }
 
 function canJoin(

@@ -53,60 +53,60 @@ const byteLimitRefusal = ({ limits }: ChatState): Decision<never> =>
  * always remains for others. After a hundred accounts have taken all they can, about one hundredth is left. One account alone may fill half of a
  * mailbox and a sixth of the message store, and own a sixth of all rooms.
  */
-const OF_MAILBOX = 2;
-const OF_STORE = 1 / 4;
-const OF_ROOMS = 1 / 4;
+const MAILBOX_FACTOR = 2;
+const STORE_FACTOR = 1 / 4;
+const ROOMS_FACTOR = 1 / 4;
 
 /** Returns the decision, or a refusal if its direct messages or new rooms would exceed the account's quota. */
-export function withinShares<Action extends string>(
+export function enforceQuotas<Action extends string>(
   state: ChatState,
   { index: login }: Readonly<Account>,
   decision: Decision<Action>,
 ): Decision<Action> {
   for (const change of decision.changes) {
     let refusal: Decision<never> | null = null;
-    if (change.kind === 'tell') refusal = checkMailShare(state, login, change.to);
-    else if (change.kind === 'found-room') refusal = checkRoomShare(state, login, change.room.name);
+    if (change.kind === 'tell') refusal = checkMailQuota(state, login, change.to);
+    else if (change.kind === 'found-room') refusal = checkRoomQuota(state, login, change.room.name);
     if (refusal !== null) return refusal;
   }
   return decision;
 }
 
 /** Checks the sender's quotas for undelivered messages, first in the recipient's mailbox and then in the whole message store. */
-function checkMailShare(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
+function checkMailQuota(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
   const { limits, people, conversations, messages } = state;
   const recipient = state.accounts.get(to);
   const pair = conversations.pairOf(sender, to);
   if (recipient === undefined) return null;
   const unread = pair === undefined ? 0 : people.shares.messagesTo(sender, to, pair);
-  const leftThere = limits.mailboxMessages - recipient.mailbox.size - recipient.outstanding;
-  if (isOver(unread, share(leftThere, limits.mailboxMessages, OF_MAILBOX)))
+  const leftInMailbox = limits.mailboxMessages - recipient.mailbox.size - recipient.outstanding;
+  if (isOver(unread, quota(leftInMailbox, limits.mailboxMessages, MAILBOX_FACTOR)))
     return refuse('unread-by', recipient.name, unread);
   const { history } = conversations;
   const count = people.shares.messagesOf(sender);
   const leftMessages = limits.storedMessages - (messages.live - history.messages);
   const leftBytes = limits.stateBytes - (state.bytes - history.bytes);
-  return isOver(count, share(leftMessages, limits.storedMessages, OF_STORE)) ||
-    isOver(people.shares.bytesOf(sender), share(leftBytes, limits.stateBytes, OF_STORE))
+  return isOver(count, quota(leftMessages, limits.storedMessages, STORE_FACTOR)) ||
+    isOver(people.shares.bytesOf(sender), quota(leftBytes, limits.stateBytes, STORE_FACTOR))
     ? refuse('unread-in-all', '', count)
     : null;
 }
 
 /** Returns a refusal if the account may not own another room, or null. `also` is the number of rooms that the same command already creates. */
-export function checkRoomShare(
+export function checkRoomQuota(
   state: ChatState,
   by: AccountIndex,
   name: string,
-  also = 0,
+  pendingRooms = 0,
 ): Decision<never> | null {
   const { conversations } = state;
-  let owned = also;
+  let owned = pendingRooms;
   for (const index of conversations.of(by)) {
     const it = conversations.table.get(index);
     if (it?.kind === 'room' && it.owner === by) owned += 1;
   }
   const { rooms: limit } = conversations.limits;
-  return isOver(owned, share(limit - conversations.rooms - also, limit, OF_ROOMS))
+  return isOver(owned, quota(limit - conversations.rooms - pendingRooms, limit, ROOMS_FACTOR))
     ? refuse('rooms-owned', name, owned)
     : null;
 }
@@ -118,24 +118,24 @@ export const GROUPS_PER_ROOM = 10;
  * The refusal if the account may not create another group conversation; null if it may. Only those that it created count, not those that others added
  * it to. They still count after it has left them, or it could use up the cluster's limit.
  */
-export function checkGroupShare(
+export function checkGroupQuota(
   { conversations, rules }: ChatState,
   by: AccountIndex,
 ): Decision<never> | null {
   const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
   if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
-  const begun = conversations.talksBegunBy(by);
+  const createdCount = conversations.talksBegunBy(by);
   const isAtLimit =
-    rules >= VERSION_WITH_COMMENTS && begun >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
-  return isAtLimit || isOver(begun, share(limit - conversations.talks, limit, OF_ROOMS))
-    ? refuse('too-many-talks-begun', '', begun)
+    rules >= VERSION_WITH_COMMENTS && createdCount >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
+  return isAtLimit || isOver(createdCount, quota(limit - conversations.talks, limit, ROOMS_FACTOR))
+    ? refuse('too-many-talks-begun', '', createdCount)
     : null;
 }
 
 /** One account's quota of a resource, of which `left` out of `limit` is still free. */
-const share = (left: number, limit: number, part: number): number => (part * left * left) / limit;
+const quota = (left: number, limit: number, part: number): number => (part * left * left) / limit;
 
-const isOver = (taken: number, share: number): boolean => taken > 0 && taken >= share;
+const isOver = (taken: number, quota: number): boolean => taken > 0 && taken >= quota;
 
 /** Adds a step that removes a bounded amount of old history to the decision, if any is due. */
 export const withTrim = <Action extends string>(
