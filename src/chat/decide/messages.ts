@@ -21,14 +21,14 @@ export function addLineTo<const Action extends string>(
   by: Readonly<Account>,
   to: string,
   { kind, text }: Pick<NewLine, 'kind' | 'text'>,
-  deed: Action,
+  action: Action,
 ): Decision<Action> {
   const { nextMessage: id, conversations } = state;
   if (to.startsWith('#')) {
     const room = roomToWriteIn(state, by, to);
     if ('result' in room) return room;
     const wallTimeMs = timeOfLine(state, latestIn(state, room));
-    return done(deed, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, by, kind, text)]);
+    return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, by, kind, text)]);
   }
   const person = accountCalled(state, to);
   if (person === undefined) return refuse('no-person', to);
@@ -37,7 +37,7 @@ export function addLineTo<const Action extends string>(
   if (isBlocked(state, person.index, by.index)) return refuse('blocked-by', person.name);
   const pair = conversations.pairOf(by.index, person.index);
   const wallTimeMs = timeOfLine(state, pair === undefined ? 0 : conversations.lines.latestMs(pair));
-  return done(deed, { subject: person.name, id, wallTimeMs }, [
+  return done(action, { subject: person.name, id, wallTimeMs }, [
     {
       kind: 'tell-devices',
       to: person.index,
@@ -47,9 +47,9 @@ export function addLineTo<const Action extends string>(
 }
 
 /** Whether the account can see a message of another account. */
-type Sees = (state: ChatState, account: Readonly<Account>, id: MessageId) => boolean;
+type VisibilityCheck = (state: ChatState, account: Readonly<Account>, id: MessageId) => boolean;
 
-const seesByEarlierRules: Sees = (state, { index }, id) => mayReadByRules(state, index, id);
+const seesByEarlierRules: VisibilityCheck = (state, { index }, id) => mayReadByRules(state, index, id);
 
 interface Rewriting<Action extends string> {
   readonly deed: Action;
@@ -63,7 +63,7 @@ export function rewrite<const Action extends string>(
   state: ChatState,
   by: Readonly<Account>,
   id: MessageId,
-  { deed, as, line: kind, text }: Rewriting<Action>,
+  { deed: action, as, line: kind, text }: Rewriting<Action>,
   sees = seesByEarlierRules,
 ): Decision<Action> {
   const noMessage = refuse('no-message', `${id}`);
@@ -86,12 +86,12 @@ export function rewrite<const Action extends string>(
     if (as === 'deleted') changes.push({ kind: 'take-back', from: other.account, message: id });
   } else {
     if (memberOf(conversation, by.index) === null) return refuse('not-a-member', conversation.name);
-    const silence = as === 'edited' ? silenced(conversation, by) : null;
-    if (silence !== null) return silence;
+    const refusal = as === 'edited' ? silenced(conversation, by) : null;
+    if (refusal !== null) return refusal;
     changes.push({ kind: 'say', room: conversation.index, line });
   }
   const wallTimeMs = timeOfLine(state, state.conversations.lines.latestMs(conversation.index));
-  return done(deed, { subject: `${id}`, id: messageId(state.nextMessage), wallTimeMs }, changes);
+  return done(action, { subject: `${id}`, id: messageId(state.nextMessage), wallTimeMs }, changes);
 }
 
 /** Blocks or unblocks a person. */
@@ -99,7 +99,7 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   state: ChatState,
   by: Readonly<Account>,
   name: string,
-  deed: Action,
+  action: Action,
 ): Decision<Action> {
   const person = accountCalled(state, name);
   if (person === undefined) return refuse('no-person', name);
@@ -112,21 +112,21 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
     return isOver ? { ...it, upTo: last } : it;
   });
   const active = before.filter(({ upTo }) => upTo === null);
-  const isThere = active.some(({ whom }) => whom === person.index);
-  if (deed === 'blocked' && !isThere && active.length >= limit)
+  const isAlreadyBlocked = active.some(({ whom }) => whom === person.index);
+  if (action === 'blocked' && !isAlreadyBlocked && active.length >= limit)
     return refuse('too-many-blocked', person.name, limit);
   let after: readonly Block[] = before;
-  if (deed === 'unblocked')
+  if (action === 'unblocked')
     after = before.map((it) => (it.whom === person.index && it.upTo === null ? { ...it, upTo: last } : it));
-  else if (!isThere) after = [...before, { whom: person.index, after: last, upTo: null }];
+  else if (!isAlreadyBlocked) after = [...before, { whom: person.index, after: last, upTo: null }];
   const keepsAll = state.rules >= VERSION_WITH_COMMENTS;
-  const blocks = worthKeeping(state, after, keepsAll ? Infinity : limit);
+  const blocks = pruneBlocks(state, after, keepsAll ? Infinity : limit);
   if (keepsAll && after.length > before.length && blocks.length > limit) {
     const max = TOTAL_BLOCKS_FACTOR * limit;
     const refusal = blocks.length > max ? refuse('too-many-blocks', '', max) : refuseIfFull(state);
     if (refusal !== null) return refusal;
   }
-  return done(deed, { subject: person.name }, [{ kind: 'set-blocks', account: by.index, blocks }]);
+  return done(action, { subject: person.name }, [{ kind: 'set-blocks', account: by.index, blocks }]);
 }
 
 /**
@@ -136,13 +136,13 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
 const TOTAL_BLOCKS_FACTOR = 10;
 
 /** Drops blocks that no longer matter. Keeps the active ones, and the newest ended ones that still hide stored messages. */
-function worthKeeping(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
+function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
   const { forgottenTo } = state.conversations;
   let pinned: readonly MessageId[] | undefined;
   const hiding = blocks.filter(({ after, upTo }) => {
     if (upTo === null || upTo <= after) return false;
     if (upTo > forgottenTo) return true;
-    pinned ??= forgottenPins(state);
+    pinned ??= pinsBeforeHistory(state);
     return (pinned[indexAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
   });
   const kept = new Set(hiding.slice(-limit));
@@ -150,7 +150,7 @@ function worthKeeping(state: ChatState, blocks: readonly Block[], limit: number)
 }
 
 /** Returns the pinned messages that are older than the remaining history, in ascending order. */
-function forgottenPins({ pins, conversations }: ChatState): readonly MessageId[] {
+function pinsBeforeHistory({ pins, conversations }: ChatState): readonly MessageId[] {
   const ids: MessageId[] = [];
   for (const { messages } of pins.values())
     ids.push(...messages.filter((id) => id <= conversations.forgottenTo));
