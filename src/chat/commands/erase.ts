@@ -1,6 +1,6 @@
 import { command, done, refuse, type Decision } from '../decide/command.ts';
 import { rewrite } from '../decide/messages.ts';
-import { latestIn } from '../decide/rooms.ts';
+import { latestLineMs } from '../decide/rooms.ts';
 import { message } from '../declare/field.ts';
 import type { MessageId } from '../ids.ts';
 import { timeOfLine } from '../state/change-lines.ts';
@@ -69,7 +69,7 @@ function deleteAsOperator(
   if (!isText(line.kind)) return null;
   if (isOperatorOf(room, line.sender) && room.owner !== by.index) return refuse('not-the-owner', room.name);
   const { sender, from } = line;
-  const wallTimeMs = timeOfLine(state, latestIn(state, room));
+  const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
   return done('deleted', { subject: `${id}`, id: state.nextMessage, wallTimeMs }, [
     { kind: 'rewrite', message: id, as: 'deleted', text: '' },
     { kind: 'say', room: room.index, line: { kind: 'deletion', sender, from, about: id, text: by.name } },

@@ -1,5 +1,5 @@
 import { changeNothing, command, done, refuse, type Decision } from '../decide/command.ts';
-import { latestIn, roomLine, roomToWriteIn } from '../decide/rooms.ts';
+import { latestLineMs, roomLine, roomToWriteIn } from '../decide/rooms.ts';
 import { enforceQuotas } from '../decide/limits.ts';
 import { message, name, textInPlace, type ValueOf } from '../declare/field.ts';
 import { fault, firstField, isFault, lineReader } from '../declare/line.ts';
@@ -84,7 +84,7 @@ export function sendTo(
   if (to.startsWith('#')) {
     const room = roomToWriteIn(state, by, to);
     if ('result' in room) return room;
-    const wallTimeMs = timeOfLine(state, latestIn(state, room));
+    const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
     // The reply text for this outcome is declared in `send`.
     return done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
       roomLine(room.index, by, 'text', text),

@@ -5,7 +5,7 @@
  */
 import { changeNothing, done, internalCommand, refuse, type Decision } from '../decide/command.ts';
 import { GROUPS_PER_ROOM, refuseIfNoSpaceForLine, withTrim } from '../decide/limits.ts';
-import { roomCalled, roomLine } from '../decide/rooms.ts';
+import { findRoom, roomLine } from '../decide/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
 import {
   account,
@@ -199,13 +199,13 @@ function createConversation(
   const { name, topic, aside } = beginning;
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', name, rooms);
-  const there = roomCalled(state, name);
-  const isFree = aside !== '' && roomCalled(state, aside) === null;
+  const there = findRoom(state, name);
+  const isFree = aside !== '' && findRoom(state, aside) === null;
   if (there !== null && !isFree) return refuse('room-taken', name);
   // The existing room can be renamed to free its name, but not to free its display name.
   if (there !== null && nameKey(`#${there.displayName}`) === nameKey(name)) return refuse('room-taken', name);
   const shown = `#${displayName}`;
-  const isShown = roomCalled(state, shown) === null && nameKey(shown) !== nameKey(aside);
+  const isShown = findRoom(state, shown) === null && nameKey(shown) !== nameKey(aside);
   const room = {
     name,
     displayName: isShown ? displayName : '',
@@ -246,7 +246,7 @@ function createGroup(
 
 /** Announces the new name in a room that was renamed to free its name for the import. */
 function announceRename(state: ChatState, beginning: Beginning): readonly Change[] {
-  const there = beginning.kind === 'room' ? roomCalled(state, beginning.name) : null;
+  const there = beginning.kind === 'room' ? findRoom(state, beginning.name) : null;
   if (there === null || beginning.kind !== 'room') return [];
   const words = roomEventText({ kind: 'renamed', from: there.name, to: beginning.aside });
   return [roomLine(there.index, { index: accountIndex(0), name: OPERATOR }, 'room', words)];

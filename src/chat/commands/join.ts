@@ -1,5 +1,5 @@
 import { command, refuse } from '../decide/command.ts';
-import { doneInRoom, latestIn, roomCalled, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
+import { doneInRoom, latestLineMs, findRoom, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 
@@ -11,7 +11,7 @@ export const join = command('join', {
   since: 2,
   needs: 'line',
   decide(state, by, { room: name }) {
-    const room = roomCalled(state, name);
+    const room = findRoom(state, name);
     if (room === null || isBeingImported(room)) return refuse('no-room', name);
     const place = room.places.get(by.index)?.kind ?? 'none';
     if (place === 'member') return doneInRoom(state, 0, 'joined', room.name, '', []);
@@ -23,7 +23,7 @@ export const join = command('join', {
     if (room.talk === null && room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
     const crowded = tooManyRooms(state, by, room.name, room.talk === null ? 'rooms' : 'talks');
     if (crowded !== null) return crowded;
-    return doneInRoom(state, latestIn(state, room), 'joined', room.name, '', [
+    return doneInRoom(state, latestLineMs(state, room), 'joined', room.name, '', [
       addMember(state, room.index, by.index),
       roomLine(room.index, by, 'joined', ''),
     ]);

@@ -1,5 +1,5 @@
 import { command, done, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestIn, leaving, roomCalled, roomOfMember } from '../decide/rooms.ts';
+import { doneInRoom, latestLineMs, leaveChanges, findRoom, roomOfMember } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
@@ -11,7 +11,7 @@ export const leave = command('leave', {
   by: 'account',
   since: 4,
   decide(state, by, body) {
-    const room = roomCalled(state, body.room);
+    const room = findRoom(state, body.room);
     return room?.places.get(by.index)?.kind === 'invited'
       ? done('declined', { subject: room.name }, [
           { kind: 'set-place', room: room.index, account: by.index, place: null },
@@ -35,10 +35,10 @@ function leaveRoom(
   if ('result' in room) return room;
   return doneInRoom(
     state,
-    latestIn(state, room),
+    latestLineMs(state, room),
     'left',
     room.name,
     '',
-    leaving(state, room, by, null, null),
+    leaveChanges(state, room, by, null, null),
   );
 }

@@ -1,5 +1,5 @@
 import { done, internalCommand, refuse, type Decision } from '../decide/command.ts';
-import { latestIn, roomLine } from '../decide/rooms.ts';
+import { latestLineMs, roomLine } from '../decide/rooms.ts';
 import { refuseIfNoSpaceForLine, withTrim } from '../decide/limits.ts';
 import { digest, textInPlace } from '../declare/field.ts';
 import { timeOfLine } from '../state/change-lines.ts';
@@ -25,7 +25,7 @@ export const post = internalCommand('post', {
     if (busyUntilMs === null) return refuse('hook-busy', '', MAX_BURST);
     const full = refuseIfNoSpaceForLine(state);
     if (full !== null) return full;
-    const wallTimeMs = timeOfLine(state, latestIn(state, room));
+    const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
     const posted = done('noticed', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
       { kind: 'set-hook', hook: { ...hook, usedMs: wallTimeNow(state), busyUntilMs } },
       roomLine(room.index, bot, 'notice', text),

@@ -3,7 +3,7 @@ import {
   doneInRoom,
   refuseUnprivileged,
   refuseRemoval,
-  latestIn,
+  latestLineMs,
   refuseHookBot,
   removeMember,
   roomLine,
@@ -162,7 +162,7 @@ function setRank(
           { kind: 'set-place', room: room.index, account: person.index, place: { ...place, rank, speaks } },
           roomLine(room.index, by, 'room', roomEventText({ kind, name })),
         ];
-  return doneInRoom(state, latestIn(state, room), `made-${wanted}`, room.name, name, changes);
+  return doneInRoom(state, latestLineMs(state, room), `made-${wanted}`, room.name, name, changes);
 }
 
 /** Bans a user from the room, even if they were never in it. */
@@ -178,7 +178,7 @@ function ban(state: ChatState, by: Person, room: Readonly<Room>, person: Person)
     place === 'member'
       ? removeMember(state, room, by, person, banned)
       : [{ kind: 'set-place', room: room.index, account: person.index, place: banned }];
-  return doneInRoom(state, latestIn(state, room), 'banned', room.name, person.name, changes);
+  return doneInRoom(state, latestLineMs(state, room), 'banned', room.name, person.name, changes);
 }
 
 /** Withdraws an invitation, which any member may do. Or lifts a ban or a removal, which only a room operator may do. */

@@ -1,5 +1,5 @@
 import { command, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestIn, memberForOwner, memberToRemove, removeMember } from '../decide/rooms.ts';
+import { doneInRoom, latestLineMs, memberForOwner, memberToRemove, removeMember } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
@@ -41,7 +41,7 @@ const removed = (
 ): Decision<'removed'> =>
   doneInRoom(
     state,
-    latestIn(state, room),
+    latestLineMs(state, room),
     'removed',
     room.name,
     person.name,

@@ -1,6 +1,6 @@
 import { changeNothing, command, done, type Decision } from '../decide/command.ts';
 import { enforceQuotas } from '../decide/limits.ts';
-import { silenced } from '../decide/rooms.ts';
+import { refusePosting } from '../decide/rooms.ts';
 import { message, textInPlace, type ValueOf } from '../declare/field.ts';
 import type { MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -68,7 +68,7 @@ export function replyTo(
     if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to: other.name });
     return enforceQuotas(state, by, sendDirect(state, by, recipient, about, text, offsetMs));
   }
-  const silence = silenced(conversation, by);
+  const silence = refusePosting(conversation, by);
   if (silence !== null) return silence;
   const { name, index } = conversation;
   const wallTimeMs = timeOfLine(state, lines.latestMs(index));

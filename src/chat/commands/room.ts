@@ -1,5 +1,5 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestIn, roomLine, roomOfOperator } from '../decide/rooms.ts';
+import { doneInRoom, latestLineMs, roomLine, roomOfOperator } from '../decide/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
 import { text, word } from '../declare/field.ts';
 import { fault, isFault, lineReader, type Fault } from '../declare/line.ts';
@@ -202,7 +202,7 @@ function applySetting(
     words === ''
       ? []
       : [...before, { kind: 'set-room', room: room.index, to }, roomLine(room.index, by, 'room', words)];
-  return doneInRoom(state, latestIn(state, room), deed, to.name ?? room.name, to.displayName ?? '', changes);
+  return doneInRoom(state, latestLineMs(state, room), deed, to.name ?? room.name, to.displayName ?? '', changes);
 }
 
 /** Renames a room. The previous name still resolves to it, so that messages in flight arrive. */

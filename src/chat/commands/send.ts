@@ -1,5 +1,5 @@
 import { changeNothing, command, done, refuse, type Decision, type Origin } from '../decide/command.ts';
-import { latestIn, refuseHookBot, roomLine, roomToWriteIn } from '../decide/rooms.ts';
+import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from '../decide/rooms.ts';
 import { refuseIfNoSpaceForLine, enforceQuotas } from '../decide/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import { name, textInPlace, whole } from '../declare/field.ts';
@@ -81,7 +81,7 @@ function sendToRoom(
 ): Decision<'said'> {
   const room = roomToWriteIn(state, sender, to);
   if ('result' in room) return room;
-  const wallTimeMs = timeOfLine(state, latestIn(state, room), offsetMs);
+  const wallTimeMs = timeOfLine(state, latestLineMs(state, room), offsetMs);
   return done('said', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
     roomLine(room.index, sender, 'text', text),
   ]);

@@ -1,5 +1,5 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestIn, refuseHookBot, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
+import { doneInRoom, latestLineMs, refuseHookBot, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
 import { checkGroupQuota } from '../decide/limits.ts';
 import { list, text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
@@ -51,7 +51,7 @@ export const talk = command('talk', {
     }
     return known === null
       ? createGroup(state, by, talkers, [...people.values()], missing)
-      : addMembers(state, known.index, known.name, latestIn(state, known), missing);
+      : addMembers(state, known.index, known.name, latestLineMs(state, known), missing);
   },
 
   line: 'talk|names',

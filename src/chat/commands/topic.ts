@@ -11,7 +11,7 @@
  * 7. At its release, add it to docs/protocol.md and its bytes to `test/chat/commands/released-bytes.test.ts`.
  */
 import { command, refuse } from '../decide/command.ts';
-import { doneInRoom, latestIn, roomLine, roomOfMember, silenced } from '../decide/rooms.ts';
+import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { fault, isFault, lineReader } from '../declare/line.ts';
 import { isOperatorOf } from '../state/conversation.ts';
@@ -33,11 +33,11 @@ export const topic = command('topic', {
     if (!isOperatorOf(room, by.index)) {
       if (room.topics === 'operators') return refuse('not-an-operator', room.name);
       // Every member sees a new topic like a message, so it needs the right to post.
-      const silence = silenced(room, by);
+      const silence = refusePosting(room, by);
       if (silence !== null) return silence;
     }
     const deed = words === '' ? 'topic-cleared' : 'topic-set';
-    return doneInRoom(state, latestIn(state, room), deed, room.name, '', [
+    return doneInRoom(state, latestLineMs(state, room), deed, room.name, '', [
       { kind: 'set-topic', room: room.index, topic: words },
       roomLine(room.index, by, 'topic', words),
     ]);

@@ -1,5 +1,5 @@
 import { command } from '../decide/command.ts';
-import { doneInRoom, latestIn, memberForOwner, roomLine } from '../decide/rooms.ts';
+import { doneInRoom, latestLineMs, memberForOwner, roomLine } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 
 /** Transfers a room from its owner to another member. */
@@ -12,7 +12,7 @@ export const transferOwnership = command('hand-on', {
     const found = memberForOwner(state, by, body);
     if ('result' in found) return found;
     const { room, person } = found;
-    return doneInRoom(state, latestIn(state, room), 'handed-on', room.name, person.name, [
+    return doneInRoom(state, latestLineMs(state, room), 'handed-on', room.name, person.name, [
       { kind: 'set-owner', room: room.index, owner: person.index },
       roomLine(room.index, by, 'owner', person.name),
     ]);

@@ -1,5 +1,5 @@
 import { command, done } from '../decide/command.ts';
-import { roomCalled, roomLine, addMember } from '../decide/rooms.ts';
+import { findRoom, roomLine, addMember } from '../decide/rooms.ts';
 import { checkRoomQuota } from '../decide/limits.ts';
 import { conversationIndex } from '../ids.ts';
 import type { Change } from '../state/change.ts';
@@ -31,7 +31,7 @@ export const welcome = command('welcome', {
         state.conversations.limits.roomsOfAccount
       )
         break;
-      const room = roomCalled(state, name);
+      const room = findRoom(state, name);
       const key = room?.index ?? nameKey(name);
       if (known.has(key)) continue;
       known.add(key);
@@ -76,7 +76,7 @@ function mayCreate(state: ChatState, by: By, name: string, others: number): bool
 function canJoin(
   { conversations }: ChatState,
   by: By,
-  { places, entry, members }: NonNullable<ReturnType<typeof roomCalled>>,
+  { places, entry, members }: NonNullable<ReturnType<typeof findRoom>>,
 ): boolean {
   const place = places.get(by.index)?.kind ?? 'none';
   const mayJoin = place === 'invited' || (place === 'none' && entry === 'open');

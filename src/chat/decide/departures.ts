@@ -5,7 +5,7 @@ import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { memberOf } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
-import { leaving } from './rooms.ts';
+import { leaveChanges } from './rooms.ts';
 
 type Leaver = Pick<Account, 'index' | 'name'>;
 
@@ -30,7 +30,7 @@ export function leaveSomeRooms(state: ChatState, who: Leaver): readonly Change[]
       return [...changes, { kind: 'begin-departure', account: who.index, name: who.name }];
     rooms += 1;
     places += room.places.size;
-    if (memberOf(room, who.index) !== null) changes.push(...leaving(state, room, who, null, null));
+    if (memberOf(room, who.index) !== null) changes.push(...leaveChanges(state, room, who, null, null));
     else changes.push({ kind: 'set-place', room: index, account: who.index, place: null });
   }
   if (state.people.departures.has(who.index)) changes.push({ kind: 'end-departure', account: who.index });

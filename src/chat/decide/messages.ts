@@ -6,7 +6,7 @@ import { accountCalled } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, refuse, type Decision } from './command.ts';
 import { refuseIfFull } from './limits.ts';
-import { latestIn, refuseHookBot, roomLine, roomToWriteIn, silenced } from './rooms.ts';
+import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn, refusePosting } from './rooms.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import type { Change } from '../state/change.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
@@ -27,7 +27,7 @@ export function addLineTo<const Action extends string>(
   if (to.startsWith('#')) {
     const room = roomToWriteIn(state, by, to);
     if ('result' in room) return room;
-    const wallTimeMs = timeOfLine(state, latestIn(state, room));
+    const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
     return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, by, kind, text)]);
   }
   const person = accountCalled(state, to);
@@ -86,7 +86,7 @@ export function rewrite<const Action extends string>(
     if (as === 'deleted') changes.push({ kind: 'take-back', from: other.account, message: id });
   } else {
     if (memberOf(conversation, by.index) === null) return refuse('not-a-member', conversation.name);
-    const refusal = as === 'edited' ? silenced(conversation, by) : null;
+    const refusal = as === 'edited' ? refusePosting(conversation, by) : null;
     if (refusal !== null) return refusal;
     changes.push({ kind: 'say', room: conversation.index, line });
   }

@@ -17,10 +17,10 @@ import { GROUPS_PER_ROOM, refuseIfFull } from './limits.ts';
  * or banned. A helper that returns a value or a `Decision` returns the latter as a refusal.
  */
 
-type Someone = Readonly<Account>;
+type ReadonlyAccount = Readonly<Account>;
 
 /** The time of the room's latest line. */
-export const latestIn = ({ conversations }: ChatState, { index }: Readonly<Room>): number =>
+export const latestLineMs = ({ conversations }: ChatState, { index }: Readonly<Room>): number =>
   conversations.lines.latestMs(index);
 
 type NewText = Extract<Change, { readonly kind: 'say' }>['line']['text'];
@@ -71,19 +71,19 @@ export const addMember = (
  * The changes for a member who leaves. That member also receives the line about it. If the owner leaves, the room passes to its longest-standing
  * operator, or else to its longest-standing member. If only webhook bots remain, they are deleted, and so is the room.
  */
-export function leaving(
+export function leaveChanges(
   state: ChatState,
   room: Readonly<Room>,
   who: Pick<Account, 'index' | 'name'>,
-  place: Extract<Change, { readonly kind: 'set-place' }>['place'],
+  membership: Extract<Change, { readonly kind: 'set-place' }>['place'],
   by: string | null,
 ): readonly Change[] {
   const changes: Change[] = [
     roomLine(room.index, who, 'left', by ?? ''),
-    { kind: 'set-place', room: room.index, account: who.index, place },
+    { kind: 'set-place', room: room.index, account: who.index, place: membership },
   ];
-  const heir = room.owner === who.index ? heirOf(state, room) : null;
-  if (heir !== null) changes.push({ kind: 'set-owner', room: room.index, owner: heir });
+  const nextOwner = room.owner === who.index ? nextOwnerOf(state, room) : null;
+  if (nextOwner !== null) changes.push({ kind: 'set-owner', room: room.index, owner: nextOwner });
   const bots = state.hooksIn.of(room.index).filter(({ account }) => account !== who.index);
   if (bots.length === room.members - 1)
     changes.push(...bots.map(({ account }) => ({ kind: 'end-hook' as const, bot: account })));
@@ -91,7 +91,7 @@ export function leaving(
 }
 
 /** The changes that delete a webhook. `by` is the name of whoever deleted it. */
-const endingHook = (
+const deleteHookChanges = (
   room: Readonly<Room>,
   bot: Pick<Account, 'index' | 'name'>,
   by: string,
@@ -101,14 +101,14 @@ const endingHook = (
 export const removeMember = (
   state: ChatState,
   room: Readonly<Room>,
-  by: Someone,
-  person: Someone,
-  place: { readonly kind: 'barred' | 'banned' },
+  by: ReadonlyAccount,
+  person: ReadonlyAccount,
+  membership: { readonly kind: 'barred' | 'banned' },
 ): readonly Change[] =>
   state.hooks.has(person.index)
-    ? endingHook(room, person, by.name)
+    ? deleteHookChanges(room, person, by.name)
     : [
-        ...leaving(state, room, person, place, by.name),
+        ...leaveChanges(state, room, person, membership, by.name),
         // The user no longer receives the room's lines, so their devices are notified directly.
         {
           kind: 'tell-devices',
@@ -118,14 +118,14 @@ export const removeMember = (
       ];
 
 /** Returns a refusal for a webhook's bot, which cannot receive messages, invitations or ownership. Returns null for all other accounts. */
-export const refuseHookBot = (state: ChatState, { index, name }: Someone): Decision<never> | null =>
+export const refuseHookBot = (state: ChatState, { index, name }: ReadonlyAccount): Decision<never> | null =>
   state.hooks.has(index) ? refuse('only-posts', name) : null;
 
 /**
  * Chooses the next owner of the room. A deleted account that has not left yet is the last resort. It can then pass the room on to a user who joins
  * meanwhile.
  */
-function heirOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
+function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
   const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
   return (
     longestMember(state, room, (account, rank) => rank === 'operator' && !isDeleted(account)) ??
@@ -141,35 +141,35 @@ function longestMember(
   qualifies: (account: AccountIndex, rank: Rank) => boolean,
 ): AccountIndex | null {
   let found: { readonly account: AccountIndex; readonly since: MessageId } | null = null;
-  for (const [account, place] of room.places) {
-    if (place.kind !== 'member' || account === room.owner || state.hooks.has(account)) continue;
-    if (!qualifies(account, place.rank)) continue;
-    if (found === null || place.since < found.since) found = { account, since: place.since };
+  for (const [account, membership] of room.places) {
+    if (membership.kind !== 'member' || account === room.owner || state.hooks.has(account)) continue;
+    if (!qualifies(account, membership.rank)) continue;
+    if (found === null || membership.since < found.since) found = { account, since: membership.since };
   }
   return found?.account ?? null;
 }
 
-export function roomCalled(state: ChatState, name: string): Readonly<Room> | null {
+export function findRoom(state: ChatState, name: string): Readonly<Room> | null {
   const index = state.conversations.roomCalled(name);
   const room = index === undefined ? undefined : state.conversations.table.get(index);
   return room?.kind === 'room' ? room : null;
 }
 
 /** Returns the room if the account is a member, and otherwise a refusal. */
-export function roomOfMember(state: ChatState, by: Someone, name: string): Readonly<Room> | Decision<never> {
-  const room = roomCalled(state, name);
+export function roomOfMember(state: ChatState, by: ReadonlyAccount, name: string): Readonly<Room> | Decision<never> {
+  const room = findRoom(state, name);
   if (room === null) return refuse('no-room', name);
   return memberOf(room, by.index) === null ? refuse('not-a-member', room.name) : room;
 }
 
 /** Returns the room if the account may post in it, and otherwise a refusal. */
-export function roomToWriteIn(state: ChatState, by: Someone, name: string): Readonly<Room> | Decision<never> {
+export function roomToWriteIn(state: ChatState, by: ReadonlyAccount, name: string): Readonly<Room> | Decision<never> {
   const room = roomOfMember(state, by, name);
-  return 'result' in room ? room : (silenced(room, by) ?? room);
+  return 'result' in room ? room : (refusePosting(room, by) ?? room);
 }
 
 /** The refusal if a member may not write in the room; null if they may. */
-export function silenced(room: Readonly<Room>, { index }: Pick<Account, 'index'>): Decision<never> | null {
+export function refusePosting(room: Readonly<Room>, { index }: Pick<Account, 'index'>): Decision<never> | null {
   if (room.writes === 'all') return null;
   if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
   return isOperatorOf(room, index) || memberOf(room, index)?.speaks === true
@@ -180,10 +180,10 @@ export function silenced(room: Readonly<Room>, { index }: Pick<Account, 'index'>
 /** Looks up a room that the caller owns, and one of its members. Returns a refusal if either lookup fails. */
 export function memberForOwner(
   state: ChatState,
-  by: Someone,
-  { room: called, name }: { readonly room: string; readonly name: string },
-): { readonly room: Readonly<Room>; readonly person: Someone } | Decision<never> {
-  const room = roomOfMember(state, by, called);
+  by: ReadonlyAccount,
+  { room: roomName, name }: { readonly room: string; readonly name: string },
+): { readonly room: Readonly<Room>; readonly person: ReadonlyAccount } | Decision<never> {
+  const room = roomOfMember(state, by, roomName);
   if ('result' in room) return room;
   if (room.owner !== by.index) return refuseUnprivileged(room, 'not-the-owner');
   const person = accountCalled(state, name);
@@ -195,7 +195,7 @@ export function memberForOwner(
 /** The refusal if the account cannot be in another room, or in another group conversation; null if it can. */
 export function tooManyRooms(
   state: ChatState,
-  by: Someone,
+  by: ReadonlyAccount,
   room: string,
   of: 'rooms' | 'talks' = 'rooms',
 ): Decision<never> | null {
@@ -211,14 +211,14 @@ export function tooManyRooms(
 export function doneInRoom<const Action extends string>(
   state: ChatState,
   latestMs: number,
-  deed: Action,
+  action: Action,
   subject: string,
   name: string,
   changes: readonly Change[],
 ): Decision<Action> {
-  const says = changes.some((it) => it.kind === 'say' || it.kind === 'tell-devices');
-  const [id, wallTimeMs] = says ? [state.nextMessage, timeOfLine(state, latestMs)] : [0 as const, 0];
-  return done(deed, { subject, name, id, wallTimeMs }, changes);
+  const addsLine = changes.some((it) => it.kind === 'say' || it.kind === 'tell-devices');
+  const [id, wallTimeMs] = addsLine ? [state.nextMessage, timeOfLine(state, latestMs)] : [0 as const, 0];
+  return done(action, { subject, name, id, wallTimeMs }, changes);
 }
 
 /*
@@ -228,7 +228,7 @@ export function doneInRoom<const Action extends string>(
 /** Returns the room if the account is one of its operators, and otherwise a refusal. */
 export function roomOfOperator(
   state: ChatState,
-  by: Someone,
+  by: ReadonlyAccount,
   name: string,
 ): Readonly<Room> | Decision<never> {
   const room = roomOfMember(state, by, name);
@@ -240,11 +240,11 @@ export function roomOfOperator(
 /** Refuses an action that needs a room operator or the owner. In a group conversation, nobody has these rights. */
 export const refuseUnprivileged = (
   { talk, name }: Readonly<Room>,
-  why: 'not-an-operator' | 'not-the-owner',
-): Decision<never> => refuse(talk === null ? why : 'talk-stays', name);
+  reason: 'not-an-operator' | 'not-the-owner',
+): Decision<never> => refuse(talk === null ? reason : 'talk-stays', name);
 
 /** The refusal if the account may not remove this person from the room; null if it may. */
-export function refuseRemoval(room: Readonly<Room>, by: Someone, person: Someone): Decision<never> | null {
+export function refuseRemoval(room: Readonly<Room>, by: ReadonlyAccount, person: ReadonlyAccount): Decision<never> | null {
   if (!isOperatorOf(room, by.index)) return refuseUnprivileged(room, 'not-an-operator');
   if (room.owner === person.index) return refuse('owns-the-room', person.name);
   return isOperatorOf(room, person.index) && room.owner !== by.index
@@ -255,17 +255,17 @@ export function refuseRemoval(room: Readonly<Room>, by: Someone, person: Someone
 /** Looks up a member whom the caller may remove from the room, or returns a refusal. */
 export function memberToRemove(
   state: ChatState,
-  by: Someone,
-  { room: called, name }: { readonly room: string; readonly name: string },
-): { readonly room: Readonly<Room>; readonly person: Someone; readonly place: Member } | Decision<never> {
-  const room = roomOfOperator(state, by, called);
+  by: ReadonlyAccount,
+  { room: roomName, name }: { readonly room: string; readonly name: string },
+): { readonly room: Readonly<Room>; readonly person: ReadonlyAccount; readonly place: Member } | Decision<never> {
+  const room = roomOfOperator(state, by, roomName);
   if ('result' in room) return room;
   const person = accountCalled(state, name);
   if (person === undefined) return refuse('no-person', name);
-  const place = memberOf(room, person.index);
-  return place === null
+  const membership = memberOf(room, person.index);
+  return membership === null
     ? refuse('no-member', person.name)
-    : (refuseRemoval(room, by, person) ?? { room, person, place });
+    : (refuseRemoval(room, by, person) ?? { room, person, place: membership });
 }
 
 /**
@@ -281,26 +281,26 @@ export function hidingRooms(
   const { result } = decision;
   if (login === null || result.kind !== 'refused') return decision;
   if (result.why !== 'not-a-member' && result.why !== 'not-invited') return decision;
-  const called = roomIn(body as Named);
-  return called === null || knowsRoom(state, login, called) ? decision : refuse('no-room', called);
+  const roomName = roomIn(body as RoomFields);
+  return roomName === null || knowsRoom(state, login, roomName) ? decision : refuse('no-room', roomName);
 }
 
 /** The fields in which commands name a room. */
-interface Named {
+interface RoomFields {
   readonly room?: string;
   readonly to?: string;
   readonly conversation?: string;
-  readonly target?: Named;
+  readonly target?: RoomFields;
 }
 
 /** The room's name as it was typed, because its stored spelling would reveal that it exists. */
-const roomIn = ({ room, to, conversation, target }: Named): string | null =>
+const roomIn = ({ room, to, conversation, target }: RoomFields): string | null =>
   room ?? to ?? conversation ?? target?.to ?? null;
 
 const MAX_HOOKS = 10;
 
 /** The account that creates or deletes a webhook. The index 0 stands for an operator of the cluster. */
-interface Maker {
+interface HookActor {
   readonly index: AccountIndex | 0;
   readonly name: string;
 }
@@ -309,12 +309,12 @@ interface Maker {
 export function makeHook(
   state: ChatState,
   room: Readonly<Room>,
-  by: Maker,
+  by: HookActor,
   { name, key }: { readonly name: string; readonly key: string },
 ): Decision<'hook-made' | 'hook-replaced'> {
   if (!isHookName(name)) return refuse('hook-name', name);
   if (room.talk !== null) return refuse('talk-stays', room.name);
-  const known = hookCalled(state, room, name);
+  const known = findHook(state, room, name);
   const [other] = state.hooksByKey.of(key);
   if (other !== undefined && other !== known?.hook) return refuse('code-taken', '');
   const made = { key, maker: by.index, by: by.name, createdMs: wallTimeNow(state) };
@@ -322,13 +322,13 @@ export function makeHook(
     // A command that is repeated changes nothing.
     const changes: readonly Change[] =
       known.hook.key === key ? [] : [{ kind: 'set-hook', hook: { ...known.hook, ...made } }];
-    const deed = changes.length === 0 ? 'hook-made' : 'hook-replaced';
-    return doneInRoom(state, 0, deed, room.name, known.bot.name, changes);
+    const action = changes.length === 0 ? 'hook-made' : 'hook-replaced';
+    return doneInRoom(state, 0, action, room.name, known.bot.name, changes);
   }
   const bot = { index: state.nextAccount, name: botOf(name) };
   return (
     refuseNewBot(state, room, bot.name) ??
-    doneInRoom(state, latestIn(state, room), 'hook-made', room.name, bot.name, [
+    doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
       { kind: 'create-account', name: bot.name, passwordHash: NO_PASSWORD },
       {
         kind: 'set-person',
@@ -356,23 +356,23 @@ function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Deci
 export function deleteHook(
   state: ChatState,
   room: Readonly<Room>,
-  by: Maker,
+  by: HookActor,
   name: string,
 ): Decision<'hook-ended'> {
-  const known = hookCalled(state, room, name);
+  const known = findHook(state, room, name);
   return known === null
     ? refuse('no-hook', name)
     : doneInRoom(
         state,
-        latestIn(state, room),
+        latestLineMs(state, room),
         'hook-ended',
         room.name,
         known.bot.name,
-        endingHook(room, known.bot, by.name),
+        deleteHookChanges(room, known.bot, by.name),
       );
 }
 
-function hookCalled(
+function findHook(
   state: ChatState,
   { index }: Readonly<Room>,
   name: string,

@@ -1,5 +1,5 @@
 import { refuse } from '../decide/command.ts';
-import { makeHook, roomCalled } from '../decide/rooms.ts';
+import { makeHook, findRoom } from '../decide/rooms.ts';
 import { digest, text } from '../declare/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
@@ -10,7 +10,7 @@ export const hook = order('hook', {
   since: 4,
   fields: { room: text, name: text, key: digest },
   decide(state, { room: called, name, key }, _from, by) {
-    const room = roomCalled(state, called);
+    const room = findRoom(state, called);
     return room === null || isBeingImported(room)
       ? refuse('no-room', called)
       : ofDecision(makeHook(state, room, { index: 0, name: by }, { name, key }), room.name, name);

@@ -1,5 +1,5 @@
 import { changeNothing, refuse } from '../decide/command.ts';
-import { roomCalled } from '../decide/rooms.ts';
+import { findRoom } from '../decide/rooms.ts';
 import { text, whole } from '../declare/field.ts';
 import { isoTime } from '../text/search-terms.ts';
 import { withHash } from './hook.ts';
@@ -13,7 +13,7 @@ export const purgeMessages = order('unsay', {
   since: 5,
   fields: { name: text, room: text, sinceMs: whole, found: whole },
   decide: aboutAccount((state, account, { room: called, sinceMs, found }) => {
-    const room = called === '' ? null : roomCalled(state, called);
+    const room = called === '' ? null : findRoom(state, called);
     if (called !== '' && room === null) return refuse('no-room', called);
     if (found === 0) return changeNothing({ kind: 'ordered', subject: account.name, count: 0 });
     const where = room === null ? '' : ` in ${room.name}`;

@@ -1,5 +1,5 @@
 import { refuse } from '../decide/command.ts';
-import { roomCalled, deleteHook } from '../decide/rooms.ts';
+import { findRoom, deleteHook } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { withHash } from './hook.ts';
@@ -10,7 +10,7 @@ export const unhook = order('unhook', {
   since: 4,
   fields: { room: text, name: text },
   decide(state, { room: called, name }, _from, by) {
-    const room = roomCalled(state, called);
+    const room = findRoom(state, called);
     return room === null
       ? refuse('no-room', called)
       : ofDecision(deleteHook(state, room, { index: 0, name: by }, name), room.name, name);
