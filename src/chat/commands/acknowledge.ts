@@ -12,7 +12,7 @@ export const acknowledge = command('acknowledge', {
   decide: (state, from, { message: id }) =>
     // Only devices have `receivedUpTo`.
     from.client === undefined || from.client.receivedUpTo === null
-      ? received(from, id)
+      ? receivedByClient(from, id)
       : receivedByDevice(state, from, from.client.key, id),
 
   line: '6|17',
@@ -28,7 +28,7 @@ export const acknowledge = command('acknowledge', {
  * If the account has logged in elsewhere, its messages have moved there too. The reply is then `not-logged-in`, because an `ok` would make this
  * client forget which messages it has shown.
  */
-function received(from: Origin, id: MessageId): Decision<never> {
+function receivedByClient(from: Origin, id: MessageId): Decision<never> {
   if (from.client === undefined || from.connection === undefined)
     return changeNothing({ kind: 'not-a-client' });
   if (from.login === null) return changeNothing({ kind: 'not-logged-in' });
