@@ -15,10 +15,10 @@ const ruleOfVersion =
 const rejectingNameAll =
   (rule: typeof decideOrder): typeof decideOrder =>
   (state, ref, body, from) => {
-    const { order: given } = body;
+    const { order: submitted } = body;
     const decision = rule(state, ref, body, from);
-    return given.kind === 'add' && isMentionAllName(given.name) && decision.result.kind === 'ordered'
-      ? changeNothing({ kind: 'name-taken', name: given.name })
+    return submitted.kind === 'add' && isMentionAllName(submitted.name) && decision.result.kind === 'ordered'
+      ? changeNothing({ kind: 'name-taken', name: submitted.name })
       : decision;
   };
 
@@ -36,7 +36,7 @@ export const admin = internalCommand('operate', {
   },
   newer: {
     since: 6,
-    isIn: ({ order: given }) => given.kind === 'invite' && given.inviter !== undefined,
+    isIn: ({ order: submitted }) => submitted.kind === 'invite' && submitted.inviter !== undefined,
     until: 'an invitation cannot name a user yet',
   },
 });
