@@ -11,8 +11,8 @@ export const create = command('create', {
   fields: { name: text, passwordHash: optional(text) },
   by: 'anyone',
   since: 4,
-  decide: (state, from, account) => refuseNameAll(createWhereOpen(state, from, account)),
-  earlier: { 1: createAccount, 3: createWhereOpen },
+  decide: (state, from, account) => refuseNameAll(createIfRegistrationOpen(state, from, account)),
+  earlier: { 1: createAccount, 3: createIfRegistrationOpen },
 
   line: '1|name|password',
   read(rest) {
@@ -34,7 +34,7 @@ export const create = command('create', {
 });
 
 /** Creates the account if registration is open to everybody. */
-function createWhereOpen(state: ChatState, from: Origin, account: NewAccount): Decision<never> {
+function createIfRegistrationOpen(state: ChatState, from: Origin, account: NewAccount): Decision<never> {
   const { registration } = state.people;
   if (registration === 'invited') return refuse('invitation-needed', '');
   if (registration === 'closed') return refuse('registration-closed', '');
