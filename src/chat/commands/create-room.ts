@@ -52,20 +52,20 @@ export const createRoom = command('found', {
     const room = readRoom(first);
     if (isFault(room)) return room;
     // A name with characters that room names do not allow becomes the display name, and the room name is derived from it.
-    const wrong = nameFault(first.slice(1), 'bad-room-name');
-    const displayName = wrong === null ? '' : normalText(first.slice(1));
+    const nameError = nameFault(first.slice(1), 'bad-room-name');
+    const displayName = nameError === null ? '' : normalText(first.slice(1));
     if (
-      wrong !== null &&
-      (displayName === '' || displayName.includes('~') || refusalIn(wrong)?.reason !== 'bad-room-name')
+      nameError !== null &&
+      (displayName === '' || displayName.includes('~') || refusalIn(nameError)?.reason !== 'bad-room-name')
     )
-      return fault(wrong);
-    const newer = wrong === null ? undefined : { since: VERSION_WITH_COMMENTS, until: wrong };
-    const unshowable = displayNameFault(displayName);
-    if (unshowable !== null) return fault(unshowable, newer);
+      return fault(nameError);
+    const newer = nameError === null ? undefined : { since: VERSION_WITH_COMMENTS, until: nameError };
+    const displayNameError = displayNameFault(displayName);
+    if (displayNameError !== null) return fault(displayNameError, newer);
     if (options.some((it) => !['', 'open', 'invited', 'all'].includes(it)))
       return fault('create takes a room, and invited and all if you like, as in create|#room|invited', newer);
     return {
-      ...(wrong === null ? { room: first } : { room: roomNameFor(displayName), displayName }),
+      ...(nameError === null ? { room: first } : { room: roomNameFor(displayName), displayName }),
       entry: options.includes('invited') ? 'invited' : 'open',
       shows: options.includes('all') ? 'all' : 'joining',
     };
@@ -95,8 +95,8 @@ function decideCreateRoom(
   if (conversations.roomCalled(room) !== undefined) return refuse('room-taken', room);
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', room, rooms);
-  const crowded = tooManyRooms(state, by, room);
-  if (crowded !== null) return crowded;
+  const refusal = tooManyRooms(state, by, room);
+  if (refusal !== null) return refusal;
   const index = conversations.next;
   return doneInRoom(state, 0, displayName === '' ? 'founded' : 'founded-as', room, displayName, [
     { kind: 'found-room', room: { name: room, entry, shows, owner: by.index, displayName } },
