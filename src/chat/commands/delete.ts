@@ -34,7 +34,7 @@ function deleteOwn(state: ChatState, from: Origin, { id }: { readonly id: string
   if (!mayUse(from, account)) return changeNothing({ kind: 'login-first' });
   const refusal = account.passwordHash === null ? null : refuseIfAppPassword(from);
   if (refusal !== null) return refusal;
-  if (account.mailbox.size > 0 || account.outstanding > countsAsRead(from, account))
+  if (account.mailbox.size > 0 || account.outstanding > countReadInFlight(from, account))
     return changeNothing({ kind: 'mailbox-not-empty' });
   return {
     result: { kind: 'deleted' },
@@ -46,7 +46,7 @@ function deleteOwn(state: ChatState, from: Origin, { id }: { readonly id: string
 }
 
 /** Counts the account's messages in flight to the requesting connection. Messages pushed to a client count only once it acknowledges them. */
-function countsAsRead(from: Origin, account: Readonly<Account>): number {
+function countReadInFlight(from: Origin, account: Readonly<Account>): number {
   if (from.connection === undefined || account.outstanding === 0) return 0;
   const isRead = (it: InFlightEntry) =>
     it.account === account.index && (it.by === 'collect' || from.client === undefined);
