@@ -20,7 +20,7 @@ export const edit = command('edit', {
   needs: 'line',
   decide(state, by, body) {
     const decision = rewriteText(state, by, body, seesMessage);
-    const [rewritten, ...told] = decision.changes;
+    const [rewritten, ...notifications] = decision.changes;
     if (rewritten === undefined) return decision;
     // `margins` holds the metadata of messages. The file stays attached only if the new text still links to it.
     const before = state.margins.get(body.message) ?? MessageMetadata.create({ message: body.message });
@@ -28,7 +28,7 @@ export const edit = command('edit', {
     const metadata = { ...before, edit: state.nextMessage, file: keepsFile ? before.file : null };
     return {
       result: decision.result,
-      changes: [rewritten, { kind: 'set-margin', margin: metadata }, ...told],
+      changes: [rewritten, { kind: 'set-margin', margin: metadata }, ...notifications],
     };
   },
   earlier: { 2: (state, by, body) => rewriteText(state, by, body) },
@@ -48,7 +48,7 @@ export const edit = command('edit', {
 const rewriteText = (
   state: ChatState,
   by: Readonly<Account>,
-  { message: id, text: words }: Edit,
+  { message: id, text: newText }: Edit,
   sees?: typeof seesMessage,
 ): Decision<'edited'> =>
-  rewrite(state, by, id, { deed: 'edited', as: 'edited', line: 'edit', text: words }, sees);
+  rewrite(state, by, id, { deed: 'edited', as: 'edited', line: 'edit', text: newText }, sees);
