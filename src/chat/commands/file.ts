@@ -28,14 +28,14 @@ export const file = command('file', {
   by: 'account',
   since: 4,
   needs: 'line',
-  decide: (state, by, { to, text, file: sent }) =>
-    withFile(state, by, sent, () => sendTo(state, by, to, text)),
+  decide: (state, by, { to, text, file: attachment }) =>
+    withFile(state, by, attachment, () => sendTo(state, by, to, text)),
 
   line: 'file|#lobby|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */
   read(rest) {
-    const [to, behind] = firstField(rest);
-    const [id, caption] = firstField(behind);
+    const [to, remainder] = firstField(rest);
+    const [id, caption] = firstField(remainder);
     if (to === '') return fault('who is to get the file is missing, as in file|#lobby|ID|caption');
     return FILE_ID.test(id)
       ? { to, id, caption: caption ?? '' }
@@ -51,12 +51,12 @@ export const file = command('file', {
 function withFile(
   state: ChatState,
   by: Readonly<Account>,
-  sent: StoredFile,
+  attachment: StoredFile,
   send: () => Decision<never>,
 ): Decision<never> {
-  const refusal = fileRefusal(state, sent);
+  const refusal = fileRefusal(state, attachment);
   if (refusal !== null) return refusal;
-  const metadata = { ...MessageMetadata.create({ message: state.nextMessage }), file: sent };
+  const metadata = { ...MessageMetadata.create({ message: state.nextMessage }), file: attachment };
   const { result, changes } = send();
   if (changes.length === 0) return changeNothing(result);
   return {
@@ -66,11 +66,11 @@ function withFile(
 }
 
 /** Returns the refusal for a file that cannot be sent, or null. */
-export function fileRefusal(state: ChatState, sent: StoredFile): Decision<never> | null {
+export function fileRefusal(state: ChatState, attachment: StoredFile): Decision<never> | null {
   const limits = fileLimits(state);
-  if (sent.bytes > limits.file) return refuse('file-too-large', sent.name, Math.ceil(limits.file / MEGABYTE));
-  if (fileWithId(state, sent.id) !== null) return refuse('file-sent', sent.name);
-  if (state.files.bytes > limits.inAll * (1 + OVERSHOOT)) return refuse('files-full', sent.name);
+  if (attachment.bytes > limits.file) return refuse('file-too-large', attachment.name, Math.ceil(limits.file / MEGABYTE));
+  if (fileWithId(state, attachment.id) !== null) return refuse('file-sent', attachment.name);
+  if (state.files.bytes > limits.inAll * (1 + OVERSHOOT)) return refuse('files-full', attachment.name);
   return null;
 }
 
@@ -96,7 +96,7 @@ export function sendTo(
     : enforceQuotas(state, by, sendDirect(state, by, recipient, 0, text, state.conversations.offsetMs));
 }
 
-const readAnswered = lineReader('answer|17');
+const readReplyTarget = lineReader('answer|17');
 
 /** Replies to a message with a file, as `reply` does with a text. */
 export const answer = command('answer', {
@@ -112,10 +112,10 @@ export const answer = command('answer', {
   line: 'answer|17|ID|caption',
   /** The node builds the text from these fields, and adds the upload's metadata. */
   read(rest) {
-    const found = readAnswered(rest);
+    const found = readReplyTarget(rest);
     if (isFault(found)) return found;
-    const [, behind] = firstField(rest);
-    const [id, caption] = firstField(behind);
+    const [, remainder] = firstField(rest);
+    const [id, caption] = firstField(remainder);
     return FILE_ID.test(id)
       ? { message: found['message'] as MessageId, id, caption: caption ?? '' }
       : fault(
