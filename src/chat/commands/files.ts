@@ -13,7 +13,7 @@ import { replyTo } from './reply.ts';
 
 const MAX_FILES = 10;
 /** Matches a target that names the message to reply to, such as `reply=17`. */
-const ANSWERED = /^(reply|comment)=([1-9][0-9]{0,14})$/;
+const REPLY_TARGET = /^(reply|comment)=([1-9][0-9]{0,14})$/;
 
 const target = oneOf('target', { conversation: { to: name }, reply: { message }, comment: { message } });
 type Target = ValueOf<typeof target>;
@@ -59,10 +59,10 @@ export const files = command('files', {
 
   line: 'files|#lobby|ID,ID|caption',
   read(rest) {
-    const [to, behind] = firstField(rest);
-    const [listed, caption] = firstField(behind);
+    const [to, remainder] = firstField(rest);
+    const [listed, caption] = firstField(remainder);
     const ids = listed.split(',').map((it) => it.trim());
-    const [, kind, about] = ANSWERED.exec(to) ?? [];
+    const [, kind, about] = REPLY_TARGET.exec(to) ?? [];
     if (to === '' || (kind === undefined && to.includes('=') && !to.startsWith('#')))
       return fault('files takes a conversation, reply=17 or comment=17, as in files|#lobby|ID,ID|caption');
     if (ids.length > MAX_FILES || !ids.every((id) => FILE_ID.test(id)))
