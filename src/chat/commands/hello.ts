@@ -64,9 +64,9 @@ export function helloAs(
     (known.receivedUpTo !== null) !== (kind === 'device')
   )
     return refuse('other-kind-of-client', '');
-  const standing = from.connection?.standing;
-  if (standing?.kind === 'replaced') return changeNothing({ kind: 'replaced' });
-  if (standing?.kind === 'current' && standing.client !== client) return changeNothing({ kind: 'conflict' });
+  const status = from.connection?.standing;
+  if (status?.kind === 'replaced') return changeNothing({ kind: 'replaced' });
+  if (status?.kind === 'current' && status.client !== client) return changeNothing({ kind: 'conflict' });
   const changes: Change[] = [];
   if (from.client === undefined && from.login !== null) {
     changes.push({ kind: 'end-session', account: from.login, because: null });
