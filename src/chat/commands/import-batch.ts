@@ -34,7 +34,7 @@ import { HISTORY_SHARE, IMPORT_SHARE } from '../state/retention.ts';
 import { groupName } from './talk.ts';
 
 /** The conversation to create if it does not exist yet. */
-const beginning = oneOf('beginning', {
+const conversationSpec = oneOf('beginning', {
   /** `aside` is the new name for an existing room that has `name`. It is empty if `name` is free. */
   room: { name: text, topic: text, aside: text },
   /** A direct conversation. */
@@ -64,7 +64,7 @@ const line = group('broughtLine', {
  * The members and settings that a room gets when its import is complete. The first member owns it. A room whose import was completed earlier only
  * gains the members who have no membership record there yet.
  */
-const opening = group('opening', {
+const roomSetup = group('opening', {
   members: list(group('opener', { account, rank: word('member', 'speaker', 'operator') })),
   entry: word('open', 'invited'),
   shows: word('joining', 'all'),
@@ -81,11 +81,11 @@ export const importBatch = internalCommand('bring', {
   fields: {
     /** The source chat, and the conversation's ID there. */
     origin: text,
-    beginning,
+    beginning: conversationSpec,
     after: whole,
     authors: list(author),
     lines: list(line),
-    opening: optional(opening),
+    opening: optional(roomSetup),
     /** Appends the lines after those that were written here. `after` and the result are then the original time of the last imported line. */
     isLate: added(flag),
     /** The display name for a new room. Ignored if another room has it. */
@@ -101,27 +101,27 @@ export const importBatch = internalCommand('bring', {
     until: 'this cluster does not support that part of an import yet',
   },
   decide(state, _node, batch) {
-    const { origin, beginning, after, lines, opening, isLate, displayName = '' } = batch;
+    const { origin, beginning: conversationSpec, after, lines, opening: roomSetup, isLate, displayName = '' } = batch;
     const { conversations } = state;
     if (isLate === true) return appendLate(state, origin, batch);
     const known = conversations.broughtFrom(origin);
-    const { broughtMs: importedMs, lastMs, news } = known === undefined ? NOTHING : importedEnd(state, known);
+    const { broughtMs: importedMs, lastMs, news: eventLines } = known === undefined ? NOT_IMPORTED : importedEnd(state, known);
     // Once users have written here, only members can be imported, because undoing an import removes everything before its last line.
     if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))
       return imported(state, origin, lastMs, []);
     const full = lines.length === 0 ? null : noSpaceToImport(state, lines.length);
     if (full !== null) return full;
-    const begun = known === undefined ? createConversation(state, origin, beginning, displayName) : [];
-    if ('result' in begun) return begun;
+    const creation = known === undefined ? createConversation(state, origin, conversationSpec, displayName) : [];
+    if ('result' in creation) return creation;
     const index = known ?? conversations.next;
-    const placed = storedLines(state, batch);
-    return imported(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
-      ...begun,
-      ...(placed.length > 0 && news.length > 0 ? [{ kind: 'drop-lines', messages: news } as const] : []),
-      { kind: 'bring-lines', conversation: index, lines: placed },
-      ...(opening === null ? [] : open(state, index, beginning, placed.length, opening)),
+    const stored = storedLines(state, batch);
+    return imported(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
+      ...creation,
+      ...(stored.length > 0 && eventLines.length > 0 ? [{ kind: 'drop-lines', messages: eventLines } as const] : []),
+      { kind: 'bring-lines', conversation: index, lines: stored },
+      ...(roomSetup === null ? [] : completeRoom(state, index, conversationSpec, stored.length, roomSetup)),
       // Must come last, because it adds a line.
-      ...(known === undefined ? announceRename(state, beginning) : []),
+      ...(known === undefined ? announceRename(state, conversationSpec) : []),
     ]);
   },
 });
@@ -147,16 +147,16 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   // The imported lines would displace what users wrote here.
   if (conversations.lines.size(it.index) + lines.length > historyLines)
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
-  const placed = storedLines(state, batch);
+  const stored = storedLines(state, batch);
   return (
     noSpaceToImport(state, lines.length) ??
-    imported(state, origin, placed.at(-1)?.wallTimeMs ?? after, [
-      { kind: 'append-late-lines', conversation: it.index, lines: placed },
+    imported(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
+      { kind: 'append-late-lines', conversation: it.index, lines: stored },
     ])
   );
 }
 
-const NOTHING: ImportedEnd = { broughtMs: 0, lastMs: 0, news: [] };
+const NOT_IMPORTED: ImportedEnd = { broughtMs: 0, lastMs: 0, news: [] };
 
 const imported = (
   state: ChatState,
@@ -178,32 +178,32 @@ function noSpaceToImport(state: ChatState, count: number): Decision<never> | nul
   return refuseIfNoSpaceForLine(state);
 }
 
-type Beginning = ValueOf<typeof beginning>;
+type ConversationSpec = ValueOf<typeof conversationSpec>;
 
 /** Creates the conversation with the next index. A room has no members and is hidden until its import is complete. */
 function createConversation(
   state: ChatState,
   origin: string,
-  beginning: Beginning,
+  conversationSpec: ConversationSpec,
   displayName: string,
 ): readonly Change[] | Decision<never> {
   const { conversations, accounts } = state;
-  if (beginning.kind === 'pair') {
-    const { one, other } = beginning;
+  if (conversationSpec.kind === 'pair') {
+    const { one, other } = conversationSpec;
     if (accounts.get(one) === undefined || accounts.get(other) === undefined) return refuse('no-person', '');
     return conversations.pairOf(one, other) === undefined
       ? [{ kind: 'found-pair', one, other, origin }]
       : refuse('room-taken', '');
   }
-  if (beginning.kind === 'talk') return createGroup(state, origin, beginning);
-  const { name, topic, aside } = beginning;
+  if (conversationSpec.kind === 'talk') return createGroup(state, origin, conversationSpec);
+  const { name, topic, aside } = conversationSpec;
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', name, rooms);
-  const there = findRoom(state, name);
+  const existing = findRoom(state, name);
   const isFree = aside !== '' && findRoom(state, aside) === null;
-  if (there !== null && !isFree) return refuse('room-taken', name);
+  if (existing !== null && !isFree) return refuse('room-taken', name);
   // The existing room can be renamed to free its name, but not to free its display name.
-  if (there !== null && nameKey(`#${there.displayName}`) === nameKey(name)) return refuse('room-taken', name);
+  if (existing !== null && nameKey(`#${existing.displayName}`) === nameKey(name)) return refuse('room-taken', name);
   const shown = `#${displayName}`;
   const isShown = findRoom(state, shown) === null && nameKey(shown) !== nameKey(aside);
   const room = {
@@ -217,9 +217,9 @@ function createConversation(
     owner: accountIndex(0),
   } as const;
   return [
-    ...(there === null
+    ...(existing === null
       ? []
-      : [{ kind: 'set-room', room: there.index, to: { name: aside, formerName: '' } } as const]),
+      : [{ kind: 'set-room', room: existing.index, to: { name: aside, formerName: '' } } as const]),
     { kind: 'found-room', room },
   ];
 }
@@ -227,7 +227,7 @@ function createConversation(
 function createGroup(
   { conversations, accounts }: ChatState,
   origin: string,
-  { people, names, topic }: Extract<Beginning, { readonly kind: 'talk' }>,
+  { people, names, topic }: Extract<ConversationSpec, { readonly kind: 'talk' }>,
 ): readonly Change[] | Decision<never> {
   const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
   if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
@@ -245,11 +245,11 @@ function createGroup(
 }
 
 /** Announces the new name in a room that was renamed to free its name for the import. */
-function announceRename(state: ChatState, beginning: Beginning): readonly Change[] {
-  const there = beginning.kind === 'room' ? findRoom(state, beginning.name) : null;
-  if (there === null || beginning.kind !== 'room') return [];
-  const words = roomEventText({ kind: 'renamed', from: there.name, to: beginning.aside });
-  return [roomLine(there.index, { index: accountIndex(0), name: OPERATOR }, 'room', words)];
+function announceRename(state: ChatState, conversationSpec: ConversationSpec): readonly Change[] {
+  const existing = conversationSpec.kind === 'room' ? findRoom(state, conversationSpec.name) : null;
+  if (existing === null || conversationSpec.kind !== 'room') return [];
+  const words = roomEventText({ kind: 'renamed', from: existing.name, to: conversationSpec.aside });
+  return [roomLine(existing.index, { index: accountIndex(0), name: OPERATOR }, 'room', words)];
 }
 
 const OPERATOR = 'an operator';
@@ -260,7 +260,7 @@ function storedLines(
   { after, authors, lines, comments }: BatchLines,
 ): readonly ImportedLine[] {
   const inThread = new Set(comments);
-  const placed: ImportedLine[] = [];
+  const stored: ImportedLine[] = [];
   const files = new Set<string>();
   let spaceForFiles = fileLimits(state).inAll - state.files.bytes;
   let wallTimeMs = after;
@@ -268,54 +268,54 @@ function storedLines(
     wallTimeMs += Math.max(1, laterMs);
     if (wallTimeMs > wallTimeNow(state)) break;
     const { account: sender = 0, name = '' } = authors[by] ?? {};
-    const written = state.accounts.get(accountIndex(sender));
+    const senderAccount = state.accounts.get(accountIndex(sender));
     // A file belongs to one message, and is deleted with it.
     const isNew = file !== null && !files.has(file.id) && fileWithId(state, file.id) === null;
-    const comes = isNew && file.bytes <= spaceForFiles;
-    if (comes) {
+    const isKept = isNew && file.bytes <= spaceForFiles;
+    if (isKept) {
       files.add(file.id);
       spaceForFiles -= file.bytes;
     }
-    placed.push({
+    stored.push({
       ...it,
-      file: comes ? file : null,
-      isComment: inThread.has(placed.length),
-      sender: written?.index ?? accountIndex(0),
-      from: written?.name ?? name,
+      file: isKept ? file : null,
+      isComment: inThread.has(stored.length),
+      sender: senderAccount?.index ?? accountIndex(0),
+      from: senderAccount?.name ?? name,
       wallTimeMs,
       answersMs: answersBeforeMs === 0 ? 0 : wallTimeMs - answersBeforeMs,
     });
   }
-  return placed;
+  return stored;
 }
 
 /**
  * Completes a room's import by adding its members, with everything marked as read, and its settings. If it was completed before, only new members are
  * added.
  */
-function open(
+function completeRoom(
   state: ChatState,
   index: ConversationIndex,
-  beginning: Beginning,
+  conversationSpec: ConversationSpec,
   lines: number,
-  { members, ...settings }: ValueOf<typeof opening>,
+  { members, ...settings }: ValueOf<typeof roomSetup>,
 ): readonly Change[] {
   const it = state.conversations.table.get(index);
-  if ((it?.kind ?? beginning.kind) === 'pair') return [];
+  if ((it?.kind ?? conversationSpec.kind) === 'pair') return [];
   const room = it?.kind === 'room' ? it : undefined;
-  const isTalk = room === undefined ? beginning.kind === 'talk' : room.talk !== null;
+  const isGroup = room === undefined ? conversationSpec.kind === 'talk' : room.talk !== null;
   const isOpen = room !== undefined && !isBeingImported(room);
-  if (isOpen && isTalk) return [];
+  if (isOpen && isGroup) return [];
   const { roomMembers } = state.conversations.limits;
   const ranks = new Map(members.map((it) => [it.account, it.rank]));
-  const coming = [...ranks].filter(
+  const newMembers = [...ranks].filter(
     ([account]) => state.accounts.get(account) !== undefined && room?.places.has(account) !== true,
   );
-  const [[owner] = []] = coming;
+  const [[owner] = []] = newMembers;
   if (owner === undefined) return [];
   const last = messageId(Math.max(1, state.nextMessage + lines - 1));
   return [
-    ...coming.slice(0, Math.max(0, roomMembers - (room?.members ?? 0))).map(([account, rank]): Change => ({
+    ...newMembers.slice(0, Math.max(0, roomMembers - (room?.members ?? 0))).map(([account, rank]): Change => ({
       kind: 'set-place',
       room: index,
       account,
@@ -330,7 +330,7 @@ function open(
         unreadFrom: 0,
       },
     })),
-    ...(isOpen || isTalk ? [] : [{ kind: 'set-owner', room: index, owner } as const]),
+    ...(isOpen || isGroup ? [] : [{ kind: 'set-owner', room: index, owner } as const]),
     ...(isOpen ? [] : [{ kind: 'set-room', room: index, to: settings } as const]),
   ];
 }

@@ -86,8 +86,8 @@ export const orderBugs: readonly Mutant[] = [
     breaks:
       'Where an import brings more files than there is space for, those go that people sent here before.',
     file: 'src/chat/commands/import-batch.ts',
-    find: 'const comes = isNew && file.bytes <= spaceForFiles;',
-    replace: 'const comes = isNew;',
+    find: "const isKept = isNew && file.bytes <= spaceForFiles;",
+    replace: "const isKept = isNew;",
     heldBy: BESIDE,
   },
   {
