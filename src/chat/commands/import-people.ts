@@ -26,51 +26,51 @@ const importedUser = group('newcomer', {
  * Imports users from another chat. Skips users who were imported before, and users whose name has been taken meanwhile. Writes one audit entry for
  * the batch. The result counts the imported users.
  */
-export const bringPeople = internalCommand('bring-people', {
+export const importPeople = internalCommand('bring-people', {
   code: 82,
   fields: { by: text, from: text, people: list(importedUser) },
   by: 'node',
   since: 5,
-  decide(state, _node, { by, from, people: coming }) {
+  decide(state, _node, { by, from, people: users }) {
     const { accounts, people, limits } = state;
     const known = new Set(Array.from(people.persons.values(), ({ origin }) => origin));
     const names = new Set<string>();
     const changes: Change[] = [];
     let count = 0;
-    let made = 0;
-    for (const { origin, account, name, displayName, mail, passwordHash, forMs } of coming) {
+    let created = 0;
+    for (const { origin, account, name, displayName, mail, passwordHash, forMs } of users) {
       if (known.has(origin)) continue;
       known.add(origin);
-      const given = mail === '' ? {} : { mail, isMailGiven: true };
-      const there = accounts.get(accountIndex(account));
-      if (there !== undefined) {
-        const person = people.personOf(there.index);
-        const kept = person.mail === '' ? given : {};
+      const mailFields = mail === '' ? {} : { mail, isMailGiven: true };
+      const existing = accounts.get(accountIndex(account));
+      if (existing !== undefined) {
+        const person = people.personOf(existing.index);
+        const kept = person.mail === '' ? mailFields : {};
         changes.push({ kind: 'set-person', person: { ...person, ...kept, origin } });
         count += 1;
         continue;
       }
       // Names and IDs share one namespace.
-      const own = [nameKey(name), nameKey(idOfName(name))];
-      const isFree = account === 0 && !isTaken(state, name) && !own.some((it) => names.has(it));
-      if (!isFree || accounts.size + made >= limits.accounts) continue;
-      for (const it of own) names.add(it);
-      const index = accountIndex(state.nextAccount + made);
+      const nameKeys = [nameKey(name), nameKey(idOfName(name))];
+      const isFree = account === 0 && !isTaken(state, name) && !nameKeys.some((it) => names.has(it));
+      if (!isFree || accounts.size + created >= limits.accounts) continue;
+      for (const it of nameKeys) names.add(it);
+      const index = accountIndex(state.nextAccount + created);
       const person = {
         ...Person.create({ account: index }),
-        ...given,
+        ...mailFields,
         createdMs: wallTimeNow(state),
         chooseUntilMs: Math.min(state.atMs + forMs, LAST_MS),
         displayName: displayNameFor(state, displayName),
         origin,
       };
       changes.push({ kind: 'create-account', name, passwordHash }, { kind: 'set-person', person });
-      made += 1;
+      created += 1;
       count += 1;
     }
     const subject = `${count} ${count === 1 ? 'person' : 'people'}`;
     const number = people.deedsEver + 1;
-    const deed = {
+    const auditEntry = {
       number,
       atMs: wallTimeNow(state),
       by,
@@ -80,7 +80,7 @@ export const bringPeople = internalCommand('bring-people', {
     } as const;
     return {
       result: { kind: 'ordered', subject, count },
-      changes: count === 0 ? [] : [...changes, { kind: 'note-deed', deed }],
+      changes: count === 0 ? [] : [...changes, { kind: 'note-deed', deed: auditEntry }],
     };
   },
 });

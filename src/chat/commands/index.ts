@@ -9,7 +9,7 @@ import { answer, file } from './file.ts';
 import { attach } from './attach.ts';
 import { block } from './block.ts';
 import { blocked } from './blocked.ts';
-import { bringPeople } from './import-people.ts';
+import { importPeople } from './import-people.ts';
 import { importBatch } from './import-batch.ts';
 import { changePassword } from './change-password.ts';
 import { chats } from './chats.ts';
@@ -200,7 +200,7 @@ const INTERNAL = [
   signPush,
   signUploads,
   importBatch,
-  bringPeople,
+  importPeople,
   undoImport,
   revokeImported,
 ] as const;
