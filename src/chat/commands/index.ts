@@ -87,7 +87,7 @@ import { welcome } from './welcome.ts';
 import { who } from './who.ts';
 
 /** Everything that users and clients can send, in the order of `help`. Commands go through the log, and questions only read the state. */
-export const SPOKEN = [
+export const PROTOCOL_REQUESTS = [
   create,
   login,
   list,
@@ -163,17 +163,17 @@ export const SPOKEN = [
   acknowledge,
 ] as const;
 
-type Spoken = (typeof SPOKEN)[number];
+type ProtocolRequest = (typeof PROTOCOL_REQUESTS)[number];
 
-type Logged = Extract<Spoken, { readonly codec: unknown }>;
+type Logged = Extract<ProtocolRequest, { readonly codec: unknown }>;
 
-const isLogged = (it: Spoken): it is Logged => 'codec' in it;
-const isQuestion = (it: Spoken): it is Exclude<Spoken, Logged> => !isLogged(it);
+const isLogged = (it: ProtocolRequest): it is Logged => 'codec' in it;
+const isQuestion = (it: ProtocolRequest): it is Exclude<ProtocolRequest, Logged> => !isLogged(it);
 
 /** The requests that go into the log. */
-export const COMMANDS = SPOKEN.filter((it) => isLogged(it));
+export const COMMANDS = PROTOCOL_REQUESTS.filter((it) => isLogged(it));
 /** The requests that a node answers from its own copy of the state. */
-export const QUESTIONS = SPOKEN.filter((it) => isQuestion(it));
+export const QUESTIONS = PROTOCOL_REQUESTS.filter((it) => isQuestion(it));
 
 /** Commands that only nodes submit, or that a node derives from the protocol line of another command. */
 const INTERNAL = [
@@ -223,8 +223,8 @@ export type TypedCommand = (typeof COMMANDS)[number] extends infer It
   : never;
 
 export type TypedQuestion = (typeof QUESTIONS)[number] extends infer It
-  ? It extends Question<infer Asked>
-    ? Asked
+  ? It extends Question<infer Query>
+    ? Query
     : never
   : never;
 

@@ -1,4 +1,4 @@
-import { COMMANDS, QUESTIONS, SPOKEN, type TypedCommand, type TypedQuestion } from '../commands/index.ts';
+import { COMMANDS, QUESTIONS, PROTOCOL_REQUESTS, type TypedCommand, type TypedQuestion } from '../commands/index.ts';
 import { send } from '../commands/send.ts';
 import { isFault, wordOf, type Fault, type LineReader } from '../declare/line.ts';
 import { refusalText } from '../text/refusals.ts';
@@ -201,7 +201,7 @@ export function helpFor(version: number): Reply {
 
 function writeHelp(version: number): Reply {
   // One row per command of this version, and one per later addition to a command that this version includes.
-  const rows = SPOKEN.flatMap(({ since, spoken: { line, help }, ...it }) => [
+  const rows = PROTOCOL_REQUESTS.flatMap(({ since, spoken: { line, help }, ...it }) => [
     ...(since <= version && typeof help === 'string' ? [{ line, help }] : []),
     ...('newer' in it ? it.newer.flatMap((newer) => (newer.since <= version ? (newer.row ?? []) : [])) : []),
   ]);

@@ -1,4 +1,4 @@
-import { COMMANDS, SPOKEN } from '../../chat/commands/index.ts';
+import { COMMANDS, PROTOCOL_REQUESTS } from '../../chat/commands/index.ts';
 import {
   HELP_PAGES,
   formsOf,
@@ -49,7 +49,7 @@ export interface KnownForm extends TerminalForm<TerminalAction | OwnAction> {
 
 /** All slash commands, in declaration order. Most are declared with the protocol command that they send, in its `terminal` field. */
 const FORMS: readonly KnownForm[] = [
-  ...SPOKEN.flatMap(({ since, spoken }) => formsOf(spoken.terminal).map((it) => ({ since, ...it }))),
+  ...PROTOCOL_REQUESTS.flatMap(({ since, spoken }) => formsOf(spoken.terminal).map((it) => ({ since, ...it }))),
   ...OWN.map((it) => ({ ...it, since: 1 })),
 ].filter(({ since }) => since <= NEWEST);
 
@@ -66,7 +66,7 @@ export function formOf(verb: string, rest: string): KnownForm | undefined {
 }
 
 const OF_CONVERSATIONS: ReadonlySet<string> = new Set(
-  SPOKEN.filter(({ since, spoken }) => since > 1 && spoken.about === 'conversations').map(({ spoken }) =>
+  PROTOCOL_REQUESTS.filter(({ since, spoken }) => since > 1 && spoken.about === 'conversations').map(({ spoken }) =>
     wordOf(spoken.line),
   ),
 );

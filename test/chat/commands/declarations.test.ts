@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { COMMANDS, LOGGED, SPOKEN } from '../../../src/chat/commands/index.ts';
+import { COMMANDS, LOGGED, PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { formsOf } from '../../../src/chat/decide/command.ts';
 import { wordOf } from '../../../src/chat/declare/line.ts';
 import { NEWEST } from '../../../src/chat/newest-rules.ts';
@@ -37,7 +37,7 @@ describe('what a command declares', () => {
     expect(new Set(codes).size).toBe(codes.length);
   });
 
-  it.each(SPOKEN.filter(({ since }) => since <= NEWEST))('$kind is on the protocol page', ({ spoken }) => {
+  it.each(PROTOCOL_REQUESTS.filter(({ since }) => since <= NEWEST))('$kind is on the protocol page', ({ spoken }) => {
     const named = new RegExp(`\`${wordOf(spoken.line)}(?:\\||\`)`);
     // The page itself would bury the message.
     expect(
@@ -46,10 +46,10 @@ describe('what a command declares', () => {
     ).toBe(true);
   });
 
-  it.each(SPOKEN)('$kind is explained by help, or named where another command is', ({ spoken }) => {
+  it.each(PROTOCOL_REQUESTS)('$kind is explained by help, or named where another command is', ({ spoken }) => {
     const { help, line } = spoken;
     if (help === null || typeof help === 'string') return;
-    const other = SPOKEN.find((it) => it.spoken.line === help.besides);
+    const other = PROTOCOL_REQUESTS.find((it) => it.spoken.line === help.besides);
     expect(other?.spoken.help, `the help of ${help.besides}`).toMatch(
       new RegExp(`\\b${wordOf(line)}(?:\\||\\b)`),
     );
@@ -64,13 +64,13 @@ describe('what a command declares', () => {
     },
   );
 
-  it.each(SPOKEN)('$kind is read by its word', ({ spoken }) => {
+  it.each(PROTOCOL_REQUESTS)('$kind is read by its word', ({ spoken }) => {
     const { request } = parseLine(spoken.line, { maxPatternLength: 100 });
     if (request.kind === 'invalid') expect(request.why).not.toContain('is no command');
   });
 
   it.each(
-    SPOKEN.flatMap(({ kind, since, spoken }) =>
+    PROTOCOL_REQUESTS.flatMap(({ kind, since, spoken }) =>
       formsOf(spoken.terminal).map((form) => ({ kind, since, ...form })),
     ).filter(({ since }) => since <= NEWEST),
   )('$typed can be typed in the terminal, is completed there, and explained', ({ typed, page, kind }) => {

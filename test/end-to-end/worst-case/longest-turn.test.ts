@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { PauseNotes } from '../../../bench/pauses/pause-notes.ts';
-import { SPOKEN } from '../../../src/chat/commands/index.ts';
+import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { NEWEST } from '../../../src/chat/newest-rules.ts';
 import { askHttp } from '../../../src/cli/ask-node.ts';
 import { formatAddress } from '../../../src/config/address.ts';
@@ -29,7 +29,7 @@ const APP_PASSWORD = 'an-app-password-for-irc';
 describe('the walk has a step for', () => {
   it('each command and question', () => {
     expect(Object.keys({ ...PIPE_STEPS, ...VERSION_6_STEPS, ...DELETION_STEPS })).toEqual(
-      expect.arrayContaining(SPOKEN.flatMap(({ kind, since }) => (since <= NEWEST ? kind : []))),
+      expect.arrayContaining(PROTOCOL_REQUESTS.flatMap(({ kind, since }) => (since <= NEWEST ? kind : []))),
     );
   });
 

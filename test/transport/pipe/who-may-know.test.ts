@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { StrangersSchema } from '../../../src/config/limits-schema.ts';
-import { SPOKEN } from '../../../src/chat/commands/index.ts';
+import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import type { Order } from '../../../src/chat/orders/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
@@ -130,7 +130,7 @@ describe('a private room', () => {
     byUser.forEach(say);
     ann.says(byOwner, 'room|#den|name|#layoffs');
     // Every command and question, about the room by its old name and about the user's old message.
-    const lines = SPOKEN.map(({ spoken }) => spoken.line)
+    const lines = PROTOCOL_REQUESTS.map(({ spoken }) => spoken.line)
       .filter((line) => !/^(?:[015]|hello|register|password)\b/.test(line))
       .flatMap((line) => [line.replace(/#room|\b(?:with|to)\b/, '#den'), line.replace('|name', '|#den')])
       .map((line) => line.replace('17', id).replace('#room', '#den'));
