@@ -11,7 +11,7 @@ import { invitationsPerUser } from '../state/settings-and-hooks.ts';
 const CODE = /^[A-Za-z0-9]{16,128}$/;
 const VALID_MS = 7 * DAY_MS;
 /** Users may create only half of all invitations. The other half is reserved for operators. */
-const MAX_OF_USERS = MAX_INVITATIONS / 2;
+const MAX_USER_INVITATIONS = MAX_INVITATIONS / 2;
 
 /**
  * Lets a user create an invitation for one new account. Operators enable this with `invitationsPerUser`. It writes no audit entry, because users
@@ -29,13 +29,13 @@ export const invitation = command('invitation', {
     if (state.people.registration === 'closed') return refuse('registration-closed', '');
     const limit = invitationsPerUser(state);
     if (limit === 0) return refuse('invitations-by-operators', '');
-    const ofUsers = [...state.people.invitations.values()].filter(
+    const userInvitations = [...state.people.invitations.values()].filter(
       (it) => it.inviter !== 0 && it.uses > 0 && it.untilMs >= state.atMs,
     );
-    const own = ofUsers.filter((it) => it.inviter === inviter);
+    const own = userInvitations.filter((it) => it.inviter === inviter);
     if (own.some((it) => it.key === key)) return done('invitation-made', { subject: name }, []);
     if (own.length >= limit) return refuse('too-many-invitations-of-yours', '', limit);
-    if (ofUsers.length >= MAX_OF_USERS) return refuse('too-many-invitations', '', MAX_OF_USERS);
+    if (userInvitations.length >= MAX_USER_INVITATIONS) return refuse('too-many-invitations', '', MAX_USER_INVITATIONS);
     const created = createInvitation(state, { key, uses: 1, forMs: VALID_MS, note: `from ${name}`, inviter });
     return 'result' in created ? created : done('invitation-made', { subject: name }, created.changes);
   },
