@@ -13,23 +13,23 @@ export const invite = command('invite', {
   by: 'account',
   since: 2,
   needs: 'line',
-  decide(state, by, { room: called, name }) {
-    const room = roomOfMember(state, by, called);
+  decide(state, by, { room: roomName, name }) {
+    const room = roomOfMember(state, by, roomName);
     if ('result' in room) return room;
     if (room.talk !== null) return refuse('talk-stays', room.name);
     const person = accountCalled(state, name);
     if (person === undefined) return refuse('no-person', name);
-    const place = room.places.get(person.index);
-    if (place?.kind === 'member') return refuse('member-already', person.name);
+    const membership = room.places.get(person.index);
+    if (membership?.kind === 'member') return refuse('member-already', person.name);
     const bot = refuseHookBot(state, person);
     if (bot !== null) return bot;
-    if (place?.kind === 'banned') return refuse('banned-there', person.name);
+    if (membership?.kind === 'banned') return refuse('banned-there', person.name);
     if (isBlocked(state, person.index, by.index)) return refuse('blocked-by', person.name);
     // Invited, removed and banned users together are limited to the same number as members.
-    const others = room.places.size - room.members;
+    const nonMembers = room.places.size - room.members;
     const { roomMembers } = state.conversations.limits;
-    if (place === undefined && others >= roomMembers) return refuse('room-full', room.name, roomMembers);
-    const told: Change = {
+    if (membership === undefined && nonMembers >= roomMembers) return refuse('room-full', room.name, roomMembers);
+    const notification: Change = {
       kind: 'tell-devices',
       to: person.index,
       line: { kind: 'invitation', sender: by.index, from: by.name, about: 0, text: room.name },
@@ -42,7 +42,7 @@ export const invite = command('invite', {
     const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);
     return doneInRoom(state, latestMs, 'invited', room.name, person.name, [
       { kind: 'set-place', room: room.index, account: person.index, place: invited },
-      ...(place?.kind === 'invited' ? [] : [told]),
+      ...(membership?.kind === 'invited' ? [] : [notification]),
     ]);
   },
 

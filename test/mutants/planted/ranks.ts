@@ -37,7 +37,7 @@ export const rankBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Any member lets somebody in whom the operators keep out.',
     file: 'src/chat/commands/invite.ts',
-    find: "    if (place?.kind === 'banned') return refuse('banned-there', person.name);\n",
+    find: "    if (membership?.kind === 'banned') return refuse('banned-there', person.name);\n",
     replace: '',
     heldBy: RANKS,
   },
