@@ -13,16 +13,16 @@ export const join = command('join', {
   decide(state, by, { room: name }) {
     const room = findRoom(state, name);
     if (room === null || isBeingImported(room)) return refuse('no-room', name);
-    const place = room.places.get(by.index)?.kind ?? 'none';
-    if (place === 'member') return doneInRoom(state, 0, 'joined', room.name, '', []);
-    if (place === 'banned') return refuse('banned-from', room.name);
+    const membership = room.places.get(by.index)?.kind ?? 'none';
+    if (membership === 'member') return doneInRoom(state, 0, 'joined', room.name, '', []);
+    if (membership === 'banned') return refuse('banned-from', room.name);
     // A user who has left a group conversation may rejoin it.
-    const isWelcome = room.entry === 'open' || room.talk?.includes(by.index) === true;
-    if (place === 'barred' || (place === 'none' && !isWelcome)) return refuse('not-invited', room.name);
+    const mayJoinUninvited = room.entry === 'open' || room.talk?.includes(by.index) === true;
+    if (membership === 'barred' || (membership === 'none' && !mayJoinUninvited)) return refuse('not-invited', room.name);
     const { roomMembers } = state.conversations.limits;
     if (room.talk === null && room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
-    const crowded = tooManyRooms(state, by, room.name, room.talk === null ? 'rooms' : 'talks');
-    if (crowded !== null) return crowded;
+    const refusal = tooManyRooms(state, by, room.name, room.talk === null ? 'rooms' : 'talks');
+    if (refusal !== null) return refusal;
     return doneInRoom(state, latestLineMs(state, room), 'joined', room.name, '', [
       addMember(state, room.index, by.index),
       roomLine(room.index, by, 'joined', ''),
