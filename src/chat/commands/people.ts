@@ -5,7 +5,7 @@ import { folded } from '../text/search-terms.ts';
 
 const WHOLE = /^[0-9]{1,15}$/;
 
-interface People {
+interface PeopleQuery {
   /** Normalized by `folded`. Matches any part of a user's names. Empty matches everyone. */
   readonly words: string;
   /** The paging cursor. Only accounts with a higher index are listed. */
@@ -13,7 +13,7 @@ interface People {
 }
 
 /** Finds people by a part of a name. */
-export const people = question<'people', People>('people', {
+export const people = question<'people', PeopleQuery>('people', {
   line: 'people|words',
   read(rest) {
     const [words = '', after = '', ...others] = rest?.split('|').map((it) => it.trim()) ?? [];
@@ -29,14 +29,14 @@ export const people = question<'people', People>('people', {
     help: 'find users by a part of their name',
     page: 'people',
   },
-  *answer({ views, account, reader }, asked) {
-    const { people, next } = yield* views.findPeople(asked);
+  *answer({ views, account, reader }, query) {
+    const { people, next } = yield* views.findPeople(query);
     const own = views.nameOf(account);
     const words = counted(people.length, 'person', 'people');
     return {
       lines: lazily(people, (it) => personLine(it, reader, it.name === own ? views.ownFacts(account) : null)),
       end: next === 0 ? 'end' : `more|${next}`,
-      words: next === 0 ? words : `${words}; more: people|${asked.words}|${next}`,
+      words: next === 0 ? words : `${words}; more: people|${query.words}|${next}`,
     };
   },
 });
