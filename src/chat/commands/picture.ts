@@ -28,8 +28,8 @@ export const picture = command('picture', {
     if (fileWithId(state, file.id) !== null) return refuse('file-sent', file.name);
     if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
     // Pictures are never deleted to free space, so each one is counted at the maximum size.
-    const most = Math.floor(fileLimits(state).inAll / MAX_BYTES);
-    if (before === undefined && state.pictures.size >= most) return refuse('too-many-pictures', '', most);
+    const maxPictures = Math.floor(fileLimits(state).inAll / MAX_BYTES);
+    if (before === undefined && state.pictures.size >= maxPictures) return refuse('too-many-pictures', '', maxPictures);
     return (
       refuseIfFull(state) ??
       done('picture-set', { subject }, [
