@@ -23,13 +23,13 @@ export const pin = command('pin', {
     if (conversation.kind === 'room' && !mayPin(conversation, by.index))
       return refuse('not-an-operator', conversation.name);
     const pinned = pinsOf(state, conversation.index);
-    const said = { subject: `${id}`, id };
-    if (pinned.includes(id)) return done('pinned', said, []);
+    const replyFields = { subject: `${id}`, id };
+    if (pinned.includes(id)) return done('pinned', replyFields, []);
     if (pinned.length >= MAX_PINS) return refuse('too-many-pins', '', MAX_PINS);
     const messages = [...pinned, id];
     return (
       refuseIfFull(state) ??
-      done('pinned', said, [{ kind: 'set-pins', conversation: conversation.index, messages }])
+      done('pinned', replyFields, [{ kind: 'set-pins', conversation: conversation.index, messages }])
     );
   },
 
