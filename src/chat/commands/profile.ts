@@ -10,7 +10,7 @@ import { normalText, profileFault } from '../text/visible-text.ts';
 const PARTS = ['name', 'status', 'away', 'bot', 'quiet', 'until', 'hours'] as const;
 
 /** When notification pauses were added, and the error that older versions return for them. */
-const NEWER = {
+const PAUSE_EXTENSION = {
   since: 5,
   until: 'profile takes name, status, away or bot, as in profile|name|Anna Müller; profile|name| clears it',
 };
@@ -18,10 +18,10 @@ const NEWER = {
 const USAGE =
   'profile takes name, status, away, bot or quiet, as in profile|name|Anna Müller; profile|name| clears it';
 /** When status expiry and quiet hours were added, and the error that older versions return for them. */
-const SCHEDULES = { since: VERSION_WITH_COMMENTS, until: USAGE };
+const SCHEDULE_EXTENSION = { since: VERSION_WITH_COMMENTS, until: USAGE };
 
 /** Parses the time that the node put into the command. Returns 0 if there is none. */
-const timeIn = (words: string): number =>
+const parseTime = (words: string): number =>
   /^[0-9]{1,16}$/.test(words) ? Math.min(Number(words), LAST_MS) : 0;
 
 /** Sets one part of the profile: the display name, the status or its expiry, the away message, the bot flag, a notification pause, or quiet hours. */
@@ -31,9 +31,9 @@ export const profile = command('profile', {
   by: 'account',
   since: 4,
   decide(state, by, { part, words }) {
-    const deed = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
+    const action = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
     const changed = (to: Profile, subject = words) =>
-      done(deed, { subject: subject === '' ? by.name : subject }, [
+      done(action, { subject: subject === '' ? by.name : subject }, [
         { kind: 'set-profile', account: by.index, to },
       ]);
     switch (part) {
@@ -49,12 +49,12 @@ export const profile = command('profile', {
           ...(state.people.personOf(by.index).statusUntilMs !== 0 && { statusUntilMs: 0 }),
         });
       case 'until': {
-        const statusUntilMs = timeIn(words);
+        const statusUntilMs = parseTime(words);
         return changed({ statusUntilMs }, statusUntilMs === 0 ? by.name : isoTime(statusUntilMs));
       }
       case 'hours':
         // Quiet hours are private, so they are not stored with `set-profile`.
-        return done(deed, { subject: words }, [
+        return done(action, { subject: words }, [
           { kind: 'set-person', person: { ...state.people.personOf(by.index), quietHours: words } },
         ]);
       case 'away':
@@ -62,10 +62,10 @@ export const profile = command('profile', {
       case 'bot':
         return changed({ isBot: words !== '' }, by.name);
       case 'quiet': {
-        const quietUntilMs = timeIn(words);
+        const quietUntilMs = parseTime(words);
         const subject = quietUntilMs === 0 ? by.name : isoTime(quietUntilMs);
         // The pause is private, so it is not stored with `set-profile`.
-        return done(deed, { subject }, [
+        return done(action, { subject }, [
           { kind: 'set-person', person: { ...state.people.personOf(by.index), quietUntilMs } },
         ]);
       }
@@ -76,7 +76,7 @@ export const profile = command('profile', {
 
   newer: [
     {
-      ...NEWER,
+      ...PAUSE_EXTENSION,
       isIn: ({ part }) => part === 'quiet',
       row: {
         line: 'profile|quiet|2026-12-21',
@@ -84,12 +84,12 @@ export const profile = command('profile', {
       },
     },
     {
-      ...SCHEDULES,
+      ...SCHEDULE_EXTENSION,
       isIn: ({ part }) => part === 'until',
       row: { line: 'profile|until|2026-12-21', help: 'end your status then' },
     },
     {
-      ...SCHEDULES,
+      ...SCHEDULE_EXTENSION,
       isIn: ({ part }) => part === 'hours',
       row: {
         line: 'profile|hours|22:00-07:00 UTC',
@@ -102,7 +102,7 @@ export const profile = command('profile', {
   read(rest) {
     const [typed = '', ...others] = rest?.split('|') ?? [];
     const part = PARTS.find((it) => it === typed.trim().toLowerCase());
-    if (part === undefined || others.length === 0) return fault(USAGE, NEWER);
+    if (part === undefined || others.length === 0) return fault(USAGE, PAUSE_EXTENSION);
     const words = normalText(others.join('|'));
     if (part === 'bot') {
       const answer = words.toLowerCase();
@@ -115,7 +115,7 @@ export const profile = command('profile', {
         ? { part, words }
         : fault(
             'quiet hours are two different times and a time zone, as in profile|hours|22:00-07:00 Europe/Berlin',
-            SCHEDULES,
+            SCHEDULE_EXTENSION,
           );
     if (part === 'quiet' || part === 'until') {
       const untilMs = timeOf(words);
@@ -123,7 +123,7 @@ export const profile = command('profile', {
         ? { part, words: untilMs === null ? '' : `${Math.max(1, untilMs)}` }
         : fault(
             `say until when, as in profile|${part}|2026-12-21T18:00Z; profile|${part}| ends it`,
-            part === 'quiet' ? NEWER : SCHEDULES,
+            part === 'quiet' ? PAUSE_EXTENSION : SCHEDULE_EXTENSION,
           );
     }
     const wrong = profileFault(part, words);
@@ -154,7 +154,7 @@ export const profile = command('profile', {
       line: 'profile|quiet|WORDS',
       help: 'pause notifications: /quiet 2026-12-21; - resumes them',
       page: 'people',
-      since: NEWER.since,
+      since: PAUSE_EXTENSION.since,
     },
   ],
   says: {
