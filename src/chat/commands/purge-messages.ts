@@ -31,22 +31,22 @@ export const purgeMessages = internalCommand('unsay', {
   decide(state, _node, { account: index, messages, ended }) {
     const by = state.accounts.get(index);
     if (by === undefined) return changeNothing({ kind: 'ordered', subject: '', count: 0 });
-    const { unread, underway, received, count } = byDelivery(state, by, messages);
-    const seen = new Set([...underway, ...received].map((id) => state.messages.lineHead(id)?.conversation));
-    const told = ended.filter(
-      (it) => it.isSeen || seen.has(it.conversation) || isWatched(state, by, it.conversation),
+    const { unread, underway: inFlight, received, count } = byDelivery(state, by, messages);
+    const seen = new Set([...inFlight, ...received].map((id) => state.messages.lineHead(id)?.conversation));
+    const announced = ended.filter(
+      (it) => it.isSeen || seen.has(it.conversation) || isOtherSideOnline(state, by, it.conversation),
     );
     return {
       result: { kind: 'ordered', subject: by.name, count },
       changes: [
         // Add these lines first, because a conversation is deleted when its last line is removed.
-        ...told.map(({ conversation, first, last }) => ({
+        ...announced.map(({ conversation, first, last }) => ({
           kind: 'say-cleared' as const,
           conversation,
           text: clearingText(by.name, first, last),
         })),
         { kind: 'drop-mail', mail: unread },
-        ...underway.map((id) => ({
+        ...inFlight.map((id) => ({
           kind: 'rewrite' as const,
           message: id,
           as: 'deleted' as const,
@@ -72,7 +72,7 @@ interface ByDelivery {
 function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly MessageId[]): ByDelivery {
   const { messages, conversations, accounts } = state;
   const unread: KeptMail[] = [];
-  const underway: MessageId[] = [];
+  const inFlight: MessageId[] = [];
   const received: MessageId[] = [];
   let count = 0;
   for (const id of new Set(ids)) {
@@ -86,13 +86,13 @@ function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly Messa
     const pair = conversations.table.get(head.conversation);
     const to = pair?.kind === 'pair' ? otherSide(pair, by.index).account : by.index;
     if (accounts.get(to)?.mailbox.has(id) === true) unread.push({ account: to, message: id });
-    else if (isText(head.kind)) underway.push(id);
+    else if (isText(head.kind)) inFlight.push(id);
   }
-  return { unread, underway, received, count };
+  return { unread, underway: inFlight, received, count };
 }
 
 /** Whether the other user of a direct conversation is online. They may then have seen a message that their device has not acknowledged yet. */
-function isWatched(state: ChatState, by: Readonly<Account>, conversation: ConversationIndex): boolean {
+function isOtherSideOnline(state: ChatState, by: Readonly<Account>, conversation: ConversationIndex): boolean {
   const pair = state.conversations.table.get(conversation);
   if (pair?.kind !== 'pair' || sideOf(pair, by.index) === null) return false;
   return state.presence.online.has(otherSide(pair, by.index).account);
