@@ -19,10 +19,10 @@ import { accountCalled } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 
 const RANKS = ['operator', 'member', 'banned', 'none', 'speaker'] as const;
-type Wanted = (typeof RANKS)[number];
+type RequestedRank = (typeof RANKS)[number];
 
 /** When the rank `speaker` was added, and the error that older versions return for it. A speaker may post where only operators can. */
-const NEWER = {
+const SPEAKER_EXTENSION = {
   since: 5,
   until: 'a rank is operator, member, banned or none, as in rank|#room|name|operator',
 };
@@ -35,15 +35,15 @@ export const rank = command('rank', {
   fields: { room: text, name: text, rank: word(...RANKS) },
   by: 'account',
   since: 5,
-  decide: (state, by, body) => rankBy(state, by, body, rankRefusal),
+  decide: (state, by, body) => decideRank(state, by, body, rankRefusal),
   /** In version 4, only the owner changes the rank of members. */
   earlier: {
     4: (state, by, body) =>
-      rankBy(state, by, body, (room, account) =>
+      decideRank(state, by, body, (room, account) =>
         room.owner === account ? null : refuse('not-the-owner', room.name),
       ),
   },
-  newer: { ...NEWER, isIn: ({ rank: wanted }) => wanted === 'speaker' },
+  newer: { ...SPEAKER_EXTENSION, isIn: ({ rank: wanted }) => wanted === 'speaker' },
 
   line: 'rank|#room|name|rank',
   read(rest) {
@@ -52,8 +52,8 @@ export const rank = command('rank', {
     const wanted = rest?.split('|')[2]?.trim().toLowerCase();
     const known = RANKS.find((it) => it === wanted);
     return known === undefined
-      ? fault('a rank is operator, speaker, member, banned or none, as in rank|#room|name|operator', NEWER)
-      : { room: String(found['room']), name: String(found['name']), rank: known satisfies Wanted };
+      ? fault('a rank is operator, speaker, member, banned or none, as in rank|#room|name|operator', SPEAKER_EXTENSION)
+      : { room: String(found['room']), name: String(found['name']), rank: known satisfies RequestedRank };
   },
   help: { besides: 'room|#room|shows|all' },
   terminal: [
@@ -75,7 +75,7 @@ export const rank = command('rank', {
       line: 'rank|ROOM|NAME|speaker',
       help: 'let a member post where only operators can',
       page: 'rooms',
-      since: NEWER.since,
+      since: SPEAKER_EXTENSION.since,
     },
   ],
   says: {
@@ -89,36 +89,36 @@ export const rank = command('rank', {
 });
 
 type Person = Readonly<Account>;
-type Ranked = Extract<Wanted, 'operator' | 'speaker' | 'member'>;
+type MemberRank = Extract<RequestedRank, 'operator' | 'speaker' | 'member'>;
 
 /** Returns the refusal if the account may not give this rank in the room, or null. */
 type RankCheck = (
   room: Readonly<Room>,
   account: Person['index'],
-  place: Member | null,
-  wanted: Ranked,
+  membership: Member | null,
+  wanted: MemberRank,
 ) => Decision<never> | null;
 
 /** Room operators grant and revoke the speaker rank. Only the owner appoints and demotes operators. */
-const rankRefusal: RankCheck = (room, account, place, wanted) => {
+const rankRefusal: RankCheck = (room, account, membership, wanted) => {
   if (room.owner === account) return null;
-  if (wanted === 'operator' || place?.rank === 'operator') return refuseUnprivileged(room, 'not-the-owner');
+  if (wanted === 'operator' || membership?.rank === 'operator') return refuseUnprivileged(room, 'not-the-owner');
   return isOperatorOf(room, account) ? null : refuseUnprivileged(room, 'not-an-operator');
 };
 
-function rankBy(
+function decideRank(
   state: ChatState,
   by: Person,
   {
-    room: called,
+    room: roomName,
     name,
     rank: wanted,
-  }: { readonly room: string; readonly name: string; readonly rank: Wanted },
-  mayNot: RankCheck,
+  }: { readonly room: string; readonly name: string; readonly rank: RequestedRank },
+  checkRank: RankCheck,
 ): Decision<
   'made-operator' | 'made-speaker' | 'made-member' | 'banned' | 'unbanned' | 'invitation-withdrawn'
 > {
-  const room = roomOfMember(state, by, called);
+  const room = roomOfMember(state, by, roomName);
   if ('result' in room) return room;
   const person = accountCalled(state, name);
   if (person === undefined) return refuse('no-person', name);
@@ -126,13 +126,13 @@ function rankBy(
     case 'operator':
     case 'speaker':
     case 'member': {
-      const place = memberOf(room, person.index);
-      return mayNot(room, by.index, place, wanted) ?? setRank(state, by, room, person, place, wanted);
+      const membership = memberOf(room, person.index);
+      return checkRank(room, by.index, membership, wanted) ?? setRank(state, by, room, person, membership, wanted);
     }
     case 'banned':
       return ban(state, by, room, person);
     case 'none':
-      return clearPlace(by, room, person);
+      return clearMembership(by, room, person);
     default:
       return wanted satisfies never;
   }
@@ -143,23 +143,23 @@ function setRank(
   by: Person,
   room: Readonly<Room>,
   person: Person,
-  place: Member | null,
-  wanted: Ranked,
+  membership: Member | null,
+  wanted: MemberRank,
 ): Decision<'made-operator' | 'made-speaker' | 'made-member'> {
-  if (place === null) return refuse('no-member', person.name);
+  if (membership === null) return refuse('no-member', person.name);
   const bot = refuseHookBot(state, person);
   if (bot !== null) return bot;
   if (room.owner === person.index) return refuse('owns-the-room', person.name);
   const { name } = person;
   // An operator may write anyway.
-  const speaks = wanted === 'speaker' && place.rank !== 'operator';
-  const rank = wanted === 'speaker' ? place.rank : wanted;
-  const kind = rank !== place.rank ? (`made-${rank}` as const) : speaks ? 'voiced' : 'silenced';
+  const speaks = wanted === 'speaker' && membership.rank !== 'operator';
+  const rank = wanted === 'speaker' ? membership.rank : wanted;
+  const kind = rank !== membership.rank ? (`made-${rank}` as const) : speaks ? 'voiced' : 'silenced';
   const changes: readonly Change[] =
-    rank === place.rank && speaks === place.speaks
+    rank === membership.rank && speaks === membership.speaks
       ? []
       : [
-          { kind: 'set-place', room: room.index, account: person.index, place: { ...place, rank, speaks } },
+          { kind: 'set-place', room: room.index, account: person.index, place: { ...membership, rank, speaks } },
           roomLine(room.index, by, 'room', roomEventText({ kind, name })),
         ];
   return doneInRoom(state, latestLineMs(state, room), `made-${wanted}`, room.name, name, changes);
@@ -167,32 +167,32 @@ function setRank(
 
 /** Bans a user from the room, even if they were never in it. */
 function ban(state: ChatState, by: Person, room: Readonly<Room>, person: Person): Decision<'banned'> {
-  const kept = refuseRemoval(room, by, person);
-  if (kept !== null) return kept;
-  const place = room.places.get(person.index)?.kind ?? 'none';
+  const refusal = refuseRemoval(room, by, person);
+  if (refusal !== null) return refusal;
+  const membership = room.places.get(person.index)?.kind ?? 'none';
   const { roomMembers } = state.conversations.limits;
-  if (place === 'none' && room.places.size - room.members >= roomMembers)
+  if (membership === 'none' && room.places.size - room.members >= roomMembers)
     return refuse('room-full', room.name, roomMembers);
   const banned = { kind: 'banned' as const };
   const changes: readonly Change[] =
-    place === 'member'
+    membership === 'member'
       ? removeMember(state, room, by, person, banned)
       : [{ kind: 'set-place', room: room.index, account: person.index, place: banned }];
   return doneInRoom(state, latestLineMs(state, room), 'banned', room.name, person.name, changes);
 }
 
 /** Withdraws an invitation, which any member may do. Or lifts a ban or a removal, which only a room operator may do. */
-function clearPlace(
+function clearMembership(
   by: Person,
   room: Readonly<Room>,
   person: Person,
 ): Decision<'unbanned' | 'invitation-withdrawn'> {
-  const place = room.places.get(person.index);
-  if (place === undefined) return refuse('no-place', person.name);
-  if (place.kind === 'member') return refuse('member-already', person.name);
-  if (place.kind !== 'invited' && !isOperatorOf(room, by.index)) return refuse('not-an-operator', room.name);
+  const membership = room.places.get(person.index);
+  if (membership === undefined) return refuse('no-place', person.name);
+  if (membership.kind === 'member') return refuse('member-already', person.name);
+  if (membership.kind !== 'invited' && !isOperatorOf(room, by.index)) return refuse('not-an-operator', room.name);
   return done(
-    place.kind === 'invited' ? 'invitation-withdrawn' : 'unbanned',
+    membership.kind === 'invited' ? 'invitation-withdrawn' : 'unbanned',
     { subject: room.name, name: person.name },
     [{ kind: 'set-place', room: room.index, account: person.index, place: null }],
   );

@@ -22,8 +22,8 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Who was made an operator by mistake may go on speaking as a member.',
     file: 'src/chat/commands/rank.ts',
-    find: "  const speaks = wanted === 'speaker' && place.rank !== 'operator';",
-    replace: "  const speaks = place.speaks || (wanted === 'speaker' && place.rank !== 'operator');",
+    find: "  const speaks = wanted === 'speaker' && membership.rank !== 'operator';",
+    replace: "  const speaks = membership.speaks || (wanted === 'speaker' && membership.rank !== 'operator');",
     heldBy: WRITERS,
   },
   {
