@@ -21,8 +21,8 @@ export const react = command('react', {
     const metadata = state.margins.get(id) ?? MessageMetadata.create({ message: id });
     const { reactions } = metadata;
     const same = reactions.find((it) => it.emoji === emoji);
-    const said = { subject: `${id}`, id };
-    if (same?.by.includes(by.index) === true) return done('reacted', said, []);
+    const replyFields = { subject: `${id}`, id };
+    if (same?.by.includes(by.index) === true) return done('reacted', replyFields, []);
     if (same === undefined && reactions.length >= MAX_KINDS)
       return refuse('too-many-emoji', `${id}`, MAX_KINDS);
     if (reactions.reduce((sum, it) => sum + it.by.length, 0) >= MAX_REACTIONS)
@@ -33,7 +33,7 @@ export const react = command('react', {
       same === undefined
         ? [...reactions, { emoji, by: [by.index] }]
         : reactions.map((it) => (it === same ? { emoji, by: [...it.by, by.index] } : it));
-    return done('reacted', said, [{ kind: 'set-margin', margin: { ...metadata, reactions: after } }]);
+    return done('reacted', replyFields, [{ kind: 'set-margin', margin: { ...metadata, reactions: after } }]);
   },
 
   line: 'react|17|emoji',
