@@ -11,14 +11,14 @@ export const unreact = command('unreact', {
   decide(state, by, { message: id, emoji }) {
     const subject = subjectOf(state, by, id);
     if ('result' in subject) return subject;
-    const said = { subject: `${id}`, id };
+    const replyFields = { subject: `${id}`, id };
     const metadata = state.margins.get(id);
     const same = metadata?.reactions.find((it) => it.emoji === emoji && it.by.includes(by.index));
-    if (metadata === undefined || same === undefined) return done('unreacted', said, []);
+    if (metadata === undefined || same === undefined) return done('unreacted', replyFields, []);
     const reactions = metadata.reactions
       .map((it) => (it === same ? { emoji, by: it.by.filter((account) => account !== by.index) } : it))
       .filter((it) => it.by.length > 0);
-    return done('unreacted', said, [{ kind: 'set-margin', margin: { ...metadata, reactions } }]);
+    return done('unreacted', replyFields, [{ kind: 'set-margin', margin: { ...metadata, reactions } }]);
   },
 
   line: 'unreact|17|emoji',
