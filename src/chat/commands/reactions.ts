@@ -32,7 +32,7 @@ export const reactions = question('reactions', {
   *answer(asker, { conversation, between }) {
     const messages: MessageReactions[] = [];
     let next = 0;
-    for (let looks = 0; looks < MAX_SCANNED; looks += LINES_PER_TURN) {
+    for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
       const page = asker.views.reactions(asker.account, conversation, between, {
         from: next,
         looks: LINES_PER_TURN,
