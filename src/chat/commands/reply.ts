@@ -68,8 +68,8 @@ export function replyTo(
     if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to: other.name });
     return enforceQuotas(state, by, sendDirect(state, by, recipient, about, text, offsetMs));
   }
-  const silence = refusePosting(conversation, by);
-  if (silence !== null) return silence;
+  const refusal = refusePosting(conversation, by);
+  if (refusal !== null) return refusal;
   const { name, index } = conversation;
   const wallTimeMs = timeOfLine(state, lines.latestMs(index));
   return done('replied', { subject: name, id: state.nextMessage, wallTimeMs }, [

@@ -13,7 +13,7 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Where only operators write, everybody may answer them.',
     file: 'src/chat/commands/reply.ts',
-    find: "  const silence = refusePosting(conversation, by);\n  if (silence !== null) return silence;\n",
+    find: "  const refusal = refusePosting(conversation, by);\n  if (refusal !== null) return refusal;\n",
     replace: '',
     heldBy: WRITERS,
   },
