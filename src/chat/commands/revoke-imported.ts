@@ -34,25 +34,25 @@ export const revokeImported = internalCommand('revoke-imported', {
   decide(state, _node, { by, origin, members, closes, archives }) {
     const index = state.conversations.broughtFrom(origin);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
-    if (room?.kind !== 'room' || room.talk !== null || isBeingImported(room)) return NOTHING;
-    const wanted = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
+    if (room?.kind !== 'room' || room.talk !== null || isBeingImported(room)) return UNCHANGED;
+    const maxRanks = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
     // Skips webhook bots, and users who were invited here. Invitations to an open room do not count, because people without access can invite each
     // other.
-    for (const it of wanted.keys())
+    for (const it of maxRanks.keys())
       if (state.hooks.has(it) || (room.entry !== 'open' && inviterOf(room.places.get(it)) !== undefined))
-        wanted.delete(it);
-    const owner = ownerAfter(state, room, (it) => wanted.get(it) !== 'none');
+        maxRanks.delete(it);
+    const owner = ownerAfter(state, room, (it) => maxRanks.get(it) !== 'none');
     const names: string[] = [];
     const changes: Change[] = owner === room.owner ? [] : [{ kind: 'set-owner', room: room.index, owner }];
-    for (const [it, rank] of wanted) {
-      const [person, place] = [state.accounts.get(it), room.places.get(it)];
+    for (const [it, rank] of maxRanks) {
+      const [person, membership] = [state.accounts.get(it), room.places.get(it)];
       if (person === undefined || it === owner) continue;
-      const out = { kind: 'revoke-place', room: room.index, account: it } as const;
+      const removal = { kind: 'revoke-place', room: room.index, account: it } as const;
       const before = changes.length;
-      if (place?.kind === 'invited' && rank === 'none') changes.push(out);
-      else if (place?.kind === 'member' && rank === 'none')
-        changes.push(roomLine(room.index, person, 'left', OPERATOR.name), out);
-      else if (place?.kind === 'member') changes.push(...demotion(room, person, place, rank === 'speaker'));
+      if (membership?.kind === 'invited' && rank === 'none') changes.push(removal);
+      else if (membership?.kind === 'member' && rank === 'none')
+        changes.push(roomLine(room.index, person, 'left', OPERATOR.name), removal);
+      else if (membership?.kind === 'member') changes.push(...demotion(room, person, membership, rank === 'speaker'));
       if (changes.length > before) names.push(person.name);
     }
     if (closes && room.entry === 'open')
@@ -65,8 +65,8 @@ export const revokeImported = internalCommand('revoke-imported', {
         { kind: 'set-room', room: room.index, to: { writes: 'nobody' } },
         event(room, { kind: 'writes-nobody' }),
       );
-    if (changes.length === 0) return NOTHING;
-    const deed = {
+    if (changes.length === 0) return UNCHANGED;
+    const auditEntry = {
       number: state.people.deedsEver + 1,
       atMs: wallTimeNow(state),
       by,
@@ -76,12 +76,12 @@ export const revokeImported = internalCommand('revoke-imported', {
     } as const;
     return {
       result: { kind: 'ordered', subject: names.join(','), count: names.length },
-      changes: [...changes, { kind: 'note-deed', deed }],
+      changes: [...changes, { kind: 'note-deed', deed: auditEntry }],
     };
   },
 });
 
-const NOTHING = changeNothing({ kind: 'ordered', subject: '', count: 0 });
+const UNCHANGED = changeNothing({ kind: 'ordered', subject: '', count: 0 });
 
 const event = (room: Readonly<Room>, it: RoomEvent): Change =>
   roomLine(room.index, OPERATOR, 'room', roomEventText(it));
@@ -96,9 +96,9 @@ function ownerAfter(
   stays: (account: AccountIndex) => boolean,
 ): AccountIndex {
   if (stays(room.owner)) return room.owner;
-  const candidates = [...room.places].flatMap(([it, place]) =>
-    place.kind === 'member' && stays(it) && state.accounts.get(it) !== undefined && !state.hooks.has(it)
-      ? [{ it, order: place.rank === 'operator' ? 0 : 1, since: place.since }]
+  const candidates = [...room.places].flatMap(([it, membership]) =>
+    membership.kind === 'member' && stays(it) && state.accounts.get(it) !== undefined && !state.hooks.has(it)
+      ? [{ it, order: membership.rank === 'operator' ? 0 : 1, since: membership.since }]
       : [],
   );
   // The account index breaks ties, because imported members share `since`, and the order of `places` differs after a snapshot.
@@ -110,13 +110,13 @@ function ownerAfter(
 function demotion(
   room: Readonly<Room>,
   { index, name }: { readonly index: AccountIndex; readonly name: string },
-  place: Member,
+  membership: Member,
   maySpeak: boolean,
 ): readonly Change[] {
-  const speaks = maySpeak && (place.speaks || place.rank === 'operator');
-  if (place.rank === 'member' && speaks === place.speaks) return [];
+  const speaks = maySpeak && (membership.speaks || membership.rank === 'operator');
+  if (membership.rank === 'member' && speaks === membership.speaks) return [];
   return [
-    { kind: 'set-place', room: room.index, account: index, place: { ...place, rank: 'member', speaks } },
-    event(room, { kind: place.rank === 'operator' ? 'made-member' : 'silenced', name }),
+    { kind: 'set-place', room: room.index, account: index, place: { ...membership, rank: 'member', speaks } },
+    event(room, { kind: membership.rank === 'operator' ? 'made-member' : 'silenced', name }),
   ];
 }
