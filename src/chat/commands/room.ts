@@ -25,7 +25,7 @@ type RoomChange =
   | `topics-${(typeof TOPIC_SETTERS)[number]}`;
 
 /** When the settings `writes` and `topics` were added, and the error that older versions return for them. */
-const NEWER = {
+const POSTING_EXTENSION = {
   since: 5,
   until: 'room changes name, entry or shows, as in room|#room|name|#new, room|#room|entry|invited',
 };
@@ -33,7 +33,7 @@ const NEWER = {
 const USAGE =
   'room changes name, entry, shows, writes or topics, as in room|#room|name|#new, room|#room|writes|operators';
 /** When the setting `display` was added, and the error that older versions return for it. */
-const DISPLAY = { since: VERSION_WITH_COMMENTS, until: USAGE };
+const DISPLAY_EXTENSION = { since: VERSION_WITH_COMMENTS, until: USAGE };
 
 const readRoom = lineReader('room|#room');
 
@@ -44,8 +44,8 @@ export const room = command('room', {
   by: 'account',
   since: 4,
   needs: 'line',
-  decide(state, by, { room: called, setting, to }) {
-    const found = roomOfOperator(state, by, called);
+  decide(state, by, { room: roomName, setting, to }) {
+    const found = roomOfOperator(state, by, roomName);
     if ('result' in found) return found;
     switch (setting) {
       case 'name':
@@ -58,8 +58,8 @@ export const room = command('room', {
         return setShows(state, by, found, to === 'all' ? 'all' : 'joining');
       case 'writes': {
         const who = WRITERS.find((it) => it === to) ?? 'all';
-        const words = found.writes === who ? '' : roomEventText({ kind: `writes-${who}` });
-        return applySetting(state, by, found, `writes-${who}`, { writes: who }, words);
+        const eventText = found.writes === who ? '' : roomEventText({ kind: `writes-${who}` });
+        return applySetting(state, by, found, `writes-${who}`, { writes: who }, eventText);
       }
       case 'topics': {
         const who = TOPIC_SETTERS.find((it) => it === to) ?? 'all';
@@ -73,7 +73,7 @@ export const room = command('room', {
 
   newer: [
     {
-      ...NEWER,
+      ...POSTING_EXTENSION,
       isIn: ({ setting }) => setting === 'writes' || setting === 'topics',
       row: {
         line: 'room|#room|writes|nobody',
@@ -81,30 +81,30 @@ export const room = command('room', {
       },
     },
     {
-      ...DISPLAY,
+      ...DISPLAY_EXTENSION,
       isIn: ({ setting }) => setting === 'display',
       row: { line: 'room|#room|display|Büro', help: 'show a room by a name with any letters' },
     },
   ],
 
   line: 'room|#room|shows|all',
-  read(rest): Typed | Fault {
+  read(rest): ParsedRequest | Fault {
     const found = readRoom(rest);
     if (isFault(found)) return found;
     const [, typed = '', value = ''] = rest?.split('|').map((it) => it.trim()) ?? [];
     const setting = SETTINGS.find((it) => it === typed.toLowerCase());
-    if (setting === undefined) return fault(USAGE, NEWER);
+    if (setting === undefined) return fault(USAGE, POSTING_EXTENSION);
     if (setting === 'display') {
       const displayName = normalText(rest?.split('|').slice(2).join('|').trim().replace(/^#/, '') ?? '');
-      const unshowable = displayNameFault(displayName);
-      return unshowable === null
+      const displayNameError = displayNameFault(displayName);
+      return displayNameError === null
         ? { room: String(found['room']), setting, to: displayName }
-        : fault(unshowable, DISPLAY);
+        : fault(displayNameError, DISPLAY_EXTENSION);
     }
     const to = setting === 'name' ? (value.startsWith('#') ? value : `#${value}`) : value.toLowerCase();
     const wrong = valueError(setting, to);
     if (wrong === null) return { room: String(found['room']), setting, to };
-    return setting === 'writes' || setting === 'topics' ? fault(wrong, NEWER) : fault(wrong);
+    return setting === 'writes' || setting === 'topics' ? fault(wrong, POSTING_EXTENSION) : fault(wrong);
   },
   help: 'let newcomers read what is said from now on; room|#room|name|#new, rank|#room|name|operator',
   terminal: [
@@ -131,14 +131,14 @@ export const room = command('room', {
       line: 'room|ROOM|writes|WRITERS',
       help: 'set who can post: all, operators or nobody',
       page: 'rooms',
-      since: NEWER.since,
+      since: POSTING_EXTENSION.since,
     },
     {
       typed: '/topics SETTERS',
       line: 'room|ROOM|topics|SETTERS',
       help: 'set who can change the topic: all or operators',
       page: 'rooms',
-      since: NEWER.since,
+      since: POSTING_EXTENSION.since,
     },
   ],
   says: {
@@ -157,7 +157,7 @@ export const room = command('room', {
   },
 });
 
-interface Typed {
+interface ParsedRequest {
   readonly room: string;
   readonly setting: Setting;
   readonly to: string;
@@ -193,16 +193,16 @@ function applySetting(
   state: ChatState,
   by: By,
   room: Readonly<Room>,
-  deed: RoomChange,
+  action: RoomChange,
   to: RoomSettings,
-  words: string,
+  eventText: string,
   before: readonly Change[] = [],
 ): Decision<RoomChange> {
   const changes: readonly Change[] =
-    words === ''
+    eventText === ''
       ? []
-      : [...before, { kind: 'set-room', room: room.index, to }, roomLine(room.index, by, 'room', words)];
-  return doneInRoom(state, latestLineMs(state, room), deed, to.name ?? room.name, to.displayName ?? '', changes);
+      : [...before, { kind: 'set-room', room: room.index, to }, roomLine(room.index, by, 'room', eventText)];
+  return doneInRoom(state, latestLineMs(state, room), action, to.name ?? room.name, to.displayName ?? '', changes);
 }
 
 /** Renames a room. The previous name still resolves to it, so that messages in flight arrive. */
@@ -210,8 +210,8 @@ function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): D
   const other = state.conversations.roomCalled(name);
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
-  const words = name === room.name ? '' : roomEventText({ kind: 'renamed', from: room.name, to: name });
-  return applySetting(state, by, room, 'renamed', { name, formerName, displayName: '' }, words);
+  const eventText = name === room.name ? '' : roomEventText({ kind: 'renamed', from: room.name, to: name });
+  return applySetting(state, by, room, 'renamed', { name, formerName, displayName: '' }, eventText);
 }
 
 /** Sets a room's display name. It must be unique, because it also resolves to the room. */
@@ -223,12 +223,12 @@ function setDisplayName(
 ): Decision<RoomChange> {
   const other = displayName === '' ? undefined : state.conversations.roomCalled(`#${displayName}`);
   if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);
-  const words =
+  const eventText =
     displayName === ''
       ? 'removed the display name of the room'
       : `set the display name of the room to ${displayName}`;
-  const deed = displayName === '' ? 'display-cleared' : 'display-set';
-  return applySetting(state, by, room, deed, { displayName }, displayName === room.displayName ? '' : words);
+  const action = displayName === '' ? 'display-cleared' : 'display-set';
+  return applySetting(state, by, room, action, { displayName }, displayName === room.displayName ? '' : eventText);
 }
 
 /** Sets who may join. Messages from the time when the room needed an invitation stay hidden from new members. */
@@ -238,13 +238,13 @@ function setEntry(
   room: Readonly<Room>,
   entry: Room['entry'],
 ): Decision<RoomChange> {
-  const isSo = room.entry === entry;
+  const isUnchanged = room.entry === entry;
   if (entry === 'invited')
-    return applySetting(state, by, room, 'closed', { entry }, isSo ? '' : roomEventText({ kind: 'closed' }));
-  const words = isSo ? '' : roomEventText({ kind: 'opened' });
+    return applySetting(state, by, room, 'closed', { entry }, isUnchanged ? '' : roomEventText({ kind: 'closed' }));
+  const eventText = isUnchanged ? '' : roomEventText({ kind: 'opened' });
   return room.shows === 'joining'
-    ? applySetting(state, by, room, 'opened', { entry }, words)
-    : applySetting(state, by, room, 'opened', { entry, opensFrom: state.nextMessage }, words, [
+    ? applySetting(state, by, room, 'opened', { entry }, eventText)
+    : applySetting(state, by, room, 'opened', { entry, opensFrom: state.nextMessage }, eventText, [
         { kind: 'keep-reading', room: room.index },
       ]);
 }
@@ -256,7 +256,7 @@ function setShows(
   room: Readonly<Room>,
   shows: Room['shows'],
 ): Decision<RoomChange> {
-  const isSo = room.shows === shows;
+  const isUnchanged = room.shows === shows;
   if (shows === 'all')
     return applySetting(
       state,
@@ -264,7 +264,7 @@ function setShows(
       room,
       'history-opened',
       { shows, opensFrom: state.nextMessage },
-      isSo ? '' : 'lets newcomers read what is said from now on',
+      isUnchanged ? '' : 'lets newcomers read what is said from now on',
     );
   return applySetting(
     state,
@@ -272,7 +272,7 @@ function setShows(
     room,
     'history-closed',
     { shows, opensFrom: 0 },
-    isSo ? '' : 'lets newcomers read only what is said after they join',
+    isUnchanged ? '' : 'lets newcomers read only what is said after they join',
     [{ kind: 'keep-reading', room: room.index }],
   );
 }

@@ -18,9 +18,9 @@ export const rankBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Who joins a room that was opened reads what was said before.',
     file: 'src/chat/commands/room.ts',
-    find: "      { shows, opensFrom: state.nextMessage },\n      isSo ? '' : 'lets newcomers read what is said from now on',",
+    find: "      { shows, opensFrom: state.nextMessage },\n      isUnchanged ? '' : 'lets newcomers read what is said from now on',",
     replace:
-      "      { shows, opensFrom: 0 },\n      isSo ? '' : 'lets newcomers read what is said from now on',",
+      "      { shows, opensFrom: 0 },\n      isUnchanged ? '' : 'lets newcomers read what is said from now on',",
     heldBy: RANKS,
   },
   {
