@@ -19,8 +19,8 @@ export const search = question('search', {
       rest?.split('|').map((it) => it.trim()) ?? [];
     const terms = searchTerms(text);
     const { words, from, sinceMs, untilMs, hasFile } = terms;
-    const isOpen = sinceMs === 0 && untilMs === Infinity;
-    if (words.length === 0 && from.length === 0 && isOpen && !hasFile)
+    const hasNoTimeRange = sinceMs === 0 && untilMs === Infinity;
+    if (words.length === 0 && from.length === 0 && hasNoTimeRange && !hasFile)
       return fault('the words to look for are missing, as in search|tea or search|tea|#room');
     if (others.length > 0 || (below !== '' && !WHOLE.test(below)))
       return fault('search takes words, a conversation and a message, as in search|tea|#room|17');
@@ -45,9 +45,9 @@ export const search = question('search', {
     let next = below;
     let shortlist: Shortlist | undefined;
     for (
-      let looks = 0;
-      next !== 0 && found.length < MAX_FOUND && looks < MAX_SCANNED;
-      looks += LINES_PER_TURN
+      let scanned = 0;
+      next !== 0 && found.length < MAX_FOUND && scanned < MAX_SCANNED;
+      scanned += LINES_PER_TURN
     ) {
       // The shortlist holds the candidate lines for a range of message IDs. It is rebuilt when the search has passed that range.
       if (shortlist === undefined || next <= shortlist.downTo)
