@@ -36,22 +36,22 @@ export const ssoLogin = command('vouch', {
   fields: { company: digest, mail: text, name: text, displayName: text },
   by: 'anyone',
   since: 5,
-  decide(state, from, who) {
+  decide(state, from, identity) {
     if (providerOf(state) === null) return refuse('no-provider', '');
     const { people, accounts } = state;
-    const own = from.login === null ? undefined : accounts.get(from.login);
-    const [known] = people.byCompany.of(who.company);
+    const currentAccount = from.login === null ? undefined : accounts.get(from.login);
+    const [known] = people.byCompany.of(identity.company);
     // The caller is already logged in. Refuses if the account has another identity, or the identity belongs to another account.
-    if (own !== undefined) {
-      const person = people.personOf(own.index);
-      if (known === undefined ? person.company !== '' : known.account !== own.index)
-        return refuse('other-login', own.name);
+    if (currentAccount !== undefined) {
+      const person = people.personOf(currentAccount.index);
+      if (known === undefined ? person.company !== '' : known.account !== currentAccount.index)
+        return refuse('other-login', currentAccount.name);
       // A login by app password must not link an identity, which would outlive that password.
-      return (known === undefined ? refuseIfAppPassword(from) : null) ?? logInAs(state, from, own, who);
+      return (known === undefined ? refuseIfAppPassword(from) : null) ?? logInAs(state, from, currentAccount, identity);
     }
-    const owner = known ?? ownerOf(state, who.mail);
+    const owner = known ?? personByMail(state, identity.mail);
     const account = owner === undefined ? undefined : accounts.get(owner.account);
-    return account === undefined ? create(state, from, who) : logInAs(state, from, account, who);
+    return account === undefined ? create(state, from, identity) : logInAs(state, from, account, identity);
   },
 
   line: 'vouch|ticket|code',
@@ -69,7 +69,7 @@ export const ssoLogin = command('vouch', {
 });
 
 /** Finds the account to which an operator gave this address. It must be the only such account without a linked identity. */
-function ownerOf({ people }: ChatState, mail: string): Person | undefined {
+function personByMail({ people }: ChatState, mail: string): Person | undefined {
   const owners = mail === '' ? [] : people.byMail.of(mailKey(mail));
   const [only, ...others] = owners.filter(({ isMailGiven, company }) => isMailGiven && company === '');
   return others.length === 0 ? only : undefined;
@@ -85,13 +85,13 @@ function logInAs(
   if (state.hooks.has(index)) return refuse('only-posts', name);
   const person = state.people.personOf(index);
   if (person.ban !== null) return refuse('banned', person.ban);
-  const wasOpen = passwordHash === null;
+  const hadNoPassword = passwordHash === null;
   return {
     result: { kind: 'logged-in', name },
     changes: [
-      ...(wasOpen ? endLogins(account, 'password', from) : []),
+      ...(hadNoPassword ? endLogins(account, 'password', from) : []),
       // Disables password logins if the account had no password, or only a one-time password.
-      ...(wasOpen || person.chooseUntilMs !== null
+      ...(hadNoPassword || person.chooseUntilMs !== null
         ? [{ kind: 'set-password' as const, account: index, passwordHash: NO_PASSWORD }]
         : []),
       ...loginChanges(state, from, index),
@@ -120,11 +120,11 @@ function create(
 ): Decision<never> {
   const account = { name: freeName(state, name), passwordHash: NO_PASSWORD };
   const { result, changes } = createPerson(state, from, account);
-  const told = { company, companyMs: state.atMs, mail, displayName: displayNameFor(state, displayName) };
+  const identityFields = { company, companyMs: state.atMs, mail, displayName: displayNameFor(state, displayName) };
   return {
     result,
     changes: changes.map((it) =>
-      it.kind === 'set-person' ? { ...it, person: { ...it.person, ...told } } : it,
+      it.kind === 'set-person' ? { ...it, person: { ...it.person, ...identityFields } } : it,
     ),
   };
 }

@@ -86,7 +86,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Somebody gives an account to their company login, and everybody can still use it.',
     file: 'src/chat/commands/sso-login.ts',
-    find: '      ...(wasOpen || person.chooseUntilMs !== null\n',
+    find: "      ...(hadNoPassword || person.chooseUntilMs !== null\n",
     replace: '      ...(person.chooseUntilMs !== null\n',
     heldBy: COMPANY,
   },
