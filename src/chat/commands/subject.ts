@@ -22,12 +22,12 @@ export function subjectOf(
 ): Subject | Decision<never> {
   const head = state.messages.lineHead(message);
   const viewer = head === undefined ? null : viewerIn(state, null, by.index, head.conversation);
-  const isThere =
+  const isVisible =
     head !== undefined &&
     viewer !== null &&
     (isText(head.kind) || head.kind === 'deleted') &&
     sees(viewer, message, head);
-  if (!isThere) return refuse('no-message', `${message}`);
+  if (!isVisible) return refuse('no-message', `${message}`);
   const reads = seesText(viewer, message, head) ? 'text' : 'deleted';
   return { head, conversation: viewer.conversation, reads };
 }
@@ -36,7 +36,7 @@ export function subjectOf(
  * Looks up a message that the account may react to or pin. Unlike `subjectOf`, it refuses a deleted message, and a direct message if the other user
  * has blocked the account.
  */
-export function openSubject(
+export function reactableSubjectOf(
   state: ChatState,
   by: Readonly<Account>,
   message: MessageId,
