@@ -35,8 +35,8 @@ export const talk = command('talk', {
     if (people.size > MAX_PEOPLE) return refuse('talk-too-large', '', MAX_PEOPLE);
     const others = [...people.values()].filter((it) => it !== by);
     if (others.length < 2) return refuse('talk-of-two', others[0]?.name ?? '');
-    const talkers = [...people.keys()].toSorted((a, b) => a - b);
-    const index = state.conversations.talkOf(talkers);
+    const participants = [...people.keys()].toSorted((a, b) => a - b);
+    const index = state.conversations.talkOf(participants);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
     const known = room?.kind === 'room' ? room : null;
     const missing = [by, ...others].filter(
@@ -46,11 +46,11 @@ export const talk = command('talk', {
     const blocker = known === null && missing.length === 1 ? others[0] : undefined;
     if (blocker !== undefined) return refuse('blocked-by', blocker.name);
     for (const person of missing) {
-      const crowded = tooManyRooms(state, person, '', 'talks');
-      if (crowded !== null) return person === by ? crowded : refuse('in-too-many-talks', person.name);
+      const refusal = tooManyRooms(state, person, '', 'talks');
+      if (refusal !== null) return person === by ? refusal : refuse('in-too-many-talks', person.name);
     }
     return known === null
-      ? createGroup(state, by, talkers, [...people.values()], missing)
+      ? createGroup(state, by, participants, [...people.values()], missing)
       : addMembers(state, known.index, known.name, latestLineMs(state, known), missing);
   },
 
@@ -72,20 +72,20 @@ export const talk = command('talk', {
 function createGroup(
   state: ChatState,
   by: Person,
-  talkers: readonly AccountIndex[],
+  participants: readonly AccountIndex[],
   people: readonly Person[],
   missing: readonly Person[],
 ): Decision<'talking'> {
-  const over = checkGroupQuota(state, by.index);
-  if (over !== null) return over;
+  const quotaRefusal = checkGroupQuota(state, by.index);
+  if (quotaRefusal !== null) return quotaRefusal;
   const index = state.conversations.next;
   const name = groupName(
     people.map(({ name }) => name),
     index,
   );
   const { result, changes } = addMembers(state, index, name, 0, missing);
-  const whose = { owner: accountIndex(0), talk: talkers, begunBy: by.index };
-  const room = { name, entry: 'invited', shows: 'all', ...whose } as const;
+  const ownership = { owner: accountIndex(0), talk: participants, begunBy: by.index };
+  const room = { name, entry: 'invited', shows: 'all', ...ownership } as const;
   return { result, changes: [{ kind: 'found-room', room }, ...changes] };
 }
 
@@ -106,12 +106,12 @@ function addMembers(
 
 /** Builds a name like `#ann-ben-zoe~17`: as many user names as fit, and the room's index. It is unique, because users cannot put `~` in a room name. */
 export function groupName(people: readonly string[], index: Room['index']): string {
-  const most = MAX_CHARACTERS - `~${index}`.length;
-  let called = '';
+  const maxLength = MAX_CHARACTERS - `~${index}`.length;
+  let joined = '';
   for (const name of people.toSorted((a, b) => (a < b ? -1 : 1))) {
-    const longer = called === '' ? name.slice(0, most) : `${called}-${name}`;
-    if (longer.length > most) break;
-    called = longer;
+    const longer = joined === '' ? name.slice(0, maxLength) : `${joined}-${name}`;
+    if (longer.length > maxLength) break;
+    joined = longer;
   }
-  return `#${called}~${index}`;
+  return `#${joined}~${index}`;
 }
