@@ -33,11 +33,11 @@ export const topic = command('topic', {
     if (!isOperatorOf(room, by.index)) {
       if (room.topics === 'operators') return refuse('not-an-operator', room.name);
       // Every member sees a new topic like a message, so it needs the right to post.
-      const silence = refusePosting(room, by);
-      if (silence !== null) return silence;
+      const refusal = refusePosting(room, by);
+      if (refusal !== null) return refusal;
     }
-    const deed = words === '' ? 'topic-cleared' : 'topic-set';
-    return doneInRoom(state, latestLineMs(state, room), deed, room.name, '', [
+    const action = words === '' ? 'topic-cleared' : 'topic-set';
+    return doneInRoom(state, latestLineMs(state, room), action, room.name, '', [
       { kind: 'set-topic', room: room.index, topic: words },
       roomLine(room.index, by, 'topic', words),
     ]);
