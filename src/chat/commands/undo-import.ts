@@ -22,24 +22,24 @@ export const undoImport = internalCommand('unbring', {
     const { conversations, people } = state;
     const changes: Change[] = [];
     let count = 0;
-    let left = MAX_LINES;
+    let budget = MAX_LINES;
     for (const origin of new Set(origins)) {
       const index = conversations.broughtFrom(origin);
-      if (index === undefined || left === 0 || isWritten(state, index)) continue;
+      if (index === undefined || budget === 0 || hasLocalPosts(state, index)) continue;
       const isPair = conversations.table.get(index)?.kind === 'pair';
       const lines = isPair ? conversations.lines.size(index) : 0;
       changes.push(
         ...state.hooksIn.of(index).map(({ account }): Change => ({ kind: 'end-hook', bot: account })),
-        { kind: 'end-brought', conversation: index, most: left },
+        { kind: 'end-brought', conversation: index, most: budget },
       );
-      if (lines <= left) count += 1;
-      left -= Math.min(left, lines);
+      if (lines <= budget) count += 1;
+      budget -= Math.min(budget, lines);
     }
     const subject = `${count} ${count === 1 ? 'conversation' : 'conversations'}`;
     const result = { kind: 'ordered', subject, count } as const;
     if (changes.length === 0) return changeNothing(result);
     const number = people.deedsEver + 1;
-    const deed = {
+    const auditEntry = {
       number,
       atMs: wallTimeNow(state),
       by,
@@ -47,12 +47,12 @@ export const undoImport = internalCommand('unbring', {
       subject,
       note: `from ${from}`,
     } as const;
-    return { result, changes: count === 0 ? changes : [...changes, { kind: 'note-deed', deed }] };
+    return { result, changes: count === 0 ? changes : [...changes, { kind: 'note-deed', deed: auditEntry }] };
   },
 });
 
 /** Whether a user has written in the conversation since its import. */
-function isWritten(state: ChatState, index: ConversationIndex): boolean {
+function hasLocalPosts(state: ChatState, index: ConversationIndex): boolean {
   const { broughtMs: importedMs, lastMs } = importedEnd(state, index);
   return importedMs !== lastMs;
 }

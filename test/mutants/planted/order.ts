@@ -95,7 +95,7 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Who takes an import back removes what people have written there since.',
     file: 'src/chat/commands/undo-import.ts',
-    find: ' || isWritten(state, index)) continue;',
+    find: " || hasLocalPosts(state, index)) continue;",
     replace: ') continue;',
     heldBy: BESIDE,
   },
