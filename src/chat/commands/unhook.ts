@@ -12,8 +12,8 @@ export const unhook = command('unhook', {
   fields: { room: text, name: text },
   by: 'account',
   since: 4,
-  decide(state, by, { room: called, name }) {
-    const room = roomOfOperator(state, by, called);
+  decide(state, by, { room: roomName, name }) {
+    const room = roomOfOperator(state, by, roomName);
     return 'result' in room ? room : deleteHook(state, room, by, name);
   },
 
