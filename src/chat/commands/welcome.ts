@@ -21,7 +21,7 @@ export const welcome = command('welcome', {
   decide(state, by) {
     const joined: string[] = [];
     const changes: Change[] = [];
-    let founded = 0;
+    let created = 0;
     // Two names may resolve to the same room.
     const known = new Set<string | number>();
     const names = state.people.personOf(by.index).isBot ? [] : welcomeRooms(state);
@@ -35,13 +35,13 @@ export const welcome = command('welcome', {
       const key = room?.index ?? nameKey(name);
       if (known.has(key)) continue;
       known.add(key);
-      if (room === null && !mayCreate(state, by, name, founded)) continue;
+      if (room === null && !mayCreate(state, by, name, created)) continue;
       if (room !== null && !canJoin(state, by, room)) continue;
-      const index = room?.index ?? conversationIndex(state.conversations.ever + 1 + founded);
+      const index = room?.index ?? conversationIndex(state.conversations.ever + 1 + created);
       if (room === null) {
-        const founder = { entry: 'open', shows: 'all', owner: by.index } as const;
-        changes.push({ kind: 'found-room', room: { name, ...founder } });
-        founded += 1;
+        const roomSettings = { entry: 'open', shows: 'all', owner: by.index } as const;
+        changes.push({ kind: 'found-room', room: { name, ...roomSettings } });
+        created += 1;
       }
       changes.push(addMember(state, index, by.index, joined.length), roomLine(index, by, 'joined', ''));
       joined.push(room?.name ?? name);
@@ -78,7 +78,7 @@ function canJoin(
   by: By,
   { places, entry, members }: NonNullable<ReturnType<typeof findRoom>>,
 ): boolean {
-  const place = places.get(by.index)?.kind ?? 'none';
-  const mayJoin = place === 'invited' || (place === 'none' && entry === 'open');
+  const membership = places.get(by.index)?.kind ?? 'none';
+  const mayJoin = membership === 'invited' || (membership === 'none' && entry === 'open');
   return mayJoin && members < conversations.limits.roomMembers;
 }
