@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ByteReader } from '../../src/chat/bytes/byte-reader.ts';
 import { COMMANDS, LOGGED, QUESTIONS, type CommandBody } from '../../src/chat/commands/index.ts';
 import type { Command, CommandExtension } from '../../src/chat/decide/command.ts';
-import { wordOf } from '../../src/chat/declare/line.ts';
+import { commandWordOf } from '../../src/chat/declare/line.ts';
 import { ORDERS, order, type Order } from '../../src/chat/orders/index.ts';
 import { AUDIT_KINDS } from '../../src/chat/state/people.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
@@ -124,7 +124,7 @@ describe.each(NEWS)('since version %i: %s', (since, _what, body) => {
 
 const TYPED = [...COMMANDS, ...QUESTIONS]
   .filter(({ since }) => since > OLDEST)
-  .map(({ since, spoken }) => ({ since, line: spoken.line, word: wordOf(spoken.line) }));
+  .map(({ since, spoken }) => ({ since, line: spoken.line, word: commandWordOf(spoken.line) }));
 
 it.each(TYPED)('a node refuses $line as unknown until the cluster knows it', ({ since, line, word }) => {
   const [before, after] = [since - 1, since].map((version) => {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { COMMANDS, QUESTIONS } from '../../src/chat/commands/index.ts';
-import { wordOf } from '../../src/chat/declare/line.ts';
+import { commandWordOf } from '../../src/chat/declare/line.ts';
 import { RULES } from '../../src/chat/rules.ts';
 import { askHttp } from '../../src/cli/ask-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
@@ -61,7 +61,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
       await person.ask(`1|visitor-at-${id}`);
       for (const { spoken } of words)
         expect(await person.ask(spoken.line), `${id}: ${spoken.line}`).toContain(
-          `"${wordOf(spoken.line)}" is no command`,
+          `"${commandWordOf(spoken.line)}" is no command`,
         );
     }
     expect(await post('n3', '/limits', { memoryMB: 1 })).toEqual({

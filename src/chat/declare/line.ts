@@ -6,11 +6,11 @@ import { echo } from '../text/visible-text.ts';
 export interface Fault {
   readonly fault: string;
   /** Set if the text mentions a feature of a later version of the rules. Before that version, users get the earlier text. */
-  readonly newer?: Later;
+  readonly newer?: NewerFeature;
 }
 
 /** `since` is the version of the rules that introduces the feature. `until` is the error text for earlier versions. */
-interface Later {
+interface NewerFeature {
   readonly since: number;
   readonly until: string;
 }
@@ -18,17 +18,17 @@ interface Later {
 /** Parses the text after the first `|` of a line. `rest` is null if there is no `|`. */
 export type LineReader<Typed> = (rest: string | null) => Typed | Fault;
 
-export const fault = (why: string, newer?: Later): Fault =>
-  newer === undefined ? { fault: why } : { fault: why, newer };
+export const fault = (reason: string, newer?: NewerFeature): Fault =>
+  newer === undefined ? { fault: reason } : { fault: reason, newer };
 
 export const isFault = (it: object): it is Fault => 'fault' in it;
 
 /** One `|`-separated argument of a request line. */
-interface Part {
+interface Argument {
   /** The field of the command that receives the parsed value. */
   readonly field: string;
   /** Its name in error messages. */
-  readonly what: string;
+  readonly label: string;
   /** Where the argument ends: at the next `|`, or at the end of the line. A `rest` argument is not trimmed. */
   readonly extent: 'up-to-bar' | 'rest';
   /** Parses the argument. Returns undefined if the text is not valid. */
@@ -37,80 +37,80 @@ interface Part {
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 
-const filled = (typed: string): string | undefined => (typed === '' ? undefined : typed);
+const nonEmpty = (typed: string): string | undefined => (typed === '' ? undefined : typed);
 
 /** The argument types, by their placeholder in a line template such as `invite|#room|name`. */
-const PARTS: Readonly<Record<string, Part>> = {
+const ARGUMENTS: Readonly<Record<string, Argument>> = {
   /** The `#` may be left out. */
   '#room': {
     field: 'room',
-    what: 'the room',
+    label: 'the room',
     extent: 'up-to-bar',
     read: (typed) => (/^#?$/.test(typed) ? undefined : typed.startsWith('#') ? typed : `#${typed}`),
   },
-  name: { field: 'name', what: 'the name', extent: 'up-to-bar', read: filled },
+  name: { field: 'name', label: 'the name', extent: 'up-to-bar', read: nonEmpty },
   /** The recipient of a message, which is a room or a user. */
-  to: { field: 'to', what: 'the name', extent: 'up-to-bar', read: filled },
+  to: { field: 'to', label: 'the name', extent: 'up-to-bar', read: nonEmpty },
   /** A conversation, named by its room or by the other user. */
-  with: { field: 'conversation', what: 'the conversation', extent: 'up-to-bar', read: filled },
+  with: { field: 'conversation', label: 'the conversation', extent: 'up-to-bar', read: nonEmpty },
   /** The number of a message. */
   '17': {
     field: 'message',
-    what: 'the number of a message',
+    label: 'the number of a message',
     extent: 'up-to-bar',
     read: (typed) => (WHOLE.test(typed) ? messageId(Number(typed)) : undefined),
   },
   id: {
     field: 'id',
-    what: 'the account ID',
+    label: 'the account ID',
     extent: 'rest',
-    read: (typed) => (typed.includes('|') ? undefined : filled(typed.trim())),
+    read: (typed) => (typed.includes('|') ? undefined : nonEmpty(typed.trim())),
   },
-  emoji: { field: 'emoji', what: 'the emoji', extent: 'up-to-bar', read: emojiOf },
-  text: { field: 'text', what: 'the text', extent: 'rest', read: filled },
+  emoji: { field: 'emoji', label: 'the emoji', extent: 'up-to-bar', read: emojiOf },
+  text: { field: 'text', label: 'the text', extent: 'rest', read: nonEmpty },
 };
 
 /** Returns the command word of a line, which is the text before the first `|`. */
-export const wordOf = (line: string): string => line.split('|', 1)[0] ?? '';
+export const commandWordOf = (line: string): string => line.split('|', 1)[0] ?? '';
 
-const partsOf = (line: string): readonly Part[] =>
+const argumentsOf = (line: string): readonly Argument[] =>
   line
     .split('|')
     .slice(1)
     .map((placeholder) => {
-      const part = PARTS[placeholder];
+      const part = ARGUMENTS[placeholder];
       if (part === undefined)
         throw new Error(`The line ${line} has a part that is not known: ${placeholder}`);
       return part;
     });
 
 /** The fields that a line template fills. */
-export const fieldsIn = (line: string): readonly string[] => partsOf(line).map(({ field }) => field);
+export const fieldsIn = (line: string): readonly string[] => argumentsOf(line).map(({ field }) => field);
 
 /** Builds a parser from a line template, such as `invite|#room|name`. Anything after the last part is ignored. */
 export function lineReader(line: string): LineReader<Readonly<Record<string, unknown>>> {
-  const parts = partsOf(line);
+  const parts = argumentsOf(line);
   if (parts.length === 0)
     return (rest) => (rest === null ? {} : fault(`${line} stands alone, nothing may follow it`));
   return (rest) => {
     const found: Record<string, unknown> = {};
-    let left = rest;
-    for (const { field, what, extent, read } of parts) {
-      const bar = extent === 'rest' || left === null ? -1 : left.indexOf('|');
-      const typed: string = left === null ? '' : bar === -1 ? left : left.slice(0, bar);
-      left = left === null || bar === -1 ? null : left.slice(bar + 1);
+    let remaining = rest;
+    for (const { field, label, extent, read } of parts) {
+      const bar = extent === 'rest' || remaining === null ? -1 : remaining.indexOf('|');
+      const typed: string = remaining === null ? '' : bar === -1 ? remaining : remaining.slice(0, bar);
+      remaining = remaining === null || bar === -1 ? null : remaining.slice(bar + 1);
       const value = read(extent === 'rest' ? typed : typed.trim());
-      if (value === undefined) return fault(wrongPart(typed.trim(), what, line));
+      if (value === undefined) return fault(argumentError(typed.trim(), label, line));
       found[field] = value;
     }
     return found;
   };
 }
 
-const wrongPart = (typed: string, what: string, line: string): string =>
+const argumentError = (typed: string, label: string, line: string): string =>
   typed === ''
-    ? `${what} is missing, as in ${line}`
-    : `"${echo(typed)}" is not ${what.replace(/^the (?=account|emoji)/, 'an ')}, as in ${line}`;
+    ? `${label} is missing, as in ${line}`
+    : `"${echo(typed)}" is not ${label.replace(/^the (?=account|emoji)/, 'an ')}, as in ${line}`;
 
 /** Splits at the first `|` into the trimmed field and the unchanged rest. An empty rest becomes null. */
 export const firstField = (rest: string | null): readonly [string, string | null] => {

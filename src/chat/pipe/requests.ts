@@ -1,6 +1,6 @@
 import { COMMANDS, QUESTIONS, PROTOCOL_REQUESTS, type TypedCommand, type TypedQuestion } from '../commands/index.ts';
 import { send } from '../commands/send.ts';
-import { isFault, wordOf, type Fault, type LineReader } from '../declare/line.ts';
+import { isFault, commandWordOf, type Fault, type LineReader } from '../declare/line.ts';
 import { refusalText } from '../text/refusals.ts';
 import { echo } from '../text/visible-text.ts';
 import type { Reply } from './replies.ts';
@@ -70,7 +70,7 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
   ...COMMANDS.map(({ kind, spoken }): [string, Parser] => {
     const read = spoken.read as LineReader<object>;
     return [
-      wordOf(spoken.line),
+      commandWordOf(spoken.line),
       (rest) => {
         const typed = read(rest);
         return isFault(typed) ? typed : ({ kind, ...typed } as Request);
@@ -80,7 +80,7 @@ const PARSERS: ReadonlyMap<string, Parser> = new Map([
   ...QUESTIONS.map(({ kind, spoken }): [string, Parser] => {
     const read = spoken.read as LineReader<object>;
     return [
-      wordOf(spoken.line),
+      commandWordOf(spoken.line),
       (rest) => {
         const asked = read(rest);
         if (isFault(asked)) return asked;

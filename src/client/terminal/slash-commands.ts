@@ -6,7 +6,7 @@ import {
   type TerminalAction,
   type TerminalForm,
 } from '../../chat/decide/command.ts';
-import { wordOf } from '../../chat/declare/line.ts';
+import { commandWordOf } from '../../chat/declare/line.ts';
 import { NEWEST } from '../../chat/newest-rules.ts';
 import { namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText } from '../../chat/text/visible-text.ts';
@@ -67,17 +67,17 @@ export function formOf(verb: string, rest: string): KnownForm | undefined {
 
 const OF_CONVERSATIONS: ReadonlySet<string> = new Set(
   PROTOCOL_REQUESTS.filter(({ since, spoken }) => since > 1 && spoken.about === 'conversations').map(({ spoken }) =>
-    wordOf(spoken.line),
+    commandWordOf(spoken.line),
   ),
 );
 
 /** Whether this line needs a cluster with rooms and history. */
-export const isAboutConversations = (line: string): boolean => OF_CONVERSATIONS.has(wordOf(line));
+export const isAboutConversations = (line: string): boolean => OF_CONVERSATIONS.has(commandWordOf(line));
 
 /** The number of `|` before the text of a line, by the line's first word. */
 const BARS: ReadonlyMap<string, number> = new Map(
   COMMANDS.filter(({ spoken }) => spoken.textField !== null).map(({ spoken }) => [
-    wordOf(spoken.line),
+    commandWordOf(spoken.line),
     spoken.line.split('|').length - 1,
   ]),
 );

@@ -2,7 +2,7 @@ import { helloDevice } from '../../chat/commands/hello-device.ts';
 import { HELLO_USAGE } from '../../chat/commands/hello.ts';
 import { COMMANDS, QUESTIONS, type TypedCommand } from '../../chat/commands/index.ts';
 import type { CommandExtension } from '../../chat/decide/command.ts';
-import { wordOf } from '../../chat/declare/line.ts';
+import { commandWordOf } from '../../chat/declare/line.ts';
 import { invalidReply, type Reply } from '../../chat/pipe/replies.ts';
 import { commandNumber, helpFor, noCommand, type Request } from '../../chat/pipe/requests.ts';
 import { fromDevice } from '../../chat/text/visible-text.ts';
@@ -105,7 +105,7 @@ export const knows = (version: number, request: Request): boolean => {
 const typedWord = (command: string): string => command.split('|', 1)[0]?.trim() ?? '';
 
 const SINCE_BY_WORD: ReadonlyMap<string, number> = new Map(
-  [...COMMANDS, ...QUESTIONS].map(({ since, spoken }) => [wordOf(spoken.line), since]),
+  [...COMMANDS, ...QUESTIONS].map(({ since, spoken }) => [commandWordOf(spoken.line), since]),
 );
 
 /** Whether the command needs a later version of the rules. A usage error would then be misleading. */

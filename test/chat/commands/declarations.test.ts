@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { COMMANDS, LOGGED, PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { formsOf } from '../../../src/chat/decide/command.ts';
-import { wordOf } from '../../../src/chat/declare/line.ts';
+import { commandWordOf } from '../../../src/chat/declare/line.ts';
 import { NEWEST } from '../../../src/chat/newest-rules.ts';
 import { helpFor as pipeHelpFor, parseLine } from '../../../src/chat/pipe/requests.ts';
 import { LINE_KINDS } from '../../../src/chat/state/message-codec.ts';
@@ -38,7 +38,7 @@ describe('what a command declares', () => {
   });
 
   it.each(PROTOCOL_REQUESTS.filter(({ since }) => since <= NEWEST))('$kind is on the protocol page', ({ spoken }) => {
-    const named = new RegExp(`\`${wordOf(spoken.line)}(?:\\||\`)`);
+    const named = new RegExp(`\`${commandWordOf(spoken.line)}(?:\\||\`)`);
     // The page itself would bury the message.
     expect(
       named.test(PROTOCOL.replaceAll('\\|', '|')),
@@ -51,7 +51,7 @@ describe('what a command declares', () => {
     if (help === null || typeof help === 'string') return;
     const other = PROTOCOL_REQUESTS.find((it) => it.spoken.line === help.besides);
     expect(other?.spoken.help, `the help of ${help.besides}`).toMatch(
-      new RegExp(`\\b${wordOf(line)}(?:\\||\\b)`),
+      new RegExp(`\\b${commandWordOf(line)}(?:\\||\\b)`),
     );
   });
 
