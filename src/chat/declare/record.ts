@@ -36,7 +36,7 @@ export const notInHash = <Value>(value: Value, field: Field<Value>): WithInitial
 });
 
 /** The fields that `create` requires, which are those without an initial value. */
-type Given<F> = ValuesOf<{
+type RequiredFields<F> = ValuesOf<{
   [
     Name in keyof F as F[Name] extends { readonly begin: unknown } | { readonly unset: unknown }
       ? never
@@ -45,7 +45,7 @@ type Given<F> = ValuesOf<{
 }>;
 
 /** A record type of the state, with its codec, constructor, copy function and fact. */
-export interface Stored<Value, New = Value> extends Codec<Value> {
+export interface RecordType<Value, New = Value> extends Codec<Value> {
   /** The code that identifies its items in snapshots. */
   readonly item: number;
   readonly create: (given: New) => Value;
@@ -56,7 +56,7 @@ export interface Stored<Value, New = Value> extends Codec<Value> {
 }
 
 /** The mutable value type of a record. `Fixed`: the fields that never change. */
-export type Of<Kind, Fixed extends PropertyKey = never> =
+export type MutableRecord<Kind, Fixed extends PropertyKey = never> =
   Kind extends Codec<infer Value>
     ? { readonly [Name in keyof Value & Fixed]: Value[Name] } & {
         -readonly [Name in Exclude<keyof Value, Fixed>]: Value[Name];
@@ -91,15 +91,15 @@ export function record<F extends Fields>(
   { item, fact, bytes }: Codes,
   fields: F,
   hashed?: readonly (keyof F & string)[],
-): Stored<ValuesOf<F>, Given<F>> {
+): RecordType<ValuesOf<F>, RequiredFields<F>> {
   claimCode('item', item, label);
   const { read, write, hash } = group(label, fields, hashed);
   return {
     item,
     read,
     write,
-    create: maker(label, fields, 'create') as (given: Given<F>) => ValuesOf<F>,
-    copy: maker(label, fields, 'copy') as (it: Readonly<ValuesOf<F>>) => ValuesOf<F>,
+    create: compileConstructor(label, fields, 'create') as (given: RequiredFields<F>) => ValuesOf<F>,
+    copy: compileConstructor(label, fields, 'copy') as (it: Readonly<ValuesOf<F>>) => ValuesOf<F>,
     fact: factOf(label, { fact, bytes }, { hash }) as (it: Readonly<ValuesOf<F>>) => Fact,
   };
 }
@@ -116,15 +116,15 @@ export function factOf<const F extends readonly Pick<Field<never>, 'hash'>[]>(
   claimCode('fact', fact, label);
   const source = new FunctionBuilder();
   const digest = source.capture(scratch);
-  const places = fields.map((_, i) => `it${i}`);
+  const parameters = fields.map((_, i) => `it${i}`);
   const lines = fields.map(({ hash }, i) => `${source.capture(hash)}(${digest}, it${i});`);
-  const text = `(${places.join(', ')}) { ${digest}.begin(${fact}, ${bytes}); ${lines.join(' ')} return ${digest}; }`;
+  const text = `(${parameters.join(', ')}) { ${digest}.begin(${fact}, ${bytes}); ${lines.join(' ')} return ${digest}; }`;
   return source.compile(`fact_${label}`, text) as (...values: HashedBy<F>) => Fact;
 }
 
 /** The tuple of the value types that these fields hash. */
 type HashedBy<F extends readonly unknown[]> = {
-  [Place in keyof F]: F[Place] extends { readonly hash: (digest: FactDigest, value: infer Value) => void }
+  [Index in keyof F]: F[Index] extends { readonly hash: (digest: FactDigest, value: infer Value) => void }
     ? Value
     : never;
 };
@@ -133,7 +133,7 @@ type HashedBy<F extends readonly unknown[]> = {
  * Compiles `create` or `copy`. Both list the fields in the same order as `read`. V8 would give a spread record another hidden class, and code
  * optimized for one class would meet two after every snapshot.
  */
-function maker(label: string, fields: Fields, what: 'create' | 'copy'): unknown {
+function compileConstructor(label: string, fields: Fields, what: 'create' | 'copy'): unknown {
   const source = new FunctionBuilder();
   const values = Object.entries(fields).map(([name, field]) => {
     const { begin, copy, unset } = field as Partial<WithInitial<unknown> & { readonly unset: unknown }>;

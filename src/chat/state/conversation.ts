@@ -15,7 +15,7 @@ import {
   type ValueOf,
 } from '../declare/field.ts';
 import { added, group, addedWithDefault, oneOf } from '../declare/group.ts';
-import { derived, factOf, initially, record, type Of } from '../declare/record.ts';
+import { derived, factOf, initially, record, type MutableRecord } from '../declare/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { version } from './records.ts';
 import type { Fact } from '../declare/state-hash.ts';
@@ -38,7 +38,7 @@ export type Side = ValueOf<typeof side>;
  * A direct conversation. The account with the lower index is `first`; for notes to oneself, both sides are the same account. It is removed with its
  * last line, or when both accounts are deleted. In snapshots, `second` directly follows `first`, so fields added later belong here and not in `side`.
  */
-export type Pair = Of<typeof Pair, 'index' | 'kind'>;
+export type Pair = MutableRecord<typeof Pair, 'index' | 'kind'>;
 export const Pair = record(
   'pair',
   { item: 18, fact: 20, bytes: 800 },
@@ -106,7 +106,7 @@ export type Place = ValueOf<typeof place>;
 const talkers = list(account) as Field<readonly AccountIndex[] | null>;
 
 /** A room or a group conversation. It ends when its last member leaves. */
-export type Room = Of<typeof Room, 'index' | 'kind' | 'places'>;
+export type Room = MutableRecord<typeof Room, 'index' | 'kind' | 'places'>;
 export const Room = record(
   'room',
   { item: 19, fact: 21, bytes: 2_000 },

@@ -35,7 +35,7 @@ import {
   initially,
   record,
   notInItem,
-  type Of,
+  type MutableRecord,
 } from '../declare/record.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import {
@@ -82,7 +82,7 @@ const hashSession = (digest: FactDigest, it: Session | null): void => {
 /** Shared by all accounts without clients, which are most. */
 const NO_CLIENTS: readonly ClientKey[] = [];
 
-export type Account = Of<typeof Account, 'index' | 'name' | 'mailbox'>;
+export type Account = MutableRecord<typeof Account, 'index' | 'name' | 'mailbox'>;
 export const Account = record(
   'account',
   { item: 2, fact: 1, bytes: 500 },
@@ -129,7 +129,7 @@ const ownRef: Field<ConnectionRef> = {
   read: (reader) => ({ node: nodeId(''), number: connectionNumber.read(reader) }),
 };
 
-export type Connection = Of<typeof Connection, 'inFlight'>;
+export type Connection = MutableRecord<typeof Connection, 'inFlight'>;
 export const Connection = record(
   'connection',
   { item: 9, fact: 6, bytes: 400 },
@@ -176,7 +176,7 @@ const login: Field<AccountIndex | null> = {
 };
 
 /** A program that identified itself with `hello`. It keeps its login across connections, and numbers its requests so that retries are safe. */
-export type Client = Of<typeof Client, 'key' | 'results' | 'held'>;
+export type Client = MutableRecord<typeof Client, 'key' | 'results' | 'held'>;
 export const Client = record(
   'client',
   { item: 5, fact: 8, bytes: 700 },

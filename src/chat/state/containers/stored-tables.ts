@@ -1,6 +1,6 @@
 import type { ByteReader } from '../../bytes/byte-reader.ts';
 import type { ByteWriter } from '../../bytes/byte-writer.ts';
-import type { Stored } from '../../declare/record.ts';
+import type { RecordType } from '../../declare/record.ts';
 import type { StateHash } from '../../declare/state-hash.ts';
 import { CowMap, type FrozenMap } from './copy-on-write.ts';
 
@@ -11,13 +11,13 @@ type Key = string | number;
  * declaration. A new table needs no other code for either.
  */
 class StoredTable<K extends Key, V> {
-  readonly #kind: Stored<V, never>;
+  readonly #kind: RecordType<V, never>;
   readonly #keyOf: (record: V) => K;
   readonly #hash: StateHash;
   readonly #records = new CowMap<K, V>();
   readonly #indexes: TableIndex<Key, K, V>[] = [];
 
-  constructor(kind: Stored<V, never>, keyOf: (record: V) => K, hash: StateHash) {
+  constructor(kind: RecordType<V, never>, keyOf: (record: V) => K, hash: StateHash) {
     this.#kind = kind;
     this.#keyOf = keyOf;
     this.#hash = hash;
@@ -97,10 +97,10 @@ export interface FrozenTable {
 }
 
 class FrozenRecords<K extends Key, V> implements FrozenTable {
-  readonly #kind: Stored<V, never>;
+  readonly #kind: RecordType<V, never>;
   readonly #records: FrozenMap<K, V>;
 
-  constructor(kind: Stored<V, never>, records: FrozenMap<K, V>) {
+  constructor(kind: RecordType<V, never>, records: FrozenMap<K, V>) {
     this.#kind = kind;
     this.#records = records;
   }
@@ -129,7 +129,7 @@ export class StoredTables {
   }
 
   /** Creates the table for this kind of record. `keyOf` returns a record's key. */
-  of<K extends Key, V>(kind: Stored<V, never>, keyOf: (record: V) => K): StoredTable<K, V> {
+  of<K extends Key, V>(kind: RecordType<V, never>, keyOf: (record: V) => K): StoredTable<K, V> {
     const table = new StoredTable(kind, keyOf, this.#hash);
     this.#tables.set(kind.item, table);
     return table;
