@@ -151,7 +151,7 @@ export const list = <Value>(field: Field<Value>): Field<readonly Value[]> => ({
  */
 export const withMemoryCost = <Value>(bytes: number, field: Field<Value>): Field<Value> => ({
   ...field,
-  hash: (digest, value) => field.hash(digest.takes(bytes), value),
+  hash: (digest, value) => field.hash(digest.addBytes(bytes), value),
 });
 
 /** Casts a field to a branded form of its type. */

@@ -73,20 +73,20 @@ export class FactDigest implements Fact {
   /** Mixes in a text. A short text is hashed by its UTF-16 code units, and a long one by its UTF-8 bytes. */
   text(value: string): this {
     this.whole(value.length);
-    if (value.length > SHORT_TEXT) return this.#longText(value);
+    if (value.length > SHORT_TEXT) return this.#mixLongText(value);
     let a = this.#a;
     let b = this.#b;
-    let seen = 0;
+    let codeBits = 0;
     for (let i = 0; i < value.length; i++) {
       const code = value.charCodeAt(i);
-      seen |= code;
+      codeBits |= code;
       a = Math.imul(a ^ code, 0x9e3779b1);
       b = Math.imul(b ^ code, 0x5f356495);
     }
     this.#a = a;
     this.#b = b;
     // A string takes two bytes per character as soon as one character needs two.
-    this.#bytes += seen > 0xff ? 2 * value.length : value.length;
+    this.#bytes += codeBits > 0xff ? 2 * value.length : value.length;
     // Multiplications only carry upwards. Without this step, a text's end would hardly reach the low bits.
     return this.whole(0);
   }
@@ -118,25 +118,25 @@ export class FactDigest implements Fact {
    * Like `raw`, but assembles the bytes in `to` while hashing them, which saves a pass. The first `head` bytes are already at `start`, and the rest
    * is copied behind them. The padding up to the next multiple of four must be zero.
    */
-  rawCopied(to: DataView, start: number, head: number, { view, start: first, end }: BytesInPlace): this {
+  copyAndHash(to: DataView, start: number, head: number, { view, start: first, end }: BytesInPlace): this {
     const length = head + end - first;
     this.whole(length);
     let from = first;
     let at = start + head;
     for (; from < end && (at - start) % 4 !== 0; from++, at++) to.setUint8(at, view.getUint8(from));
-    this.#words(to, start, at);
+    this.#mixWords(to, start, at);
     const words = (end - from) & ~3;
-    this.#copiedWords(to, at, view, from, words);
+    this.#copyAndMixWords(to, at, view, from, words);
     from += words;
     at += words;
     for (let rest = at; from < end; from++, rest++) to.setUint8(rest, view.getUint8(from));
-    this.#words(to, at, start + length);
+    this.#mixWords(to, at, start + length);
     this.#bytes += length;
     return this.whole(0);
   }
 
   /** Mixes in the 32-bit words from `start` to `end`. */
-  #words(view: DataView, start: number, end: number): void {
+  #mixWords(view: DataView, start: number, end: number): void {
     let a = this.#a;
     let b = this.#b;
     for (let at = start; at < end; at += 4) {
@@ -150,8 +150,8 @@ export class FactDigest implements Fact {
     this.#b = b;
   }
 
-  /** Mixes in 32-bit words like `#words`, and also copies them to `to`. */
-  #copiedWords(to: DataView, at: number, view: DataView, from: number, length: number): void {
+  /** Mixes in 32-bit words like `#mixWords`, and also copies them to `to`. */
+  #copyAndMixWords(to: DataView, at: number, view: DataView, from: number, length: number): void {
     let a = this.#a;
     let b = this.#b;
     for (let i = 0; i < length; i += 4) {
@@ -167,7 +167,7 @@ export class FactDigest implements Fact {
   }
 
   /** Hashes four bytes at a time, because reading a string's characters one by one would cost more than all the rest of a message. */
-  #longText(value: string): this {
+  #mixLongText(value: string): this {
     if (value.length * 3 > scratch.length) growScratch(value.length * 3);
     const { written } = utf8.encodeInto(value, scratch);
     const words = (written + 3) >> 2;
@@ -189,7 +189,7 @@ export class FactDigest implements Fact {
   }
 
   /** Adds to the fact's memory estimate, such as for an element of a list. */
-  takes(bytes: number): this {
+  addBytes(bytes: number): this {
     this.#bytes += bytes;
     return this;
   }

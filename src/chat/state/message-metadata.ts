@@ -27,7 +27,7 @@ const reactors: Field<readonly AccountIndex[]> = {
     into
       .whole(accounts.length)
       .wholes(accounts)
-      .takes(16 * accounts.length),
+      .addBytes(16 * accounts.length),
 };
 
 const reaction = withMemoryCost(

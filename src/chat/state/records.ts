@@ -278,7 +278,7 @@ export const messageFactCopied = (
   start: number,
   head: number,
   rest: BytesInPlace,
-): FactDigest => scratch.begin(MESSAGE.fact, MESSAGE.bytes).whole(id).rawCopied(to, start, head, rest);
+): FactDigest => scratch.begin(MESSAGE.fact, MESSAGE.bytes).whole(id).copyAndHash(to, start, head, rest);
 
 /** The `bytes` of a message's fact. */
 export const messageFactBytes = (length: number): number => MESSAGE.bytes + length;

@@ -81,7 +81,7 @@ describe('the fact of a margin', () => {
       fc.property(fc.array(fc.record({ emoji: fc.string(), by: accounts })), (reactions) => {
         const digest = new FactDigest().begin(34, 200).whole(7).whole(0).whole(reactions.length);
         for (const { emoji, by } of reactions) {
-          text.hash(digest.takes(60), emoji);
+          text.hash(digest.addBytes(60), emoji);
           list(withMemoryCost(16, account)).hash(digest, by);
         }
         const margin = { ...MessageMetadata.create({ message: messageId(7) }), reactions };
