@@ -67,9 +67,9 @@ function addOrder(
   for (const [i, place] of places.entries()) {
     const name = names[i] ?? '';
     const it = given[name];
-    command.argument(place.replace(name, it?.called ?? name), it?.about ?? '', it?.usual);
+    command.argument(place.replace(name, it?.displayName ?? name), it?.description ?? '', it?.defaultValue);
   }
-  for (const [option, { type, about }] of Object.entries(given)) {
+  for (const [option, { type, description: about }] of Object.entries(given)) {
     const typed = type === 'secret' ? '-file <file>' : type === 'number' ? ' <n>' : ' <text>';
     if (!names.includes(option)) command.option(`--${option}${typed}`, about);
   }

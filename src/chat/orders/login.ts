@@ -12,7 +12,7 @@ const MAIL = ['verified', 'trusted'] as const;
 
 const issuerParameter: Parameter<string> = {
   type: 'note',
-  about:
+  description:
     "the provider's issuer URL, such as https://login.example.com/realms/staff; or off; or on, to reuse the previous settings",
 };
 
@@ -51,14 +51,14 @@ export const login = order('login', {
   words: 'login <issuer>',
   help: 'set up single sign-on (OpenID Connect), or turn it off',
   given: {
-    issuer: { ...issuerParameter, called: 'issuer-or-off' },
+    issuer: { ...issuerParameter, displayName: 'issuer-or-off' },
     client: note('the client ID from the provider'),
     secret: secretInFile('a file that contains the client secret'),
     name: note('the provider\'s name on the sign-in button, such as "Example Ltd"'),
     only: note('a claim that users must have, such as groups=chat or hd=example.com'),
     mail: {
       ...oneOfWords(MAIL, 'trusted: accept email addresses that the provider does not mark as verified'),
-      usual: 'verified' as const,
+      defaultValue: 'verified' as const,
     },
     days: number(MAX_DAYS, 30, 'how many days a sign-in is valid'),
   },
@@ -82,7 +82,7 @@ const SERVER = /^smtps?:\/\/[^\s/?#@]+$/;
 
 const serverParameter: Parameter<string> = {
   type: 'note',
-  about:
+  description:
     'the SMTP server, such as smtp://mail.example.com:587; or off; or on, to reuse the previous settings',
 };
 
@@ -108,7 +108,7 @@ export const mail = order('mail', {
   words: 'mail <server>',
   help: 'set up the mail server, or turn email off',
   given: {
-    server: { ...serverParameter, called: 'server-or-off' },
+    server: { ...serverParameter, displayName: 'server-or-off' },
     from: note("the sender's email address"),
     user: note('the SMTP user name, if the server requires one'),
     password: secretInFile('a file that contains the SMTP password'),

@@ -21,38 +21,38 @@ export interface OrderResult {
 export interface Parameter<Value> {
   readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret';
   /** The default value. */
-  readonly usual?: Value;
+  readonly defaultValue?: Value;
   /** The highest value of a number. */
-  readonly most?: number;
+  readonly max?: number;
   /** The allowed values, if the type is `word`. */
   readonly words?: readonly Value[];
   /** The help text in `conclave people`. */
-  readonly about: string;
+  readonly description: string;
   /** The name shown in `conclave people`, if it differs from the key. */
-  readonly called?: string;
+  readonly displayName?: string;
 }
 
 /** A valid name for a new account. */
-export const newName: Parameter<string> = { type: 'new-name', about: '' };
+export const newName: Parameter<string> = { type: 'new-name', description: '' };
 /** An optional text. Defaults to the empty text. */
-export const note = (about: string): Parameter<string> => ({ type: 'note', usual: '', about });
+export const note = (description: string): Parameter<string> => ({ type: 'note', defaultValue: '', description });
 /** A required text. */
-export const words = (about: string): Parameter<string> => ({ type: 'note', about });
+export const words = (description: string): Parameter<string> => ({ type: 'note', description });
 /** A secret for another service. `conclave people` reads it from a file, because other users can see command lines. */
-export const secretInFile = (about: string): Parameter<string> => ({ type: 'secret', usual: '', about });
+export const secretInFile = (description: string): Parameter<string> => ({ type: 'secret', defaultValue: '', description });
 /** A whole number from 1 to `most`. */
-export const number = (most: number, usual: number, about: string): Parameter<number> => ({
+export const number = (max: number, defaultValue: number, description: string): Parameter<number> => ({
   type: 'number',
-  most,
-  usual,
-  about,
+  max,
+  defaultValue,
+  description,
 });
 /** A date or time, in wall-clock milliseconds. Defaults to 0. */
-export const time = (about: string): Parameter<number> => ({ type: 'time', usual: 0, about });
+export const time = (description: string): Parameter<number> => ({ type: 'time', defaultValue: 0, description });
 export const oneOfWords = <const Word extends string>(
   words: readonly Word[],
-  about: string,
-): Parameter<Word> => ({ type: 'word', words, about });
+  description: string,
+): Parameter<Word> => ({ type: 'word', words, description });
 
 type OrderParameters = Readonly<Record<string, Parameter<never> | Parameter<unknown>>>;
 

@@ -8,7 +8,7 @@ const SERVICE = /^([a-z0-9.-]{1,253}|\[[0-9a-f:.]{2,45}\]):[1-9][0-9]{0,4}$/;
 
 const servicesGiven: Parameter<string> = {
   type: 'note',
-  about: "up to ten, such as 'push.example.org:443'; '' for none",
+  description: "up to ten, such as 'push.example.org:443'; '' for none",
 };
 
 /** Sets the push services that nodes may contact besides those of the browser makers. These services may have private addresses. */

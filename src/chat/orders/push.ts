@@ -30,7 +30,7 @@ export const push = order('push', {
   given: {
     push: {
       ...oneOfWords(STATES, 'on: users can enable notifications; off: none are sent'),
-      called: 'on-or-off',
+      displayName: 'on-or-off',
     },
     contact: note('a contact email address for the push services; Apple requires one'),
   },

@@ -26,7 +26,7 @@ export const registration = order('registration', {
         REGISTRATIONS,
         'open: anybody; invited: people with an invitation; closed: only operators',
       ),
-      called: 'who',
+      displayName: 'who',
     },
   },
   from: ({ registration }) => ({ registration }),

@@ -7,7 +7,7 @@ const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
 
 const roomsGiven: Parameter<string> = {
   type: 'note',
-  about: "up to five, such as '#general #help'; '' for none",
+  description: "up to five, such as '#general #help'; '' for none",
 };
 
 const roomsIn = (text: string): readonly string[] => text.split(/[ ,]+/).filter((it) => it !== '');

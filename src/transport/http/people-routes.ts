@@ -204,7 +204,7 @@ const SECRET = z
   .string({ error: 'must be a string' })
   .max(1_000, { error: 'must be at most 1,000 characters long' });
 
-function valueOf({ type, most = 0, usual, words = [] }: Parameter<unknown>): z.ZodType {
+function valueOf({ type, max: most = 0, defaultValue: usual, words = [] }: Parameter<unknown>): z.ZodType {
   switch (type) {
     case 'new-name':
       return z.string({ error: 'must be the name of an account' }).superRefine((name, context) => {
