@@ -61,7 +61,7 @@ function addOrder(
   finish: Finish,
 ): void {
   const [name = '', ...places] = order.words.split(' ');
-  const { given = {} } = order;
+  const { parameters: given = {} } = order;
   const command = add(name, order.help);
   const names = places.map((place) => place.slice(1, -1));
   for (const [i, place] of places.entries()) {

@@ -206,7 +206,7 @@ function secretIn(file: string): string {
 }
 
 /** Builds an order's HTTP request. The typed values fill the path's parameters and the body. */
-function requestOf({ method, path, given = {} }: OrderKind, typed: Typed): AdminRequest {
+function requestOf({ method, path, parameters: given = {} }: OrderKind, typed: Typed): AdminRequest {
   const body = Object.entries(given).map(([name, { type }]) => {
     const value = typed[type === 'secret' ? `${name}File` : name];
     if (value === undefined) return [name, value];

@@ -27,7 +27,7 @@ export const add = order('add', {
   path: '/people',
   words: 'add <name>',
   help: 'create an account with a one-time password',
-  given: { name: newName, days: passwordDays },
+  parameters: { name: newName, days: passwordDays },
   secret: 'password',
   from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
   says: ({ subject, secret }, { days }) =>

@@ -14,7 +14,7 @@ export const ban = order('ban', {
   path: '/people/:name/ban',
   words: 'ban <name> [reason]',
   help: 'log an account out and block its logins',
-  given: { reason: note('the reason, which the user sees') },
+  parameters: { reason: note('the reason, which the user sees') },
   from: ({ name, reason }) => ({ name, note: reason }),
   says: ({ subject, webhooks }) =>
     `Banned ${subject}, and logged out all of the account's devices.${webhookReminder(subject, webhooks)}`,

@@ -18,8 +18,8 @@ export const clear = order('clear', {
   path: '/people/:name/clear',
   words: 'clear <name> <mail>',
   help: 'delete unread messages',
-  given: { mail: oneOfWords(UNREAD_MAIL, 'kept: messages to the account; sent: messages from it') },
-  counts: true,
+  parameters: { mail: oneOfWords(UNREAD_MAIL, 'kept: messages to the account; sent: messages from it') },
+  returnsCount: true,
   from: ({ name, mail }) => ({ name, mail }),
   says: ({ subject, count }, { mail }) =>
     `Deleted ${count} unread messages ${mail === 'kept' ? 'for' : 'from'} ${subject}.`,

@@ -20,7 +20,7 @@ export const hook = order('hook', {
   path: '/webhooks',
   words: 'hook <room> <name>',
   help: 'create a webhook that posts to a room, or change its URL',
-  given: { room: words('the room'), name: words('the name of the webhook') },
+  parameters: { room: words('the room'), name: words('the name of the webhook') },
   secret: 'hook',
   from: ({ room, name }, key) => ({ room: withHash(room), name: hookOf(name), key }),
   says: ({ subject, secret, page }, { name }) =>

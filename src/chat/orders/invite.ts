@@ -43,7 +43,7 @@ export const invite = order('invite', {
   path: '/invitations',
   words: 'invite',
   help: 'create an invitation to sign up',
-  given: {
+  parameters: {
     uses: number(10_000, 1, 'how many accounts it can create'),
     days: number(3_650, 14, 'how many days it is valid'),
     note: note('a note for the list of invitations'),
@@ -55,7 +55,7 @@ export const invite = order('invite', {
     }),
   },
   secret: 'code',
-  counts: true,
+  returnsCount: true,
   from: ({ uses, days, note, to }, key) => ({ key, uses: accountsFor(uses, to), forMs: days * DAY_MS, note }),
   says: ({ count, secret, page }, { uses, days, to }) => {
     const accounts = accountsFor(uses, to);

@@ -50,7 +50,7 @@ export const login = order('login', {
   path: '/login',
   words: 'login <issuer>',
   help: 'set up single sign-on (OpenID Connect), or turn it off',
-  given: {
+  parameters: {
     issuer: { ...issuerParameter, displayName: 'issuer-or-off' },
     client: note('the client ID from the provider'),
     secret: secretInFile('a file that contains the client secret'),
@@ -107,7 +107,7 @@ export const mail = order('mail', {
   path: '/mail',
   words: 'mail <server>',
   help: 'set up the mail server, or turn email off',
-  given: {
+  parameters: {
     server: { ...serverParameter, displayName: 'server-or-off' },
     from: note("the sender's email address"),
     user: note('the SMTP user name, if the server requires one'),
@@ -150,7 +150,7 @@ export const address = order('address', {
   path: '/people/:name/address',
   words: 'address <name> [mail]',
   help: 'set the email address of an account, or remove it',
-  given: {
+  parameters: {
     mail: note('the address (omit it to remove it); single sign-on with this address opens the account'),
   },
   from: ({ name, mail }) => ({ name, mail: asciiAddress(mail) }),

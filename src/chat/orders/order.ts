@@ -69,7 +69,7 @@ type ArgumentsOf<Path extends string, G> = { readonly [Part in PartsOf<Path>]: s
 };
 
 /** The declaration of an order. It defines the log encoding, the rule, the HTTP route and the command line. */
-interface Declared<F extends Codecs, Path extends string, G extends OrderParameters> {
+interface OrderDeclaration<F extends Codecs, Path extends string, G extends OrderParameters> {
   /** The fields in the log, in their order there. */
   readonly fields: F;
   /** The rule, which every replica runs. `by` is the operator's name. It returns a `Decision` for a refusal, which gets no audit entry. */
@@ -90,17 +90,17 @@ interface Declared<F extends Codecs, Path extends string, G extends OrderParamet
   /** The help text in `conclave people`. */
   readonly help: string;
   /** The parameters, by name. Those in `path` need no declaration. */
-  readonly given?: G;
+  readonly parameters?: G;
   /** The kind of secret that the node generates. It is shown once, and only its hash is stored. */
   readonly secret?: 'password' | 'code' | 'hook';
   /** The timeout, for an order that takes longer than a few seconds. */
-  readonly withinMs?: number;
+  readonly timeoutMs?: number;
   /** Whether the response includes `count`, for scripts. */
-  readonly counts?: true;
+  readonly returnsCount?: true;
   /** Checks the order before the node submits it, for input that released rules wrongly accept. Returns the reason as the end of a sentence, or null. */
   readonly validate?: (order: ValuesOf<F>, views: PeopleViews) => string | null;
   /** Builds the log fields from the parameters. `stored` is the hash of the secret. */
-  readonly from: (given: ArgumentsOf<Path, G>, stored: string) => ValuesOf<F>;
+  readonly from: (args: ArgumentsOf<Path, G>, secretHash: string) => ValuesOf<F>;
   /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
   readonly says: (
     done: {
@@ -113,7 +113,7 @@ interface Declared<F extends Codecs, Path extends string, G extends OrderParamet
       /** The webhooks that the affected user has created. */
       readonly webhooks: readonly { readonly room: string; readonly name: string }[];
     },
-    given: ArgumentsOf<Path, G>,
+    args: ArgumentsOf<Path, G>,
   ) => string;
 }
 
@@ -122,7 +122,7 @@ const FIRST_SINCE = 3;
 
 /** A declared order. Its argument types are erased, so that different orders fit in one table. */
 export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
-  Declared<F, string, OrderParameters>,
+  OrderDeclaration<F, string, OrderParameters>,
   'decide' | 'from' | 'says' | 'fields' | 'validate' | 'since'
 > {
   readonly kind: Kind;
@@ -135,8 +135,8 @@ export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs 
     by: string,
   ) => OrderResult | Decision<never>;
   readonly validate?: (order: never, views: PeopleViews) => string | null;
-  readonly from: (given: never, stored: string) => ValuesOf<F>;
-  readonly says: (done: never, given: never) => string;
+  readonly from: (args: never, secretHash: string) => ValuesOf<F>;
+  readonly says: (done: never, args: never) => string;
 }
 
 /** Declares an order. */
@@ -147,7 +147,7 @@ export const order = <
   G extends OrderParameters,
 >(
   kind: Kind,
-  declared: Declared<F, Path, G>,
+  declared: OrderDeclaration<F, Path, G>,
 ): OrderKind<Kind, F> => ({ kind, since: FIRST_SINCE, ...declared });
 
 /** Wraps the rule of an order that names an account, and refuses the order if the account does not exist. */

@@ -25,12 +25,12 @@ export const purgeMessages = order('unsay', {
   path: '/people/:name/unsay',
   words: 'unsay <name>',
   help: 'delete all messages and files of an account; ban it first',
-  given: {
+  parameters: {
     in: note('only in this room'),
     since: time('only messages since this date or time, such as 2026-12-21 or 2026-12-21T18:00Z'),
   },
-  counts: true,
-  withinMs: 600_000,
+  returnsCount: true,
+  timeoutMs: 600_000,
   from: ({ name, in: room, since }) => ({
     name,
     room: room === '' ? '' : withHash(room),

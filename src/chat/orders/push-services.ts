@@ -28,7 +28,7 @@ export const pushServices = order('push-services', {
   path: '/push/services',
   words: 'push-services <services>',
   help: 'allow additional push services',
-  given: { services: servicesGiven },
+  parameters: { services: servicesGiven },
   from: ({ services }) => ({ services: services.toLowerCase() }),
   says: ({ subject }) =>
     subject === ''

@@ -27,7 +27,7 @@ export const push = order('push', {
   path: '/push',
   words: 'push <push>',
   help: 'turn push notifications on or off',
-  given: {
+  parameters: {
     push: {
       ...oneOfWords(STATES, 'on: users can enable notifications; off: none are sent'),
       displayName: 'on-or-off',

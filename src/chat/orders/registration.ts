@@ -20,7 +20,7 @@ export const registration = order('registration', {
   path: '/registration',
   words: 'registration [registration]',
   help: 'show or change who may create an account',
-  given: {
+  parameters: {
     registration: {
       ...oneOfWords(
         REGISTRATIONS,

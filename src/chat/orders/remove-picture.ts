@@ -17,7 +17,7 @@ export const removePicture = order('remove-picture', {
   path: '/people/:name/picture',
   words: 'remove-picture <name>',
   help: "delete an account's picture",
-  counts: true,
+  returnsCount: true,
   from: ({ name }) => ({ name }),
   says: ({ subject, count }) =>
     count === 0 ? `${subject} has no picture.` : `Deleted the picture of ${subject}.`,

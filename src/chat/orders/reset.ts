@@ -26,7 +26,7 @@ export const reset = order('reset', {
   path: '/people/:name/password',
   words: 'reset <name>',
   help: 'replace a forgotten password with a one-time password, and log the account out',
-  given: { days: passwordDays },
+  parameters: { days: passwordDays },
   secret: 'password',
   from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
   says: ({ subject, secret }, { days }) =>

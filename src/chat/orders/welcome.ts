@@ -35,7 +35,7 @@ export const welcome = order('welcome', {
   path: '/welcome',
   words: 'welcome <rooms>',
   help: 'set the rooms that new accounts join',
-  given: { rooms: roomsGiven },
+  parameters: { rooms: roomsGiven },
   from: ({ rooms }) => ({ rooms }),
   says: ({ subject }) =>
     subject === '' ? 'New accounts join no room.' : `New accounts join ${subject.replaceAll(' ', ', ')}.`,

@@ -140,7 +140,7 @@ function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: 
 function addOrderRoute(
   app: FastifyInstance,
   requests: PeopleRequests,
-  { kind, method, path, given = {}, secret: stores, counts, from, says }: OrderKind,
+  { kind, method, path, parameters: given = {}, secret: stores, returnsCount: counts, from, says }: OrderKind,
   source: PeopleSource,
 ): void {
   const schema = Object.keys(given).length === 0 ? EmptyBody : bodyOf(given);
@@ -330,7 +330,7 @@ export class PeopleRequests {
 
   /** Submits an order, and returns its result or an error reply. */
   async order(by: string, order: Order): Promise<Ordered | AdminReply> {
-    const { withinMs = ANSWER_WITHIN_MS }: OrderKind = ORDERS[order.kind];
+    const { timeoutMs: withinMs = ANSWER_WITHIN_MS }: OrderKind = ORDERS[order.kind];
     const [outcome, result] = await answerWithin<Parameters<TaskDone>>(withinMs, ['in-doubt'], (answered) =>
       this.#source.operate(by, order, (...answer) => answered(answer)),
     );
