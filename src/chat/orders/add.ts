@@ -30,6 +30,6 @@ export const add = order('add', {
   parameters: { name: newName, days: passwordDays },
   secret: 'password',
   from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
-  says: ({ subject, secret }, { days }) =>
+  formatReply: ({ subject, secret }, { days }) =>
     `Created the account ${subject}.\n${passwordInstructions(subject, secret, days)}`,
 });

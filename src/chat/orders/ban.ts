@@ -16,6 +16,6 @@ export const ban = order('ban', {
   help: 'log an account out and block its logins',
   parameters: { reason: note('the reason, which the user sees') },
   from: ({ name, reason }) => ({ name, note: reason }),
-  says: ({ subject, webhooks }) =>
+  formatReply: ({ subject, webhooks }) =>
     `Banned ${subject}, and logged out all of the account's devices.${webhookReminder(subject, webhooks)}`,
 });

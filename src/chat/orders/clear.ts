@@ -21,6 +21,6 @@ export const clear = order('clear', {
   parameters: { mail: oneOfWords(UNREAD_MAIL, 'kept: messages to the account; sent: messages from it') },
   returnsCount: true,
   from: ({ name, mail }) => ({ name, mail }),
-  says: ({ subject, count }, { mail }) =>
+  formatReply: ({ subject, count }, { mail }) =>
     `Deleted ${count} unread messages ${mail === 'kept' ? 'for' : 'from'} ${subject}.`,
 });

@@ -20,6 +20,6 @@ export const deletePerson = order('delete', {
   words: 'delete <name>',
   help: 'delete an account; recipients keep its messages',
   from: ({ name }) => ({ name }),
-  says: ({ subject, webhooks }) =>
+  formatReply: ({ subject, webhooks }) =>
     `Deleted the account ${subject}. Recipients keep its messages.${webhookReminder(subject, webhooks)}`,
 });

@@ -11,5 +11,5 @@ export const exportPerson = order('export', {
   words: 'export <name>',
   help: 'print all data stored about a user, one JSON object per line',
   from: ({ name }) => ({ name }),
-  says: ({ subject }) => `All data stored about ${subject}.`,
+  formatReply: ({ subject }) => `All data stored about ${subject}.`,
 });

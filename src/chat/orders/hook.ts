@@ -23,7 +23,7 @@ export const hook = order('hook', {
   parameters: { room: words('the room'), name: words('the name of the webhook') },
   secret: 'hook',
   from: ({ room, name }, key) => ({ room: withHash(room), name: hookOf(name), key }),
-  says: ({ subject, secret, page }, { name }) =>
+  formatReply: ({ subject, secret, page }, { name }) =>
     `To post to ${subject} as ${hookOf(name)}-bot, use ${page ?? 'the http address of any node'}/hooks/${secret}`,
 });
 

@@ -57,7 +57,7 @@ export const invite = order('invite', {
   secret: 'code',
   returnsCount: true,
   from: ({ uses, days, note, to }, key) => ({ key, uses: accountsFor(uses, to), forMs: days * DAY_MS, note }),
-  says: ({ count, secret, page }, { uses, days, to }) => {
+  formatReply: ({ count, secret, page }, { uses, days, to }) => {
     const accounts = accountsFor(uses, to);
     return (
       `Created invitation ${count} for ${accounts === 1 ? 'one account' : `${accounts} accounts`}, valid for ${days} days. With nc: ` +

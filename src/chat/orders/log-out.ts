@@ -11,5 +11,5 @@ export const logOut = order('log-out', {
   words: 'logout <name>',
   help: 'log an account out on all devices',
   from: ({ name }) => ({ name }),
-  says: ({ subject }) => `${subject} is logged out everywhere.`,
+  formatReply: ({ subject }) => `${subject} is logged out everywhere.`,
 });

@@ -68,7 +68,7 @@ export const login = order('login', {
     login: issuer === 'off' ? ('off' as const) : ('on' as const),
     issuer: issuer === 'off' || issuer === 'on' ? '' : issuer.replace(/(?<!\/)\/+$/, ''),
   }),
-  says: ({ pages }, { issuer, name }) =>
+  formatReply: ({ pages }, { issuer, name }) =>
     issuer === 'off'
       ? 'Single sign-on is off. People who are signed in stay signed in.'
       : `People can sign in with ${providerName({ issuer, name }) || 'their company'} now.` +
@@ -119,7 +119,7 @@ export const mail = order('mail', {
     mail: server === 'off' ? ('off' as const) : ('on' as const),
     server: server === 'off' || server === 'on' ? '' : server.replace(/(?<!\/)\/+$/, ''),
   }),
-  says: (_done, { server }) =>
+  formatReply: (_done, { server }) =>
     server === 'off'
       ? 'Email is off.'
       : 'Email is on. To test it: npx --no conclave doctor --mail-to ADDRESS',
@@ -154,6 +154,6 @@ export const address = order('address', {
     mail: note('the address (omit it to remove it); single sign-on with this address opens the account'),
   },
   from: ({ name, mail }) => ({ name, mail: asciiAddress(mail) }),
-  says: ({ subject }, { mail }) =>
+  formatReply: ({ subject }, { mail }) =>
     mail === '' ? `Removed the email address of ${subject}.` : `Email for ${subject} now goes to ${mail}.`,
 });

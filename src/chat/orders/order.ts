@@ -102,7 +102,7 @@ interface OrderDeclaration<F extends Codecs, Path extends string, G extends Orde
   /** Builds the log fields from the parameters. `stored` is the hash of the secret. */
   readonly from: (args: ArgumentsOf<Path, G>, secretHash: string) => ValuesOf<F>;
   /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
-  readonly says: (
+  readonly formatReply: (
     done: {
       readonly subject: string;
       readonly count: number;
@@ -123,7 +123,7 @@ const FIRST_SINCE = 3;
 /** A declared order. Its argument types are erased, so that different orders fit in one table. */
 export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
   OrderDeclaration<F, string, OrderParameters>,
-  'decide' | 'from' | 'says' | 'fields' | 'validate' | 'since'
+  'decide' | 'from' | 'formatReply' | 'fields' | 'validate' | 'since'
 > {
   readonly kind: Kind;
   readonly since: number;
@@ -136,7 +136,7 @@ export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs 
   ) => OrderResult | Decision<never>;
   readonly validate?: (order: never, views: PeopleViews) => string | null;
   readonly from: (args: never, secretHash: string) => ValuesOf<F>;
-  readonly says: (done: never, args: never) => string;
+  readonly formatReply: (done: never, args: never) => string;
 }
 
 /** Declares an order. */

@@ -37,7 +37,7 @@ export const purgeMessages = order('unsay', {
     sinceMs: since,
     found: 0,
   }),
-  says: ({ subject, count }) =>
+  formatReply: ({ subject, count }) =>
     count === 0
       ? `Found no messages from ${subject} to delete.`
       : `Deleted ${count === 1 ? '1 message' : `${count} messages`} from ${subject}.`,

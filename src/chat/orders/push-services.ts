@@ -30,7 +30,7 @@ export const pushServices = order('push-services', {
   help: 'allow additional push services',
   parameters: { services: servicesGiven },
   from: ({ services }) => ({ services: services.toLowerCase() }),
-  says: ({ subject }) =>
+  formatReply: ({ subject }) =>
     subject === ''
       ? 'Nodes contact only the push services of browser makers.'
       : `Nodes also contact these push services: ${subject.replaceAll(' ', ', ')}.`,

@@ -30,5 +30,5 @@ export const registration = order('registration', {
     },
   },
   from: ({ registration }) => ({ registration }),
-  says: (_done, { registration }) => MESSAGES[registration],
+  formatReply: (_done, { registration }) => MESSAGES[registration],
 });

@@ -19,6 +19,6 @@ export const removePicture = order('remove-picture', {
   help: "delete an account's picture",
   returnsCount: true,
   from: ({ name }) => ({ name }),
-  says: ({ subject, count }) =>
+  formatReply: ({ subject, count }) =>
     count === 0 ? `${subject} has no picture.` : `Deleted the picture of ${subject}.`,
 });

@@ -29,6 +29,6 @@ export const reset = order('reset', {
   parameters: { days: passwordDays },
   secret: 'password',
   from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
-  says: ({ subject, secret }, { days }) =>
+  formatReply: ({ subject, secret }, { days }) =>
     `${subject} is logged out everywhere. ${passwordInstructions(subject, secret, days)}`,
 });

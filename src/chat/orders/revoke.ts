@@ -15,5 +15,5 @@ export const revoke = order('revoke', {
   words: 'revoke <number>',
   help: 'revoke an invitation',
   from: ({ number }) => ({ invitation: Math.trunc(Math.abs(Number(number))) || 0 }),
-  says: ({ subject }) => `Revoked invitation ${subject}.`,
+  formatReply: ({ subject }) => `Revoked invitation ${subject}.`,
 });

@@ -58,5 +58,5 @@ export const settings = order('settings', {
   words: '',
   help: '',
   from: () => ({ values: [] }),
-  says: () => '',
+  formatReply: () => '',
 });

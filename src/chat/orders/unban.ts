@@ -13,5 +13,5 @@ export const unban = order('unban', {
   words: 'unban <name>',
   help: 'lift the ban on an account',
   from: ({ name }) => ({ name }),
-  says: ({ subject }) => `${subject} can log in again.`,
+  formatReply: ({ subject }) => `${subject} can log in again.`,
 });

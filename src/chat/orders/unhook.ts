@@ -21,5 +21,5 @@ export const unhook = order('unhook', {
   words: 'unhook <room> <name>',
   help: 'delete a webhook; its messages stay',
   from: ({ room, name }) => ({ room: withHash(room), name: hookOf(name) }),
-  says: ({ subject }, { name }) => `Deleted the webhook ${hookOf(name)} in ${subject}.`,
+  formatReply: ({ subject }, { name }) => `Deleted the webhook ${hookOf(name)} in ${subject}.`,
 });

@@ -37,6 +37,6 @@ export const welcome = order('welcome', {
   help: 'set the rooms that new accounts join',
   parameters: { rooms: roomsGiven },
   from: ({ rooms }) => ({ rooms }),
-  says: ({ subject }) =>
+  formatReply: ({ subject }) =>
     subject === '' ? 'New accounts join no room.' : `New accounts join ${subject.replaceAll(' ', ', ')}.`,
 });
