@@ -29,7 +29,7 @@ export const add = order('add', {
   help: 'create an account with a one-time password',
   parameters: { name: newName, days: passwordDays },
   secret: 'password',
-  from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
+  toFields: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
   formatReply: ({ subject, secret }, { days }) =>
     `Created the account ${subject}.\n${passwordInstructions(subject, secret, days)}`,
 });

@@ -15,7 +15,7 @@ export const ban = order('ban', {
   words: 'ban <name> [reason]',
   help: 'log an account out and block its logins',
   parameters: { reason: note('the reason, which the user sees') },
-  from: ({ name, reason }) => ({ name, note: reason }),
+  toFields: ({ name, reason }) => ({ name, note: reason }),
   formatReply: ({ subject, webhooks }) =>
     `Banned ${subject}, and logged out all of the account's devices.${webhookReminder(subject, webhooks)}`,
 });

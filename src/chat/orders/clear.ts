@@ -20,7 +20,7 @@ export const clear = order('clear', {
   help: 'delete unread messages',
   parameters: { mail: oneOfWords(UNREAD_MAIL, 'kept: messages to the account; sent: messages from it') },
   returnsCount: true,
-  from: ({ name, mail }) => ({ name, mail }),
+  toFields: ({ name, mail }) => ({ name, mail }),
   formatReply: ({ subject, count }, { mail }) =>
     `Deleted ${count} unread messages ${mail === 'kept' ? 'for' : 'from'} ${subject}.`,
 });

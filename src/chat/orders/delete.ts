@@ -19,7 +19,7 @@ export const deletePerson = order('delete', {
   path: '/people/:name',
   words: 'delete <name>',
   help: 'delete an account; recipients keep its messages',
-  from: ({ name }) => ({ name }),
+  toFields: ({ name }) => ({ name }),
   formatReply: ({ subject, webhooks }) =>
     `Deleted the account ${subject}. Recipients keep its messages.${webhookReminder(subject, webhooks)}`,
 });

@@ -10,6 +10,6 @@ export const exportPerson = order('export', {
   path: '/people/:name/export',
   words: 'export <name>',
   help: 'print all data stored about a user, one JSON object per line',
-  from: ({ name }) => ({ name }),
+  toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `All data stored about ${subject}.`,
 });

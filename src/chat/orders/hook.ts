@@ -22,7 +22,7 @@ export const hook = order('hook', {
   help: 'create a webhook that posts to a room, or change its URL',
   parameters: { room: words('the room'), name: words('the name of the webhook') },
   secret: 'hook',
-  from: ({ room, name }, key) => ({ room: withHash(room), name: hookOf(name), key }),
+  toFields: ({ room, name }, key) => ({ room: withHash(room), name: hookOf(name), key }),
   formatReply: ({ subject, secret, page }, { name }) =>
     `To post to ${subject} as ${hookOf(name)}-bot, use ${page ?? 'the http address of any node'}/hooks/${secret}`,
 });

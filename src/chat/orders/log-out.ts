@@ -10,6 +10,6 @@ export const logOut = order('log-out', {
   path: '/people/:name/logout',
   words: 'logout <name>',
   help: 'log an account out on all devices',
-  from: ({ name }) => ({ name }),
+  toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `${subject} is logged out everywhere.`,
 });

@@ -62,7 +62,7 @@ export const login = order('login', {
     },
     days: number(MAX_DAYS, 30, 'how many days a sign-in is valid'),
   },
-  from: ({ issuer, ...given }) => ({
+  toFields: ({ issuer, ...given }) => ({
     ...given,
     name: providerName({ issuer, ...given }),
     login: issuer === 'off' ? ('off' as const) : ('on' as const),
@@ -113,7 +113,7 @@ export const mail = order('mail', {
     user: note('the SMTP user name, if the server requires one'),
     password: secretInFile('a file that contains the SMTP password'),
   },
-  from: ({ server, ...given }) => ({
+  toFields: ({ server, ...given }) => ({
     ...given,
     from: asciiAddress(given.from),
     mail: server === 'off' ? ('off' as const) : ('on' as const),
@@ -153,7 +153,7 @@ export const address = order('address', {
   parameters: {
     mail: note('the address (omit it to remove it); single sign-on with this address opens the account'),
   },
-  from: ({ name, mail }) => ({ name, mail: asciiAddress(mail) }),
+  toFields: ({ name, mail }) => ({ name, mail: asciiAddress(mail) }),
   formatReply: ({ subject }, { mail }) =>
     mail === '' ? `Removed the email address of ${subject}.` : `Email for ${subject} now goes to ${mail}.`,
 });

@@ -100,7 +100,7 @@ interface OrderDeclaration<F extends Codecs, Path extends string, G extends Orde
   /** Checks the order before the node submits it, for input that released rules wrongly accept. Returns the reason as the end of a sentence, or null. */
   readonly validate?: (order: ValuesOf<F>, views: PeopleViews) => string | null;
   /** Builds the log fields from the parameters. `stored` is the hash of the secret. */
-  readonly from: (args: ArgumentsOf<Path, G>, secretHash: string) => ValuesOf<F>;
+  readonly toFields: (args: ArgumentsOf<Path, G>, secretHash: string) => ValuesOf<F>;
   /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
   readonly formatReply: (
     done: {
@@ -123,7 +123,7 @@ const FIRST_SINCE = 3;
 /** A declared order. Its argument types are erased, so that different orders fit in one table. */
 export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
   OrderDeclaration<F, string, OrderParameters>,
-  'decide' | 'from' | 'formatReply' | 'fields' | 'validate' | 'since'
+  'decide' | 'toFields' | 'formatReply' | 'fields' | 'validate' | 'since'
 > {
   readonly kind: Kind;
   readonly since: number;
@@ -135,7 +135,7 @@ export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs 
     by: string,
   ) => OrderResult | Decision<never>;
   readonly validate?: (order: never, views: PeopleViews) => string | null;
-  readonly from: (args: never, secretHash: string) => ValuesOf<F>;
+  readonly toFields: (args: never, secretHash: string) => ValuesOf<F>;
   readonly formatReply: (done: never, args: never) => string;
 }
 

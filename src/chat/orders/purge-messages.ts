@@ -31,7 +31,7 @@ export const purgeMessages = order('unsay', {
   },
   returnsCount: true,
   timeoutMs: 600_000,
-  from: ({ name, in: room, since }) => ({
+  toFields: ({ name, in: room, since }) => ({
     name,
     room: room === '' ? '' : withHash(room),
     sinceMs: since,

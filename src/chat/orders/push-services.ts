@@ -29,7 +29,7 @@ export const pushServices = order('push-services', {
   words: 'push-services <services>',
   help: 'allow additional push services',
   parameters: { services: servicesGiven },
-  from: ({ services }) => ({ services: services.toLowerCase() }),
+  toFields: ({ services }) => ({ services: services.toLowerCase() }),
   formatReply: ({ subject }) =>
     subject === ''
       ? 'Nodes contact only the push services of browser makers.'

@@ -29,6 +29,6 @@ export const registration = order('registration', {
       displayName: 'who',
     },
   },
-  from: ({ registration }) => ({ registration }),
+  toFields: ({ registration }) => ({ registration }),
   formatReply: (_done, { registration }) => MESSAGES[registration],
 });

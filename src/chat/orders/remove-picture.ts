@@ -18,7 +18,7 @@ export const removePicture = order('remove-picture', {
   words: 'remove-picture <name>',
   help: "delete an account's picture",
   returnsCount: true,
-  from: ({ name }) => ({ name }),
+  toFields: ({ name }) => ({ name }),
   formatReply: ({ subject, count }) =>
     count === 0 ? `${subject} has no picture.` : `Deleted the picture of ${subject}.`,
 });

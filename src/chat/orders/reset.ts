@@ -28,7 +28,7 @@ export const reset = order('reset', {
   help: 'replace a forgotten password with a one-time password, and log the account out',
   parameters: { days: passwordDays },
   secret: 'password',
-  from: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
+  toFields: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
   formatReply: ({ subject, secret }, { days }) =>
     `${subject} is logged out everywhere. ${passwordInstructions(subject, secret, days)}`,
 });

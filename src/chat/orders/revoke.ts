@@ -14,6 +14,6 @@ export const revoke = order('revoke', {
   path: '/invitations/:number',
   words: 'revoke <number>',
   help: 'revoke an invitation',
-  from: ({ number }) => ({ invitation: Math.trunc(Math.abs(Number(number))) || 0 }),
+  toFields: ({ number }) => ({ invitation: Math.trunc(Math.abs(Number(number))) || 0 }),
   formatReply: ({ subject }) => `Revoked invitation ${subject}.`,
 });

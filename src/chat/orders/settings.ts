@@ -57,6 +57,6 @@ export const settings = order('settings', {
   path: '/settings',
   words: '',
   help: '',
-  from: () => ({ values: [] }),
+  toFields: () => ({ values: [] }),
   formatReply: () => '',
 });

@@ -12,6 +12,6 @@ export const unban = order('unban', {
   path: '/people/:name/unban',
   words: 'unban <name>',
   help: 'lift the ban on an account',
-  from: ({ name }) => ({ name }),
+  toFields: ({ name }) => ({ name }),
   formatReply: ({ subject }) => `${subject} can log in again.`,
 });

@@ -20,6 +20,6 @@ export const unhook = order('unhook', {
   path: '/webhooks/:room/:name',
   words: 'unhook <room> <name>',
   help: 'delete a webhook; its messages stay',
-  from: ({ room, name }) => ({ room: withHash(room), name: hookOf(name) }),
+  toFields: ({ room, name }) => ({ room: withHash(room), name: hookOf(name) }),
   formatReply: ({ subject }, { name }) => `Deleted the webhook ${hookOf(name)} in ${subject}.`,
 });

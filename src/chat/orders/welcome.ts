@@ -36,7 +36,7 @@ export const welcome = order('welcome', {
   words: 'welcome <rooms>',
   help: 'set the rooms that new accounts join',
   parameters: { rooms: roomsGiven },
-  from: ({ rooms }) => ({ rooms }),
+  toFields: ({ rooms }) => ({ rooms }),
   formatReply: ({ subject }) =>
     subject === '' ? 'New accounts join no room.' : `New accounts join ${subject.replaceAll(' ', ', ')}.`,
 });

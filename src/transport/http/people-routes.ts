@@ -140,7 +140,7 @@ function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: 
 function addOrderRoute(
   app: FastifyInstance,
   requests: PeopleRequests,
-  { kind, method, path, parameters: given = {}, secret: stores, returnsCount: counts, from, formatReply: says }: OrderKind,
+  { kind, method, path, parameters: given = {}, secret: stores, returnsCount: counts, toFields: from, formatReply: says }: OrderKind,
   source: PeopleSource,
 ): void {
   const schema = Object.keys(given).length === 0 ? EmptyBody : bodyOf(given);
