@@ -1,11 +1,11 @@
 import { endLogins } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
-import { aboutAccount, note, order, webhookReminder } from './order.ts';
+import { withAccount, note, order, webhookReminder } from './order.ts';
 
 /** Bans an account and ends its logins. `note` is the reason, which the user sees. */
 export const ban = order('ban', {
   fields: { name: text, note: text },
-  decide: aboutAccount((state, account, { note }) => {
+  decide: withAccount((state, account, { note }) => {
     const person = { ...state.people.personOf(account.index), ban: note };
     return { changes: [{ kind: 'set-person', person }, ...endLogins(account, 'operator', null)], note };
   }),

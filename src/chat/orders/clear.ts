@@ -1,12 +1,12 @@
 import { changeNothing } from '../decide/command.ts';
 import { text, word } from '../declare/field.ts';
-import { aboutAccount, oneOfWords, order } from './order.ts';
+import { withAccount, oneOfWords, order } from './order.ts';
 import { UNREAD_MAIL, unreadOf } from './unread-mail.ts';
 
 /** Deletes a batch of an account's undelivered direct messages, either those to it (`kept`) or those from it (`sent`). */
 export const clear = order('clear', {
   fields: { name: text, mail: word(...UNREAD_MAIL) },
-  decide: aboutAccount((state, account, { mail: which }) => {
+  decide: withAccount((state, account, { mail: which }) => {
     const mail = unreadOf(state, account, which);
     const count = mail.length;
     // The order is repeated until nothing is left, so a run that finds nothing gets no audit entry.

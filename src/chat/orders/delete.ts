@@ -1,12 +1,12 @@
 import { leaveSomeRooms } from '../decide/departures.ts';
 import { endLogins } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
-import { aboutAccount, order, webhookReminder } from './order.ts';
+import { withAccount, order, webhookReminder } from './order.ts';
 
 /** Deletes an account. It is first logged out, its mailbox is emptied, and it starts to leave its rooms. */
 export const deletePerson = order('delete', {
   fields: { name: text },
-  decide: aboutAccount((state, account, _order, { at }) => ({
+  decide: withAccount((state, account, _order, { at }) => ({
     changes: [
       ...endLogins(account, 'deleted', null),
       { kind: 'empty-mailbox', account: account.index },

@@ -1,10 +1,10 @@
 import { text } from '../declare/field.ts';
-import { aboutAccount, order } from './order.ts';
+import { withAccount, order } from './order.ts';
 
 /** The order to export a user's data. It only writes the audit entry. `transport/http/people-routes.ts` serves the data. */
 export const exportPerson = order('export', {
   fields: { name: text },
-  decide: aboutAccount(() => ({ changes: [] })),
+  decide: withAccount(() => ({ changes: [] })),
 
   method: 'POST',
   path: '/people/:name/export',

@@ -3,7 +3,7 @@ import { makeHook, findRoom } from '../decide/rooms.ts';
 import { digest, text } from '../declare/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
-import { ofDecision, order, words } from './order.ts';
+import { toOrderResult, order, words } from './order.ts';
 
 /** Creates a webhook in any room, or replaces the secret code in an existing webhook's URL. `key` is the digest of that code. */
 export const hook = order('hook', {
@@ -13,7 +13,7 @@ export const hook = order('hook', {
     const room = findRoom(state, called);
     return room === null || isBeingImported(room)
       ? refuse('no-room', called)
-      : ofDecision(makeHook(state, room, { index: 0, name: by }, { name, key }), room.name, name);
+      : toOrderResult(makeHook(state, room, { index: 0, name: by }, { name, key }), room.name, name);
   },
 
   method: 'POST',

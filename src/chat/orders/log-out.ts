@@ -1,10 +1,10 @@
 import { endLogins } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
-import { aboutAccount, order } from './order.ts';
+import { withAccount, order } from './order.ts';
 
 export const logOut = order('log-out', {
   fields: { name: text },
-  decide: aboutAccount((_state, account) => ({ changes: endLogins(account, 'operator', null) })),
+  decide: withAccount((_state, account) => ({ changes: endLogins(account, 'operator', null) })),
 
   method: 'POST',
   path: '/people/:name/logout',

@@ -2,7 +2,7 @@ import { refuse } from '../decide/command.ts';
 import { refuseHookBot } from '../decide/rooms.ts';
 import { text, whole, word } from '../declare/field.ts';
 import { asciiAddress, switchService, isMailAddress } from '../state/login-and-mail.ts';
-import { aboutAccount, type Parameter, note, number, oneOfWords, order, secretInFile } from './order.ts';
+import { withAccount, type Parameter, note, number, oneOfWords, order, secretInFile } from './order.ts';
 import { mailKey } from '../state/people.ts';
 
 const STATES = ['on', 'off'] as const;
@@ -129,7 +129,7 @@ export const mail = order('mail', {
 export const address = order('address', {
   since: 5,
   fields: { name: text, mail: text },
-  decide: aboutAccount((state, account, { mail }) => {
+  decide: withAccount((state, account, { mail }) => {
     const { index } = account;
     const bot = refuseHookBot(state, account);
     if (bot !== null) return bot;

@@ -151,7 +151,7 @@ export const order = <
 ): OrderKind<Kind, F> => ({ kind, since: FIRST_SINCE, ...declared });
 
 /** Wraps the rule of an order that names an account, and refuses the order if the account does not exist. */
-export const aboutAccount =
+export const withAccount =
   <Order extends { readonly name: string }>(
     decide: (
       state: ChatState,
@@ -167,7 +167,7 @@ export const aboutAccount =
   };
 
 /** Converts a command's decision to the outcome of an order. */
-export const ofDecision = (
+export const toOrderResult = (
   { result, changes }: Decision,
   subject: string,
   note: string,

@@ -3,7 +3,7 @@ import { findRoom } from '../decide/rooms.ts';
 import { text, whole } from '../declare/field.ts';
 import { isoTime } from '../text/search-terms.ts';
 import { withHash } from './hook.ts';
-import { aboutAccount, note, order, time } from './order.ts';
+import { withAccount, note, order, time } from './order.ts';
 
 /**
  * The order to purge an account's messages. It only writes the audit entry, and the node then removes the messages with separate commands. The node
@@ -12,7 +12,7 @@ import { aboutAccount, note, order, time } from './order.ts';
 export const purgeMessages = order('unsay', {
   since: 5,
   fields: { name: text, room: text, sinceMs: whole, found: whole },
-  decide: aboutAccount((state, account, { room: called, sinceMs, found }) => {
+  decide: withAccount((state, account, { room: called, sinceMs, found }) => {
     const room = called === '' ? null : findRoom(state, called);
     if (called !== '' && room === null) return refuse('no-room', called);
     if (found === 0) return changeNothing({ kind: 'ordered', subject: account.name, count: 0 });

@@ -1,13 +1,13 @@
 import { changeNothing } from '../decide/command.ts';
 import { text } from '../declare/field.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
-import { aboutAccount, order } from './order.ts';
+import { withAccount, order } from './order.ts';
 
 /** Removes an account's picture. The user can set another one, unless the account is banned. */
 export const removePicture = order('remove-picture', {
   since: VERSION_WITH_COMMENTS,
   fields: { name: text },
-  decide: aboutAccount((state, { index, name }) =>
+  decide: withAccount((state, { index, name }) =>
     state.pictures.has(index)
       ? { changes: [{ kind: 'set-picture', account: index, file: null }], count: 1 }
       : changeNothing({ kind: 'ordered', subject: name, count: 0 }),

@@ -1,12 +1,12 @@
 import { endLogins } from '../decide/logins.ts';
 import { refuseHookBot } from '../decide/rooms.ts';
 import { text, whole } from '../declare/field.ts';
-import { aboutAccount, DAY_MS, passwordInstructions, order, passwordDays } from './order.ts';
+import { withAccount, DAY_MS, passwordInstructions, order, passwordDays } from './order.ts';
 
 /** Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's logins. */
 export const reset = order('reset', {
   fields: { name: text, passwordHash: text, forMs: whole },
-  decide: aboutAccount((state, account, { passwordHash, forMs }) => {
+  decide: withAccount((state, account, { passwordHash, forMs }) => {
     const bot = refuseHookBot(state, account);
     if (bot !== null) return bot;
     const before = state.people.personOf(account.index);

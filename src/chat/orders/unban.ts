@@ -1,9 +1,9 @@
 import { text } from '../declare/field.ts';
-import { aboutAccount, order } from './order.ts';
+import { withAccount, order } from './order.ts';
 
 export const unban = order('unban', {
   fields: { name: text },
-  decide: aboutAccount((state, { index }) => {
+  decide: withAccount((state, { index }) => {
     const person = { ...state.people.personOf(index), ban: null };
     return { changes: [{ kind: 'set-person', person }] };
   }),

@@ -3,7 +3,7 @@ import { findRoom, deleteHook } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 import { withHash } from './hook.ts';
-import { ofDecision, order } from './order.ts';
+import { toOrderResult, order } from './order.ts';
 
 /** Deletes a webhook in any room. Its messages stay. */
 export const unhook = order('unhook', {
@@ -13,7 +13,7 @@ export const unhook = order('unhook', {
     const room = findRoom(state, called);
     return room === null
       ? refuse('no-room', called)
-      : ofDecision(deleteHook(state, room, { index: 0, name: by }, name), room.name, name);
+      : toOrderResult(deleteHook(state, room, { index: 0, name: by }, name), room.name, name);
   },
 
   method: 'DELETE',
