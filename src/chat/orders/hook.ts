@@ -9,10 +9,10 @@ import { toOrderResult, order, words } from './order.ts';
 export const hook = order('hook', {
   since: 4,
   fields: { room: text, name: text, key: digest },
-  decide(state, { room: called, name, key }, _from, by) {
-    const room = findRoom(state, called);
+  decide(state, { room: roomName, name, key }, _from, by) {
+    const room = findRoom(state, roomName);
     return room === null || isBeingImported(room)
-      ? refuse('no-room', called)
+      ? refuse('no-room', roomName)
       : toOrderResult(makeHook(state, room, { index: 0, name: by }, { name, key }), room.name, name);
   },
 
@@ -22,10 +22,10 @@ export const hook = order('hook', {
   help: 'create a webhook that posts to a room, or change its URL',
   parameters: { room: words('the room'), name: words('the name of the webhook') },
   secret: 'hook',
-  toFields: ({ room, name }, key) => ({ room: withHash(room), name: hookOf(name), key }),
+  toFields: ({ room, name }, key) => ({ room: withRoomPrefix(room), name: hookOf(name), key }),
   formatReply: ({ subject, secret, page }, { name }) =>
     `To post to ${subject} as ${hookOf(name)}-bot, use ${page ?? 'the http address of any node'}/hooks/${secret}`,
 });
 
 /** Adds a missing `#`. Operators may omit it, because it starts a comment in shells. */
-export const withHash = (room: string): string => (room.startsWith('#') ? room : `#${room}`);
+export const withRoomPrefix = (room: string): string => (room.startsWith('#') ? room : `#${room}`);

@@ -2,7 +2,7 @@ import { changeNothing, refuse } from '../decide/command.ts';
 import { findRoom } from '../decide/rooms.ts';
 import { text, whole } from '../declare/field.ts';
 import { isoTime } from '../text/search-terms.ts';
-import { withHash } from './hook.ts';
+import { withRoomPrefix } from './hook.ts';
 import { withAccount, note, order, time } from './order.ts';
 
 /**
@@ -33,7 +33,7 @@ export const purgeMessages = order('unsay', {
   timeoutMs: 600_000,
   toFields: ({ name, in: room, since }) => ({
     name,
-    room: room === '' ? '' : withHash(room),
+    room: room === '' ? '' : withRoomPrefix(room),
     sinceMs: since,
     found: 0,
   }),

@@ -2,7 +2,7 @@ import { refuse } from '../decide/command.ts';
 import { findRoom, deleteHook } from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
-import { withHash } from './hook.ts';
+import { withRoomPrefix } from './hook.ts';
 import { toOrderResult, order } from './order.ts';
 
 /** Deletes a webhook in any room. Its messages stay. */
@@ -20,6 +20,6 @@ export const unhook = order('unhook', {
   path: '/webhooks/:room/:name',
   words: 'unhook <room> <name>',
   help: 'delete a webhook; its messages stay',
-  toFields: ({ room, name }) => ({ room: withHash(room), name: hookOf(name) }),
+  toFields: ({ room, name }) => ({ room: withRoomPrefix(room), name: hookOf(name) }),
   formatReply: ({ subject }, { name }) => `Deleted the webhook ${hookOf(name)} in ${subject}.`,
 });
