@@ -9,10 +9,10 @@ import { toOrderResult, order } from './order.ts';
 export const unhook = order('unhook', {
   since: 4,
   fields: { room: text, name: text },
-  decide(state, { room: called, name }, _from, by) {
-    const room = findRoom(state, called);
+  decide(state, { room: roomName, name }, _from, by) {
+    const room = findRoom(state, roomName);
     return room === null
-      ? refuse('no-room', called)
+      ? refuse('no-room', roomName)
       : toOrderResult(deleteHook(state, room, { index: 0, name: by }, name), room.name, name);
   },
 
