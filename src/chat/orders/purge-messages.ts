@@ -12,9 +12,9 @@ import { withAccount, note, order, time } from './order.ts';
 export const purgeMessages = order('unsay', {
   since: 5,
   fields: { name: text, room: text, sinceMs: whole, found: whole },
-  decide: withAccount((state, account, { room: called, sinceMs, found }) => {
-    const room = called === '' ? null : findRoom(state, called);
-    if (called !== '' && room === null) return refuse('no-room', called);
+  decide: withAccount((state, account, { room: roomName, sinceMs, found }) => {
+    const room = roomName === '' ? null : findRoom(state, roomName);
+    if (roomName !== '' && room === null) return refuse('no-room', roomName);
     if (found === 0) return changeNothing({ kind: 'ordered', subject: account.name, count: 0 });
     const where = room === null ? '' : ` in ${room.name}`;
     const since = sinceMs === 0 ? '' : ` since ${isoTime(sinceMs)}`;
