@@ -16,8 +16,8 @@ export function createInvitation(
   { key, uses, forMs, note, inviter }: ValuesOf<typeof fields>,
 ): OrderResult | Decision<never> {
   const { invitations, invitationsEver } = state.people;
-  const over = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
-  if (invitations.size - over.length >= MAX_INVITATIONS)
+  const stale = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
+  if (invitations.size - stale.length >= MAX_INVITATIONS)
     return refuse('too-many-invitations', '', MAX_INVITATIONS);
   const number = invitationsEver + 1;
   return {
@@ -25,7 +25,7 @@ export function createInvitation(
     note,
     count: number,
     changes: [
-      ...over.map((it): Change => ({ kind: 'drop-invitation', number: it.number })),
+      ...stale.map((it): Change => ({ kind: 'drop-invitation', number: it.number })),
       {
         kind: 'set-invitation',
         invitation: { number, key, uses, untilMs: state.atMs + forMs, note, inviter: inviter ?? 0 },
