@@ -33,10 +33,10 @@ export const login = order('login', {
     mail: word(...MAIL),
     days: whole,
   },
-  decide(state, { login, days, ...given }) {
-    const { issuer } = given;
+  decide(state, { login, days, ...options }) {
+    const { issuer } = options;
     if (issuer !== '' && !ISSUER.test(issuer)) return refuse('no-such-provider', issuer);
-    const details = issuer === '' ? null : { ...given, days: `${days}` };
+    const details = issuer === '' ? null : { ...options, days: `${days}` };
     const changes = switchService(state, 'login', login, details);
     return changes === null
       ? refuse('no-such-provider', '')
@@ -62,9 +62,9 @@ export const login = order('login', {
     },
     days: number(MAX_DAYS, 30, 'how many days a sign-in is valid'),
   },
-  toFields: ({ issuer, ...given }) => ({
-    ...given,
-    name: providerName({ issuer, ...given }),
+  toFields: ({ issuer, ...options }) => ({
+    ...options,
+    name: providerName({ issuer, ...options }),
     login: issuer === 'off' ? ('off' as const) : ('on' as const),
     issuer: issuer === 'off' || issuer === 'on' ? '' : issuer.replace(/(?<!\/)\/+$/, ''),
   }),
@@ -113,9 +113,9 @@ export const mail = order('mail', {
     user: note('the SMTP user name, if the server requires one'),
     password: secretInFile('a file that contains the SMTP password'),
   },
-  toFields: ({ server, ...given }) => ({
-    ...given,
-    from: asciiAddress(given.from),
+  toFields: ({ server, ...options }) => ({
+    ...options,
+    from: asciiAddress(options.from),
     mail: server === 'off' ? ('off' as const) : ('on' as const),
     server: server === 'off' || server === 'on' ? '' : server.replace(/(?<!\/)\/+$/, ''),
   }),
