@@ -6,7 +6,7 @@ import { order, type Parameter } from './order.ts';
 const MAX_SERVICES = 10;
 const SERVICE = /^([a-z0-9.-]{1,253}|\[[0-9a-f:.]{2,45}\]):[1-9][0-9]{0,4}$/;
 
-const servicesGiven: Parameter<string> = {
+const servicesParameter: Parameter<string> = {
   type: 'note',
   description: "up to ten, such as 'push.example.org:443'; '' for none",
 };
@@ -28,7 +28,7 @@ export const pushServices = order('push-services', {
   path: '/push/services',
   words: 'push-services <services>',
   help: 'allow additional push services',
-  parameters: { services: servicesGiven },
+  parameters: { services: servicesParameter },
   toFields: ({ services }) => ({ services: services.toLowerCase() }),
   formatReply: ({ subject }) =>
     subject === ''
