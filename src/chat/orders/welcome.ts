@@ -5,7 +5,7 @@ import { order, type Parameter } from './order.ts';
 
 const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
 
-const roomsGiven: Parameter<string> = {
+const roomsParameter: Parameter<string> = {
   type: 'note',
   description: "up to five, such as '#general #help'; '' for none",
 };
@@ -18,8 +18,8 @@ export const welcome = order('welcome', {
   fields: { rooms: text },
   decide(_state, { rooms }) {
     const names = roomsIn(rooms);
-    const wrong = names.find((it) => !ROOM.test(it));
-    if (wrong !== undefined || names.length > MAX_WELCOME_ROOMS)
+    const invalidName = names.find((it) => !ROOM.test(it));
+    if (invalidName !== undefined || names.length > MAX_WELCOME_ROOMS)
       return refuse('no-such-rooms', rooms, MAX_WELCOME_ROOMS);
     const value = names.join(' ');
     const changes = [{ kind: 'set-setting' as const, setting: { name: WELCOME, value } }];
@@ -35,7 +35,7 @@ export const welcome = order('welcome', {
   path: '/welcome',
   words: 'welcome <rooms>',
   help: 'set the rooms that new accounts join',
-  parameters: { rooms: roomsGiven },
+  parameters: { rooms: roomsParameter },
   toFields: ({ rooms }) => ({ rooms }),
   formatReply: ({ subject }) =>
     subject === '' ? 'New accounts join no room.' : `New accounts join ${subject.replaceAll(' ', ', ')}.`,
