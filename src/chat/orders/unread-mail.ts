@@ -27,17 +27,17 @@ export function unreadOf(
   if (which === 'kept')
     return account.mailbox.after(0, max).map((message) => ({ account: account.index, message }));
   const mail: KeptMail[] = [];
-  let looks = 0;
+  let scanned = 0;
   // Sorted, so that all replicas agree.
   for (const index of state.conversations.of(account.index).toSorted((a, b) => a - b)) {
-    looks += 1 + gather(state, account, index, mail);
-    if (mail.length >= max || looks >= MAX_SCANNED) break;
+    scanned += 1 + collectUnreadSent(state, account, index, mail);
+    if (mail.length >= max || scanned >= MAX_SCANNED) break;
   }
   return mail.slice(0, max);
 }
 
 /** Adds the account's undelivered messages in this conversation to `into`. Returns how many lines it scanned. */
-function gather(
+function collectUnreadSent(
   state: ChatState,
   { index: sender }: Readonly<Account>,
   conversation: ConversationIndex,
@@ -48,22 +48,22 @@ function gather(
   if (pair?.kind !== 'pair') return 0;
   const recipient = accounts.get(otherSide(pair, sender).account);
   if (recipient === undefined) return 0;
-  let left = people.shares.messagesTo(sender, recipient.index, conversation);
-  let looks = 0;
+  let remaining = people.shares.messagesTo(sender, recipient.index, conversation);
+  let scanned = 0;
   // Scan backwards, because undelivered messages are usually at the end.
   let below = Infinity;
-  while (left > 0) {
+  while (remaining > 0) {
     const ids = conversations.lines.of(conversation).before(below, LINES_AT_A_TIME);
     if (ids.length === 0) break;
     for (const id of ids) {
       below = id;
-      looks += 1;
+      scanned += 1;
       // Older messages are not counted per sender. `left` may never reach 0, because counted messages may have been removed since.
-      if (id < people.countedFrom) return looks;
+      if (id < people.countedFrom) return scanned;
       if (!messages.isWaiting(id) || messages.lineHead(id)?.sender !== sender) continue;
-      left -= 1;
+      remaining -= 1;
       if (recipient.mailbox.has(id)) into.push({ account: recipient.index, message: id });
     }
   }
-  return looks;
+  return scanned;
 }
