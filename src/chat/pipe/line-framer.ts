@@ -38,10 +38,10 @@ export class LineFramer {
   readonly #options: FramerOptions;
   readonly #splitter: LineSplitter;
   /** Complete ASCII lines that were decoded together, and the offset of the next one. */
-  #plain = '';
-  #plainAt = 0;
+  #asciiLines = '';
+  #asciiOffset = 0;
   /** The unread bytes of a chunk that is not ASCII. Its lines are decoded one by one. */
-  #mixedBytes = 0;
+  #nonAsciiBytes = 0;
   #framing: Framing;
   #ended = false;
   #lastByteAtMs = 0;
@@ -60,14 +60,14 @@ export class LineFramer {
   get hasBacklog(): boolean {
     return (
       this.#splitter.chunk !== undefined ||
-      this.#plainAt < this.#plain.length ||
+      this.#asciiOffset < this.#asciiLines.length ||
       (this.#ended && this.#splitter.heldBytes > 0)
     );
   }
 
   /** How many bytes are buffered. */
   get heldBytes(): number {
-    return this.#plain.length + this.#splitter.heldBytes;
+    return this.#asciiLines.length + this.#splitter.heldBytes;
   }
 
   /** A cheap check whether `next` might return a line. If it is false, `next` certainly returns null. */
@@ -87,9 +87,9 @@ export class LineFramer {
   /** Discards all unconsumed bytes. */
   discard(): void {
     this.#splitter.clear();
-    this.#mixedBytes = 0;
-    this.#plain = '';
-    this.#plainAt = 0;
+    this.#nonAsciiBytes = 0;
+    this.#asciiLines = '';
+    this.#asciiOffset = 0;
   }
 
   /** The time, on the caller's clock, at which silence will end the current command. Null if it will not. */
@@ -104,56 +104,56 @@ export class LineFramer {
    * @param silentUntilMs every byte that arrived before this time has been passed to `push`.
    */
   next(nowMs: number, silentUntilMs: number): FramedLine | null {
-    if (this.#plainAt < this.#plain.length) return this.#nextPlain();
+    if (this.#asciiOffset < this.#asciiLines.length) return this.#nextAsciiLine();
     for (let chunk = this.#splitter.chunk; chunk !== undefined; chunk = this.#splitter.chunk) {
-      if (this.#takePlain(chunk)) return this.#nextPlain();
+      if (this.#decodeAsciiLines(chunk)) return this.#nextAsciiLine();
       const newline = chunk.indexOf(NEWLINE);
       if (newline !== -1) this.#framing = 'framed';
-      this.#mixedBytes = newline === -1 ? 0 : Math.max(0, this.#mixedBytes - newline - 1);
+      this.#nonAsciiBytes = newline === -1 ? 0 : Math.max(0, this.#nonAsciiBytes - newline - 1);
       this.#lastByteAtMs = nowMs;
       const line = this.#splitter.readFromChunk();
       if (line !== null) return decodeLine(line, 'newline');
     }
-    if (this.#ended) return this.#rest('end-of-input');
+    if (this.#ended) return this.#flushPartialLine('end-of-input');
     const pauseEndsAtMs = this.pauseEndsAtMs();
-    return pauseEndsAtMs !== null && silentUntilMs >= pauseEndsAtMs ? this.#rest('pause') : null;
+    return pauseEndsAtMs !== null && silentUntilMs >= pauseEndsAtMs ? this.#flushPartialLine('pause') : null;
   }
 
   /** The fast path: decodes all whole lines of a chunk at once. They must be ASCII, so that each character is one byte. */
-  #takePlain(chunk: Uint8Array): boolean {
-    if (this.#mixedBytes > 0 || this.#splitter.isInLine) return false;
+  #decodeAsciiLines(chunk: Uint8Array): boolean {
+    if (this.#nonAsciiBytes > 0 || this.#splitter.isInLine) return false;
     const endsWithNewline = chunk[chunk.length - 1] === NEWLINE;
     const end = endsWithNewline ? chunk.length : chunk.lastIndexOf(NEWLINE) + 1;
     if (end === 0) return false;
     const text = decodedOrNull(endsWithNewline ? chunk : chunk.subarray(0, end));
     if (text?.length !== end) {
-      this.#mixedBytes = chunk.length;
+      this.#nonAsciiBytes = chunk.length;
       return false;
     }
     this.#splitter.skip(end);
     this.#framing = 'framed';
-    this.#plain = text;
-    this.#plainAt = 0;
+    this.#asciiLines = text;
+    this.#asciiOffset = 0;
     return true;
   }
 
-  #nextPlain(): FramedLine {
-    const start = this.#plainAt;
-    const newline = this.#plain.indexOf('\n', start);
+  #nextAsciiLine(): FramedLine {
+    const start = this.#asciiOffset;
+    const newline = this.#asciiLines.indexOf('\n', start);
     const end =
-      newline > start && this.#plain.charCodeAt(newline - 1) === CARRIAGE_RETURN ? newline - 1 : newline;
+      newline > start && this.#asciiLines.charCodeAt(newline - 1) === CARRIAGE_RETURN ? newline - 1 : newline;
     const isTooLong = end - start > this.#options.maxLineBytes;
-    const text = this.#plain.slice(start, isTooLong ? Math.min(end, start + HEAD_BYTES) : end);
-    this.#plainAt = newline + 1;
-    if (this.#plainAt === this.#plain.length) {
-      this.#plain = '';
-      this.#plainAt = 0;
+    const text = this.#asciiLines.slice(start, isTooLong ? Math.min(end, start + HEAD_BYTES) : end);
+    this.#asciiOffset = newline + 1;
+    if (this.#asciiOffset === this.#asciiLines.length) {
+      this.#asciiLines = '';
+      this.#asciiOffset = 0;
     }
     return isTooLong ? { kind: 'too-long', head: text } : { kind: 'line', text, endedBy: 'newline' };
   }
 
   /** Returns the buffered bytes as a line, although no newline ended them. */
-  #rest(endedBy: 'pause' | 'end-of-input'): FramedLine | null {
+  #flushPartialLine(endedBy: 'pause' | 'end-of-input'): FramedLine | null {
     if (this.#framing !== 'framed') this.#framing = 'unframed';
     const line = this.#splitter.endLine();
     return line === null ? null : decodeLine(line, endedBy);
