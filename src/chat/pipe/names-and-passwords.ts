@@ -25,17 +25,17 @@ const SERVICES: ReadonlySet<string> = new Set(['alis', 'chanfix', 'global', 'nic
 /** Words that are reserved anywhere in a name, as in `conclave-admin2`. */
 const RESERVED_PARTS: ReadonlySet<string> = new Set(
   ['admin', 'administrator', 'admins', 'conclave', 'moderator', 'operator', 'operators', 'sysadmin'].map(
-    bare,
+    mergeIAndL,
   ),
 );
 
 /** Treats `i` and `l` as one letter. That is safe for the reserved words, because no other name resembles them. */
-function bare(word: string): string {
+function mergeIAndL(word: string): string {
   return word.replaceAll('i', 'l');
 }
 
 /** Official-sounding words in other languages, for display names. They are in the form that `folded` returns. */
-const RESERVED_ELSEWHERE =
+const RESERVED_NON_LATIN =
   /(?<!\p{L})(?:админ|администратор|модератор|оператор|адміністратор|διαχειριστης)(?!\p{L})|管理[员員者]|관리자|운영자/u;
 
 /** Homoglyphs. Each letter of the first string looks like the Latin letter at the same index of the second. */
@@ -48,7 +48,7 @@ const HOMOGLYPHS: readonly (readonly [letters: string, latin: string])[] = [
 ];
 const LATIN: ReadonlyMap<string, string> = new Map(
   HOMOGLYPHS.flatMap(([letters, latin]) =>
-    Array.from(letters, (letter, place): [string, string] => [letter, latin.charAt(place)]),
+    Array.from(letters, (letter, index): [string, string] => [letter, latin.charAt(index)]),
   ),
 );
 const INVISIBLE = /[\p{Default_Ignorable_Code_Point}\u2800]/gu;
@@ -61,11 +61,11 @@ function toLatin(name: string): string {
 }
 
 /** Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters is ignored. */
-export const skeleton = (name: string): string => seenAs(toLatin(name), 'l');
+export const skeleton = (name: string): string => normalizeConfusables(toLatin(name), 'l');
 
 /** Replaces look-alike ASCII characters with one form each. `one` is the letter that the digit 1 is read as. */
-const seenAs = (name: string, one: 'l' | 'i'): string => {
-  const looks = name
+const normalizeConfusables = (name: string, one: 'l' | 'i'): string => {
+  const normalized = name
     .replaceAll('1', one)
     .replaceAll('I', 'l')
     .toLowerCase()
@@ -74,19 +74,19 @@ const seenAs = (name: string, one: 'l' | 'i'): string => {
     .replaceAll('vv', 'w')
     .replace(/[-_.]+/g, '-')
     .replace(/^-|-$/g, '');
-  return looks === '' ? name : looks;
+  return normalized === '' ? name : normalized;
 };
 
 /** Whether users could mistake this name for an operator, or for a service like `NickServ`. */
 export function looksOfficial(name: string): boolean {
   // Strip accents, so that Ádmin matches too.
-  const seen = toLatin(name).normalize('NFD').replaceAll(/\p{M}/gu, '');
+  const unaccented = toLatin(name).normalize('NFD').replaceAll(/\p{M}/gu, '');
   return (
-    RESERVED_ELSEWHERE.test(folded(name)) ||
-    [seen.toLowerCase(), seenAs(seen, 'l'), seenAs(seen, 'i')].some(
-      (looks) =>
-        RESERVED.has(looks) ||
-        looks.split(/[^a-z]+/).some((part) => RESERVED_PARTS.has(bare(part)) || part.endsWith('serv')),
+    RESERVED_NON_LATIN.test(folded(name)) ||
+    [unaccented.toLowerCase(), normalizeConfusables(unaccented, 'l'), normalizeConfusables(unaccented, 'i')].some(
+      (normalized) =>
+        RESERVED.has(normalized) ||
+        normalized.split(/[^a-z]+/).some((part) => RESERVED_PARTS.has(mergeIAndL(part)) || part.endsWith('serv')),
     )
   );
 }
@@ -107,12 +107,12 @@ export interface NamePattern {
   matches(name: string): boolean;
 }
 
-type PatternAnswer =
+type PatternResult =
   | { readonly kind: 'pattern'; readonly pattern: NamePattern }
   | { readonly kind: 'refused'; readonly why: string };
 
 /** Compiles a pattern for the linear-time engine RE2. Takes milliseconds at worst, so do not call it while parsing lines. */
-export const compilePattern = (source: string): PatternAnswer => {
+export const compilePattern = (source: string): PatternResult => {
   let compiled: RE2JS;
   try {
     compiled = RE2JS.compile(source);
