@@ -16,14 +16,14 @@ import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-repl
 import { BEFORE_REASON, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
 
 /** The machine-readable outcome of sending a message. */
-interface SentFacts {
+interface SentDetails {
   readonly id: MessageId;
   readonly wallTimeMs: number;
   readonly state: 'pushed' | 'kept' | 'said';
 }
 
 /** The machine-readable name that the rules chose for a new room or a group conversation. */
-interface TalkFacts {
+interface RoomDetails {
   readonly room: string;
 }
 
@@ -35,7 +35,7 @@ export interface Reply {
   /** The last line, and usually the only one. */
   readonly text: string;
   /** Machine-readable data. It is a separate line if the request had a tag, such as `#7|`, and is omitted otherwise. */
-  readonly facts: SentFacts | TalkFacts | null;
+  readonly facts: SentDetails | RoomDetails | null;
 }
 
 const NO_LINES: readonly string[] = [];
@@ -126,15 +126,15 @@ export function replyTo(request: Request, result: ShortResult): Reply {
     case 'refused':
       return conversationReply(result);
     default: {
-      const [code, words] = wordsOf(request, result.kind);
+      const [code, template] = templateOf(request, result.kind);
       const values = result as unknown as Readonly<Record<string, string | number>>;
-      return oneLine(code, words.includes('{') ? filled(words, values) : words);
+      return oneLine(code, template.includes('{') ? fillTemplate(template, values) : template);
     }
   }
 }
 
 /** Returns the code and text for a result. `delete` and `hello` each override one text. */
-function wordsOf(request: Request, kind: keyof typeof REPLIES): readonly [ReplyCode, string] {
+function templateOf(request: Request, kind: keyof typeof REPLIES): readonly [ReplyCode, string] {
   if (kind === 'no-account' && request.kind === 'delete') return ['not-found', 'User Not Found!'];
   if (kind === 'conflict' && request.kind === 'hello')
     return ['conflict', 'This connection is of another client already, nothing was done: open a new one'];
@@ -187,23 +187,23 @@ const OUTCOME_TEXTS: ReadonlyMap<string, string> = new Map(
 export function conversationReply(result: Done | Refused): Reply {
   if (result.kind === 'refused') {
     const { why, subject, limit } = result;
-    const [code, words, withoutSubject]: readonly [Reply['code'], string, string?] = REFUSALS[why];
-    const said = subject === '' && withoutSubject !== undefined ? withoutSubject : words;
-    return oneLine(code, inBrackets(filled(said, { subject, limit })));
+    const [code, template, withoutSubject]: readonly [Reply['code'], string, string?] = REFUSALS[why];
+    const chosenTemplate = subject === '' && withoutSubject !== undefined ? withoutSubject : template;
+    return oneLine(code, inBrackets(fillTemplate(chosenTemplate, { subject, limit })));
   }
   const { deed, subject, name, id, wallTimeMs } = result;
   const sent = id === 0 || wallTimeMs === 0 ? null : ({ id, wallTimeMs, state: 'said' } as const);
   return {
     code: 'ok',
     before: NO_LINES,
-    text: inBrackets(filled(OUTCOME_TEXTS.get(deed) ?? 'done', { subject, name, id })),
+    text: inBrackets(fillTemplate(OUTCOME_TEXTS.get(deed) ?? 'done', { subject, name, id })),
     facts: deed === 'talking' || deed === 'founded-as' ? { room: subject } : sent,
   };
 }
 
 /** Fills placeholders such as `{subject}` with values. */
-const filled = (words: string, values: Readonly<Record<string, string | number>>): string =>
-  words.replaceAll(/\{(\w+)\}/g, (_, key: string) => safeLine(`${values[key] ?? ''}`));
+const fillTemplate = (template: string, values: Readonly<Record<string, string | number>>): string =>
+  template.replaceAll(/\{(\w+)\}/g, (_, key: string) => safeLine(`${values[key] ?? ''}`));
 
 /** The reply to a line that is malformed or has invalid values. */
 export const invalidReply = (why: string): Reply => oneLine('invalid', BEFORE_REASON.invalid + why);
@@ -238,7 +238,7 @@ export const formatReply = (tag: string | null, reply: Reply): string => {
   if (tag === null) {
     return reply.before.length === 0 ? `${reply.text}\n` : `${reply.before.join('\n')}\n${reply.text}\n`;
   }
-  let lines = reply.facts === null ? '' : taggedLine(tag, '+', factsText(reply.facts));
+  let lines = reply.facts === null ? '' : taggedLine(tag, '+', detailsText(reply.facts));
   for (const line of reply.before) lines += taggedLine(tag, '+', line);
   return lines + taggedLine(tag, reply.code, reply.text);
 };
@@ -250,7 +250,7 @@ const taggedLine = (tag: string, code: ReplyCode | '+', text: string): string =>
 export const formatAsNotice = (name: 'hello' | 'queue', { code, text }: Reply): string =>
   `!${name}|${code}|${text}\n`;
 
-const factsText = (facts: SentFacts | TalkFacts): string =>
+const detailsText = (facts: SentDetails | RoomDetails): string =>
   'room' in facts
     ? `room=${facts.room}`
     : `id=${facts.id};at=${new Date(facts.wallTimeMs).toISOString()};state=${facts.state}`;
@@ -266,25 +266,25 @@ export const PIECE_CHARACTERS = 16_384;
 
 /** Formats lines as a reply in chunks, and returns the last chunk. Every line of a tagged reply carries the tag, and the last one the code `ok`. */
 export function* textOf(tag: string | null, lines: Iterable<string>): Generator<string, string> {
-  const written = (line: string, code: 'ok' | '+'): string =>
+  const formatLine = (line: string, code: 'ok' | '+'): string =>
     tag === null ? `${line}\n` : taggedLine(tag, code, line);
   let text = '';
   // Hold each line back until it is known whether it is the last.
   let last: string | null = null;
   for (const line of lines) {
-    if (last !== null) text += written(last, '+');
+    if (last !== null) text += formatLine(last, '+');
     last = line;
     if (text.length < PIECE_CHARACTERS) continue;
     yield text;
     text = '';
   }
-  return last === null ? text : text + written(last, 'ok');
+  return last === null ? text : text + formatLine(last, 'ok');
 }
 
 /** Why a connection was logged out although it did not request it. */
-type Because = Exclude<LoggedOutBecause, null>;
+type LogoutReason = Exclude<LoggedOutBecause, null>;
 
-const REASONS: Readonly<Record<Because, string>> = {
+const REASONS: Readonly<Record<LogoutReason, string>> = {
   elsewhere: 'your account logged in elsewhere',
   deleted: 'your account has been deleted',
   password: 'your password has been changed',
@@ -296,11 +296,11 @@ const REASONS: Readonly<Record<Because, string>> = {
  * The human-readable logout notice.
  * @param app the name of the app password that the connection logged in with. A password change ends such logins too.
  */
-export const loggedOutNotice = (because: Because, app = ''): string =>
+export const loggedOutNotice = (because: LogoutReason, app = ''): string =>
   `You have been logged out: ${because === 'password' && app !== '' ? `the password for ${app} has ended` : REASONS[because]}\n`;
 
 /** The machine-readable logout notice for a client, such as `!logged-out|elsewhere`. */
-export const clientLoggedOutNotice = (because: Because): string => `!logged-out|${because}\n`;
+export const clientLoggedOutNotice = (because: LogoutReason): string => `!logged-out|${because}\n`;
 
 export const REPLACED_NOTICE = '!replaced|\n';
 export const SHUTDOWN_NOTICE = '!shutdown|\n';
@@ -310,7 +310,7 @@ export const nodesNotice = (nodes: readonly { readonly id: string; readonly clie
 export const leaderNotice = (leader: NodeId): string => `!leader|${leader}\n`;
 
 /** Sent to a client that waits for a password check. It has the position in the queue, from 1, and the estimated wait in seconds. */
-export const placeNotice = (place: number, seconds: number): string => `!place|${place}|${seconds}\n`;
+export const queuePositionNotice = (position: number, seconds: number): string => `!place|${position}|${seconds}\n`;
 
 /** Reports to a device that the lines between these IDs were skipped. */
 export const gapNotice = (after: number, upTo: number): string => `!gap|${after}|${upTo}\n`;
@@ -318,7 +318,7 @@ export const gapNotice = (after: number, upTo: number): string => `!gap|${after}
 export const historyNotice = ({ historyDays, historyLines }: ConversationLimits): string =>
   `!history|days=${historyDays};lines=${historyLines}\n`;
 /** Reports the version of the rules and the Activity marks to a device, from version 6 on. Sent at login, and when it may have missed a change. */
-export const standingNotices = (account: AccountIndex, views: ConversationViews): string =>
+export const statusNotices = (account: AccountIndex, views: ConversationViews): string =>
   views.rules < VERSION_WITH_COMMENTS
     ? ''
     : `!rules|${views.rules}\n${activityMarksNotice(views.activityMarks(account))}`;

@@ -1,6 +1,6 @@
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
-import { gapNotice, historyNotice, standingNotices } from '../../chat/pipe/replies.ts';
+import { gapNotice, historyNotice, statusNotices } from '../../chat/pipe/replies.ts';
 import type { ConnectionView } from '../../chat/views/chat-views.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
@@ -90,7 +90,7 @@ export class Feeds {
       connection.feed = feed;
       this.#service.writes.write(
         connection,
-        historyNotice(views.limits) + standingNotices(account.index, views),
+        historyNotice(views.limits) + statusNotices(account.index, views),
       );
     }
     if (feed.mayHaveGap) {

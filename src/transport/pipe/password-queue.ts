@@ -1,4 +1,4 @@
-import { placeNotice } from '../../chat/pipe/replies.ts';
+import { queuePositionNotice } from '../../chat/pipe/replies.ts';
 import type { CredentialView } from '../../chat/views/chat-views.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import { passwordJobId, type PasswordAnswer, type PasswordJobId } from './pipe-context.ts';
@@ -74,7 +74,7 @@ export class PasswordJobs {
     if (!connection.wantsPlace || connection.phase.kind !== 'open' || connection.isMidReply) return;
     connection.toldPlace = Math.min(connection.toldPlace, place);
     const seconds = Math.ceil((place * this.#takesMs) / this.#threads / 1_000);
-    this.#service.writes.write(connection, placeNotice(connection.toldPlace, seconds));
+    this.#service.writes.write(connection, queuePositionNotice(connection.toldPlace, seconds));
   }
 
   /** Removes a finished job, returns its data, and starts the next one. */

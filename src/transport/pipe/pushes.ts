@@ -15,7 +15,7 @@ import {
   profileNotice,
   pushLine,
   reactionsNotice,
-  standingNotices,
+  statusNotices,
   type Reply,
 } from '../../chat/pipe/replies.ts';
 import type { Request } from '../../chat/pipe/requests.ts';
@@ -346,7 +346,7 @@ const isListening = ({ watchesPeople, isDevice, feed }: Connection): boolean =>
 /** Yields the notices for a device of this account. */
 function* noticesFor(account: AccountIndex, news: ChangeSet, views: ConversationViews): Generator<string> {
   if (news.history) yield historyNotice(views.limits);
-  if (news.history || news.everything) yield standingNotices(account, views);
+  if (news.history || news.everything) yield statusNotices(account, views);
   else if (news.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
   if (news.everything || news.renamed.has(account)) yield CHANGED_NOTICE;
   const marks: Iterable<ConversationIndex> = news.marks.get(account) ?? [];
