@@ -6,14 +6,14 @@ import { echo } from '../text/visible-text.ts';
 import type { Reply } from './replies.ts';
 
 /** A question, which is a read-only request, about conversations. */
-export type Asked = Exclude<TypedQuestion, { readonly kind: 'list' }>;
+export type ConversationQuestion = Exclude<TypedQuestion, { readonly kind: 'list' }>;
 
 /** The request in one line of the pipe protocol (docs/protocol.md). */
 export type Request =
   | TypedCommand
   | Extract<TypedQuestion, { readonly kind: 'list' }>
   /** A read-only request about conversations. It is answered from the node's own copy of the state. */
-  | { readonly kind: 'question'; readonly question: Asked }
+  | { readonly kind: 'question'; readonly question: ConversationQuestion }
   | { readonly kind: 'bye' }
   /** The greeting of an IRC client. */
   | { readonly kind: 'irc' }
@@ -138,7 +138,7 @@ const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Reque
     return invalid(rest === null ? 'the line is empty' : 'the command is missing before the first |');
   const parse = PARSERS.get(word.toLowerCase());
   // A bare `hello` is a person's greeting, not a client's handshake.
-  if (parse === undefined || (word === 'hello' && rest === null)) return parseOther(word, rest);
+  if (parse === undefined || (word === 'hello' && rest === null)) return parseConnectionCommand(word, rest);
   const request = parse(rest);
   if (isFault(request)) {
     const { fault: why, newer } = request;
@@ -150,7 +150,7 @@ const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Reque
 };
 
 /** Parses the commands that only concern the connection itself, and rejects unknown ones. */
-const parseOther = (word: string, rest: string | null): Request => {
+const parseConnectionCommand = (word: string, rest: string | null): Request => {
   const lower = word.toLowerCase();
   switch (lower) {
     case 'bye':
@@ -190,16 +190,16 @@ const invalid = (why: string, asked: 'hello' | 'other' = 'other'): Invalid => ({
 const MIN_COLUMN_WIDTH = 20;
 
 /** Caches the `help` reply per version of the rules. */
-const HELP = new Map<number, Reply>();
+const helpCache = new Map<number, Reply>();
 
 /** Returns the `help` reply for a version of the rules. None of its lines looks like a message, which begins with a name and a colon. */
 export function helpFor(version: number): Reply {
-  const reply = HELP.get(version) ?? writeHelp(version);
-  HELP.set(version, reply);
+  const reply = helpCache.get(version) ?? buildHelp(version);
+  helpCache.set(version, reply);
   return reply;
 }
 
-function writeHelp(version: number): Reply {
+function buildHelp(version: number): Reply {
   // One row per command of this version, and one per later addition to a command that this version includes.
   const rows = PROTOCOL_REQUESTS.flatMap(({ since, spoken: { line, help }, ...it }) => [
     ...(since <= version && typeof help === 'string' ? [{ line, help }] : []),

@@ -14,7 +14,7 @@ import {
   type Reply,
 } from '../../chat/pipe/replies.ts';
 import { compilePattern, type NamePattern } from '../../chat/pipe/names-and-passwords.ts';
-import type { Asked } from '../../chat/pipe/requests.ts';
+import type { ConversationQuestion } from '../../chat/pipe/requests.ts';
 import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
@@ -45,7 +45,7 @@ const COMPILING_STEPS = 10_000;
 const ANSWERS = new Map(
   QUESTIONS.map(({ kind, answer }) => [
     kind,
-    answer as ((asker: Asker, asked: Asked) => Answering) | 'by-node',
+    answer as ((asker: Asker, asked: ConversationQuestion) => Answering) | 'by-node',
   ]),
 );
 
@@ -210,7 +210,7 @@ export class Answers {
 
   // ---- questions ----
 
-  ask(connection: Connection, item: PendingRequest, question: Asked): void {
+  ask(connection: Connection, item: PendingRequest, question: ConversationQuestion): void {
     this.#service.reads.start(connection, item, () => {
       const { node, views } = this.#context;
       const account = views.connection(node, connection.number)?.account?.index;
@@ -226,7 +226,7 @@ export class Answers {
     connection: Connection,
     { tag }: PendingRequest,
     account: AccountIndex,
-    question: Asked,
+    question: ConversationQuestion,
   ): Generator<string, string | Reply> {
     const { views, files, clock, options } = this.#context;
     const lateAtMs = clock.nowMs() + options.commandTimeoutMs / 2;
