@@ -2,7 +2,7 @@ import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } 
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
 import type { ClientRequest } from './decide/command.ts';
 import {
-  rememberedResult,
+  replayResult,
   RULES,
   UnknownRulesError,
   VERSION_WITH_CONVERSATIONS,
@@ -289,7 +289,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const client = this.#state.clients.get(key);
     const before = client?.results.get(number);
     if (client === undefined || before?.fingerprint !== fingerprint) return undefined;
-    return rememberedResult(this.#state, client, number, before);
+    return replayResult(this.#state, client, number, before);
   }
 
   credentialById(id: string): CredentialView | undefined {

@@ -31,25 +31,25 @@ const UNREADABLE = changeNothing({ kind: 'unreadable' });
 
 /** Builds the rules of one version from the declarations of all commands. Exported for tests, which also build the version after `NEWEST`. */
 export function rulesOfVersion(version: number): Rules {
-  const known = new Map<string, Decide>();
+  const deciders = new Map<string, Decide>();
   for (const command of LOGGED as readonly unknown[] as readonly Command[]) {
     // Use the command's newest rule that this version includes.
-    const began = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
-    const rule = command.rules.get(began);
+    const ruleVersion = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
+    const rule = command.rules.get(ruleVersion);
     if (rule === undefined) continue;
     const decide = decideWith(command, version < VERSION_WITH_METADATA ? rule : hidePrivateRooms(rule));
-    known.set(command.kind, unlessNewer(command, version, decide));
+    deciders.set(command.kind, rejectNewerFields(command, version, decide));
   }
-  return (state, ref, { request, body }) => known.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
+  return (state, ref, { request, body }) => deciders.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
 }
 
 /** Treats commands that use newer fields as unreadable, and stores no result for them, exactly as a release with only this version would. */
-function unlessNewer({ newer }: Command, version: number, decide: Decide): Decide {
-  const unknown = newer.filter(({ since }) => since > version);
-  return unknown.length === 0
+function rejectNewerFields({ newer }: Command, version: number, decide: Decide): Decide {
+  const newerFields = newer.filter(({ since }) => since > version);
+  return newerFields.length === 0
     ? decide
     : (state, ref, request, body) =>
-        unknown.some(({ isIn }) => isIn(body)) ? UNREADABLE : decide(state, ref, request, body);
+        newerFields.some(({ isIn }) => isIn(body)) ? UNREADABLE : decide(state, ref, request, body);
 }
 
 type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
@@ -127,8 +127,8 @@ export class UnknownRulesError extends Error {
 
 /** Decides a command, if its connection may send one. A client (a connection that sent `hello`) numbers its commands, and each is decided once. */
 export function decideRequest(state: ChatState, from: Origin, decide: () => Decision): Decision {
-  const standing = from.connection?.standing.kind ?? 'none';
-  switch (standing) {
+  const status = from.connection?.standing.kind ?? 'none';
+  switch (status) {
     case 'none':
       return from.request === null ? decide() : changeNothing({ kind: 'not-a-client' });
     case 'replaced':
@@ -141,7 +141,7 @@ export function decideRequest(state: ChatState, from: Origin, decide: () => Deci
       if (from.client === undefined || from.request === null) return changeNothing({ kind: 'unreadable' });
       return decideOnce(state, from.client, from.request, decide);
     default:
-      return standing satisfies never;
+      return status satisfies never;
   }
 }
 
@@ -161,7 +161,7 @@ function decideOnce(
   if (before !== undefined) {
     return changeNothing(
       before.fingerprint === fingerprint
-        ? rememberedResult(state, client, number, before)
+        ? replayResult(state, client, number, before)
         : { kind: 'conflict' },
     );
   }
@@ -191,7 +191,7 @@ const withoutMessages = (result: ChatResult): ChatResult =>
   result.kind === 'collected' ? { ...result, messages: NO_MAIL } : result;
 
 /** Rebuilds a stored result as it was first returned. */
-export function rememberedResult(
+export function replayResult(
   state: ChatState,
   client: Readonly<Client>,
   number: number,
