@@ -28,12 +28,12 @@ import { ConversationScalars, Hour, type FrozenConversations } from '../state/co
 export function* snapshotPieces(state: FrozenState): Generator<Uint8Array, undefined> {
   const writer = new ByteWriter();
   const filler = new PieceFiller();
-  for (const _ of writtenItems(state, writer)) yield* filler.add(writer.view());
-  yield* filler.rest();
+  for (const _ of writeItems(state, writer)) yield* filler.add(writer.view());
+  yield* filler.flush();
 }
 
 /** Writes each item of the snapshot, in the order that `snapshot-format.ts` describes. Yields whenever `writer` holds a complete item. */
-function* writtenItems(state: FrozenState, writer: ByteWriter): Generator<void> {
+function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
   const begin = (kind: number): void => beginItem(writer, kind);
   begin(ITEM.head);
   writeHead(writer, state);
@@ -43,20 +43,20 @@ function* writtenItems(state: FrozenState, writer: ByteWriter): Generator<void> 
     Account.write(writer, account);
     yield;
   }
-  if (state.conversations.firstLine !== 0) yield* writtenConversations(state.conversations, writer);
+  if (state.conversations.firstLine !== 0) yield* writeConversations(state.conversations, writer);
   if (state.people.countedFrom !== 0) {
     begin(ITEM.people);
     PeopleScalars.write(writer, state.people);
     yield;
   }
   for (const table of state.tables) yield* table.written(writer);
-  yield* writtenMessages(state.messages, writer);
+  yield* writeMessages(state.messages, writer);
   for (const { index, mailbox } of state.accounts.values()) {
     if (mailbox.size === 0) continue;
     begin(ITEM.mailbox);
     writer.whole(index);
     yield;
-    yield* writtenIds(ITEM.kept, mailbox.lists, writer);
+    yield* writeIds(ITEM.kept, mailbox.lists, writer);
   }
   for (const client of state.clients.values()) {
     begin(ITEM.client);
@@ -75,7 +75,7 @@ function* writtenItems(state: FrozenState, writer: ByteWriter): Generator<void> 
       writer.whole(held?.account ?? 0);
       chatResult.write(writer, result);
       yield;
-      yield* writtenIds(ITEM.held, [held?.messages ?? []], writer);
+      yield* writeIds(ITEM.held, [held?.messages ?? []], writer);
     }
   }
   for (const { node, incarnation, connections } of state.nodes) {
@@ -99,7 +99,7 @@ function* writtenItems(state: FrozenState, writer: ByteWriter): Generator<void> 
 }
 
 /** Writes the stored records of the messages unchanged, many per item. */
-function* writtenMessages(messages: FrozenMessages, writer: ByteWriter): Generator<void> {
+function* writeMessages(messages: FrozenMessages, writer: ByteWriter): Generator<void> {
   beginItem(writer, ITEM.records);
   for (const run of messages.runs()) {
     writer.copyUncounted(run);
@@ -111,7 +111,7 @@ function* writtenMessages(messages: FrozenMessages, writer: ByteWriter): Generat
 }
 
 /** Writes message IDs, many per item. */
-function* writtenIds(
+function* writeIds(
   kind: number,
   lists: readonly (readonly MessageId[])[],
   writer: ByteWriter,
@@ -152,7 +152,7 @@ function writeHead(
 }
 
 /** Writes the items of all conversations. Yields whenever `writer` holds a complete item. */
-function* writtenConversations(it: FrozenConversations, writer: ByteWriter): Generator<void> {
+function* writeConversations(it: FrozenConversations, writer: ByteWriter): Generator<void> {
   const begin = (kind: number): void => {
     writer.clear();
     writer.byte(kind);
@@ -206,31 +206,31 @@ class PieceFiller {
     // The item's length comes first, as a varint.
     let length = item.length;
     while (length >= 0x80) {
-      if (this.#fill((length & 0x7f) | 0x80)) yield this.#piece;
+      if (this.#putByte((length & 0x7f) | 0x80)) yield this.#piece;
       length >>>= 7;
     }
-    if (this.#fill(length)) yield this.#piece;
+    if (this.#putByte(length)) yield this.#piece;
     for (let from = 0; from < item.length;) {
       const to = Math.min(item.length, from + PIECE_BYTES - this.#at);
       this.#piece.set(item.subarray(from, to), this.#at);
       this.#at += to - from;
       from = to;
-      if (this.#isFull()) yield this.#piece;
+      if (this.#startNextIfFull()) yield this.#piece;
     }
   }
 
   /** Yields the last, partly filled piece, if there is one. */
-  *rest(): Generator<Uint8Array> {
+  *flush(): Generator<Uint8Array> {
     if (this.#at > 0) yield this.#piece.subarray(0, this.#at);
   }
 
-  #fill(byte: number): boolean {
+  #putByte(byte: number): boolean {
     this.#piece[this.#at++] = byte;
-    return this.#isFull();
+    return this.#startNextIfFull();
   }
 
   /** Returns whether the piece is full, and if so, starts the next one. */
-  #isFull(): boolean {
+  #startNextIfFull(): boolean {
     if (this.#at < PIECE_BYTES) return false;
     this.#at = 0;
     return true;
