@@ -52,7 +52,7 @@ export class AccountBuilder {
   }
 
   /** Reads message IDs into the mailbox that was read last. */
-  kept(reader: ByteReader): void {
+  mailboxMessages(reader: ByteReader): void {
     if (this.#owner === null) throw new SnapshotError('a message is kept in no mailbox');
     const { index, mailbox } = this.#owner;
     let last = mailbox.last ?? 0;
@@ -70,7 +70,7 @@ export class AccountBuilder {
 }
 
 /** The mailbox messages that one stored result of a client holds, collected from several items. */
-interface Holding {
+interface PendingHeld {
   readonly client: Client;
   readonly number: number;
   readonly owner: Account;
@@ -85,7 +85,7 @@ export class ClientBuilder {
   /** The login of the client that was read last. It is applied once it is clear whether the client is a device. */
   #login: Account | null = null;
   /** The messages of the result that was read last, until all of its items have been read. */
-  #holding: Holding | null = null;
+  #pendingHeld: PendingHeld | null = null;
 
   constructor(state: ChatState, mail: MailPlacer) {
     this.#state = state;
@@ -139,13 +139,13 @@ export class ClientBuilder {
     if (client.results.has(number)) throw new SnapshotError(`a result for number ${number} is in it twice`);
     client.results.set(number, remembered);
     this.#state.hash.add(resultFact(client.key, number, remembered));
-    if (account !== 0) this.#holding = { client, number, owner: this.#mail.owner(account), messages: [] };
+    if (account !== 0) this.#pendingHeld = { client, number, owner: this.#mail.owner(account), messages: [] };
   }
 
   /** Reads IDs of the mailbox messages that the last result holds. */
-  held(reader: ByteReader): void {
-    if (this.#holding === null) throw new SnapshotError('a message is held by no result');
-    const { messages, owner } = this.#holding;
+  heldMessages(reader: ByteReader): void {
+    if (this.#pendingHeld === null) throw new SnapshotError('a message is held by no result');
+    const { messages, owner } = this.#pendingHeld;
     do {
       const id = message.read(reader);
       this.#mail.place(id);
@@ -163,9 +163,9 @@ export class ClientBuilder {
   }
 
   #finishResult(): void {
-    if (this.#holding === null) return;
-    const { client, number, owner, messages } = this.#holding;
-    this.#holding = null;
+    if (this.#pendingHeld === null) return;
+    const { client, number, owner, messages } = this.#pendingHeld;
+    this.#pendingHeld = null;
     const held = { account: owner.index, messages };
     client.held.set(number, held);
     this.#state.hash.add(heldFact(client.key, number, held));
@@ -206,7 +206,7 @@ export class ConnectionBuilder {
     const connection: Connection = Connection.read(reader);
     const ref = this.#newRef(connection.ref.number);
     connection.ref = ref;
-    if (connection.standing.kind === 'current') this.#takeClient(connection.standing.client, ref);
+    if (connection.standing.kind === 'current') this.#linkClient(connection.standing.client, ref);
     if (connection.account !== null)
       logIn(this.#state, this.#mail.owner(connection.account), { kind: 'connection', at: ref });
     const { nodes, hash } = this.#state;
@@ -246,7 +246,7 @@ export class ConnectionBuilder {
   }
 
   /** Links the client back to the connection that names it. */
-  #takeClient(key: ClientKey, ref: ConnectionRef): void {
+  #linkClient(key: ClientKey, ref: ConnectionRef): void {
     const client = this.#state.clients.get(key);
     if (client === undefined || client.connection !== null) {
       throw new SnapshotError('a connection is of a client that is not in it, or has another one');

@@ -170,7 +170,7 @@ class StateBuilder {
         this.#accounts.mailbox(reader);
         break;
       case ITEM.kept:
-        this.#accounts.kept(reader);
+        this.#accounts.mailboxMessages(reader);
         break;
       case ITEM.client:
         this.#clients.client(reader);
@@ -179,7 +179,7 @@ class StateBuilder {
         this.#clients.result(reader);
         break;
       case ITEM.held:
-        this.#clients.held(reader);
+        this.#clients.heldMessages(reader);
         break;
       case ITEM.node:
         this.#readNode(reader);
