@@ -14,7 +14,7 @@ import {
   type Session,
 } from '../state/records.ts';
 import { nameKey } from '../state/people.ts';
-import type { ConversationBuilder, MailPlacer } from './restored-conversations.ts';
+import type { ConversationBuilder, MessageBuilder } from './restored-conversations.ts';
 import { SnapshotError } from './snapshot-format.ts';
 import { chatResult, type ChatResult } from '../state/result.ts';
 import type { ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';
@@ -23,11 +23,11 @@ import { inFlightEntry } from '../state/containers/message-lists.ts';
 /** Restores accounts and their mailboxes from a snapshot. Each method reads one kind of item (`snapshot-format.ts`). */
 export class AccountBuilder {
   readonly #state: ChatState;
-  readonly #mail: MailPlacer;
+  readonly #mail: MessageBuilder;
   /** The account whose mailbox is being filled. */
   #owner: Account | null = null;
 
-  constructor(state: ChatState, mail: MailPlacer) {
+  constructor(state: ChatState, mail: MessageBuilder) {
     this.#state = state;
     this.#mail = mail;
   }
@@ -47,7 +47,7 @@ export class AccountBuilder {
   }
 
   mailbox(reader: ByteReader): void {
-    this.#owner = this.#mail.owner(reader.whole());
+    this.#owner = this.#mail.writableAccount(reader.whole());
     if (this.#owner.mailbox.size > 0) throw new SnapshotError('a mailbox is in it twice');
   }
 
@@ -80,14 +80,14 @@ interface PendingHeld {
 /** Restores clients and their stored results from a snapshot. Each public method but `finishClient` reads one kind of item. */
 export class ClientBuilder {
   readonly #state: ChatState;
-  readonly #mail: MailPlacer;
+  readonly #mail: MessageBuilder;
   #client: Client | null = null;
   /** The login of the client that was read last. It is applied once it is clear whether the client is a device. */
   #login: Account | null = null;
   /** The messages of the result that was read last, until all of its items have been read. */
   #pendingHeld: PendingHeld | null = null;
 
-  constructor(state: ChatState, mail: MailPlacer) {
+  constructor(state: ChatState, mail: MessageBuilder) {
     this.#state = state;
     this.#mail = mail;
   }
@@ -107,7 +107,7 @@ export class ClientBuilder {
       if (isLoggedIn) throw new SnapshotError('a client is logged in as nobody');
       unboundClients.add(client.key);
     } else {
-      const account = this.#mail.owner(boundTo);
+      const account = this.#mail.writableAccount(boundTo);
       account.clients = [...account.clients, client.key];
       if (isLoggedIn) {
         client.account = account.index;
@@ -139,7 +139,7 @@ export class ClientBuilder {
     if (client.results.has(number)) throw new SnapshotError(`a result for number ${number} is in it twice`);
     client.results.set(number, remembered);
     this.#state.hash.add(resultFact(client.key, number, remembered));
-    if (account !== 0) this.#pendingHeld = { client, number, owner: this.#mail.owner(account), messages: [] };
+    if (account !== 0) this.#pendingHeld = { client, number, owner: this.#mail.writableAccount(account), messages: [] };
   }
 
   /** Reads IDs of the mailbox messages that the last result holds. */
@@ -177,8 +177,8 @@ export class ClientBuilder {
     const { sender, recipient } = result;
     return {
       ...result,
-      sender: this.#mail.sharedName(sender),
-      recipient: this.#mail.sharedName(recipient),
+      sender: this.#mail.internName(sender),
+      recipient: this.#mail.internName(recipient),
     };
   }
 }
@@ -186,12 +186,12 @@ export class ClientBuilder {
 /** Restores connections and their in-flight messages from the items of a snapshot. */
 export class ConnectionBuilder {
   readonly #state: ChatState;
-  readonly #mail: MailPlacer;
+  readonly #mail: MessageBuilder;
   #node: NodeId | null = null;
   #connection: Connection | null = null;
   #lastInFlight = 0;
 
-  constructor(state: ChatState, mail: MailPlacer) {
+  constructor(state: ChatState, mail: MessageBuilder) {
     this.#state = state;
     this.#mail = mail;
   }
@@ -208,7 +208,7 @@ export class ConnectionBuilder {
     connection.ref = ref;
     if (connection.standing.kind === 'current') this.#linkClient(connection.standing.client, ref);
     if (connection.account !== null)
-      logIn(this.#state, this.#mail.owner(connection.account), { kind: 'connection', at: ref });
+      logIn(this.#state, this.#mail.writableAccount(connection.account), { kind: 'connection', at: ref });
     const { nodes, hash } = this.#state;
     nodes.get(ref.node)?.connections.add(ref.number, connection);
     hash.add(Connection.fact(connection));
@@ -224,7 +224,7 @@ export class ConnectionBuilder {
     if (connection === null) throw new SnapshotError('a message is in flight to no connection');
     const entry = inFlightEntry.read(reader);
     const { ordinal } = entry;
-    const owner = this.#mail.owner(entry.account);
+    const owner = this.#mail.writableAccount(entry.account);
     if (ordinal <= this.#lastInFlight || ordinal > connection.lastOrdinal) {
       throw new SnapshotError(`what is in flight to a connection is out of order at ${ordinal}`);
     }

@@ -27,7 +27,7 @@ import { nameKey } from '../state/people.ts';
 /** Restores conversations, and the lists of their lines, from a snapshot. Most methods read one kind of item (`snapshot-format.ts`). */
 export class ConversationBuilder {
   /** The metadata of the restored messages. */
-  readonly margins: RestoredMetadata;
+  readonly metadata: RestoredMetadata;
   readonly #state: ChatState;
   /** Lines that were read after newer ones of their conversations. */
   readonly #older = new Map<ConversationIndex, MessageId[]>();
@@ -37,7 +37,7 @@ export class ConversationBuilder {
 
   constructor(state: ChatState) {
     this.#state = state;
-    this.margins = new RestoredMetadata(state);
+    this.metadata = new RestoredMetadata(state);
   }
 
   conversations(reader: ByteReader): void {
@@ -136,7 +136,7 @@ export class ConversationBuilder {
       this.#index(room);
       yield;
     }
-    yield* this.#deriveMargins();
+    yield* this.#deriveMetadata();
     conversations.ended = conversations.ended.toSorted((a, b) => a - b);
     for (const { index, session, devices } of state.accounts.values()) {
       const isLoggedIn = session !== null || devices.length > 0;
@@ -147,9 +147,9 @@ export class ConversationBuilder {
   }
 
   /** Checks that metadata and pins refer to stored messages. They precede the messages in a snapshot, so this cannot be checked earlier. */
-  *#deriveMargins(): Generator<undefined, void> {
+  *#deriveMetadata(): Generator<undefined, void> {
     const state = this.#state;
-    const missing = yield* this.margins.finish();
+    const missing = yield* this.metadata.finish();
     if (missing !== undefined) throw new SnapshotError(`message ${missing} has a margin, and is not in it`);
     for (const { conversation, messages } of state.pins.values()) {
       if (messages.some((it) => state.messages.lineHead(it)?.conversation !== conversation))
@@ -190,15 +190,15 @@ const WORK_OF_A_STEP = 20_000;
  * Stores the messages of a snapshot, and checks the references to undelivered ones. Each undelivered message must have exactly one reference, from a
  * mailbox, an in-flight queue or a client's result.
  */
-export class MailPlacer {
+export class MessageBuilder {
   readonly #state: ChatState;
   readonly #conversations: ConversationBuilder;
-  /** `#stored` counts the messages that belong to no conversation. `#placed` counts the references to such messages. */
+  /** `#stored` counts the messages that belong to no conversation. `#referenced` counts the references to such messages. */
   #stored = 0;
-  #placed = 0;
+  #referenced = 0;
   /** Order-independent checksums over the IDs of the stored messages, and over the referenced IDs. */
   #storedIds = 0;
-  #placedIds = 0;
+  #referencedIds = 0;
   /** The lowest and highest ID of the conversation lines that are still undelivered. */
   #firstWaiting = Infinity;
   #lastWaiting = 0;
@@ -215,10 +215,10 @@ export class MailPlacer {
       // The file's checksums guarantee that the texts are unchanged, and so valid UTF-8. Validating them again would take a tenth of the startup
       // time.
       const line = checkMessage(record);
-      this.#note(record.id, line);
+      this.#register(record.id, line);
       hash.add(fact);
       if (line !== null) this.#state.conversations.history.add(line.conversation, fact.bytes);
-      this.#conversations.margins.message(record.id, record);
+      this.#conversations.metadata.message(record.id, record);
     });
   }
 
@@ -226,21 +226,21 @@ export class MailPlacer {
   place(id: MessageId): void {
     const { firstLine } = this.#state.conversations;
     if (firstLine !== 0 && id >= firstLine) {
-      this.#placeLine(id);
+      this.#markWaiting(id);
       return;
     }
-    this.#placed += 1;
-    this.#placedIds = (this.#placedIds + avalanche(id)) | 0;
+    this.#referenced += 1;
+    this.#referencedIds = (this.#referencedIds + avalanche(id)) | 0;
   }
 
   /**
    * Throws unless each message outside a conversation has exactly one reference. The checksums show that the IDs match. Looking up every message
    * would take longer than the rest of the restore.
    */
-  checkPlaces(): void {
-    if (this.#stored !== this.#placed)
-      throw new SnapshotError(`${this.#stored} messages are in it, and ${this.#placed} places for them`);
-    if (this.#storedIds !== this.#placedIds)
+  checkReferences(): void {
+    if (this.#stored !== this.#referenced)
+      throw new SnapshotError(`${this.#stored} messages are in it, and ${this.#referenced} places for them`);
+    if (this.#storedIds !== this.#referencedIds)
       throw new SnapshotError('it has places for other messages than are in it');
   }
 
@@ -267,21 +267,21 @@ export class MailPlacer {
   }
 
   /** Returns the account with this index for writing, and throws if the snapshot lacks it. Use it immediately. */
-  owner(index: number): Account {
+  writableAccount(index: number): Account {
     const account = this.#state.accounts.write(accountIndex(index));
     if (account === undefined) throw new SnapshotError(`it names account ${index}, which is not in it`);
     return account;
   }
 
   /** Interns a text. If it is an account's name, returns the account's own string, so that it is in memory only once. */
-  sharedName(text: string): string {
+  internName(text: string): string {
     const index = this.#state.accountByNameKey.get(nameKey(text));
     const name = index === undefined ? undefined : this.#state.accounts.get(index)?.name;
     return name === text ? name : text;
   }
 
   /** Marks a line as not yet received by its recipient. */
-  #placeLine(id: MessageId): void {
+  #markWaiting(id: MessageId): void {
     if (!this.#state.messages.beginWaiting(id))
       throw new SnapshotError(`message ${id} is not in it, or has two places`);
     this.#firstWaiting = Math.min(this.#firstWaiting, id);
@@ -289,7 +289,7 @@ export class MailPlacer {
   }
 
   /** Validates the ID of a restored message, and adds it to its conversation or to the checksum of stored messages. */
-  #note(id: MessageId, line: CheckedLine | null): void {
+  #register(id: MessageId, line: CheckedLine | null): void {
     const { messages } = this.#state;
     if (!Number.isInteger(id) || id < 1 || id > messages.length || messages.has(id))
       throw new SnapshotError(`message ${id} cannot be, or is in it twice`);

@@ -5,7 +5,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import { FORMAT, ITEM, ItemSplitter, SnapshotError, WITH_FLAGS } from './snapshot-format.ts';
 import { limits, newNodeRecord, nodeFact } from '../state/records.ts';
 import { AccountBuilder, ClientBuilder, ConnectionBuilder } from './restored-accounts.ts';
-import { ConversationBuilder, MailPlacer } from './restored-conversations.ts';
+import { ConversationBuilder, MessageBuilder } from './restored-conversations.ts';
 import { Level, memberOf } from '../state/conversation.ts';
 import { Hook, Subscription } from '../state/settings-and-hooks.ts';
 import { ActivityMarks, Picture } from '../state/personal.ts';
@@ -104,7 +104,7 @@ class StateBuilder {
   readonly #reader = new ByteReader();
   readonly #checkRules: (version: number) => void;
   readonly #conversations: ConversationBuilder;
-  readonly #mail: MailPlacer;
+  readonly #mail: MessageBuilder;
   readonly #accounts: AccountBuilder;
   readonly #clients: ClientBuilder;
   readonly #connections: ConnectionBuilder;
@@ -116,7 +116,7 @@ class StateBuilder {
   constructor(empty: ChatState, checkRules: (version: number) => void) {
     this.#state = empty;
     this.#conversations = new ConversationBuilder(empty);
-    this.#mail = new MailPlacer(empty, this.#conversations);
+    this.#mail = new MessageBuilder(empty, this.#conversations);
     this.#checkRules = checkRules;
     this.#accounts = new AccountBuilder(this.#state, this.#mail);
     this.#clients = new ClientBuilder(this.#state, this.#mail);
@@ -202,7 +202,7 @@ class StateBuilder {
   /** Builds the derived data that depends on all items. Yields about every millisecond. Throws a `SnapshotError` if items are missing. */
   *derive(): Generator<undefined, void> {
     if (this.#section !== LAST_SECTION) throw new SnapshotError('its end is missing');
-    this.#mail.checkPlaces();
+    this.#mail.checkReferences();
     yield* this.#mail.countUnread();
     yield* this.#conversations.derive();
   }
