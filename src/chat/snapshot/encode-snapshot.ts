@@ -10,7 +10,7 @@ import {
   FIRST_WITH_APPS,
   FIRST_WITH_METADATA,
   FORMAT,
-  GATHERED_BYTES,
+  ITEM_TARGET_BYTES,
   ITEM,
   PIECE_BYTES,
   WITH_APPS,
@@ -103,7 +103,7 @@ function* writeMessages(messages: FrozenMessages, writer: ByteWriter): Generator
   beginItem(writer, ITEM.records);
   for (const run of messages.runs()) {
     writer.copyUncounted(run);
-    if (writer.writtenBytes < GATHERED_BYTES) continue;
+    if (writer.writtenBytes < ITEM_TARGET_BYTES) continue;
     yield;
     beginItem(writer, ITEM.records);
   }
@@ -120,7 +120,7 @@ function* writeIds(
   for (const ids of lists) {
     for (const id of ids) {
       writer.whole(id);
-      if (writer.writtenBytes < GATHERED_BYTES) continue;
+      if (writer.writtenBytes < ITEM_TARGET_BYTES) continue;
       yield;
       beginItem(writer, kind);
     }

@@ -46,7 +46,7 @@ export const WITH_FLAGS = 8;
 export const PIECE_BYTES = 32 * 1_024;
 
 /** An item of many messages or IDs ends once it reaches this size. */
-export const GATHERED_BYTES = 8 * 1_024;
+export const ITEM_TARGET_BYTES = 8 * 1_024;
 
 /** Far longer than any real item. A longer one is damage, and is refused at once. */
 const MAX_ITEM_BYTES = 16 * 1_024 * 1_024;
@@ -95,8 +95,8 @@ const FIRST_CAPACITY = 64 * 1_024;
 export class ItemSplitter {
   readonly #visit: ItemVisitor;
   /** The beginning of an incomplete item, including its length prefix. The buffer is reused, to spare the garbage collector. */
-  #held = new Uint8Array(FIRST_CAPACITY);
-  #heldBytes = 0;
+  #buffer = new Uint8Array(FIRST_CAPACITY);
+  #bufferedBytes = 0;
   /** How many bytes must be buffered before the item is examined again. */
   #neededBytes = 0;
   /** The start offset of the item whose length was read last. */
@@ -109,17 +109,17 @@ export class ItemSplitter {
 
   /** Whether no incomplete item is buffered. */
   get isEmpty(): boolean {
-    return this.#heldBytes === 0;
+    return this.#bufferedBytes === 0;
   }
 
   /** Throws a `SnapshotError` for an impossible length, and passes on what the visitor throws. */
   add(piece: Uint8Array): void {
-    let at = this.#completeCut(piece);
+    let at = this.#completeBuffered(piece);
     while (at < piece.length) {
       const end = this.#endOf(piece, at, piece.length);
       if (end === null || end > piece.length) {
-        this.#hold(piece.subarray(at));
-        this.#neededBytes = end === null ? this.#heldBytes + 1 : end - at;
+        this.#append(piece.subarray(at));
+        this.#neededBytes = end === null ? this.#bufferedBytes + 1 : end - at;
         return;
       }
       this.#visit(piece, this.#start, end);
@@ -128,37 +128,37 @@ export class ItemSplitter {
   }
 
   /** Completes the item that the previous piece cut off. Returns the offset of the next item. */
-  #completeCut(piece: Uint8Array): number {
+  #completeBuffered(piece: Uint8Array): number {
     let at = 0;
-    while (this.#heldBytes > 0 && at < piece.length) {
-      const to = Math.min(piece.length, at + this.#neededBytes - this.#heldBytes);
-      this.#hold(piece.subarray(at, to));
+    while (this.#bufferedBytes > 0 && at < piece.length) {
+      const to = Math.min(piece.length, at + this.#neededBytes - this.#bufferedBytes);
+      this.#append(piece.subarray(at, to));
       at = to;
-      if (this.#heldBytes === this.#neededBytes) this.#lookAgain();
+      if (this.#bufferedBytes === this.#neededBytes) this.#visitIfComplete();
     }
     return at;
   }
 
   /** Visits the buffered item if it is complete, and otherwise updates `#neededBytes`. */
-  #lookAgain(): void {
-    const bytes = this.#heldBytes;
-    const end = this.#endOf(this.#held, 0, bytes);
+  #visitIfComplete(): void {
+    const bytes = this.#bufferedBytes;
+    const end = this.#endOf(this.#buffer, 0, bytes);
     if (end === bytes) {
-      this.#heldBytes = 0;
-      this.#visit(this.#held, this.#start, end);
+      this.#bufferedBytes = 0;
+      this.#visit(this.#buffer, this.#start, end);
     } else this.#neededBytes = end ?? bytes + 1;
   }
 
   /** Appends a copy to the buffer. The buffer grows with the bytes received, not with the length that the item claims. */
-  #hold(part: Uint8Array): void {
-    const bytes = this.#heldBytes + part.length;
-    if (bytes > this.#held.length) {
+  #append(part: Uint8Array): void {
+    const bytes = this.#bufferedBytes + part.length;
+    if (bytes > this.#buffer.length) {
       const larger = new Uint8Array(2 * bytes);
-      larger.set(this.#held.subarray(0, this.#heldBytes));
-      this.#held = larger;
+      larger.set(this.#buffer.subarray(0, this.#bufferedBytes));
+      this.#buffer = larger;
     }
-    this.#held.set(part, this.#heldBytes);
-    this.#heldBytes = bytes;
+    this.#buffer.set(part, this.#bufferedBytes);
+    this.#bufferedBytes = bytes;
   }
 
   /** Reads the length prefix at `at`, and sets `#start`. Returns the item's end offset; null if the prefix is incomplete. */
