@@ -61,7 +61,7 @@ export class SnapshotRestore implements StateRestore {
     while (this.derive() === 'more');
     const builder = this.#activeBuilder();
     this.#builder = null;
-    this.#install(builder.built());
+    this.#install(builder.finish());
   }
 
   #activeBuilder(): StateBuilder {
@@ -111,7 +111,7 @@ class StateBuilder {
   /** The section that is being read; -1 before the head. */
   #section = -1;
   /** The hash from the snapshot's head, which the restored state must match. */
-  #hash = '';
+  #expectedHash = '';
 
   constructor(empty: ChatState, checkRules: (version: number) => void) {
     this.#state = empty;
@@ -208,11 +208,11 @@ class StateBuilder {
   }
 
   /** The complete state. Throws a `SnapshotError` if its hash differs from that of the frozen state. */
-  built(): ChatState {
+  finish(): ChatState {
     const hash = this.#state.hashOfAll();
-    if (hash !== this.#hash) {
+    if (hash !== this.#expectedHash) {
       throw new SnapshotError(
-        `it makes a state with the hash ${hash}, and was taken of one with ${this.#hash}`,
+        `it makes a state with the hash ${hash}, and was taken of one with ${this.#expectedHash}`,
       );
     }
     return this.#state;
@@ -244,7 +244,7 @@ class StateBuilder {
     state.nameList.extendTo(reader.whole());
     state.messages.extendTo(reader.whole());
     state.clientUses = reader.whole();
-    this.#hash = reader.text();
+    this.#expectedHash = reader.text();
   }
 
   #readNode(reader: ByteReader): void {
@@ -282,11 +282,11 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
     (accounts.get(account) !== undefined || people.departures.has(account)) &&
     conversations.of(account).includes(conversation),
   [Hook.item]: ({ accounts, conversations, hooksByKey }, { account, room, key }: Hook) => {
-    const there = conversations.table.get(room);
+    const conversation = conversations.table.get(room);
     return (
       accounts.get(account) !== undefined &&
-      there?.kind === 'room' &&
-      memberOf(there, account) !== null &&
+      conversation?.kind === 'room' &&
+      memberOf(conversation, account) !== null &&
       hooksByKey.count(key) === 1
     );
   },
