@@ -40,23 +40,23 @@ export function createAccount(state: ChatState, name: string, passwordHash: stri
 export function deleteAccount(state: ChatState, index: AccountIndex, by: ConnectionRef): void {
   deliverAllOf(state, index, by);
   endSession(state, index, loginOf(state, state.connection(by)) === index ? null : 'deleted');
-  const asking = currentClient(state, state.connection(by))?.key;
+  const requester = currentClient(state, state.connection(by))?.key;
   for (const device of state.accounts.get(index)?.devices ?? [])
-    endDeviceLogin(state, device, device === asking ? null : 'deleted');
+    endDeviceLogin(state, device, device === requester ? null : 'deleted');
   const account = state.accounts.get(index);
   if (account === undefined) return;
   for (const client of account.clients) bindClient(state, client, null);
-  const bare = state.accounts.get(index) ?? account;
-  state.hash.remove(Account.fact(bare));
+  const current = state.accounts.get(index) ?? account;
+  state.hash.remove(Account.fact(current));
   state.accounts.remove(index);
-  state.accountByNameKey.delete(nameKey(bare.name));
+  state.accountByNameKey.delete(nameKey(current.name));
   state.nameList.clear(index - 1);
   setBlocks(state, index, []);
   leavePairs(state, index);
   state.people.persons.delete(index);
   state.hooks.delete(index);
   dropSubscriptions(state, index);
-  dropApps(state, index);
+  dropAppPasswords(state, index);
   for (const { number } of state.people.invitationsBy.of(index)) state.people.invitations.delete(number);
   state.activityMarks.delete(index);
   setPicture(state, index, null);
@@ -66,7 +66,7 @@ export function deleteAccount(state: ChatState, index: AccountIndex, by: Connect
 const NOBODY = { node: nodeId('-'), number: connectionNumber(0) };
 
 /** Deletes the webhook and the account of its bot. */
-export function endHook(state: ChatState, bot: AccountIndex): void {
+export function deleteHookBot(state: ChatState, bot: AccountIndex): void {
   if (!state.hooks.has(bot)) return;
   for (const index of state.conversations.of(bot).slice())
     if (state.conversations.table.get(index)?.kind === 'room') setPlace(state, index, bot, null);
@@ -167,7 +167,7 @@ function removeConnection(state: ChatState, at: ConnectionRef): void {
 function bindClient(state: ChatState, key: ClientKey, to: AccountIndex | null): void {
   const from = state.clients.get(key)?.boundTo ?? null;
   if (from === to) return;
-  leaveAccount(state, key, from);
+  unbindFromAccount(state, key, from);
   state.alterClient(key, (it) => {
     it.boundTo = to;
   });
@@ -181,7 +181,7 @@ function bindClient(state: ChatState, key: ClientKey, to: AccountIndex | null): 
 }
 
 /** Removes the client from the account's list of bound clients. */
-function leaveAccount(state: ChatState, key: ClientKey, from: AccountIndex | null): void {
+function unbindFromAccount(state: ChatState, key: ClientKey, from: AccountIndex | null): void {
   const account = from === null ? undefined : state.accounts.write(from);
   if (account !== undefined) account.clients = account.clients.filter((it) => it !== key);
 }
@@ -209,7 +209,7 @@ export function moveClient(state: ChatState, key: ClientKey, to: ConnectionRef):
     it.connection = null;
     it.lastUse = state.clientUses;
   });
-  if (from !== null) leaveConnection(state, from, 'replaced');
+  if (from !== null) detachConnection(state, from, 'replaced');
   state.alterConnection(to, (it) => {
     it.standing = { kind: 'current', client: key };
     it.loggedOutBecause = null;
@@ -232,11 +232,11 @@ export function forgetClient(state: ChatState, key: ClientKey): void {
   for (const number of [...client.held.keys()].sort((a, b) => a - b)) returnHeld(state, key, number);
   // The device is logged out last, so that the messages which it has received do not return to the mailbox.
   if (isDevice) forgetDevice(state, key);
-  const left = state.clients.get(key) ?? client;
-  if (left.connection !== null) leaveConnection(state, left.connection, 'forgotten');
-  for (const [number, remembered] of left.results) state.hash.remove(resultFact(key, number, remembered));
-  state.hash.remove(Client.fact(left));
-  leaveAccount(state, key, left.boundTo);
+  const current = state.clients.get(key) ?? client;
+  if (current.connection !== null) detachConnection(state, current.connection, 'forgotten');
+  for (const [number, remembered] of current.results) state.hash.remove(resultFact(key, number, remembered));
+  state.hash.remove(Client.fact(current));
+  unbindFromAccount(state, key, current.boundTo);
   state.unboundClients.delete(key);
   state.clients.remove(key);
 }
@@ -275,7 +275,7 @@ export function raiseFloor(state: ChatState, key: ClientKey, floor: number): voi
 }
 
 /** Stores the result of a client's numbered request, so that a retry gets the same reply. */
-export function remember(state: ChatState, key: ClientKey, number: number, remembered: Remembered): void {
+export function storeResult(state: ChatState, key: ClientKey, number: number, remembered: Remembered): void {
   const client = state.clients.write(key);
   if (client === undefined) return;
   client.results.set(number, remembered);
@@ -290,7 +290,7 @@ export function markExpired(state: ChatState, at: ConnectionRef): void {
 }
 
 /** Marks a connection as having lost its client, and returns its undelivered pushed messages to the mailbox. */
-function leaveConnection(state: ChatState, at: ConnectionRef, as: 'replaced' | 'forgotten'): void {
+function detachConnection(state: ChatState, at: ConnectionRef, as: 'replaced' | 'forgotten'): void {
   state.alterConnection(at, (it) => {
     it.standing = { kind: as };
   });
@@ -313,7 +313,7 @@ export function beginDeviceLogin(
   index: AccountIndex,
   after: MessageId | 0 = 0,
 ): void {
-  const comesBack = state.clients.get(key)?.boundTo === index;
+  const isReturning = state.clients.get(key)?.boundTo === index;
   bindClient(state, key, index);
   state.alterClient(key, (it) => {
     it.account = index;
@@ -324,7 +324,7 @@ export function beginDeviceLogin(
   state.presence.markDirty(index);
   account.devices = [...account.devices, key];
   state.deviceLogins += 1;
-  if (!comesBack) {
+  if (!isReturning) {
     const [oldest = state.nextMessage] = unreceivedBy(state, index);
     setReceived(state, key, after === 0 ? messageId(oldest - 1) : messageId(Math.min(after, oldest - 1)));
   }
@@ -382,12 +382,12 @@ export function dropSubscriptions(
 }
 
 /** Adds an app password. Raising the credential version makes earlier password checks run again, so that a lagging node refuses no valid login. */
-export function makeApp(state: ChatState, app: AppPassword): void {
+export function addAppPassword(state: ChatState, app: AppPassword): void {
   state.apps.set(app);
   state.alterAccount(app.account, (it) => void (it.credentialVersion += 1));
 }
 
 /** Revokes all app passwords of the account. */
-export function dropApps({ apps, appsOf }: ChatState, account: AccountIndex): void {
+export function dropAppPasswords({ apps, appsOf }: ChatState, account: AccountIndex): void {
   for (const app of appsOf.of(account)) apps.delete(appKey(app));
 }

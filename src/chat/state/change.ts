@@ -14,21 +14,21 @@ import {
   createAccount,
   createClient,
   deleteAccount,
-  dropApps,
+  dropAppPasswords,
   dropSubscriptions,
   endConnection,
   endDeviceLogin,
-  endHook,
+  deleteHookBot,
   endSession,
   expireClient,
   forgetClient,
-  makeApp,
+  addAppPassword,
   makeDevice,
   markExpired,
   moveClient,
   raiseFloor,
   receive,
-  remember,
+  storeResult,
   setApp,
 } from './change-accounts.ts';
 import {
@@ -161,7 +161,7 @@ const CHANGES = {
     raiseFloor(state, it.client, it.floor),
   /** Stores the result of a client's numbered request, so that a retry gets the same reply. */
   remember: (state: ChatState, it: Has<{ client: ClientKey; number: number; remembered: Remembered }>) =>
-    remember(state, it.client, it.number, it.remembered),
+    storeResult(state, it.client, it.number, it.remembered),
   /** Marks the connection as belonging to a client that the cluster does not know. */
   'mark-expired': (state: ChatState, it: Has<{ at: ConnectionRef }>) => markExpired(state, it.at),
 
@@ -281,7 +281,7 @@ const CHANGES = {
   'drop-setting': ({ settings }: ChatState, it: Has<{ name: string }>) => settings.delete(it.name),
   'set-hook': ({ hooks }: ChatState, it: Has<{ hook: Hook }>) => hooks.set(it.hook),
   /** The bot leaves all rooms and is deleted. */
-  'end-hook': (state: ChatState, it: Has<{ bot: AccountIndex }>) => endHook(state, it.bot),
+  'end-hook': (state: ChatState, it: Has<{ bot: AccountIndex }>) => deleteHookBot(state, it.bot),
   'set-subscription': ({ subscriptions }: ChatState, it: Has<{ subscription: Subscription }>) =>
     subscriptions.set(it.subscription),
   'drop-subscription': ({ subscriptions }: ChatState, it: Has<{ address: string }>) =>
@@ -295,10 +295,10 @@ const CHANGES = {
   },
   /** Records the app password with which this connection, or its client, logged in. */
   'set-app': (state: ChatState, it: Has<{ at: ConnectionRef; app: string }>) => setApp(state, it.at, it.app),
-  'make-app': (state: ChatState, { app }: Has<{ app: AppPassword }>) => makeApp(state, app),
+  'make-app': (state: ChatState, { app }: Has<{ app: AppPassword }>) => addAppPassword(state, app),
   'drop-app': ({ apps }: ChatState, it: Has<{ account: AccountIndex; name: string }>) =>
     apps.delete(appKey(it)),
-  'drop-apps': (state: ChatState, it: Has<{ account: AccountIndex }>) => dropApps(state, it.account),
+  'drop-apps': (state: ChatState, it: Has<{ account: AccountIndex }>) => dropAppPasswords(state, it.account),
   'set-registration': ({ people }: ChatState, it: Has<{ registration: Registration }>) => {
     people.registration = it.registration;
   },
