@@ -12,7 +12,7 @@ import {
   type Remembered,
 } from './records.ts';
 import { connectionNumber, messageId, type AccountIndex, type ClientKey, type MessageId } from '../ids.ts';
-import { leavePairs, setBlocks, setPlace } from './change-conversations.ts';
+import { leavePairs, setBlocks, setRelation } from './change-conversations.ts';
 import {
   deliverAllOf,
   deliverHeld,
@@ -69,7 +69,7 @@ const NOBODY = { node: nodeId('-'), number: connectionNumber(0) };
 export function deleteHookBot(state: ChatState, bot: AccountIndex): void {
   if (!state.hooks.has(bot)) return;
   for (const index of state.conversations.of(bot).slice())
-    if (state.conversations.table.get(index)?.kind === 'room') setPlace(state, index, bot, null);
+    if (state.conversations.table.get(index)?.kind === 'room') setRelation(state, index, bot, null);
   deleteAccount(state, bot, NOBODY);
 }
 

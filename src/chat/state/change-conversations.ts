@@ -95,12 +95,12 @@ export function markRead(
 ): void {
   const before = marksIn(state.conversations.table.get(index), account);
   if (before === null) return;
-  const moves = before.readUpTo < upTo;
-  const unreadFrom = moves || seen ? 0 : before.unreadFrom;
-  if (moves || unreadFrom !== before.unreadFrom)
-    setMarks(state, index, account, { readUpTo: moves ? upTo : before.readUpTo, unreadFrom });
+  const isAdvancing = before.readUpTo < upTo;
+  const unreadFrom = isAdvancing || seen ? 0 : before.unreadFrom;
+  if (isAdvancing || unreadFrom !== before.unreadFrom)
+    setMarks(state, index, account, { readUpTo: isAdvancing ? upTo : before.readUpTo, unreadFrom });
   if (unreadFrom !== before.unreadFrom) state.news.renamed(account);
-  if (moves || state.conversations.table.get(index)?.kind === 'pair') state.news.marks(account, index);
+  if (isAdvancing || state.conversations.table.get(index)?.kind === 'pair') state.news.marks(account, index);
 }
 
 /** Marks other users' messages as unread again, from this message on. */
@@ -166,9 +166,9 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
 }
 
 /** Creates the room with the next index. It has no members yet. */
-export function addRoom(state: ChatState, founded: NewRoom): void {
+export function addRoom(state: ChatState, newRoom: NewRoom): void {
   const { conversations, hash } = state;
-  const room = Object.assign(Room.create({ ...founded, index: conversations.next }), founded);
+  const room = Object.assign(Room.create({ ...newRoom, index: conversations.next }), newRoom);
   conversations.ever += 1;
   conversations.table.add(room.index, room);
   conversations.lines.open(room.index);
@@ -198,12 +198,12 @@ export function addClearingLine(state: ChatState, index: ConversationIndex, text
     addLine(state, index, line);
     for (const { account } of [it.first, it.second]) touchDevices(state, account);
   }
-  const there = it.kind === 'room' ? presence.inRoom(index) : [it.first.account, it.second.account];
-  for (const account of there) news.renamed(account);
+  const accounts = it.kind === 'room' ? presence.inRoom(index) : [it.first.account, it.second.account];
+  for (const account of accounts) news.renamed(account);
 }
 
 /** Sets or removes an account's entry in the room, which is a membership, an invitation or a ban. The room ends with its last member. */
-export function setPlace(
+export function setRelation(
   state: ChatState,
   index: ConversationIndex,
   account: AccountIndex,
@@ -254,7 +254,7 @@ export function setRoom(state: ChatState, index: ConversationIndex, to: RoomSett
 }
 
 /** Stores in each membership how far back the member can read now, so that a change of the room's history visibility does not reduce that. */
-export function keepReading(state: ChatState, index: ConversationIndex): void {
+export function preserveReadAccess(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   for (const [account, place] of room.places) {

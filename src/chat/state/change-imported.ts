@@ -2,7 +2,7 @@ import { textInPlace, type TextInPlace } from '../bytes/byte-writer.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import { addLine, alterConversation, dropLine, endConversation, noteHour, shorten } from './change-lines.ts';
-import { setPlace } from './change-conversations.ts';
+import { setRelation } from './change-conversations.ts';
 import { countAsHistory } from './conversation-tables.ts';
 import { memberOf, placeFact, type Side } from './conversation.ts';
 import {
@@ -113,7 +113,7 @@ export function appendLateLines(
 
 /** Removes the account from the room, and prompts its devices to reload their rooms. */
 export function revokePlace(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
-  setPlace(state, room, account, null);
+  setRelation(state, room, account, null);
   state.news.renamed(account);
 }
 

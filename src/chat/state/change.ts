@@ -61,7 +61,7 @@ import {
 } from './change-mail.ts';
 import {
   addRoom,
-  keepReading,
+  preserveReadAccess,
   markRead,
   openPair,
   markUnread,
@@ -69,7 +69,7 @@ import {
   addClearingLine,
   setBlocks,
   setOwner,
-  setPlace,
+  setRelation,
   setRoom,
   setTopic,
   sendDirect,
@@ -229,7 +229,7 @@ const CHANGES = {
   'set-place': (
     state: ChatState,
     it: Has<{ room: ConversationIndex; account: AccountIndex; place: Place | null }>,
-  ) => setPlace(state, it.room, it.account, it.place),
+  ) => setRelation(state, it.room, it.account, it.place),
   /** Creates a direct conversation for imported lines. */
   'found-pair': (state: ChatState, it: Has<{ one: AccountIndex; other: AccountIndex; origin: string }>) =>
     void openPair(state, it.one, it.other, it.origin),
@@ -255,7 +255,7 @@ const CHANGES = {
   'set-room': (state: ChatState, it: Has<{ room: ConversationIndex; to: RoomSettings }>) =>
     setRoom(state, it.room, it.to),
   /** Preserves what members may read when the room's history visibility changes. The change of that setting must follow. */
-  'keep-reading': (state: ChatState, it: Has<{ room: ConversationIndex }>) => keepReading(state, it.room),
+  'keep-reading': (state: ChatState, it: Has<{ room: ConversationIndex }>) => preserveReadAccess(state, it.room),
   /** Sets an account's notification level and star for a conversation. */
   'set-level': (state: ChatState, it: Has<{ level: Level }>) => setLevel(state, it.level),
 

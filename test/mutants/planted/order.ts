@@ -31,8 +31,8 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Another device repeats what was read long ago, and the mark that went back is gone.',
     file: 'src/chat/state/change-conversations.ts',
-    find: '  const moves = before.readUpTo < upTo;',
-    replace: '  const moves = before.readUpTo <= upTo;',
+    find: "  const isAdvancing = before.readUpTo < upTo;",
+    replace: "  const isAdvancing = before.readUpTo <= upTo;",
     heldBy: MARKS,
   },
   {
