@@ -105,7 +105,7 @@ export const importBatch = internalCommand('bring', {
     const { conversations } = state;
     if (isLate === true) return appendLate(state, origin, batch);
     const known = conversations.broughtFrom(origin);
-    const { broughtMs: importedMs, lastMs, news: eventLines } = known === undefined ? NOT_IMPORTED : importedEnd(state, known);
+    const { importedMs, lastMs, eventLines } = known === undefined ? NOT_IMPORTED : importedEnd(state, known);
     // Once users have written here, only members can be imported, because undoing an import removes everything before its last line.
     if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))
       return imported(state, origin, lastMs, []);
@@ -141,7 +141,7 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   const index = conversations.broughtFrom(origin);
   const it = index === undefined ? undefined : conversations.table.get(index);
   if (it === undefined || (it.kind === 'room' && isBeingImported(it))) return imported(state, origin, 0, []);
-  const lastMs = Math.max(it.lateMs, importedEnd(state, it.index).broughtMs);
+  const lastMs = Math.max(it.lateMs, importedEnd(state, it.index).importedMs);
   if (lastMs !== after || lines.length === 0) return imported(state, origin, lastMs, []);
   const { historyLines } = conversations.limits;
   // The imported lines would displace what users wrote here.
@@ -156,7 +156,7 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   );
 }
 
-const NOT_IMPORTED: ImportedEnd = { broughtMs: 0, lastMs: 0, news: [] };
+const NOT_IMPORTED: ImportedEnd = { importedMs: 0, lastMs: 0, eventLines: [] };
 
 const imported = (
   state: ChatState,

@@ -53,6 +53,6 @@ export const undoImport = internalCommand('unbring', {
 
 /** Whether a user has written in the conversation since its import. */
 function hasLocalPosts(state: ChatState, index: ConversationIndex): boolean {
-  const { broughtMs: importedMs, lastMs } = importedEnd(state, index);
+  const { importedMs, lastMs } = importedEnd(state, index);
   return importedMs !== lastMs;
 }

@@ -77,7 +77,7 @@ export function importLines(
   // Each pin adds a cost to every later line, and pins never expire.
   for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, index, id);
   shorten(state, index, limits.historyLines, 2 * imported.length);
-  showFrom(state, index, before, messageId(state.messages.length));
+  skipImportedLines(state, index, before, messageId(state.messages.length));
 }
 
 /**
@@ -89,7 +89,7 @@ export function appendLateLines(
   index: ConversationIndex,
   late: readonly ImportedLine[],
 ): void {
-  const { broughtMs: importedMs } = importedEnd(state, index);
+  const { importedMs } = importedEnd(state, index);
   /** Lines of this command, by their original times. */
   const added = new Map<number, MessageId>();
   for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file, isComment } of late) {
@@ -99,9 +99,9 @@ export function appendLateLines(
     const id = addLine(state, index, { kind, sender, from, about, text, flags });
     if (id === null) return;
     added.set(wallTimeMs, id);
-    const given = reactions.filter(({ by }) => by.length > 0);
-    if (given.length > 0 || file !== null)
-      setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions: given, file });
+    const nonEmptyReactions = reactions.filter(({ by }) => by.length > 0);
+    if (nonEmptyReactions.length > 0 || file !== null)
+      setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions: nonEmptyReactions, file });
   }
   alterConversation(state, index, (it) => {
     it.lateMs = late.at(-1)?.wallTimeMs ?? it.lateMs;
@@ -112,7 +112,7 @@ export function appendLateLines(
 }
 
 /** Removes the account from the room, and prompts its devices to reload their rooms. */
-export function revokePlace(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
+export function revokeRelation(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
   setRelation(state, room, account, null);
   state.news.renamed(account);
 }
@@ -124,11 +124,11 @@ const MAX_EVENTS = 256;
 /** The point at which an import resumes in a conversation that it created. */
 export interface ImportedEnd {
   /** The time of the last imported line; 0: none is stored any more. */
-  readonly broughtMs: number;
-  /** The time of the last line. It equals `broughtMs` unless a user has written in this chat since. Events such as joins do not count. */
+  readonly importedMs: number;
+  /** The time of the last line. It equals `importedMs` unless a user has written in this chat since. Events such as joins do not count. */
   readonly lastMs: number;
   /** The event lines that were ignored for `lastMs`. */
-  readonly news: readonly MessageId[];
+  readonly eventLines: readonly MessageId[];
 }
 
 export function importedEnd({ conversations, messages }: ChatState, index: ConversationIndex): ImportedEnd {
@@ -136,26 +136,26 @@ export function importedEnd({ conversations, messages }: ChatState, index: Conve
   const lines = conversations.lines.of(index);
   const [last] = lines.before(shownFrom, 1);
   const importedMs = last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
-  const behind = lines.after(shownFrom - 1, MAX_EVENTS + 1);
-  const isQuiet =
-    behind.length <= MAX_EVENTS &&
-    behind.every((id) => EVENT_KINDS.has(messages.lineHead(id)?.kind ?? 'text'));
-  return isQuiet
-    ? { broughtMs: importedMs, lastMs: importedMs, news: behind }
-    : { broughtMs: importedMs, lastMs: conversations.lines.latestMs(index), news: [] };
+  const linesAfter = lines.after(shownFrom - 1, MAX_EVENTS + 1);
+  const hasOnlyEvents =
+    linesAfter.length <= MAX_EVENTS &&
+    linesAfter.every((id) => EVENT_KINDS.has(messages.lineHead(id)?.kind ?? 'text'));
+  return hasOnlyEvents
+    ? { importedMs, lastMs: importedMs, eventLines: linesAfter }
+    : { importedMs, lastMs: conversations.lines.latestMs(index), eventLines: [] };
 }
 
 /** Removes an imported conversation. A room ends at once. A direct conversation loses up to `most` lines per call, and ends with its last line. */
-export function endImported(state: ChatState, index: ConversationIndex, most: number): void {
+export function removeImported(state: ChatState, index: ConversationIndex, max: number): void {
   const it = state.conversations.table.get(index);
   if (it?.kind === 'pair') {
-    for (const id of state.conversations.lines.of(index).after(0, most)) dropLine(state, id);
+    for (const id of state.conversations.lines.of(index).after(0, max)) dropLine(state, id);
     for (const { account } of [it.first, it.second]) state.news.renamed(account);
     return;
   }
-  const there = [...(it?.places.keys() ?? [])];
-  for (const account of there) revokePlace(state, index, account);
-  if (there.length === 0) endConversation(state, index);
+  const accounts = [...(it?.places.keys() ?? [])];
+  for (const account of accounts) revokeRelation(state, index, account);
+  if (accounts.length === 0) endConversation(state, index);
 }
 
 /** The line that was written at this time; 0: there is none. */
@@ -178,7 +178,7 @@ export function firstLineSince(state: ChatState, index: ConversationIndex, wallT
 }
 
 /** Makes devices start after the imported lines. Read marks that were at the old end move to the new end. */
-function showFrom(state: ChatState, index: ConversationIndex, before: number, last: MessageId): void {
+function skipImportedLines(state: ChatState, index: ConversationIndex, before: number, last: MessageId): void {
   const moved = (side: Side): Side => (side.readUpTo >= before ? { ...side, readUpTo: last } : side);
   alterConversation(state, index, (it) => {
     it.shownFrom = messageId(last + 1);

@@ -34,8 +34,8 @@ import {
 import {
   appendLateLines,
   importLines,
-  endImported,
-  revokePlace,
+  removeImported,
+  revokeRelation,
   type ImportedLine,
 } from './change-imported.ts';
 import { dropLine, rewrite, type NewLine, type Rewritten } from './change-lines.ts';
@@ -243,10 +243,10 @@ const CHANGES = {
     it: Has<{ conversation: ConversationIndex; lines: readonly ImportedLine[] }>,
   ) => appendLateLines(state, it.conversation, it.lines),
   'revoke-place': (state: ChatState, it: Has<{ room: ConversationIndex; account: AccountIndex }>) =>
-    revokePlace(state, it.room, it.account),
+    revokeRelation(state, it.room, it.account),
   /** Removes an imported conversation, to undo an import. */
   'end-brought': (state: ChatState, it: Has<{ conversation: ConversationIndex; most: number }>) =>
-    endImported(state, it.conversation, it.most),
+    removeImported(state, it.conversation, it.most),
   'set-owner': (state: ChatState, it: Has<{ room: ConversationIndex; owner: AccountIndex }>) =>
     setOwner(state, it.room, it.owner),
   'set-topic': (state: ChatState, it: Has<{ room: ConversationIndex; topic: string }>) =>

@@ -298,7 +298,7 @@ export class WholeViews {
 
   #knownRoom(it: Readonly<Conversation>): KnownRoom {
     const isRoom = it.kind === 'room';
-    const { broughtMs: importedMs, lastMs } =
+    const { importedMs, lastMs } =
       it.origin === ''
         ? { broughtMs: 0, lastMs: this.#state.conversations.lines.latestMs(it.index) }
         : importedEnd(this.#state, it.index);
