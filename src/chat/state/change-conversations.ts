@@ -25,7 +25,7 @@ import {
 } from '../ids.ts';
 import { deliverNew } from './change-mail.ts';
 import type { ChatState } from './chat-state.ts';
-import { addLine, alterConversation, endConversation, sentUnread, type NewLine } from './change-lines.ts';
+import { addLine, alterConversation, endConversation, countLatestAsUnread, type NewLine } from './change-lines.ts';
 import type { ConnectionRef } from './records.ts';
 import { touchDevices, touchReader } from './presence.ts';
 
@@ -39,7 +39,7 @@ export function sendDirect(
   const id = addPairLine(state, to, line, 'waiting');
   if (id === null) return;
   const pair = state.conversations.pairOf(line.sender, to);
-  if (pair !== undefined) sentUnread(state, line.sender, to, pair);
+  if (pair !== undefined) countLatestAsUnread(state, line.sender, to, pair);
   deliverNew(state, to, id, pushTo);
 }
 

@@ -1,7 +1,7 @@
 import { textInPlace, type TextInPlace } from '../bytes/byte-writer.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
-import { addLine, alterConversation, dropLine, endConversation, noteHour, shorten } from './change-lines.ts';
+import { addLine, alterConversation, dropLine, endConversation, recordHour, trimToLineLimit } from './change-lines.ts';
 import { setRelation } from './change-conversations.ts';
 import { countAsHistory } from './conversation-tables.ts';
 import { memberOf, placeFact, type Side } from './conversation.ts';
@@ -72,11 +72,11 @@ export function importLines(
       setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions, file });
     if (isPinned) pinned.push(id);
   }
-  noteHour(state, first);
+  recordHour(state, first);
   if (pinned.length > 0) setPins(state, index, pinned);
   // Each pin adds a cost to every later line, and pins never expire.
   for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, index, id);
-  shorten(state, index, limits.historyLines, 2 * imported.length);
+  trimToLineLimit(state, index, limits.historyLines, 2 * imported.length);
   skipImportedLines(state, index, before, messageId(state.messages.length));
 }
 

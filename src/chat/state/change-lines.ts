@@ -64,9 +64,9 @@ export function addLine(
   state.hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), status));
   if (status === 'received') countAsHistory(state, index, id);
   lines.add(index, id, wallTimeMs);
-  noteHour(state, id);
+  recordHour(state, id);
   const { historyLines } = conversations.limits;
-  if (lines.size(index) > historyLines) shorten(state, index, historyLines, 2);
+  if (lines.size(index) > historyLines) trimToLineLimit(state, index, historyLines, 2);
   return id;
 }
 
@@ -74,7 +74,7 @@ export function addLine(
  * Removes at most `max` of the oldest lines above `limit`, and stops at one that is still undelivered. Pinned lines stay, and do not count. Returns
  * `longer` if there are more lines to remove.
  */
-export function shorten(
+export function trimToLineLimit(
   state: ChatState,
   index: ConversationIndex,
   limit: number,
@@ -142,9 +142,9 @@ function latestOf({ conversations, messages }: ChatState, index: ConversationInd
 /** Removes the conversation's record and its index entries. */
 function removeConversation(state: ChatState, conversation: Readonly<Conversation>): void {
   const { conversations, hash } = state;
-  const place = conversations.ended.indexOf(conversation.index);
-  if (place === -1) conversations.unindex(conversation);
-  else conversations.ended = conversations.ended.toSpliced(place, 1);
+  const position = conversations.ended.indexOf(conversation.index);
+  if (position === -1) conversations.unindex(conversation);
+  else conversations.ended = conversations.ended.toSpliced(position, 1);
   hash.remove(conversationFact(conversation));
   if (conversation.kind === 'pair')
     for (const { account } of [conversation.first, conversation.second])
@@ -187,7 +187,7 @@ export function alterConversation(
 }
 
 /** Records the first message of the current hour, so that retention can convert days to message IDs. */
-export function noteHour({ conversations, hash, atMs }: ChatState, first: MessageId): void {
+export function recordHour({ conversations, hash, atMs }: ChatState, first: MessageId): void {
   const hour = Math.floor(atMs / HOUR_MS);
   const last = conversations.hours.at(-1);
   if (last !== undefined && last.hour >= hour) return;
@@ -197,10 +197,10 @@ export function noteHour({ conversations, hash, atMs }: ChatState, first: Messag
 }
 
 /** Counts an unread message against its sender's quota. */
-export const countAsUnread = (state: ChatState, id: MessageId): void => count(state, id, 'begin');
+export const countAsUnread = (state: ChatState, id: MessageId): void => updateUnreadCount(state, id, 'begin');
 
 /** Like `countAsUnread`, for the message that was just stored, whose fields the caller already has. */
-export function sentUnread(
+export function countLatestAsUnread(
   { people, messages }: ChatState,
   sender: AccountIndex,
   recipient: AccountIndex,
@@ -211,7 +211,7 @@ export function sentUnread(
 }
 
 /** Stops counting a message against its sender's quota, because this recipient is receiving it. */
-export function readBy(
+export function uncountOnReceipt(
   { people, messages }: ChatState,
   recipient: AccountIndex,
   id: MessageId,
@@ -222,9 +222,9 @@ export function readBy(
 }
 
 /** Stops counting a message against its sender's quota. Call this before the message is changed or removed. */
-export const uncountAsUnread = (state: ChatState, id: MessageId): void => count(state, id, 'end');
+export const uncountAsUnread = (state: ChatState, id: MessageId): void => updateUnreadCount(state, id, 'end');
 
-function count({ people, messages, conversations }: ChatState, id: MessageId, what: 'begin' | 'end'): void {
+function updateUnreadCount({ people, messages, conversations }: ChatState, id: MessageId, what: 'begin' | 'end'): void {
   if (people.countedFrom === 0 || id < people.countedFrom) return;
   const head = messages.lineHead(id);
   const pair = head === undefined ? undefined : conversations.table.get(head.conversation);

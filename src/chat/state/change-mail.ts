@@ -12,7 +12,7 @@ import {
 } from './records.ts';
 import type { InFlightEntry } from './containers/message-lists.ts';
 import { onlineConnection } from './presence.ts';
-import { dropLine, uncountAsUnread, readBy } from './change-lines.ts';
+import { dropLine, uncountAsUnread, uncountOnReceipt } from './change-lines.ts';
 import type { LineHead } from './message-codec.ts';
 import { isPinned } from './message-metadata.ts';
 import { countAsHistory } from './conversation-tables.ts';
@@ -263,7 +263,7 @@ function received(state: ChatState, by: AccountIndex, id: MessageId): void {
 function lineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
   const head = state.messages.lineHead(id);
   if (head === undefined) return;
-  readBy(state, by, id, head);
+  uncountOnReceipt(state, by, id, head);
   if (state.deviceLogins > 0) notifySender(state, head);
   if (id <= state.conversations.forgottenTo && !isPinned(state, head.conversation, id)) {
     dropLine(state, id);

@@ -1,5 +1,5 @@
 import { Hour } from './conversation-tables.ts';
-import { dropLine, shorten } from './change-lines.ts';
+import { dropLine, trimToLineLimit } from './change-lines.ts';
 import { dropPin, hasTooManyFiles, isPinned, evictFiles } from './message-metadata.ts';
 import { conversationIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
@@ -169,7 +169,7 @@ function enforceLineLimit(state: ChatState): void {
   for (let looks = 0; looks < MAX_SCANNED && conversations.thinningFrom !== 0; looks++) {
     const index = conversationIndex(conversations.thinningFrom);
     const { historyLines } = conversations.limits;
-    if (shorten(state, index, historyLines, MAX_DROPS) === 'longer') return;
+    if (trimToLineLimit(state, index, historyLines, MAX_DROPS) === 'longer') return;
     const isLast = conversations.thinningFrom >= conversations.ever;
     conversations.thinningFrom = isLast ? 0 : conversations.thinningFrom + 1;
   }
