@@ -2,7 +2,7 @@ import { changeNothing, internalCommand } from '../decide/command.ts';
 import { account, conversation, flag, list, message } from '../declare/field.ts';
 import { group } from '../declare/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import type { KeptMail } from '../state/change-mail.ts';
+import type { MailboxEntry } from '../state/change-mail.ts';
 import { otherSide, sideOf } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 import { clearingText } from '../text/room-events.ts';
@@ -60,7 +60,7 @@ export const purgeMessages = internalCommand('unsay', {
 
 interface ByDelivery {
   /** Messages that are still in mailboxes. */
-  readonly unread: readonly KeptMail[];
+  readonly unread: readonly MailboxEntry[];
   /** Messages in flight. Their texts are erased now, and the lines are removed later. */
   readonly underway: readonly MessageId[];
   readonly received: readonly MessageId[];
@@ -71,7 +71,7 @@ interface ByDelivery {
 /** Groups the account's messages by how far their delivery has got. */
 function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly MessageId[]): ByDelivery {
   const { messages, conversations, accounts } = state;
-  const unread: KeptMail[] = [];
+  const unread: MailboxEntry[] = [];
   const inFlight: MessageId[] = [];
   const received: MessageId[] = [];
   let count = 0;

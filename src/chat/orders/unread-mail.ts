@@ -3,7 +3,7 @@ import type { ConversationIndex } from '../ids.ts';
 import { VERSION_WITH_DEPARTURES } from '../newest-rules.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
-import type { KeptMail } from '../state/change-mail.ts';
+import type { MailboxEntry } from '../state/change-mail.ts';
 
 /** Selects an account's undelivered direct messages: those in its mailbox (`kept`), or those that it sent to others (`sent`). */
 export const UNREAD_MAIL = ['kept', 'sent'] as const;
@@ -22,11 +22,11 @@ export function unreadOf(
   state: ChatState,
   account: Readonly<Account>,
   which: UnreadMail,
-): readonly KeptMail[] {
+): readonly MailboxEntry[] {
   const max = state.rules < VERSION_WITH_DEPARTURES ? MAX_CLEARED : MAX_CLEARED_IN_STEPS;
   if (which === 'kept')
     return account.mailbox.after(0, max).map((message) => ({ account: account.index, message }));
-  const mail: KeptMail[] = [];
+  const mail: MailboxEntry[] = [];
   let scanned = 0;
   // Sorted, so that all replicas agree.
   for (const index of state.conversations.of(account.index).toSorted((a, b) => a - b)) {
@@ -41,7 +41,7 @@ function collectUnreadSent(
   state: ChatState,
   { index: sender }: Readonly<Account>,
   conversation: ConversationIndex,
-  into: KeptMail[],
+  into: MailboxEntry[],
 ): number {
   const { conversations, messages, accounts, people } = state;
   const pair = conversations.table.get(conversation);

@@ -17,7 +17,7 @@ import {
   deliverAllOf,
   deliverHeld,
   flushMailbox,
-  receiveKept,
+  receiveMailboxUpTo,
   returnAll,
   returnHeld,
   returnPushes,
@@ -351,7 +351,7 @@ export function receive(state: ChatState, key: ClientKey, upTo: MessageId): void
   const account = client?.account ?? null;
   if (account === null || upTo <= (client?.receivedUpTo ?? 0)) return;
   setReceived(state, key, upTo);
-  receiveKept(state, account, upTo);
+  receiveMailboxUpTo(state, account, upTo);
 }
 
 /** Logs the device out, and drops its position. */

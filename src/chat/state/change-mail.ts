@@ -95,15 +95,15 @@ export function deliver(
   const connection = state.writeConnection(at);
   if (connection === undefined) return;
   const queue = connection.inFlight;
-  const isMeant = (entry: InFlightEntry) => entry.ordinal <= upTo && (by === 'either' || entry.by === by);
+  const isSelected = (entry: InFlightEntry) => entry.ordinal <= upTo && (by === 'either' || entry.by === by);
   let first = queue.first;
-  while (first !== undefined && isMeant(first)) {
+  while (first !== undefined && isSelected(first)) {
     queue.dropFirst();
     completeDelivery(state, at, first);
     first = queue.first;
   }
   if (by === 'either' || first === undefined || first.ordinal > upTo) return;
-  for (const entry of queue.extract(isMeant)) completeDelivery(state, at, entry);
+  for (const entry of queue.extract(isSelected)) completeDelivery(state, at, entry);
 }
 
 /** Marks all of one account's messages in flight to this connection as delivered. */
@@ -159,17 +159,17 @@ function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[
   const account = state.accounts.write(index);
   if (account === undefined) return;
   account.outstanding -= ids.length;
-  const reached = account.devices.length === 0 ? 0 : reachedDevices(state, account);
-  const back = ids.filter((id) => id > reached);
+  const receivedUpTo = account.devices.length === 0 ? 0 : furthestDevicePosition(state, account);
+  const back = ids.filter((id) => id > receivedUpTo);
   account.mailbox.putBack(back);
   for (const id of back) state.hash.add(keptFact(index, id));
-  for (const id of ids) if (id <= reached) received(state, index, id);
+  for (const id of ids) if (id <= receivedUpTo) onReceived(state, index, id);
   const online = account.session?.kind === 'client' ? onlineConnection(state, account) : undefined;
   if (online !== undefined) flushMailbox(state, index, online.ref, 'push');
 }
 
 /** The highest message ID that any of the account's devices has received. */
-const reachedDevices = (state: ChatState, { devices }: Readonly<Account>): number =>
+const furthestDevicePosition = (state: ChatState, { devices }: Readonly<Account>): number =>
   Math.max(...devices.map((key) => state.clients.get(key)?.receivedUpTo ?? 0));
 
 function takeMailbox(state: ChatState, account: AccountIndex): readonly MessageId[] {
@@ -225,34 +225,34 @@ function completeDelivery(state: ChatState, at: ConnectionRef, entry: InFlightEn
 function receiveOutstanding(state: ChatState, account: AccountIndex, id: MessageId): void {
   const owner = state.accounts.write(account);
   if (owner !== undefined) owner.outstanding -= 1;
-  received(state, account, id);
+  onReceived(state, account, id);
 }
 
 /** Removes the messages up to this one from the mailbox, because a device has received them. */
-export function receiveKept(state: ChatState, account: AccountIndex, upTo: MessageId): void {
+export function receiveMailboxUpTo(state: ChatState, account: AccountIndex, upTo: MessageId): void {
   const mailbox = state.accounts.write(account)?.mailbox;
   for (let id = mailbox?.first; id !== undefined && id <= upTo; id = mailbox?.first) {
     mailbox?.remove(id);
     state.hash.remove(keptFact(account, id));
-    received(state, account, id);
+    onReceived(state, account, id);
   }
 }
 
 /** Removes an unread message from the mailbox, if it is there. */
-export function takeBack(state: ChatState, account: AccountIndex, id: MessageId): void {
+export function removeFromMailbox(state: ChatState, account: AccountIndex, id: MessageId): void {
   const mailbox = state.accounts.write(account)?.mailbox;
   const size = mailbox?.size;
   mailbox?.remove(id);
   if (mailbox?.size === size) return;
   state.hash.remove(keptFact(account, id));
-  received(state, account, id);
+  onReceived(state, account, id);
 }
 
 /** Handles a received message. It stays stored if it belongs to a conversation, and is removed otherwise. */
-function received(state: ChatState, by: AccountIndex, id: MessageId): void {
+function onReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
   const { firstLine } = state.conversations;
   if (firstLine !== 0 && id >= firstLine) {
-    lineReceived(state, by, id);
+    onLineReceived(state, by, id);
     return;
   }
   const fact = state.messages.remove(id);
@@ -260,7 +260,7 @@ function received(state: ChatState, by: AccountIndex, id: MessageId): void {
 }
 
 /** Handles the receipt of a conversation's line. It becomes history, or is removed if retention has already passed it. */
-function lineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
+function onLineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
   const head = state.messages.lineHead(id);
   if (head === undefined) return;
   uncountOnReceipt(state, by, id, head);
@@ -278,7 +278,7 @@ function notifySender(state: ChatState, { sender, conversation }: LineHead): voi
 }
 
 /** A message in a mailbox. */
-export interface KeptMail {
+export interface MailboxEntry {
   readonly account: AccountIndex;
   readonly message: MessageId;
 }
@@ -286,7 +286,7 @@ export interface KeptMail {
 /** Removes the message from its mailbox and conversation, unless it was read meanwhile. */
 export function dropMail(state: ChatState, account: AccountIndex, id: MessageId): void {
   // A message from before conversations existed is stored only for the mailbox.
-  if (!state.messages.isWaiting(id)) return takeBack(state, account, id);
+  if (!state.messages.isWaiting(id)) return removeFromMailbox(state, account, id);
   const mailbox = state.accounts.write(account)?.mailbox;
   if (mailbox?.has(id) !== true) return;
   mailbox.remove(id);
@@ -299,7 +299,7 @@ export function dropMail(state: ChatState, account: AccountIndex, id: MessageId)
 export function emptyMailbox(state: ChatState, account: AccountIndex): void {
   for (const at of connectionsWith(state, account)) deliverAllOf(state, account, at);
   for (const [client, number] of holdersOf(state, account)) deliverHeld(state, client, number);
-  receiveKept(state, account, messageId(state.messages.length));
+  receiveMailboxUpTo(state, account, messageId(state.messages.length));
 }
 
 /** The connections that have messages of this account in flight. */

@@ -55,8 +55,8 @@ import {
   flushMailbox,
   holdMailbox,
   storeMessage,
-  takeBack,
-  type KeptMail,
+  removeFromMailbox,
+  type MailboxEntry,
   type NewMail,
 } from './change-mail.ts';
 import {
@@ -143,7 +143,7 @@ const CHANGES = {
     it: Has<{ at: ConnectionRef; upTo: number; by: 'push' | 'collect' | 'either' }>,
   ) => deliver(state, it.at, it.upTo, it.by),
   /** Removes messages from mailboxes and from their conversations, as if they had not been sent. */
-  'drop-mail': (state: ChatState, { mail }: Has<{ mail: readonly KeptMail[] }>) => {
+  'drop-mail': (state: ChatState, { mail }: Has<{ mail: readonly MailboxEntry[] }>) => {
     for (const { account, message } of mail) dropMail(state, account, message);
   },
   /** Messages in flight to a connection that is reading the mailbox count as read. The rest of the mailbox is removed. */
@@ -198,7 +198,7 @@ const CHANGES = {
     rewrite(state, it.message, it.as, it.text),
   /** Removes a message that its sender deleted from the recipient's mailbox, if it is still there. */
   'take-back': (state: ChatState, it: Has<{ from: AccountIndex; message: MessageId }>) =>
-    takeBack(state, it.from, it.message),
+    removeFromMailbox(state, it.from, it.message),
   /** Sets the last edit, the reactions and the file of a stored message. */
   'set-margin': (state: ChatState, { margin: metadata }: Has<{ margin: MessageMetadata }>) =>
     setMetadata(state, metadata),

@@ -97,7 +97,7 @@ export const conversationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What a device has received is in the mailbox again when another connection ends.',
     file: 'src/chat/state/change-mail.ts',
-    find: 'const back = ids.filter((id) => id > reached);',
+    find: "const back = ids.filter((id) => id > receivedUpTo);",
     replace: 'const back = ids;',
     heldBy: WHO_MAY_WHAT,
   },
