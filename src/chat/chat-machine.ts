@@ -31,7 +31,7 @@ import { snapshotPieces } from './snapshot/encode-snapshot.ts';
 import { SnapshotRestore } from './snapshot/snapshot-restore.ts';
 import type { ColdStore } from '../base/cold-store.ts';
 import type { ColdMessages } from './state/cold-messages.ts';
-import { carryOut } from './state/change.ts';
+import { applyChange } from './state/change.ts';
 import { ChatState, recomputeHash, type FrozenState } from './state/chat-state.ts';
 import {
   ConnectionView,
@@ -123,7 +123,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    */
   expireClients(): void {
     const clients = [...this.#state.clients.values()].sort((a, b) => a.lastUse - b.lastUse);
-    for (const { key } of clients) carryOut(this.#state, { kind: 'expire-client', client: key });
+    for (const { key } of clients) applyChange(this.#state, { kind: 'expire-client', client: key });
     this.#state.presence.settle(this.#state);
   }
 
@@ -145,7 +145,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** Sets shared settings, each as JSON, and deletes those that are null. Call it only outside any cluster. */
   overrideSharedSettings(values: ReadonlyMap<string, string | null>): void {
-    for (const [name, value] of values) carryOut(this.#state, sharedSettingChange({ name, value }));
+    for (const [name, value] of values) applyChange(this.#state, sharedSettingChange({ name, value }));
   }
 
   get rulesVersion(): number {
@@ -160,7 +160,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   /** Sets the limits from the founding entry. If it is unreadable, all limits stay 0, and every command that needs space is refused. */
   genesis(body: Uint8Array): void {
     const limits = decodeGenesis(body);
-    if (limits !== null) carryOut(this.#state, { kind: 'set-limits', limits });
+    if (limits !== null) applyChange(this.#state, { kind: 'set-limits', limits });
   }
 
   /** Decides a command and applies its changes. Ignores it unless it comes from its node's current incarnation, as set by `incarnationChanged`. */
@@ -173,7 +173,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     state.atMs = clusterTimeMs;
     const decide = this.#rulesOf(state.rules);
     const { result, changes } = decide(state, { node, number: decoded.connection }, decoded);
-    for (const change of changes) carryOut(state, change);
+    for (const change of changes) applyChange(state, change);
     state.presence.settle(state);
     if (result.kind === 'sent') {
       this.#lastSentMs = result.wallTimeMs;
@@ -192,7 +192,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
       const refs = Array.from(before.connections.values(), (connection) => connection.ref);
       // Sorted, because the order in which clients become idle must be the same on every replica.
       for (const at of refs.sort((a, b) => a.number - b.number)) {
-        carryOut(state, { kind: 'end-connection', at });
+        applyChange(state, { kind: 'end-connection', at });
       }
       // The state hash combines the hashes of individual records ("facts"), so the old one is removed and the new one added.
       state.hash.remove(nodeFact(node, before.incarnation));
@@ -213,7 +213,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const withPeople = supports(VERSION_WITH_PEOPLE);
     const withConversations = supports(VERSION_WITH_CONVERSATIONS);
     const withMetadata = supports(VERSION_WITH_METADATA);
-    carryOut(this.#state, {
+    applyChange(this.#state, {
       kind: 'set-rules',
       version,
       withConversations,

@@ -314,7 +314,7 @@ const CHANGES = {
 
 type Has<Fields> = Readonly<Fields>;
 type Changes = typeof CHANGES;
-type FieldsOf<CarryOut> = CarryOut extends (state: ChatState, it: infer Fields) => void ? Fields : never;
+type FieldsOf<Apply> = Apply extends (state: ChatState, it: infer Fields) => void ? Fields : never;
 
 /** One modification of the state, as part of a decision. */
 export type Change = {
@@ -322,7 +322,7 @@ export type Change = {
 }[keyof Changes];
 
 /** Applies one change of a decision to the state. Cannot fail. */
-export function carryOut(state: ChatState, change: Change): void {
+export function applyChange(state: ChatState, change: Change): void {
   (CHANGES[change.kind] as (state: ChatState, change: Change) => void)(state, change);
 }
 
