@@ -356,8 +356,8 @@ export class FileStore {
       for (const id of ids) this.#unsent.forget(id);
       this.#keeper.setNamed(ids);
     } else {
-      for (const id of news.went) this.#keeper.removeNamed(id);
-      for (const id of news.came) {
+      for (const id of news.removed) this.#keeper.removeNamed(id);
+      for (const id of news.added) {
         this.#unsent.forget(id);
         this.#keeper.addNamed(id, isNew ? recentUntil(named.sentMs(id), Date.now()) : null);
         this.#inBackground(this.#copies.compare(id));

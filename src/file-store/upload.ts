@@ -98,7 +98,7 @@ export interface NamedFiles {
   /** Returns the IDs that were added and removed since the last call. `everything` means that the caller must reread `all`. */
   takeNews():
     | { readonly kind: 'everything' }
-    | { readonly kind: 'some'; readonly came: readonly string[]; readonly went: readonly string[] };
+    | { readonly kind: 'some'; readonly added: readonly string[]; readonly removed: readonly string[] };
 }
 
 /** Yields a file's bytes, and returns its metadata. */

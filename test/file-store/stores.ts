@@ -15,7 +15,7 @@ interface Node {
   store: FileStore;
   isReached: boolean;
   asked: number;
-  news: 'everything' | { came: string[]; went: string[] };
+  news: 'everything' | { added: string[]; removed: string[] };
 }
 
 /** The file stores of some nodes, with real folders, and one log for all. What they send each other goes through no socket. */
@@ -82,7 +82,7 @@ export class Stores {
   name(file: NamedFile, sentMs = 0): void {
     this.#named.set(file.id, file);
     this.#sentMs.set(file.id, sentMs);
-    for (const { news } of this.#nodes) if (news !== 'everything') news.came.push(file.id);
+    for (const { news } of this.#nodes) if (news !== 'everything') news.added.push(file.id);
   }
 
   async close(): Promise<void> {
@@ -108,7 +108,7 @@ export class Stores {
         takeNews: () => {
           const node = this.#node(self);
           const { news } = node;
-          node.news = { came: [], went: [] };
+          node.news = { added: [], removed: [] };
           return news === 'everything' ? { kind: 'everything' } : { kind: 'some', ...news };
         },
       }),

@@ -228,18 +228,18 @@ export function evictFiles(state: ChatState, sender: AccountIndex | null): void 
 }
 
 /** The files of one sender. */
-interface Share {
+interface SenderFiles {
   bytes: number;
   readonly messages: IdList;
 }
 
 /**
- * The files that were added or removed since the last `takeNews`. After too many changes it is `everything`, and the caller must check all files. A
+ * The files that were added or removed since the last `takeChanges`. After too many changes it is `everything`, and the caller must check all files. A
  * hint, not part of the state.
  */
 export type FileChanges =
   | { readonly kind: 'everything' }
-  | { readonly kind: 'some'; readonly came: readonly string[]; readonly went: readonly string[] };
+  | { readonly kind: 'some'; readonly added: readonly string[]; readonly removed: readonly string[] };
 
 /** Bounds the list of changes in case it is never read. */
 const MAX_CHANGES = 10_000;
@@ -249,7 +249,7 @@ export class FileIndex {
   #bytes = 0;
   readonly #messages = new IdList();
   readonly #byId = new Map<string, MessageId>();
-  readonly #shares = new Map<AccountIndex, Share>();
+  readonly #bySender = new Map<AccountIndex, SenderFiles>();
   /** By file ID: true if it was added, false if it was removed. Null: too many changes, or no call yet. */
   #changes: Map<string, boolean> | null = null;
 
@@ -263,15 +263,15 @@ export class FileIndex {
   }
 
   /** Returns and resets the changes since the last call. */
-  takeNews(): FileChanges {
-    const news = this.#changes;
+  takeChanges(): FileChanges {
+    const changes = this.#changes;
     this.#changes = new Map();
-    if (news === null) return { kind: 'everything' };
-    const ids = [...news.keys()];
+    if (changes === null) return { kind: 'everything' };
+    const ids = [...changes.keys()];
     return {
       kind: 'some',
-      came: ids.filter((id) => news.get(id) === true),
-      went: ids.filter((id) => news.get(id) === false),
+      added: ids.filter((id) => changes.get(id) === true),
+      removed: ids.filter((id) => changes.get(id) === false),
     };
   }
 
@@ -289,40 +289,40 @@ export class FileIndex {
   }
 
   bytesOf(sender: AccountIndex): number {
-    return this.#shares.get(sender)?.bytes ?? 0;
+    return this.#bySender.get(sender)?.bytes ?? 0;
   }
 
   oldestOf(sender: AccountIndex): MessageId | undefined {
-    return this.#shares.get(sender)?.messages.first;
+    return this.#bySender.get(sender)?.messages.first;
   }
 
   /** Adds a message's file. The message must be newer than all others with files. */
   add(message: MessageId, sender: AccountIndex, { id, bytes }: StoredFile): void {
-    const share = this.#shares.get(sender) ?? { bytes: 0, messages: new IdList() };
-    this.#shares.set(sender, share);
+    const share = this.#bySender.get(sender) ?? { bytes: 0, messages: new IdList() };
+    this.#bySender.set(sender, share);
     share.bytes += bytes;
     share.messages.add(message);
     this.#messages.add(message);
     this.#byId.set(id, message);
     this.#bytes += bytes;
-    this.tell(id, true);
+    this.recordChange(id, true);
   }
 
   remove(message: MessageId, sender: AccountIndex, { id, bytes }: StoredFile): void {
-    const share = this.#shares.get(sender);
+    const share = this.#bySender.get(sender);
     if (share === undefined) return;
     share.bytes -= bytes;
     share.messages.remove(message);
-    if (share.messages.size === 0) this.#shares.delete(sender);
+    if (share.messages.size === 0) this.#bySender.delete(sender);
     this.#messages.remove(message);
     this.#byId.delete(id);
     this.#bytes -= bytes;
-    this.tell(id, false);
+    this.recordChange(id, false);
   }
 
   /** Records that a file was added or removed. Profile pictures are recorded here too, although they are not in the index. */
-  tell(id: string, isThere: boolean): void {
-    this.#changes?.set(id, isThere);
+  recordChange(id: string, exists: boolean): void {
+    this.#changes?.set(id, exists);
     if ((this.#changes?.size ?? 0) > MAX_CHANGES) this.#changes = null;
   }
 }

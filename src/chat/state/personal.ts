@@ -35,11 +35,11 @@ export function setPicture(state: ChatState, account: AccountIndex, file: Stored
   const { pictures, files, news } = state;
   const before = pictures.get(account);
   if (before === undefined && file === null) return;
-  if (before !== undefined) files.tell(before.file.id, false);
+  if (before !== undefined) files.recordChange(before.file.id, false);
   if (file === null) pictures.delete(account);
   else {
     pictures.set({ account, file });
-    files.tell(file.id, true);
+    files.recordChange(file.id, true);
   }
   news.profile(account, ['picture']);
 }

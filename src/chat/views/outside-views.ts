@@ -296,6 +296,6 @@ export class FileViews {
 
   /** The files that were added and removed since the last call. */
   takeNews(): FileChanges {
-    return this.#state.files.takeNews();
+    return this.#state.files.takeChanges();
   }
 }

@@ -107,10 +107,10 @@ describe("a user's picture", () => {
     team.ask(team.ben, `picture|${third}`);
     files.takeNews();
     team.ask(team.ann, `picture|${second}`);
-    expect(files.takeNews()).toEqual({ kind: 'some', came: [second], went: [first] });
+    expect(files.takeNews()).toEqual({ kind: 'some', added: [second], removed: [first] });
     team.ask(team.ann, 'picture|');
     team.ask(team.ben, '5|ben123');
-    expect(files.takeNews()).toEqual({ kind: 'some', came: [], went: [second, third] });
+    expect(files.takeNews()).toEqual({ kind: 'some', added: [], removed: [second, third] });
     expect(files.count).toBe(0);
   });
 
@@ -156,7 +156,7 @@ describe("a user's picture", () => {
       team.chat.n1.service.nodeCommands.operate('root', { kind: 'remove-picture', name: 'ann' }, () => {});
     team.chat.settle();
     expect(profileOfAnn(team).picture).toBeUndefined();
-    expect(files.takeNews()).toEqual({ kind: 'some', came: [], went: [id] });
+    expect(files.takeNews()).toEqual({ kind: 'some', added: [], removed: [id] });
     expect(team.restored().people()?.journal).toMatchObject([{ what: 'remove-picture', subject: 'ann' }]);
   });
 
