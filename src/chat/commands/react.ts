@@ -18,7 +18,7 @@ export const react = command('react', {
   decide(state, by, { message: id, emoji }) {
     const subject = reactableSubjectOf(state, by, id);
     if ('result' in subject) return subject;
-    const metadata = state.margins.get(id) ?? MessageMetadata.create({ message: id });
+    const metadata = state.messageMetadata.get(id) ?? MessageMetadata.create({ message: id });
     const { reactions } = metadata;
     const same = reactions.find((it) => it.emoji === emoji);
     const replyFields = { subject: `${id}`, id };

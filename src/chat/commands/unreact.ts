@@ -12,7 +12,7 @@ export const unreact = command('unreact', {
     const subject = subjectOf(state, by, id);
     if ('result' in subject) return subject;
     const replyFields = { subject: `${id}`, id };
-    const metadata = state.margins.get(id);
+    const metadata = state.messageMetadata.get(id);
     const same = metadata?.reactions.find((it) => it.emoji === emoji && it.by.includes(by.index));
     if (metadata === undefined || same === undefined) return done('unreacted', replyFields, []);
     const reactions = metadata.reactions

@@ -100,7 +100,7 @@ export class ChatState {
   readonly tables = new StoredTables(this.hash);
   readonly people = new PeopleTables(this.tables);
   /** The reactions, last edit and file of each message that has any. */
-  readonly margins = this.tables.of(MessageMetadata, (it) => it.message);
+  readonly messageMetadata = this.tables.of(MessageMetadata, (it) => it.message);
   /** Derived: the files of messages. */
   readonly files = new FileIndex();
   readonly pins = this.tables.of(Pins, (it) => it.conversation);

@@ -94,13 +94,13 @@ export const isPinned = (state: ChatState, conversation: ConversationIndex, mess
 
 /** Replaces a message's metadata. Its size counts as history, like that of its message. */
 export function setMetadata(state: ChatState, metadata: MessageMetadata): void {
-  const { margins, messages, files, hash, conversations } = state;
+  const { messageMetadata, messages, files, hash, conversations } = state;
   const line = messages.lineHead(metadata.message);
   if (line === undefined) return;
-  const before = margins.get(metadata.message);
+  const before = messageMetadata.get(metadata.message);
   const bytesBefore = hash.bytes;
-  if (isEmpty(metadata)) margins.delete(metadata.message);
-  else margins.set(metadata);
+  if (isEmpty(metadata)) messageMetadata.delete(metadata.message);
+  else messageMetadata.set(metadata);
   conversations.history.changeBy(line.conversation, hash.bytes - bytesBefore);
   if (metadata.file !== before?.file) {
     if (before !== undefined && before.file !== null) files.remove(before.message, line.sender, before.file);
@@ -112,7 +112,7 @@ export function setMetadata(state: ChatState, metadata: MessageMetadata): void {
 /** Removes the metadata of a message that is about to be removed, or was deleted. */
 export function dropMetadata(state: ChatState, message: MessageId): void {
   // Few messages have metadata.
-  if (state.margins.size === 0 || !state.margins.has(message)) return;
+  if (state.messageMetadata.size === 0 || !state.messageMetadata.has(message)) return;
   setMetadata(state, MessageMetadata.create({ message }));
 }
 
@@ -131,8 +131,8 @@ export class RestoredMetadata {
 
   /** Called for each message that is read. All metadata precedes the first message. */
   message(id: MessageId, bytes: BytesInPlace): void {
-    const { margins, conversations } = this.#state;
-    const metadata = margins.size === 0 ? undefined : margins.get(id);
+    const { messageMetadata, conversations } = this.#state;
+    const metadata = messageMetadata.size === 0 ? undefined : messageMetadata.get(id);
     const line = metadata === undefined ? null : decodeLineHead(bytes);
     if (metadata === undefined || line === null) return;
     this.#found += 1;
@@ -142,13 +142,13 @@ export class RestoredMetadata {
 
   /** Yields after each file. Returns a message that has metadata but was not in the snapshot; undefined if there is none. */
   *finish(): Generator<undefined, MessageId | undefined> {
-    const { margins, messages, files } = this.#state;
+    const { messageMetadata, messages, files } = this.#state;
     for (const file of this.#files.sort(([a], [b]) => a - b)) {
       files.add(...file);
       yield;
     }
-    if (this.#found === margins.size) return undefined;
-    return [...margins.values()].find(({ message }) => messages.lineHead(message) === undefined)?.message;
+    if (this.#found === messageMetadata.size) return undefined;
+    return [...messageMetadata.values()].find(({ message }) => messages.lineHead(message) === undefined)?.message;
   }
 }
 
@@ -215,13 +215,13 @@ export const hasTooManyFiles = (state: ChatState): boolean =>
  * sender that exceeds its quota only displaces its own files.
  */
 export function evictFiles(state: ChatState, sender: AccountIndex | null): void {
-  const { files, margins } = state;
+  const { files, messageMetadata } = state;
   const { inAll, ofSender } = fileLimits(state);
   for (let drops = 0; drops < MAX_DROPS; drops++) {
     const isOverShare = sender !== null && files.bytesOf(sender) > ofSender;
     if (!isOverShare && files.bytes <= inAll) return;
     const oldest: MessageId | undefined = isOverShare ? files.oldestOf(sender) : files.oldest;
-    const metadata = oldest === undefined ? undefined : margins.get(oldest);
+    const metadata = oldest === undefined ? undefined : messageMetadata.get(oldest);
     if (metadata === undefined) return;
     setMetadata(state, { ...metadata, file: null });
   }

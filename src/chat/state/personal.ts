@@ -47,6 +47,6 @@ export function setPicture(state: ChatState, account: AccountIndex, file: Stored
 /** The file of a message or the picture with this ID; null if there is none. */
 export function fileWithId(state: ChatState, id: string): StoredFile | null {
   const message = state.files.messageWith(id);
-  const owner = message === undefined ? state.picturesByFile.of(id)[0] : state.margins.get(message);
+  const owner = message === undefined ? state.picturesByFile.of(id)[0] : state.messageMetadata.get(message);
   return owner?.file ?? null;
 }

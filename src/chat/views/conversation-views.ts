@@ -339,7 +339,7 @@ export class ConversationViews {
   /** The file with this ID, as long as its message exists. Anyone who knows its address may open it. */
   file(id: string): StoredFile | null {
     const message = this.#state.files.messageWith(id);
-    return message === undefined ? null : (this.#state.margins.get(message)?.file ?? null);
+    return message === undefined ? null : (this.#state.messageMetadata.get(message)?.file ?? null);
   }
 
   /** Returns the encoding with which an emoji is stored in a message's reactions. `account` is the user who reacts. */

@@ -308,7 +308,7 @@ export function reactionsIn(
       : lines.after(Math.max(between.first, from) - 1, looks).filter((id) => id <= between.last);
   const mostNames = between?.first === between?.last ? Infinity : MAX_NAMES;
   const messages = ids.flatMap((id) => {
-    const found = state.margins.has(id) ? reactionsFor(viewer, id, mostNames) : null;
+    const found = state.messageMetadata.has(id) ? reactionsFor(viewer, id, mostNames) : null;
     return found === null || found.reactions.length === 0 ? [] : [found];
   });
   const next = ids.length === looks ? (ids.at(-1) ?? 0) + 1 : 0;
@@ -329,7 +329,7 @@ function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): Message
     const names = [...named].slice(0, mostNames).map((it) => state.accounts.get(it)?.name ?? '');
     return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
-  const reactions = ofLivingAccounts(state, state.margins.get(id)?.reactions ?? []);
+  const reactions = ofLivingAccounts(state, state.messageMetadata.get(id)?.reactions ?? []);
   return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summary) };
 }
 
@@ -377,7 +377,7 @@ export function storedEmoji(
   message: MessageId,
   emoji: string,
 ): string {
-  const same = (state.margins.get(message)?.reactions ?? []).filter((it) => emojiOf(it.emoji) === emoji);
+  const same = (state.messageMetadata.get(message)?.reactions ?? []).filter((it) => emojiOf(it.emoji) === emoji);
   const own = same.find(({ by }) => account !== null && by.includes(account));
   return (own ?? same[0])?.emoji ?? emoji;
 }

@@ -88,7 +88,7 @@ function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex):
 /** Returns the line of a message's last edit, or 0 if it is unedited. The message's metadata has it, except for edits under versions 2 and 3 of the rules. */
 function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId): MessageId | 0 {
   const { marginsFrom } = state.conversations;
-  const edit = state.margins.get(message)?.edit ?? 0;
+  const edit = state.messageMetadata.get(message)?.edit ?? 0;
   if (edit !== 0 || edits === null || (marginsFrom !== 0 && message >= marginsFrom)) return edit;
   return edits.of(state, conversation.index, message);
 }

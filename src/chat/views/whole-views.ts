@@ -231,7 +231,7 @@ export class WholeViews {
   text(id: MessageId): WholeLine | null {
     const line = this.#state.messages.line(id);
     if (line === undefined || !isText(line.kind)) return null;
-    const metadata = this.#state.margins.get(id);
+    const metadata = this.#state.messageMetadata.get(id);
     return { ...line, margin: metadata, isPinned: isPinned(this.#state, line.conversation, id) };
   }
 
