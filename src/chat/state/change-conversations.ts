@@ -99,8 +99,8 @@ export function markRead(
   const unreadFrom = isAdvancing || seen ? 0 : before.unreadFrom;
   if (isAdvancing || unreadFrom !== before.unreadFrom)
     setMarks(state, index, account, { readUpTo: isAdvancing ? upTo : before.readUpTo, unreadFrom });
-  if (unreadFrom !== before.unreadFrom) state.news.renamed(account);
-  if (isAdvancing || state.conversations.table.get(index)?.kind === 'pair') state.news.marks(account, index);
+  if (unreadFrom !== before.unreadFrom) state.pendingChanges.renamed(account);
+  if (isAdvancing || state.conversations.table.get(index)?.kind === 'pair') state.pendingChanges.marks(account, index);
 }
 
 /** Marks other users' messages as unread again, from this message on. */
@@ -114,7 +114,7 @@ export function markUnread(
   if (before === null || before.unreadFrom === from) return;
   setMarks(state, index, account, { ...before, unreadFrom: from });
   // Prompts a reload, because clients that do not support unread marks would rely on the read mark alone.
-  state.news.renamed(account);
+  state.pendingChanges.renamed(account);
 }
 
 function setMarks(state: ChatState, index: ConversationIndex, account: AccountIndex, marks: Marks): void {
@@ -161,7 +161,7 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
     dropLevel(state, index, account);
     const others = [conversation.first, conversation.second].filter((it) => it.account !== account);
     if (others.every((it) => state.accounts.get(it.account) === undefined)) endConversation(state, index);
-    else for (const other of others) state.news.renamed(other.account);
+    else for (const other of others) state.pendingChanges.renamed(other.account);
   }
 }
 
@@ -179,7 +179,7 @@ export function addRoom(state: ChatState, newRoom: NewRoom): void {
 /** Adds a line for all members. */
 export function addRoomLine(state: ChatState, room: ConversationIndex, line: NewLine): void {
   addLine(state, room, line);
-  state.roomsWithNews.add(room);
+  state.roomsWithNewLines.add(room);
 }
 
 /** The sender name shown on lines from operators of the cluster. */
@@ -187,7 +187,7 @@ const OPERATOR = 'an operator';
 
 /** Adds a line without a sending account, and prompts the participants' devices to reload their unread counts. */
 export function addClearingLine(state: ChatState, index: ConversationIndex, text: string): void {
-  const { conversations, presence, news } = state;
+  const { conversations, presence, pendingChanges } = state;
   const it = conversations.table.get(index);
   // Nobody reads a room that is still being imported, and the import resumes after its last line.
   if (it === undefined || conversations.ended.includes(index) || (it.kind === 'room' && isBeingImported(it)))
@@ -199,7 +199,7 @@ export function addClearingLine(state: ChatState, index: ConversationIndex, text
     for (const { account } of [it.first, it.second]) touchDevices(state, account);
   }
   const accounts = it.kind === 'room' ? presence.inRoom(index) : [it.first.account, it.second.account];
-  for (const account of accounts) news.renamed(account);
+  for (const account of accounts) pendingChanges.renamed(account);
 }
 
 /** Sets or removes an account's entry in the room, which is a membership, an invitation or a ban. The room ends with its last member. */
@@ -226,7 +226,7 @@ export function setRelation(
   if (place?.kind !== 'member') dropLevel(state, index, account);
   if (!isMember && state.presence.inRoom(index).has(account)) touchReader(state, account);
   state.presence.roomChanged(state, index, account);
-  state.news.marks(account, index);
+  state.pendingChanges.marks(account, index);
   if (room.members === 0) closeRoom(state, index);
 }
 
@@ -244,13 +244,13 @@ export function setTopic(state: ChatState, index: ConversationIndex, topic: stri
 
 /** Changes a room's settings. Its members' devices are prompted to reload, because older ones do not understand the line about the change. */
 export function setRoom(state: ChatState, index: ConversationIndex, to: RoomSettings): void {
-  const { conversations, presence, news } = state;
+  const { conversations, presence, pendingChanges } = state;
   const before = conversations.table.get(index);
   if (before?.kind !== 'room') return;
   conversations.unindex(before);
   alterConversation(state, index, (it) => Object.assign(it, to));
   conversations.index(conversations.table.get(index) ?? before);
-  for (const account of presence.inRoom(index)) news.renamed(account);
+  for (const account of presence.inRoom(index)) pendingChanges.renamed(account);
 }
 
 /** Stores in each membership how far back the member can read now, so that a change of the room's history visibility does not reduce that. */

@@ -107,14 +107,14 @@ export function appendLateLines(
     it.lateMs = late.at(-1)?.wallTimeMs ?? it.lateMs;
   });
   const it = state.conversations.table.get(index);
-  if (it?.kind === 'room') state.roomsWithNews.add(index);
+  if (it?.kind === 'room') state.roomsWithNewLines.add(index);
   else if (it !== undefined) for (const { account } of [it.first, it.second]) touchDevices(state, account);
 }
 
 /** Removes the account from the room, and prompts its devices to reload their rooms. */
 export function revokeRelation(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
   setRelation(state, room, account, null);
-  state.news.renamed(account);
+  state.pendingChanges.renamed(account);
 }
 
 /** The kinds of line that record events, as opposed to messages. */
@@ -150,7 +150,7 @@ export function removeImported(state: ChatState, index: ConversationIndex, max: 
   const it = state.conversations.table.get(index);
   if (it?.kind === 'pair') {
     for (const id of state.conversations.lines.of(index).after(0, max)) dropLine(state, id);
-    for (const { account } of [it.first, it.second]) state.news.renamed(account);
+    for (const { account } of [it.first, it.second]) state.pendingChanges.renamed(account);
     return;
   }
   const accounts = [...(it?.places.keys() ?? [])];

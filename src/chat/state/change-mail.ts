@@ -274,7 +274,7 @@ function onLineReceived(state: ChatState, by: AccountIndex, id: MessageId): void
 }
 
 function notifySender(state: ChatState, { sender, conversation }: LineHead): void {
-  if ((state.accounts.get(sender)?.devices.length ?? 0) > 0) state.news.marks(sender, conversation);
+  if ((state.accounts.get(sender)?.devices.length ?? 0) > 0) state.pendingChanges.marks(sender, conversation);
 }
 
 /** A message in a mailbox. */

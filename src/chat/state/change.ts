@@ -267,13 +267,13 @@ const CHANGES = {
 
   'set-person': ({ people }: ChatState, it: Has<{ person: Person }>) => people.persons.set(it.person),
   /** Updates the given fields of the account's profile. */
-  'set-profile': ({ people, news }: ChatState, it: Has<{ account: AccountIndex; to: Profile }>) => {
+  'set-profile': ({ people, pendingChanges }: ChatState, it: Has<{ account: AccountIndex; to: Profile }>) => {
     people.persons.set({ ...people.personOf(it.account), ...it.to });
-    news.profile(it.account, Object.keys(it.to));
+    pendingChanges.profile(it.account, Object.keys(it.to));
   },
-  'set-activity-marks': ({ activityMarks, news }: ChatState, { marks }: Has<{ marks: ActivityMarks }>) => {
+  'set-activity-marks': ({ activityMarks, pendingChanges }: ChatState, { marks }: Has<{ marks: ActivityMarks }>) => {
     activityMarks.set(marks);
-    news.activityMarks(marks.account);
+    pendingChanges.activityMarks(marks.account);
   },
   'set-picture': (state: ChatState, it: Has<{ account: AccountIndex; file: StoredFile | null }>) =>
     setPicture(state, it.account, it.file),
@@ -337,7 +337,7 @@ function setRules(
   const { conversations, people } = state;
   state.rules = it.version;
   // Devices receive the version along with the limits.
-  if (it.version >= VERSION_WITH_COMMENTS) state.news.historyLimits();
+  if (it.version >= VERSION_WITH_COMMENTS) state.pendingChanges.historyLimits();
   if (it.withMargins && conversations.marginsFrom === 0) conversations.marginsFrom = state.nextMessage;
   if (it.withPeople && people.countedFrom === 0) people.countedFrom = state.nextMessage;
   if (!it.withConversations || conversations.firstLine !== 0) return;
@@ -347,10 +347,10 @@ function setRules(
 }
 
 function setConversationLimits(
-  { conversations, news }: ChatState,
+  { conversations, pendingChanges }: ChatState,
   { limits }: Has<{ limits: ConversationLimits }>,
 ): void {
   if (limits.historyLines < conversations.limits.historyLines) conversations.thinningFrom = 1;
   conversations.limits = limits;
-  news.historyLimits();
+  pendingChanges.historyLimits();
 }

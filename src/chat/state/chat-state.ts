@@ -92,7 +92,7 @@ export class ChatState {
   /** The nodes with connections that were marked as dirty since the last `takeConcerned`. A hint, not part of the state. */
   readonly dirtyNodes = new Set<NodeId>();
   /** The rooms with new lines whose readers' connections have not been marked as dirty yet. A hint, not part of the state. */
-  readonly roomsWithNews = new Set<ConversationIndex>();
+  readonly roomsWithNewLines = new Set<ConversationIndex>();
   /** A logical clock that counts the uses of clients, so that clients can be ordered by their last use. */
   clientUses = 0;
   readonly conversations = new ConversationTables();
@@ -123,7 +123,7 @@ export class ChatState {
   /** Derived: how many devices are logged in, all accounts together. */
   deviceLogins = 0;
   /** The changes that nodes still have to push to their connections. A hint, not part of the state. */
-  readonly news = new PendingChanges();
+  readonly pendingChanges = new PendingChanges();
   /** The cluster time of the entry that is being applied. Not part of the state. */
   atMs = 0;
 

@@ -106,7 +106,7 @@ export function setMetadata(state: ChatState, metadata: MessageMetadata): void {
     if (before !== undefined && before.file !== null) files.remove(before.message, line.sender, before.file);
     if (metadata.file !== null) files.add(metadata.message, line.sender, metadata.file);
   }
-  if (metadata.reactions !== before?.reactions) state.news.reactions(metadata.message);
+  if (metadata.reactions !== before?.reactions) state.pendingChanges.reactions(metadata.message);
 }
 
 /** Removes the metadata of a message that is about to be removed, or was deleted. */
@@ -160,7 +160,7 @@ export function setPins(
 ): void {
   if (messages.length === 0) state.pins.delete(conversation);
   else state.pins.set({ conversation, messages });
-  state.news.pins(conversation);
+  state.pendingChanges.pins(conversation);
 }
 
 /** Unpins the message, if it is pinned. */

@@ -32,7 +32,7 @@ export const Picture = record('picture', { item: 34, fact: 42, bytes: 400 }, { a
 
 /** Replaces or removes the account's picture. Nodes delete the old file from their disks. */
 export function setPicture(state: ChatState, account: AccountIndex, file: StoredFile | null): void {
-  const { pictures, files, news } = state;
+  const { pictures, files, pendingChanges } = state;
   const before = pictures.get(account);
   if (before === undefined && file === null) return;
   if (before !== undefined) files.recordChange(before.file.id, false);
@@ -41,7 +41,7 @@ export function setPicture(state: ChatState, account: AccountIndex, file: Stored
     pictures.set({ account, file });
     files.recordChange(file.id, true);
   }
-  news.profile(account, ['picture']);
+  pendingChanges.profile(account, ['picture']);
 }
 
 /** The file of a message or the picture with this ID; null if there is none. */

@@ -130,7 +130,7 @@ export class Presence {
     if (isOnline === this.#online.has(account)) return;
     if (isOnline) this.#online.add(account);
     else this.#online.delete(account);
-    state.news.presence(account);
+    state.pendingChanges.presence(account);
     for (const room of state.conversations.of(account)) this.roomChanged(state, room, account);
   }
 
@@ -173,11 +173,11 @@ export function touchReader(state: ChatState, account: AccountIndex): void {
 
 /** Marks the readers of all rooms with new lines as dirty. Runs once for many commands, so that a line costs the same in a room of any size. */
 export function touchReaders(state: ChatState): void {
-  if (state.roomsWithNews.size === 0) return;
+  if (state.roomsWithNewLines.size === 0) return;
   const readers = new Set<AccountIndex>();
-  for (const room of state.roomsWithNews)
+  for (const room of state.roomsWithNewLines)
     for (const account of state.presence.inRoom(room)) readers.add(account);
-  state.roomsWithNews.clear();
+  state.roomsWithNewLines.clear();
   for (const account of readers) touchReader(state, account);
 }
 

@@ -117,7 +117,7 @@ export class ConversationViews {
 
   /** Returns what may have changed since this node's last call, except for new lines. */
   takeNews(node: NodeId): ChangeSet | null {
-    return this.#state.news.take(node);
+    return this.#state.pendingChanges.take(node);
   }
 
   /** Returns the next lines above `after` that the account may read, in order. `rooms` limits them to rooms. */
