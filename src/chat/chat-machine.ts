@@ -240,7 +240,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   /** Sixteen hex digits. */
   stateHash(): string {
-    return this.#state.hashOfAll();
+    return this.#state.hashHex();
   }
 
   /** Recomputes `stateHash` from the whole state, to check the maintained one. */

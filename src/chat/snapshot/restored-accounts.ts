@@ -214,7 +214,7 @@ export class ConnectionBuilder {
     hash.add(Connection.fact(connection));
     hash.add(ordinalFact(connection));
     // Mark the connection as dirty, because messages may have arrived for it while its node did not apply entries.
-    this.#state.touch(ref);
+    this.#state.markConnectionDirty(ref);
     this.#connection = connection;
     this.#lastInFlight = 0;
   }

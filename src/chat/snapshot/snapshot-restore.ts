@@ -209,7 +209,7 @@ class StateBuilder {
 
   /** The complete state. Throws a `SnapshotError` if its hash differs from that of the frozen state. */
   finish(): ChatState {
-    const hash = this.#state.hashOfAll();
+    const hash = this.#state.hashHex();
     if (hash !== this.#expectedHash) {
       throw new SnapshotError(
         `it makes a state with the hash ${hash}, and was taken of one with ${this.#expectedHash}`,

@@ -94,7 +94,7 @@ export function beginSession(state: ChatState, account: AccountIndex, at: Connec
   state.alterAccount(account, (it) => {
     it.session = { kind: 'client', client: client.key };
   });
-  state.touch(at);
+  state.markConnectionDirty(at);
   flushMailbox(state, account, at, 'push');
 }
 
@@ -129,7 +129,7 @@ export function endSession(state: ChatState, account: AccountIndex, because: Log
   });
   const at = state.clients.get(session.client)?.connection ?? null;
   if (at === null) return;
-  state.touch(at);
+  state.markConnectionDirty(at);
   returnPushes(state, at);
 }
 
@@ -370,7 +370,7 @@ function setReceived(state: ChatState, key: ClientKey, upTo: MessageId | null): 
 
 function touchDevice(state: ChatState, key: ClientKey): void {
   const at = state.clients.get(key)?.connection ?? null;
-  if (at !== null) state.touch(at);
+  if (at !== null) state.markConnectionDirty(at);
 }
 
 /** Deletes all push subscriptions of the account. */

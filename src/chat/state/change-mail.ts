@@ -147,7 +147,7 @@ function returnEntries(state: ChatState, at: ConnectionRef, wanted: (entry: InFl
     if (ids === undefined) byAccount.set(entry.account, [entry.message]);
     else ids.push(entry.message);
   }
-  state.touch(at);
+  state.markConnectionDirty(at);
   for (const [account, ids] of byAccount) putBack(state, account, ids);
 }
 
@@ -192,7 +192,7 @@ function putInFlight(
   state.hash.remove(ordinalFact(connection));
   for (const message of ids) putOneInFlight(state, connection, { account, message, by });
   state.hash.add(ordinalFact(connection));
-  state.touch(to);
+  state.markConnectionDirty(to);
 }
 
 function putOneInFlight(

@@ -149,7 +149,7 @@ export class ChatState {
   }
 
   /** Marks the connection as dirty, because its view may have changed. */
-  touch(ref: ConnectionRef): void {
+  markConnectionDirty(ref: ConnectionRef): void {
     this.nodes.get(ref.node)?.touched.add(ref.number);
     this.dirtyNodes.add(ref.node);
   }
@@ -182,11 +182,11 @@ export class ChatState {
     this.hash.remove(Connection.fact(connection));
     alter(connection);
     this.hash.add(Connection.fact(connection));
-    this.touch(ref);
+    this.markConnectionDirty(ref);
   }
 
   /** The state's hash, as 16 hex digits. It is the running sum of the facts, plus a few values that are cheaper to add here than to keep updated. */
-  hashOfAll(): string {
+  hashHex(): string {
     return withScalars(this.hash, {
       rules: this.rules,
       limits: this.limits,
@@ -217,7 +217,7 @@ export class ChatState {
   /** An immutable view of the present state. Later changes copy what they touch. */
   freeze(): FrozenState {
     return {
-      hash: this.hashOfAll(),
+      hash: this.hashHex(),
       rules: this.rules,
       limits: this.limits,
       accounts: this.accounts.freeze(),

@@ -159,7 +159,7 @@ export function touchDevices(state: ChatState, account: AccountIndex): void {
   const devices = state.accounts.get(account)?.devices ?? [];
   for (const key of devices) {
     const at = state.clients.get(key)?.connection ?? null;
-    if (at !== null) state.touch(at);
+    if (at !== null) state.markConnectionDirty(at);
   }
 }
 
@@ -168,7 +168,7 @@ export function touchReader(state: ChatState, account: AccountIndex): void {
   touchDevices(state, account);
   const record = state.accounts.get(account);
   const at = record === undefined ? undefined : onlineConnection(state, record);
-  if (at !== undefined) state.touch(at.ref);
+  if (at !== undefined) state.markConnectionDirty(at.ref);
 }
 
 /** Marks the readers of all rooms with new lines as dirty. Runs once for many commands, so that a line costs the same in a room of any size. */

@@ -194,7 +194,7 @@ export const snapshotBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What came to a connection while its node was away is never pushed.',
     file: 'src/chat/snapshot/restored-accounts.ts',
-    find: '    this.#state.touch(ref);\n',
+    find: "    this.#state.markConnectionDirty(ref);\n",
     replace: '',
   },
   {
