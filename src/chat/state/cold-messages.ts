@@ -68,8 +68,8 @@ export class ColdMessages {
     for (let round = 0; round < 2; round++) {
       const pending = new PendingReads();
       for (const id of ids) {
-        const spot = this.#index.find(id);
-        this.#heap.at(slabOf(spot))?.prefetch(offsetOf(spot), pending);
+        const location = this.#index.find(id);
+        this.#heap.at(slabOf(location))?.prefetch(offsetOf(location), pending);
       }
       if (pending.isDone) return round > 0;
       yield pending;
@@ -132,9 +132,9 @@ export class ColdMessages {
     yield pending;
     // A line that was edited or moved meanwhile is in another slab now, and stays on the list.
     const ids = taken.filter((id) => {
-      const spot = this.#index.find(id);
-      const slab = this.#heap.at(slabOf(spot));
-      return slab !== undefined && slabs.get(slab)?.matches?.has(offsetOf(spot)) !== false;
+      const location = this.#index.find(id);
+      const slab = this.#heap.at(slabOf(location));
+      return slab !== undefined && slabs.get(slab)?.matches?.has(offsetOf(location)) !== false;
     });
     yield* this.load(ids);
     return { ids, downTo };
