@@ -217,17 +217,17 @@ export class ChunkedList<T> {
     this.#live += 1;
   }
 
-  at(place: number): T | undefined {
-    return this.#chunks.get(Math.floor(place / CHUNK))?.items[place % CHUNK];
+  at(position: number): T | undefined {
+    return this.#chunks.get(Math.floor(position / CHUNK))?.items[position % CHUNK];
   }
 
   /** Clears a position permanently. */
-  clear(place: number): void {
-    if (this.at(place) === undefined) return;
-    const index = Math.floor(place / CHUNK);
+  clear(position: number): void {
+    if (this.at(position) === undefined) return;
+    const index = Math.floor(position / CHUNK);
     const chunk = this.#writable(index);
     if (chunk === undefined) return;
-    chunk.items[place % CHUNK] = undefined;
+    chunk.items[position % CHUNK] = undefined;
     chunk.live -= 1;
     this.#live -= 1;
     if (chunk.live === 0 && chunk.items.length === CHUNK) this.#chunks.delete(index);
@@ -240,10 +240,10 @@ export class ChunkedList<T> {
   }
 
   /** Restores an item at a position, which must be empty and below the length. */
-  fill(place: number, item: T): void {
-    const index = Math.floor(place / CHUNK);
+  fill(position: number, item: T): void {
+    const index = Math.floor(position / CHUNK);
     const chunk = this.#chunks.get(index) ?? this.#emptyChunk(index);
-    chunk.items[place % CHUNK] = item;
+    chunk.items[position % CHUNK] = item;
     chunk.live += 1;
     this.#live += 1;
   }
@@ -286,9 +286,9 @@ export class FrozenList<T> {
     return this.#chunks.size * CHUNK_BYTES;
   }
 
-  at(place: number): T | undefined {
-    if (place >= this.length) return undefined;
-    return this.#chunks.get(Math.floor(place / CHUNK))?.items[place % CHUNK];
+  at(position: number): T | undefined {
+    if (position >= this.length) return undefined;
+    return this.#chunks.get(Math.floor(position / CHUNK))?.items[position % CHUNK];
   }
 
   /** The items that were not cleared, in no particular order. */
