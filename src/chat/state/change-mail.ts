@@ -161,7 +161,7 @@ function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[
   account.outstanding -= ids.length;
   const receivedUpTo = account.devices.length === 0 ? 0 : furthestDevicePosition(state, account);
   const back = ids.filter((id) => id > receivedUpTo);
-  account.mailbox.putBack(back);
+  account.mailbox.insertAll(back);
   for (const id of back) state.hash.add(keptFact(index, id));
   for (const id of ids) if (id <= receivedUpTo) onReceived(state, index, id);
   const online = account.session?.kind === 'client' ? onlineConnection(state, account) : undefined;
@@ -306,7 +306,7 @@ export function emptyMailbox(state: ChatState, account: AccountIndex): void {
 function connectionsWith({ nodes }: ChatState, account: AccountIndex): readonly ConnectionRef[] {
   const found: ConnectionRef[] = [];
   for (const { connections } of nodes.values())
-    for (const { ref, inFlight } of connections.values()) if (inFlight.isFor(account)) found.push(ref);
+    for (const { ref, inFlight } of connections.values()) if (inFlight.hasMessagesFor(account)) found.push(ref);
   return found;
 }
 

@@ -242,5 +242,5 @@ function addTo<Key>(lists: Map<Key, IdList>, key: Key, id: MessageId): void {
   const list = lists.get(key) ?? new IdList();
   lists.set(key, list);
   if ((list.last ?? 0) < id) list.add(id);
-  else if (!list.has(id)) list.putBack([id]);
+  else if (!list.has(id)) list.insertAll([id]);
 }

@@ -147,9 +147,9 @@ describe('a mailbox', () => {
   it('is in the order of its messages, whatever comes back to it', () => {
     const mailbox = new IdList();
     for (const id of [5, 9]) mailbox.add(messageId(id));
-    mailbox.putBack([2, 7].map(messageId));
-    mailbox.putBack([10, 11].map(messageId));
-    mailbox.putBack([4, 3].map(messageId));
+    mailbox.insertAll([2, 7].map(messageId));
+    mailbox.insertAll([10, 11].map(messageId));
+    mailbox.insertAll([4, 3].map(messageId));
     expect(mailbox.copy().takeAll()).toEqual([2, 3, 4, 5, 7, 9, 10, 11]);
     expect(mailbox.size).toBe(8);
   });
@@ -160,8 +160,8 @@ describe('a mailbox', () => {
       const before = Array.from({ length: count }, (_, place) => messageId(2 * (place + 1)));
       const changes: ((mailbox: IdList) => void)[] = [
         (mailbox) => mailbox.add(messageId(9_999)),
-        (mailbox) => mailbox.putBack([messageId(9_998)]),
-        (mailbox) => mailbox.putBack([messageId(1)]),
+        (mailbox) => mailbox.insertAll([messageId(9_998)]),
+        (mailbox) => mailbox.insertAll([messageId(1)]),
         (mailbox) => mailbox.takeAll(),
       ];
       const after = [[...before, 9_999], [...before, 9_998], [1, ...before], []];

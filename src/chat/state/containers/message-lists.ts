@@ -53,13 +53,13 @@ export class IdList {
   }
 
   /** Inserts IDs in order. Takes time in proportion to the IDs after the first inserted one, plus one chunk. */
-  putBack(ids: readonly MessageId[]): void {
+  insertAll(ids: readonly MessageId[]): void {
     const sorted = ids.toSorted((a, b) => a - b);
     const [first = Infinity] = sorted;
-    let whole = this.#chunks.length;
-    while (whole > 0 && (this.#chunks[whole - 1]?.at(-1) ?? 0) > first) whole -= 1;
-    const behind = this.#takeFrom(whole);
-    for (const id of [...behind, ...sorted].sort((a, b) => a - b)) this.add(id);
+    let fullChunks = this.#chunks.length;
+    while (fullChunks > 0 && (this.#chunks[fullChunks - 1]?.at(-1) ?? 0) > first) fullChunks -= 1;
+    const following = this.#takeFrom(fullChunks);
+    for (const id of [...following, ...sorted].sort((a, b) => a - b)) this.add(id);
   }
 
   /** Removes and returns all IDs. */
@@ -129,10 +129,10 @@ export class IdList {
   }
 
   /** Removes and returns everything after the first `whole` chunks. */
-  #takeFrom(whole: number): readonly MessageId[] {
-    const taken = this.lists.slice(whole).flat();
-    this.#chunks = whole === 0 ? NO_CHUNKS : this.#chunks.slice(0, whole);
-    if (whole === 0) this.#gone = 0;
+  #takeFrom(fullChunks: number): readonly MessageId[] {
+    const taken = this.lists.slice(fullChunks).flat();
+    this.#chunks = fullChunks === 0 ? NO_CHUNKS : this.#chunks.slice(0, fullChunks);
+    if (fullChunks === 0) this.#gone = 0;
     this.#tail = NO_TAIL;
     this.#tailSize = 0;
     this.#size -= taken.length;
@@ -155,9 +155,9 @@ export class IdList {
   #removeWithin(id: MessageId): void {
     const chunk = this.#chunkWith(id);
     const { ids, start, end } = this.#part(chunk);
-    const place = indexAbove(ids, start, end, id - 1);
-    if (place >= end || ids[place] !== id) return;
-    const left = ids.slice(0, end).toSpliced(place, 1);
+    const position = indexAbove(ids, start, end, id - 1);
+    if (position >= end || ids[position] !== id) return;
+    const left = ids.slice(0, end).toSpliced(position, 1);
     this.#size -= 1;
     if (chunk < this.#chunks.length)
       this.#chunks = left.length === 0 ? this.#chunks.toSpliced(chunk, 1) : this.#chunks.with(chunk, left);
@@ -220,8 +220,8 @@ export class LineIndex {
   #lastIds = new Float64Array(BATCH);
   #sizes = new Uint32Array(BATCH);
   /** Lines that are not in a list yet, and their conversations. */
-  readonly #newIds = new Float64Array(BATCH);
-  readonly #newOf = new Float64Array(BATCH);
+  readonly #pendingIds = new Float64Array(BATCH);
+  readonly #pendingConversations = new Float64Array(BATCH);
   #pendingCount = 0;
 
   /** Creates the empty list of a new conversation. */
@@ -266,8 +266,8 @@ export class LineIndex {
   /** Adds a line, whose ID is above all others. */
   add(conversation: ConversationIndex, id: MessageId, ms: number): void {
     if (this.#pendingCount === BATCH) this.#flush();
-    this.#newIds[this.#pendingCount] = id;
-    this.#newOf[this.#pendingCount] = conversation;
+    this.#pendingIds[this.#pendingCount] = id;
+    this.#pendingConversations[this.#pendingCount] = conversation;
     this.#pendingCount += 1;
     this.#latestMs[conversation] = ms;
     this.#lastIds[conversation] = id;
@@ -277,7 +277,7 @@ export class LineIndex {
   /** Inserts lines that are older than the conversation's last line. */
   addOlder(conversation: ConversationIndex, ids: readonly MessageId[]): void {
     const lines = this.of(conversation);
-    lines.putBack(ids);
+    lines.insertAll(ids);
     this.#sizes[conversation] = lines.size;
   }
 
@@ -296,7 +296,7 @@ export class LineIndex {
 
   #flush(): void {
     for (let at = 0; at < this.#pendingCount; at++)
-      this.#lists[this.#newOf[at] ?? 0]?.add((this.#newIds[at] ?? 0) as MessageId);
+      this.#lists[this.#pendingConversations[at] ?? 0]?.add((this.#pendingIds[at] ?? 0) as MessageId);
     this.#pendingCount = 0;
   }
 }
@@ -357,7 +357,7 @@ export class InFlightQueue {
   }
 
   /** Whether there are messages for this account. Scans the whole queue. */
-  isFor(account: AccountIndex): boolean {
+  hasMessagesFor(account: AccountIndex): boolean {
     for (const entry of this) if (entry.account === account) return true;
     return false;
   }
