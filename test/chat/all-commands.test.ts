@@ -70,7 +70,7 @@ const OF_THE_CHAT: readonly number[] = [Setting.item, AuditEntry.item, Invitatio
 function leftIn(machine: ChatMachine) {
   const { conversations, tables } = machine.freeze();
   const writer = new ByteWriter();
-  const kinds = tables.flatMap((table) => Array.from(table.written(writer), () => writer.view()[0] ?? 0));
+  const kinds = tables.flatMap((table) => Array.from(table.writeItems(writer), () => writer.view()[0] ?? 0));
   const { accounts, messages } = machine.counts();
   return {
     accounts,

@@ -49,7 +49,7 @@ function* writeItems(state: FrozenState, writer: ByteWriter): Generator<void> {
     PeopleScalars.write(writer, state.people);
     yield;
   }
-  for (const table of state.tables) yield* table.written(writer);
+  for (const table of state.tables) yield* table.writeItems(writer);
   yield* writeMessages(state.messages, writer);
   for (const { index, mailbox } of state.accounts.values()) {
     if (mailbox.size === 0) continue;

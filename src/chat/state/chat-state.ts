@@ -335,7 +335,7 @@ function sumOfFacts(state: FrozenState): StateHash {
     for (const [number, held] of client.held) sum.add(heldFact(client.key, number, held));
   }
   addConversationFacts(sum, state.conversations);
-  for (const table of state.tables) table.sum(sum);
+  for (const table of state.tables) table.addToHash(sum);
   for (const { node, incarnation, connections } of state.nodes) {
     sum.add(nodeFact(node, incarnation));
     for (const connection of connections.values()) {

@@ -102,7 +102,7 @@ it('a table keeps the hash in step, and its records come back from their items',
   const copy = copies.of(Old, (it) => it.number);
   const writer = new ByteWriter();
   for (const frozen of tables.freeze())
-    for (const _ of frozen.written(writer)) {
+    for (const _ of frozen.writeItems(writer)) {
       const reader = new ByteReader(writer.view().slice());
       copies.withItem(reader.byte())?.read(reader);
     }

@@ -57,7 +57,7 @@ class StoredTable<K extends Key, V> {
   set(record: V): void {
     const key = this.#keyOf(record);
     const before = this.#records.get(key);
-    if (before !== undefined) this.#forget(before);
+    if (before !== undefined) this.#unindex(before);
     this.#records.set(key, record);
     for (const index of this.#indexes) index.add(record);
     this.#hash.add(this.#kind.fact(record));
@@ -66,11 +66,11 @@ class StoredTable<K extends Key, V> {
   delete(key: K): void {
     const before = this.#records.get(key);
     if (before === undefined) return;
-    this.#forget(before);
+    this.#unindex(before);
     this.#records.delete(key);
   }
 
-  #forget(record: V): void {
+  #unindex(record: V): void {
     this.#hash.remove(this.#kind.fact(record));
     for (const index of this.#indexes) index.remove(record);
   }
@@ -91,9 +91,9 @@ class StoredTable<K extends Key, V> {
 /** The records of a table at one moment. */
 export interface FrozenTable {
   /** Writes each record as a snapshot item. Yields whenever `writer` holds a complete item. */
-  written(writer: ByteWriter): Generator<void>;
+  writeItems(writer: ByteWriter): Generator<void>;
   /** Adds all records to the hash. */
-  sum(into: StateHash): void;
+  addToHash(into: StateHash): void;
 }
 
 class FrozenRecords<K extends Key, V> implements FrozenTable {
@@ -105,7 +105,7 @@ class FrozenRecords<K extends Key, V> implements FrozenTable {
     this.#records = records;
   }
 
-  *written(writer: ByteWriter): Generator<void> {
+  *writeItems(writer: ByteWriter): Generator<void> {
     for (const record of this.#records.values()) {
       writer.clear();
       writer.byte(this.#kind.item);
@@ -114,7 +114,7 @@ class FrozenRecords<K extends Key, V> implements FrozenTable {
     }
   }
 
-  sum(into: StateHash): void {
+  addToHash(into: StateHash): void {
     for (const record of this.#records.values()) into.add(this.#kind.fact(record));
   }
 }
