@@ -87,12 +87,12 @@ function decideCreateRoom(
   { room: wanted, entry, shows, displayName = '' }: NewRoom,
 ): Decision<'founded' | 'founded-as'> {
   const { conversations } = state;
-  if (displayName !== '' && conversations.roomCalled(`#${displayName}`) !== undefined)
+  if (displayName !== '' && conversations.findRoom(`#${displayName}`) !== undefined)
     return refuse('room-taken', `#${displayName}`);
   const suffix =
-    displayName !== '' && conversations.roomCalled(wanted) !== undefined ? `-${conversations.next}` : '';
+    displayName !== '' && conversations.findRoom(wanted) !== undefined ? `-${conversations.next}` : '';
   const room = suffix === '' ? wanted : `${wanted.slice(0, MAX_CHARACTERS - suffix.length)}${suffix}`;
-  if (conversations.roomCalled(room) !== undefined) return refuse('room-taken', room);
+  if (conversations.findRoom(room) !== undefined) return refuse('room-taken', room);
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', room, rooms);
   const refusal = tooManyRooms(state, by, room);

@@ -104,7 +104,7 @@ export const importBatch = internalCommand('bring', {
     const { origin, beginning: conversationSpec, after, lines, opening: roomSetup, isLate, displayName = '' } = batch;
     const { conversations } = state;
     if (isLate === true) return appendLate(state, origin, batch);
-    const known = conversations.broughtFrom(origin);
+    const known = conversations.findByOrigin(origin);
     const { importedMs, lastMs, eventLines } = known === undefined ? NOT_IMPORTED : importedEnd(state, known);
     // Once users have written here, only members can be imported, because undoing an import removes everything before its last line.
     if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))
@@ -138,7 +138,7 @@ interface BatchLines {
 function appendLate(state: ChatState, origin: string, batch: BatchLines): Decision<never> {
   const { after, lines } = batch;
   const { conversations } = state;
-  const index = conversations.broughtFrom(origin);
+  const index = conversations.findByOrigin(origin);
   const it = index === undefined ? undefined : conversations.table.get(index);
   if (it === undefined || (it.kind === 'room' && isBeingImported(it))) return imported(state, origin, 0, []);
   const lastMs = Math.max(it.lateMs, importedEnd(state, it.index).importedMs);

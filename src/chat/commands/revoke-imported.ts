@@ -32,7 +32,7 @@ export const revokeImported = internalCommand('revoke-imported', {
   by: 'node',
   since: VERSION_WITH_IMPORT_UPDATES,
   decide(state, _node, { by, origin, members, closes, archives }) {
-    const index = state.conversations.broughtFrom(origin);
+    const index = state.conversations.findByOrigin(origin);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
     if (room?.kind !== 'room' || room.talk !== null || isBeingImported(room)) return UNCHANGED;
     const maxRanks = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));

@@ -207,7 +207,7 @@ function applySetting(
 
 /** Renames a room. The previous name still resolves to it, so that messages in flight arrive. */
 function rename(state: ChatState, by: By, room: Readonly<Room>, name: string): Decision<RoomChange> {
-  const other = state.conversations.roomCalled(name);
+  const other = state.conversations.findRoom(name);
   if (other !== undefined && other !== room.index) return refuse('room-taken', name);
   const formerName = nameKey(name) === nameKey(room.name) ? room.formerName : room.name;
   const eventText = name === room.name ? '' : roomEventText({ kind: 'renamed', from: room.name, to: name });
@@ -221,7 +221,7 @@ function setDisplayName(
   room: Readonly<Room>,
   displayName: string,
 ): Decision<RoomChange> {
-  const other = displayName === '' ? undefined : state.conversations.roomCalled(`#${displayName}`);
+  const other = displayName === '' ? undefined : state.conversations.findRoom(`#${displayName}`);
   if (other !== undefined && other !== room.index) return refuse('room-taken', `#${displayName}`);
   const eventText =
     displayName === ''

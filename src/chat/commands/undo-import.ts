@@ -24,7 +24,7 @@ export const undoImport = internalCommand('unbring', {
     let count = 0;
     let budget = MAX_LINES;
     for (const origin of new Set(origins)) {
-      const index = conversations.broughtFrom(origin);
+      const index = conversations.findByOrigin(origin);
       if (index === undefined || budget === 0 || hasLocalPosts(state, index)) continue;
       const isPair = conversations.table.get(index)?.kind === 'pair';
       const lines = isPair ? conversations.lines.size(index) : 0;

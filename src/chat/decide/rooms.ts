@@ -150,7 +150,7 @@ function longestMember(
 }
 
 export function findRoom(state: ChatState, name: string): Readonly<Room> | null {
-  const index = state.conversations.roomCalled(name);
+  const index = state.conversations.findRoom(name);
   const room = index === undefined ? undefined : state.conversations.table.get(index);
   return room?.kind === 'room' ? room : null;
 }

@@ -97,7 +97,7 @@ export class ConversationBuilder {
     room.places.set(account, it);
     if (it.kind === 'member') this.#state.conversations.countMember(room, account, 1);
     this.#state.hash.add(placeFact(room.index, account, it));
-    this.#state.conversations.joined(account, room.index);
+    this.#state.conversations.addForAccount(account, room.index);
   }
 
   device(reader: ByteReader, client: Client): void {

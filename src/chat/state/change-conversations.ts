@@ -221,8 +221,8 @@ export function setRelation(
   const isMember = place?.kind === 'member';
   if (isMember !== (before?.kind === 'member'))
     state.conversations.countMember(room, account, isMember ? 1 : -1);
-  if (before === undefined && place !== null) state.conversations.joined(account, index);
-  if (before !== undefined && place === null) state.conversations.parted(account, index);
+  if (before === undefined && place !== null) state.conversations.addForAccount(account, index);
+  if (before !== undefined && place === null) state.conversations.removeForAccount(account, index);
   if (place?.kind !== 'member') dropLevel(state, index, account);
   if (!isMember && state.presence.inRoom(index).has(account)) touchReader(state, account);
   state.presence.roomChanged(state, index, account);
@@ -275,7 +275,7 @@ function closeRoom(state: ChatState, index: ConversationIndex): void {
   if (room?.kind !== 'room') return;
   for (const [account, place] of room.places) {
     state.hash.remove(placeFact(room.index, account, place));
-    state.conversations.parted(account, index);
+    state.conversations.removeForAccount(account, index);
   }
   room.places.clear();
   endConversation(state, index);

@@ -118,7 +118,7 @@ export class ConversationTables implements ConversationScalars {
   /** How often texts of a conversation were changed or deleted. For caches of views; no decision depends on it. */
   readonly rewrites = new Map<ConversationIndex, number>();
 
-  noteReceipt(conversation: ConversationIndex, account: AccountIndex, upTo: MessageId | 0): MessageId | 0 {
+  cacheReceipt(conversation: ConversationIndex, account: AccountIndex, upTo: MessageId | 0): MessageId | 0 {
     const before = this.receipts.get(conversation);
     if (before === undefined) this.receipts.set(conversation, new Map([[account, upTo]]));
     else before.set(account, upTo);
@@ -170,13 +170,13 @@ export class ConversationTables implements ConversationScalars {
   }
 
   /** Finds a room by its present, previous or display name, including `#`, in any case. */
-  roomCalled(name: string): ConversationIndex | undefined {
+  findRoom(name: string): ConversationIndex | undefined {
     const key = nameKey(name);
     return this.#rooms.get(key) ?? this.#formerRooms.get(key) ?? this.#displayedRooms.get(key);
   }
 
   /** The conversation that was imported from this origin. */
-  broughtFrom(origin: string): ConversationIndex | undefined {
+  findByOrigin(origin: string): ConversationIndex | undefined {
     return this.#byOrigin.get(origin);
   }
 
@@ -205,8 +205,8 @@ export class ConversationTables implements ConversationScalars {
     }
     const { first, second, index } = conversation;
     this.#pairs.set(pairKey(first.account, second.account), index);
-    this.joined(first.account, index);
-    if (second.account !== first.account) this.joined(second.account, index);
+    this.addForAccount(first.account, index);
+    if (second.account !== first.account) this.addForAccount(second.account, index);
   }
 
   /** Removes the conversation from the lookup indexes. */
@@ -224,8 +224,8 @@ export class ConversationTables implements ConversationScalars {
     const { first, second, index } = conversation;
     this.#pairs.delete(pairKey(first.account, second.account));
     this.receipts.delete(index);
-    this.parted(first.account, index);
-    this.parted(second.account, index);
+    this.removeForAccount(first.account, index);
+    this.removeForAccount(second.account, index);
   }
 
   #countTalk(begunBy: AccountIndex | 0, by: 1 | -1): void {
@@ -255,7 +255,7 @@ export class ConversationTables implements ConversationScalars {
   }
 
   /** Adds the conversation to the list that `of` returns for the account. */
-  joined(account: AccountIndex, conversation: ConversationIndex): void {
+  addForAccount(account: AccountIndex, conversation: ConversationIndex): void {
     const before = this.#ofAccount.get(account);
     if (before === undefined) return void this.#ofAccount.set(account, [conversation]);
     this.#positions.get(account)?.set(conversation, before.length);
@@ -263,11 +263,11 @@ export class ConversationTables implements ConversationScalars {
   }
 
   /** Removes the conversation from the account's list, by moving the last element into its position. */
-  parted(account: AccountIndex, conversation: ConversationIndex): void {
+  removeForAccount(account: AccountIndex, conversation: ConversationIndex): void {
     const before = this.#ofAccount.get(account);
     if (before === undefined) return;
     if (before.length > LONG_LIST && !this.#positions.has(account))
-      this.#positions.set(account, new Map(before.map((it, place) => [it, place])));
+      this.#positions.set(account, new Map(before.map((it, position) => [it, position])));
     const positions = this.#positions.get(account);
     const place =
       positions === undefined ? before.indexOf(conversation) : (positions.get(conversation) ?? -1);
@@ -339,7 +339,7 @@ export function conversationCalled(
 ): Readonly<Conversation> | 'no-room' | 'not-a-member' | 'no-person' | 'no-conversation' {
   const { conversations } = state;
   if (name.startsWith('#')) {
-    const index = conversations.roomCalled(name);
+    const index = conversations.findRoom(name);
     const room = index === undefined ? undefined : conversations.table.get(index);
     if (room?.kind !== 'room') return 'no-room';
     return memberOf(room, account) === null ? 'not-a-member' : room;
@@ -362,7 +362,7 @@ function deletedAccount(state: ChatState, account: AccountIndex, name: string): 
 
 /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden unless it is a member, invited or banned. */
 export function knowsRoom({ conversations }: ChatState, account: AccountIndex, name: string): boolean {
-  const index = conversations.roomCalled(name);
+  const index = conversations.findRoom(name);
   const room = index === undefined ? undefined : conversations.table.get(index);
   return room?.kind === 'room' && (room.entry === 'open' || room.places.has(account));
 }

@@ -135,11 +135,11 @@ function receivedUpTo(
   for (let next = lines.after(before, 64); next.length > 0; next = lines.after(upTo, 64)) {
     for (const id of next) {
       if (state.messages.isWaiting(id) && state.messages.lineHead(id)?.sender === account)
-        return state.conversations.noteReceipt(index, account, upTo);
+        return state.conversations.cacheReceipt(index, account, upTo);
       upTo = id;
     }
   }
-  return state.conversations.noteReceipt(index, account, upTo);
+  return state.conversations.cacheReceipt(index, account, upTo);
 }
 
 /** Converts a direct message from before version 2 of the rules to a line. The conversation is assumed to be the one with its sender. */

@@ -207,7 +207,7 @@ export class PeopleViews {
   }
 
   hasRoom(name: string): boolean {
-    return this.#state.conversations.roomCalled(name) !== undefined;
+    return this.#state.conversations.findRoom(name) !== undefined;
   }
 
   /** The account with this index, if it exists and its lower-case name contains `part`. */
@@ -379,7 +379,7 @@ export function* writtenBy(
 ): Generator<Pause, readonly Written[]> {
   const by = accountCalled(state, name)?.index;
   const { conversations, messages } = state;
-  const only = room === '' ? null : conversations.roomCalled(room);
+  const only = room === '' ? null : conversations.findRoom(room);
   if (by === undefined || only === undefined) return [];
   const written: Written[] = [];
   let looks = 0;

@@ -89,7 +89,7 @@ export function ownerOf(state: ChatState, account: AccountIndex, name: string): 
 }
 
 function roomNamed({ conversations }: ChatState, name: string): Readonly<Room> | null {
-  const index = conversations.roomCalled(name);
+  const index = conversations.findRoom(name);
   const room = index === undefined ? undefined : conversations.table.get(index);
   return room?.kind === 'room' ? room : null;
 }

@@ -337,7 +337,7 @@ export class WholeViews {
   /** The lines after a message ID in the conversation with this origin. */
   importedLines(origin: string, after: number): ImportedLines {
     const { conversations, messages, hooks } = this.#state;
-    const index = conversations.broughtFrom(origin);
+    const index = conversations.findByOrigin(origin);
     if (index === undefined) return { times: [], joined: [], next: null };
     const { shownFrom = 0 } = conversations.table.get(index) ?? {};
     const ids = conversations.lines.of(index).after(after, LINES_PER_PAGE);
