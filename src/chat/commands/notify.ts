@@ -1,7 +1,7 @@
 import { command, done, refuse } from '../decide/command.ts';
 import { flag, text, word } from '../declare/field.ts';
 import { fault, isFault, lineReader } from '../declare/line.ts';
-import { conversationCalled } from '../state/conversation-tables.ts';
+import { findConversation } from '../state/conversation-tables.ts';
 import { LEVELS, isStarred, levelOf } from '../state/conversation.ts';
 
 const OUTCOMES = { all: 'rings-always', mentions: 'rings-for-mentions', none: 'muted' } as const;
@@ -15,7 +15,7 @@ export const notify = command('notify', {
   by: 'account',
   since: 4,
   decide(state, by, { conversation, level }) {
-    const found = conversationCalled(state, by.index, conversation);
+    const found = findConversation(state, by.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
     const star = isStarred(state, found.index, by.index);
     return done(OUTCOMES[level], { subject: found.kind === 'room' ? found.name : conversation }, [
@@ -65,7 +65,7 @@ export const star = command('star', {
   by: 'account',
   since: 5,
   decide(state, by, { conversation, star: isStarred }) {
-    const found = conversationCalled(state, by.index, conversation);
+    const found = findConversation(state, by.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
     const level = levelOf(state, found, by.index);
     return done(

@@ -4,7 +4,7 @@ import { addedWithDefault } from '../declare/group.ts';
 import { isFault, lineReader } from '../declare/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { memberOf, sideOf } from '../state/conversation.ts';
-import { conversationCalled, nameFor } from '../state/conversation-tables.ts';
+import { findConversation, nameFor } from '../state/conversation-tables.ts';
 import { subjectOf } from './subject.ts';
 
 const readMark = lineReader('read|with|17');
@@ -21,7 +21,7 @@ export const read = command('read', {
   by: 'account',
   since: 2,
   decide(state, by, { conversation, message: id, seen }) {
-    const found = conversationCalled(state, by.index, conversation);
+    const found = findConversation(state, by.index, conversation);
     if (typeof found === 'string') return refuse(found, conversation);
     const last = state.conversations.lines.of(found.index).last ?? messageId(0);
     const mark = found.kind === 'pair' ? sideOf(found, by.index) : memberOf(found, by.index);

@@ -8,7 +8,7 @@ import type { LineKind } from '../state/message-codec.ts';
 import { Person, accountCalled, isTaken } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { changeNothing, done, refuse, type Decision, type Origin } from './command.ts';
-import { knowsRoom, wallTimeNow } from '../state/conversation-tables.ts';
+import { isRoomVisible, wallTimeNow } from '../state/conversation-tables.ts';
 import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
 import { GROUPS_PER_ROOM, refuseIfFull } from './limits.ts';
 
@@ -282,7 +282,7 @@ export function hidingRooms(
   if (login === null || result.kind !== 'refused') return decision;
   if (result.why !== 'not-a-member' && result.why !== 'not-invited') return decision;
   const roomName = roomIn(body as RoomFields);
-  return roomName === null || knowsRoom(state, login, roomName) ? decision : refuse('no-room', roomName);
+  return roomName === null || isRoomVisible(state, login, roomName) ? decision : refuse('no-room', roomName);
 }
 
 /** The fields in which commands name a room. */

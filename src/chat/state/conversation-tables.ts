@@ -85,7 +85,7 @@ export class ConversationTables implements ConversationScalars {
   /* The fields below are derived, and are not in snapshots. */
 
   readonly lines = new LineIndex();
-  readonly history = new HistoryShare();
+  readonly history = new HistoryUsage();
   readonly #pairs = new Map<number | string, ConversationIndex>();
   readonly #lastPair = {
     a: 0 as AccountIndex | 0,
@@ -315,7 +315,7 @@ function pairKey(a: AccountIndex, b: AccountIndex): number | string {
 }
 
 /** Separates the name of a deleted account from its number. */
-const GONE = '~';
+const DELETED_SEPARATOR = '~';
 
 /**
  * An account's name for a conversation, which is `#room` or the other user's name. If that user's account is deleted, it is `name~number`, because
@@ -328,11 +328,11 @@ export function nameFor(
 ): string {
   if (conversation.kind === 'room') return conversation.name;
   const { account: other, name } = otherSide(conversation, account);
-  return state.accounts.get(other) === undefined ? `${name}${GONE}${other}` : name;
+  return state.accounts.get(other) === undefined ? `${name}${DELETED_SEPARATOR}${other}` : name;
 }
 
 /** Finds a conversation by this account's name for it, or returns the reason why there is none. */
-export function conversationCalled(
+export function findConversation(
   state: ChatState,
   account: AccountIndex,
   name: string,
@@ -352,7 +352,7 @@ export function conversationCalled(
 
 /** Resolves `name~number` to the deleted account that this account has a direct conversation with. */
 function deletedAccount(state: ChatState, account: AccountIndex, name: string): AccountIndex | null {
-  if (!name.includes(GONE)) return null;
+  if (!name.includes(DELETED_SEPARATOR)) return null;
   for (const index of state.conversations.of(account)) {
     const it = state.conversations.table.get(index);
     if (it?.kind === 'pair' && nameFor(state, account, it) === name) return otherSide(it, account).account;
@@ -361,7 +361,7 @@ function deletedAccount(state: ChatState, account: AccountIndex, name: string): 
 }
 
 /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden unless it is a member, invited or banned. */
-export function knowsRoom({ conversations }: ChatState, account: AccountIndex, name: string): boolean {
+export function isRoomVisible({ conversations }: ChatState, account: AccountIndex, name: string): boolean {
   const index = conversations.findRoom(name);
   const room = index === undefined ? undefined : conversations.table.get(index);
   return room?.kind === 'room' && (room.entry === 'open' || room.places.has(account));
@@ -379,10 +379,10 @@ export function withClock(
   node: NodeId,
   offsetMs: number | null,
 ): Clocks {
-  const known = new Map(clocks);
-  known.delete(node);
-  if (offsetMs !== null) known.set(node, offsetMs);
-  return known;
+  const updated = new Map(clocks);
+  updated.delete(node);
+  if (offsetMs !== null) updated.set(node, offsetMs);
+  return updated;
 }
 
 /** The offset from cluster time to wall-clock time. It is the median of the nodes' offsets, so that one wrong clock has no effect. */
@@ -403,7 +403,7 @@ export function setClock({ conversations, hash }: ChatState, node: NodeId, offse
 const FIRST_SIZE = 4_096;
 
 /** Counts the messages and bytes of history, which is all lines that wait in no mailbox. Derived from the messages. */
-class HistoryShare {
+class HistoryUsage {
   #messages = 0;
   #bytes = 0;
   #lineBytes = 0;
@@ -454,7 +454,7 @@ class HistoryShare {
   }
 
   /** Whether this conversation takes more than the average of all conversations with history. */
-  isAboveEvenShare(conversation: ConversationIndex, of: 'messages' | 'bytes'): boolean {
+  isAboveAverage(conversation: ConversationIndex, of: 'messages' | 'bytes'): boolean {
     const [taken, inAll] =
       of === 'messages'
         ? [this.#messagesOf[conversation], this.#messages]

@@ -97,10 +97,10 @@ function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops
   const { people, conversations, messages } = state;
   const latest = messageId(messages.length);
   const index = people.countedFrom === 0 ? undefined : messages.lineHead(latest)?.conversation;
-  if (index === undefined || !conversations.history.isAboveEvenShare(index, exceeded)) return 0;
+  if (index === undefined || !conversations.history.isAboveAverage(index, exceeded)) return 0;
   let drops = 0;
   for (const id of conversations.lines.of(index).after(0, MAX_SCANNED)) {
-    if (id === latest || drops === maxDrops || !conversations.history.isAboveEvenShare(index, exceeded))
+    if (id === latest || drops === maxDrops || !conversations.history.isAboveAverage(index, exceeded))
       break;
     if (messages.isWaiting(id) || isPinned(state, index, id)) continue;
     dropLine(state, id);

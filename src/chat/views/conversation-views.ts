@@ -1,7 +1,7 @@
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId, type NodeId } from '../ids.ts';
 import { blocksOf, type ConversationLimits } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { conversationCalled, knowsRoom } from '../state/conversation-tables.ts';
+import { findConversation, isRoomVisible } from '../state/conversation-tables.ts';
 import type { StoredFile } from '../state/message-metadata.ts';
 import type { AppPassword } from '../state/people.ts';
 import { activityMarksOf, type ActivityMarks } from '../state/personal.ts';
@@ -201,7 +201,7 @@ export class ConversationViews {
 
   /** The summary of one conversation, by the account's name for it. */
   chatCalled(account: AccountIndex, conversation: string): ChatSummary | null {
-    const it = conversationCalled(this.#state, account, conversation);
+    const it = findConversation(this.#state, account, conversation);
     return typeof it === 'string' ? null : summaryOf(this.#state, this.#caches, account, it);
   }
 
@@ -318,7 +318,7 @@ export class ConversationViews {
 
   /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden from accounts that have no entry in the room's `places`. */
   knowsRoom(account: AccountIndex, room: string): boolean {
-    return knowsRoom(this.#state, account, room);
+    return isRoomVisible(this.#state, account, room);
   }
 
   /** Whether the account can see any of this line, if it exists. */

@@ -6,7 +6,7 @@ import {
   type Place,
   type Room,
 } from '../state/conversation.ts';
-import { conversationCalled, knowsRoom, nameFor } from '../state/conversation-tables.ts';
+import { findConversation, isRoomVisible, nameFor } from '../state/conversation-tables.ts';
 import { accountCalled } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { hookOf, type Hook } from '../state/settings-and-hooks.ts';
@@ -162,9 +162,9 @@ export function conversationFor(
   state: ChatState,
   account: AccountIndex,
   name: string,
-): ReturnType<typeof conversationCalled> {
-  const found = conversationCalled(state, account, name);
-  return found === 'not-a-member' && !knowsRoom(state, account, name) ? 'no-room' : found;
+): ReturnType<typeof findConversation> {
+  const found = findConversation(state, account, name);
+  return found === 'not-a-member' && !isRoomVisible(state, account, name) ? 'no-room' : found;
 }
 
 /** The members of a room. Only a member may list them. */
