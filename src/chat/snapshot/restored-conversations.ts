@@ -7,7 +7,7 @@ import {
   conversationFact,
   isBeingImported,
   place,
-  placeFact,
+  relationFact,
   type Block,
   type Conversation,
 } from '../state/conversation.ts';
@@ -96,7 +96,7 @@ export class ConversationBuilder {
     if (room.places.has(account)) throw new SnapshotError(`account ${account} is in ${room.name} twice`);
     room.places.set(account, it);
     if (it.kind === 'member') this.#state.conversations.countMember(room, account, 1);
-    this.#state.hash.add(placeFact(room.index, account, it));
+    this.#state.hash.add(relationFact(room.index, account, it));
     this.#state.conversations.addForAccount(account, room.index);
   }
 

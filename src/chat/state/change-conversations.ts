@@ -8,11 +8,11 @@ import {
   firstReadable,
   isBeingImported,
   marksIn,
-  placeFact,
+  relationFact,
   type Block,
   type Marks,
   type NewRoom,
-  type Place,
+  type RoomRelation,
   type RoomSettings,
   type Side,
 } from './conversation.ts';
@@ -137,9 +137,9 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
   const place = conversation?.places.get(account);
   if (place?.kind !== 'member') return;
   const marked = { ...place, ...marks };
-  state.hash.remove(placeFact(index, account, place));
+  state.hash.remove(relationFact(index, account, place));
   conversation?.places.set(account, marked);
-  state.hash.add(placeFact(index, account, marked));
+  state.hash.add(relationFact(index, account, marked));
 }
 
 /** Replaces the account's list of blocks against other accounts. */
@@ -207,16 +207,16 @@ export function setRelation(
   state: ChatState,
   index: ConversationIndex,
   account: AccountIndex,
-  place: Place | null,
+  place: RoomRelation | null,
 ): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   const before = room.places.get(account);
-  if (before !== undefined) state.hash.remove(placeFact(room.index, account, before));
+  if (before !== undefined) state.hash.remove(relationFact(room.index, account, before));
   if (place === null) room.places.delete(account);
   else {
     room.places.set(account, place);
-    state.hash.add(placeFact(room.index, account, place));
+    state.hash.add(relationFact(room.index, account, place));
   }
   const isMember = place?.kind === 'member';
   if (isMember !== (before?.kind === 'member'))
@@ -263,9 +263,9 @@ export function preserveReadAccess(state: ChatState, index: ConversationIndex): 
     const readsFrom = messageId(firstReadable(room, place) || 1);
     if (readsFrom >= place.since || readsFrom === place.readsFrom) continue;
     const kept = { ...place, readsFrom };
-    state.hash.remove(placeFact(index, account, place));
+    state.hash.remove(relationFact(index, account, place));
     room.places.set(account, kept);
-    state.hash.add(placeFact(index, account, kept));
+    state.hash.add(relationFact(index, account, kept));
   }
 }
 
@@ -274,7 +274,7 @@ function closeRoom(state: ChatState, index: ConversationIndex): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   for (const [account, place] of room.places) {
-    state.hash.remove(placeFact(room.index, account, place));
+    state.hash.remove(relationFact(room.index, account, place));
     state.conversations.removeForAccount(account, index);
   }
   room.places.clear();

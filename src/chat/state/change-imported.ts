@@ -4,7 +4,7 @@ import type { ChatState } from './chat-state.ts';
 import { addLine, alterConversation, dropLine, endConversation, recordHour, trimToLineLimit } from './change-lines.ts';
 import { setRelation } from './change-conversations.ts';
 import { countAsHistory } from './conversation-tables.ts';
-import { memberOf, placeFact, type Side } from './conversation.ts';
+import { memberOf, relationFact, type Side } from './conversation.ts';
 import {
   MAX_PINS,
   MessageMetadata,
@@ -192,8 +192,8 @@ function skipImportedLines(state: ChatState, index: ConversationIndex, before: n
     const place = memberOf(room, account);
     if (place === null || place.readUpTo < before) continue;
     const marked = { ...place, readUpTo: last };
-    state.hash.remove(placeFact(index, account, place));
+    state.hash.remove(relationFact(index, account, place));
     room.places.set(account, marked);
-    state.hash.add(placeFact(index, account, marked));
+    state.hash.add(relationFact(index, account, marked));
   }
 }

@@ -5,7 +5,7 @@ import {
   type ConversationLimits,
   type Level,
   type NewRoom,
-  type Place,
+  type RoomRelation,
   type RoomSettings,
 } from './conversation.ts';
 import {
@@ -228,7 +228,7 @@ const CHANGES = {
   /** Sets an account's membership, invitation or ban, or removes it with null. The room ends with its last member. */
   'set-place': (
     state: ChatState,
-    it: Has<{ room: ConversationIndex; account: AccountIndex; place: Place | null }>,
+    it: Has<{ room: ConversationIndex; account: AccountIndex; place: RoomRelation | null }>,
   ) => setRelation(state, it.room, it.account, it.place),
   /** Creates a direct conversation for imported lines. */
   'found-pair': (state: ChatState, it: Has<{ one: AccountIndex; other: AccountIndex; origin: string }>) =>

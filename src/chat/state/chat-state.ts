@@ -50,7 +50,7 @@ import { FileIndex, MessageMetadata, Pins } from './message-metadata.ts';
 import { ActivityMarks, Picture } from './personal.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
-import { Level, blockFact, conversationFact, levelKey, placeFact } from './conversation.ts';
+import { Level, blockFact, conversationFact, levelKey, relationFact } from './conversation.ts';
 import { MessageStore, type FrozenMessages } from './message-store.ts';
 import { StateHash } from '../declare/state-hash.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
@@ -352,7 +352,7 @@ function addConversationFacts(sum: StateHash, it: FrozenConversations): void {
     sum.add(conversationFact(conversation));
     if (conversation.kind === 'pair') continue;
     for (const [account, place] of conversation.places)
-      sum.add(placeFact(conversation.index, account, place));
+      sum.add(relationFact(conversation.index, account, place));
   }
   for (const { account, blocks } of it.blocks.values())
     for (const block of blocks) sum.add(blockFact(account, block));

@@ -100,10 +100,10 @@ export const place = oneOf('place', {
   banned: {},
 });
 /** An account's status in a room: member, invited, barred or banned. Immutable. */
-export type Place = ValueOf<typeof place>;
+export type RoomRelation = ValueOf<typeof place>;
 
 /** The accounts of a group conversation. The field is only written if it is not null. */
-const talkers = list(account) as Field<readonly AccountIndex[] | null>;
+const participants = list(account) as Field<readonly AccountIndex[] | null>;
 
 /** A room or a group conversation. It ends when its last member leaves. */
 export type Room = MutableRecord<typeof Room, 'index' | 'kind' | 'places'>;
@@ -124,7 +124,7 @@ export const Room = record(
     members: derived(() => 0),
     /** The status of each account that is a member, invited, barred or banned. */
     places: derived(
-      () => new Map<AccountIndex, Place>(),
+      () => new Map<AccountIndex, RoomRelation>(),
       (it) => new Map(it),
     ),
     /** From this message on, new members may read lines from before they joined; 0: only `shows` applies. */
@@ -134,7 +134,7 @@ export const Room = record(
     writes: addedWithDefault<RoomWriters>('all', word(...WRITERS)),
     topics: addedWithDefault<TopicSetters>('all', word(...TOPIC_SETTERS)),
     /** The accounts for which a group conversation was created, ascending. They are its lookup key. Null: a named room. */
-    talk: addedWithDefault<readonly AccountIndex[] | null>(null, talkers),
+    talk: addedWithDefault<readonly AccountIndex[] | null>(null, participants),
     /** The creator of a group conversation. It counts against their limit for as long as it exists. 0: no local account. */
     begunBy: addedWithDefault<AccountIndex | 0>(0, accountOrNone),
     /** The room's identity in the export, by which imports find it under any name; empty: not imported. */
@@ -188,7 +188,7 @@ export const conversationFact = (it: Readonly<Conversation>): Fact =>
   it.kind === 'pair' ? Pair.fact(it) : Room.fact(it);
 
 /** Hashes an account's status in a room, as one fact of the state's hash. */
-export const placeFact = factOf('place', { fact: 22, bytes: 150 }, conversation, account, place);
+export const relationFact = factOf('place', { fact: 22, bytes: 150 }, conversation, account, place);
 
 /** The side of this account, if it has one. */
 export function sideOf({ first, second }: Readonly<Pair>, account: AccountIndex): Side | null {
@@ -204,7 +204,7 @@ export const otherSide = ({ first, second }: Readonly<Pair>, account: AccountInd
 export const isOperatorOf = (room: Readonly<Room>, account: AccountIndex): boolean =>
   room.owner === account || memberOf(room, account)?.rank === 'operator';
 
-export type Member = Extract<Place, { readonly kind: 'member' }>;
+export type Member = Extract<RoomRelation, { readonly kind: 'member' }>;
 
 export const memberOf = (room: Readonly<Room>, account: AccountIndex): Member | null => {
   const place = room.places.get(account);
@@ -212,7 +212,7 @@ export const memberOf = (room: Readonly<Room>, account: AccountIndex): Member | 
 };
 
 /** The user who invited this member or invitee; undefined if there was no invitation, or it was before version 6 of the rules. */
-export const inviterOf = (place: Place | undefined): AccountIndex | undefined =>
+export const inviterOf = (place: RoomRelation | undefined): AccountIndex | undefined =>
   place?.kind === 'member' ? place.invitedBy : place?.kind === 'invited' ? place.by : undefined;
 
 /** How far an account has read a conversation. */
@@ -332,8 +332,8 @@ const indexes = new WeakMap<readonly Block[], ReadonlyMap<AccountIndex, readonly
 /** The blocks in this list that are against one account. */
 export function blocksAgainst(blocks: readonly Block[], whom: AccountIndex): readonly Block[] {
   if (blocks.length === 0) return NONE;
-  const known = indexes.get(blocks);
-  if (known !== undefined) return known.get(whom) ?? NONE;
+  const cached = indexes.get(blocks);
+  if (cached !== undefined) return cached.get(whom) ?? NONE;
   const index = new Map<AccountIndex, Block[]>();
   for (const it of blocks) {
     const same = index.get(it.whom);

@@ -3,7 +3,7 @@ import {
   blocksOf,
   isOperatorOf,
   memberOf,
-  type Place,
+  type RoomRelation,
   type Room,
 } from '../state/conversation.ts';
 import { findConversation, isRoomVisible, nameFor } from '../state/conversation-tables.ts';
@@ -133,7 +133,7 @@ class WithParticipants {
   }
 }
 
-const inviterOf = ({ accounts }: ChatState, place: Place | undefined): string | undefined =>
+const inviterOf = ({ accounts }: ChatState, place: RoomRelation | undefined): string | undefined =>
   place?.kind === 'invited' && place.by !== undefined ? accounts.get(place.by)?.name : undefined;
 
 /** The other participants of a group conversation who still have an account. Null for an ordinary room. */

@@ -10,7 +10,7 @@ import {
   conversationIndex,
   messageId,
 } from '../../../src/chat/ids.ts';
-import { Level, Pair, Room, place, type Place } from '../../../src/chat/state/conversation.ts';
+import { Level, Pair, Room, place, type RoomRelation } from '../../../src/chat/state/conversation.ts';
 import { AppPassword, Person } from '../../../src/chat/state/people.ts';
 import { Client, Connection } from '../../../src/chat/state/records.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -25,7 +25,7 @@ const [ANN, BEN, CLEO] = [accountIndex(1), accountIndex(2), accountIndex(3)];
 const at = messageId;
 
 const side = (account: typeof ANN, name: string) => ({ account, name, readUpTo: at(9) });
-const MEMBER: Place = {
+const MEMBER: RoomRelation = {
   kind: 'member',
   since: at(5),
   readUpTo: at(9),
