@@ -35,23 +35,23 @@ export interface MailServer {
   readonly password: string;
 }
 
-interface Details {
+interface ServiceConfigs {
   readonly login: Provider;
   readonly mail: MailServer;
 }
 
-const NAMES: { readonly [S in Service]: readonly (keyof Details[S])[] } = {
+const NAMES: { readonly [S in Service]: readonly (keyof ServiceConfigs[S])[] } = {
   login: ['issuer', 'client', 'secret', 'name', 'only', 'mail', 'days'],
   mail: ['server', 'from', 'user', 'password'],
 };
 
 /** The service's most recent configuration; null: never configured. */
-function detailsOf<S extends Service>({ settings }: WithSettings, service: S): Details[S] | null {
+function configOf<S extends Service>({ settings }: WithSettings, service: S): ServiceConfigs[S] | null {
   const values = NAMES[service].map((name) => [
     name,
     settings.get(`${service}.${String(name)}`)?.value ?? '',
   ]);
-  return values[0]?.[1] === '' ? null : (Object.fromEntries(values) as Details[S]);
+  return values[0]?.[1] === '' ? null : (Object.fromEntries(values) as ServiceConfigs[S]);
 }
 
 export const isOn = ({ settings }: WithSettings, service: Service): boolean =>
@@ -59,20 +59,20 @@ export const isOn = ({ settings }: WithSettings, service: Service): boolean =>
 
 /** The provider's configuration; null if single sign-on is off. */
 export const providerOf = (state: WithSettings): Provider | null =>
-  isOn(state, 'login') ? detailsOf(state, 'login') : null;
+  isOn(state, 'login') ? configOf(state, 'login') : null;
 
 /** The mail server's configuration; null if email is off. */
 export const mailServerOf = (state: WithSettings): MailServer | null =>
-  isOn(state, 'mail') ? detailsOf(state, 'mail') : null;
+  isOn(state, 'mail') ? configOf(state, 'mail') : null;
 
 /** The changes that turn a service on or off. Null `details` keep the stored ones. Returns null for turning on a service that was never configured. */
 export function switchService<S extends Service>(
   state: WithSettings,
   service: S,
   to: 'on' | 'off',
-  details: Details[S] | null,
+  details: ServiceConfigs[S] | null,
 ): readonly Change[] | null {
-  if (to === 'on' && details === null && detailsOf(state, service) === null) return null;
+  if (to === 'on' && details === null && configOf(state, service) === null) return null;
   const set = (name: string, value: string): Change => ({ kind: 'set-setting', setting: { name, value } });
   return [
     set(service, to),
