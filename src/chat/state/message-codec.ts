@@ -66,15 +66,15 @@ export interface LineHead {
 }
 
 /** The first bytes of a message that has a `LineHead`. Older messages begin with the length of a name, which is never encoded like this. */
-const MARK = [0x80, 0x00] as const;
+const LINE_MARKER = [0x80, 0x00] as const;
 
 const isLine = ({ view, start, end }: BytesInPlace): boolean =>
-  end - start > MARK.length && view.getUint8(start) === MARK[0] && view.getUint8(start + 1) === MARK[1];
+  end - start > LINE_MARKER.length && view.getUint8(start) === LINE_MARKER[0] && view.getUint8(start + 1) === LINE_MARKER[1];
 
 /** Writes the head at this offset, and returns its end offset. Takes 27 bytes at most. */
 export function putLineHead(bytes: Uint8Array, start: number, head: LineHead): number {
-  bytes[start] = MARK[0];
-  bytes[start + 1] = MARK[1];
+  bytes[start] = LINE_MARKER[0];
+  bytes[start + 1] = LINE_MARKER[1];
   bytes[start + 2] = LINE_KINDS.indexOf(head.kind) | head.flags;
   let at = putVarint(bytes, start + 3, head.conversation);
   at = putVarint(bytes, at, head.sender);
@@ -175,30 +175,30 @@ export function decodeText(bytes: BytesInPlace): string {
 /** Stored messages, each decoded when it is read. Together they may exceed the longest possible string, and most replicas never read them. */
 export class StoredMail implements Mail {
   readonly ids: readonly MessageId[];
-  readonly #places: readonly (BytesInPlace | undefined)[];
+  readonly #encoded: readonly (BytesInPlace | undefined)[];
 
   constructor(store: MessageStore, ids: Iterable<MessageId>) {
     this.ids = [...ids];
-    this.#places = this.ids.map((id) => store.bytesToKeep(id));
+    this.#encoded = this.ids.map((id) => store.bytesToKeep(id));
   }
 
   *[Symbol.iterator](): Iterator<Message> {
-    for (const [place, id] of this.ids.entries()) {
-      const bytes = this.#places[place];
+    for (const [index, id] of this.ids.entries()) {
+      const bytes = this.#encoded[index];
       if (bytes !== undefined) yield decodeMessage(id, bytes);
     }
   }
 }
 
 /** Caches the `Mail` of a stored result while it is being read. A client may retry the same request many times, and the retries then cost nothing. */
-const readNow = new WeakMap<Held, WeakRef<Mail>>();
+const mailCache = new WeakMap<Held, WeakRef<Mail>>();
 
 /** The mailbox messages that the stored result of a client's request holds. */
 export function heldMail(store: MessageStore, held: Held | undefined): Mail {
   if (held === undefined) return NO_MAIL;
-  const before = readNow.get(held)?.deref();
+  const before = mailCache.get(held)?.deref();
   if (before !== undefined) return before;
   const mail = new StoredMail(store, held.messages);
-  readNow.set(held, new WeakRef(mail));
+  mailCache.set(held, new WeakRef(mail));
   return mail;
 }
