@@ -126,11 +126,11 @@ export class MessageHeap {
     this.#warm.add(number);
     this.#warmBytes += before.usedBytes;
     if (before.liveBytes === 0) this.#free(number, before);
-    if (this.#cold !== null) this.#coolDownTo(this.#cold.warmBytes);
+    if (this.#cold !== null) this.#moveToColdStore(this.#cold.warmBytes);
   }
 
   /** Moves the oldest full slabs to the cold store, until those in memory take at most `warmBytes`. */
-  #coolDownTo(warmBytes: number): void {
+  #moveToColdStore(warmBytes: number): void {
     for (const number of this.#warm) {
       const slab = this.#slabs[number];
       if (this.#warmBytes <= warmBytes || slab === undefined) return;
