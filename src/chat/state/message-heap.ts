@@ -109,7 +109,7 @@ export class MessageHeap {
    */
   store(number: number, loaded: MessageSlab): void {
     if (this.#cold === null) return;
-    const slab = loaded.hasWaste ? loaded.erased((id, at) => this.#index.liesAt(id, number, at)) : loaded;
+    const slab = loaded.hasWaste ? loaded.erased((id, at) => this.#index.isStoredAt(id, number, at)) : loaded;
     slab.moveTo(this.#cold, this.#keepSpare);
     this.#slabs[number] = slab;
   }

@@ -9,20 +9,20 @@ const OFFSET_LIMIT = 2 ** 32;
  * The template of an empty page. The 0.5 makes V8 store the array and its copies as doubles, which the garbage collector treats as plain bytes. Such
  * an array costs a sixth of a typed array of this size, which has memory of its own.
  */
-const EMPTY: readonly Spot[] = Array.from({ length: PAGE }, () => 0.5).fill(0);
+const EMPTY: readonly MessageLocation[] = Array.from({ length: PAGE }, () => 0.5).fill(0);
 
 /**
  * A message's location: its slab number in the upper bits, and its offset in the lower 32 bits. Offsets are multiples of four, which leaves room for
  * the `WAITING` bit. That bit marks a line that was not received yet. 0: the message is not stored.
  */
-type Spot = number;
+type MessageLocation = number;
 
 const WAITING = 1;
 
-const spotOf = (slab: number, at: number): Spot => slab * OFFSET_LIMIT + at;
-export const slabOf = (spot: Spot): number => (spot / OFFSET_LIMIT) | 0;
-export const offsetOf = (spot: Spot): number => ((spot >>> 0) & ~3) >>> 0;
-export const isWaiting = (spot: Spot): boolean => ((spot >>> 0) & WAITING) !== 0;
+const locationOf = (slab: number, at: number): MessageLocation => slab * OFFSET_LIMIT + at;
+export const slabOf = (location: MessageLocation): number => (location / OFFSET_LIMIT) | 0;
+export const offsetOf = (location: MessageLocation): number => ((location >>> 0) & ~3) >>> 0;
+export const isWaiting = (location: MessageLocation): boolean => ((location >>> 0) & WAITING) !== 0;
 
 /** The locations of up to 64 messages with consecutive IDs. */
 class IndexPage {
@@ -30,16 +30,16 @@ class IndexPage {
   readonly version: number;
   readonly firstId: number;
   live = 0;
-  readonly spots: Spot[];
+  readonly locations: MessageLocation[];
 
-  constructor(version: number, firstId: number, spots = EMPTY) {
+  constructor(version: number, firstId: number, locations = EMPTY) {
     this.version = version;
     this.firstId = firstId;
-    this.spots = spots.slice();
+    this.locations = locations.slice();
   }
 }
 
-type FrozenPages = FrozenMap<number, Pick<IndexPage, 'firstId' | 'spots'>>;
+type FrozenPages = FrozenMap<number, Pick<IndexPage, 'firstId' | 'locations'>>;
 
 const pageOf = (id: MessageId): number => Math.floor((id - 1) / PAGE);
 const slotOf = (id: MessageId): number => (id - 1) % PAGE;
@@ -51,21 +51,21 @@ export class MessageIndex {
   #latest: IndexPage | null = null;
   #version = 0;
   /** How many missing pages were skipped in a row, and the last of them. */
-  #passed = 0;
-  #lastPassed = -1;
+  #skippedPages = 0;
+  #lastSkippedPage = -1;
 
   get pages(): number {
     return this.#pages.size;
   }
 
-  find(id: MessageId): Spot {
-    return this.#pages.get(pageOf(id))?.spots[slotOf(id)] ?? 0;
+  find(id: MessageId): MessageLocation {
+    return this.#pages.get(pageOf(id))?.locations[slotOf(id)] ?? 0;
   }
 
   /** Whether the message is stored at this location. */
-  liesAt(id: MessageId, slab: number, at: number): boolean {
-    const spot = this.find(id);
-    return spot !== 0 && slabOf(spot) === slab && offsetOf(spot) === at;
+  isStoredAt(id: MessageId, slab: number, at: number): boolean {
+    const location = this.find(id);
+    return location !== 0 && slabOf(location) === slab && offsetOf(location) === at;
   }
 
   /** Records the location of a new message. The page is not copied, because a frozen version that shares it never reads that slot. */
@@ -74,7 +74,7 @@ export class MessageIndex {
     if (page === null || id < page.firstId || id >= page.firstId + PAGE)
       page = this.#pages.get(pageOf(id)) ?? this.#openPage(id);
     this.#latest = page;
-    page.spots[slotOf(id)] = spotOf(slab, at) + (state === 'waiting' ? WAITING : 0);
+    page.locations[slotOf(id)] = locationOf(slab, at) + (state === 'waiting' ? WAITING : 0);
     page.live += 1;
   }
 
@@ -82,47 +82,47 @@ export class MessageIndex {
   move(id: MessageId, slab: number, at: number): void {
     const page = this.#writable(id);
     if (page === undefined) return;
-    const mark = isWaiting(page.spots[slotOf(id)] ?? 0) ? WAITING : 0;
-    page.spots[slotOf(id)] = spotOf(slab, at) + mark;
+    const mark = isWaiting(page.locations[slotOf(id)] ?? 0) ? WAITING : 0;
+    page.locations[slotOf(id)] = locationOf(slab, at) + mark;
   }
 
   /** Marks a stored message as waiting or as received. */
   mark(id: MessageId, state: 'waiting' | 'received'): void {
     const page = this.#writable(id);
-    const spot = page?.spots[slotOf(id)] ?? 0;
-    if (page === undefined || spot === 0) return;
-    page.spots[slotOf(id)] = spotOf(slabOf(spot), offsetOf(spot)) + (state === 'waiting' ? WAITING : 0);
+    const location = page?.locations[slotOf(id)] ?? 0;
+    if (page === undefined || location === 0) return;
+    page.locations[slotOf(id)] = locationOf(slabOf(location), offsetOf(location)) + (state === 'waiting' ? WAITING : 0);
   }
 
   /** Marks a stored message as waiting for its recipient. Returns its location, or 0 if it is not stored or is marked already. */
-  beginWaiting(id: MessageId): Spot {
+  tryMarkWaiting(id: MessageId): MessageLocation {
     const page = this.#writable(id);
-    const spot = page?.spots[slotOf(id)] ?? 0;
-    if (page === undefined || spot === 0 || isWaiting(spot)) return 0;
-    page.spots[slotOf(id)] = spot + WAITING;
-    return spot;
+    const location = page?.locations[slotOf(id)] ?? 0;
+    if (page === undefined || location === 0 || isWaiting(location)) return 0;
+    page.locations[slotOf(id)] = location + WAITING;
+    return location;
   }
 
   /** Skips freed pages. Returns this ID, or the first ID of a later page if its own page is gone. Nothing in between is stored. */
-  passGone(id: MessageId): MessageId {
+  skipGap(id: MessageId): MessageId {
     const page = pageOf(id);
     if (this.#pages.has(page)) return id;
-    this.#passed = page === this.#lastPassed + 1 ? this.#passed + 1 : 0;
-    this.#lastPassed = page;
+    this.#skippedPages = page === this.#lastSkippedPage + 1 ? this.#skippedPages + 1 : 0;
+    this.#lastSkippedPage = page;
     // Cross a long gap, as in a cluster restored from a backup, in one step. By now, scanning all pages costs no more than the skips so far.
-    const next = this.#passed > this.#pages.size ? Math.max(page + 1, this.#pageAfter(page) - 1) : page + 1;
+    const next = this.#skippedPages > this.#pages.size ? Math.max(page + 1, this.#pageAfter(page) - 1) : page + 1;
     return messageId(next * PAGE + 1);
   }
 
   /** How many messages are stored from `from` to `below` (exclusive). IDs have gaps, so it scans all pages. */
   countBetween(from: number, below: number): number {
     let count = 0;
-    for (const { firstId, live, spots } of from < below ? this.#pages.values() : []) {
+    for (const { firstId, live, locations } of from < below ? this.#pages.values() : []) {
       if (firstId + PAGE <= from || firstId >= below) continue;
       const isWithin = firstId >= from && firstId + PAGE <= below;
       count += isWithin
         ? live
-        : spots.slice(Math.max(0, from - firstId), below - firstId).filter(Boolean).length;
+        : locations.slice(Math.max(0, from - firstId), below - firstId).filter(Boolean).length;
     }
     return count;
   }
@@ -132,14 +132,14 @@ export class MessageIndex {
     let newest: IndexPage | null = null;
     for (const page of this.#pages.values())
       if (page.live > 0 && page.firstId > (newest?.firstId ?? 0)) newest = page;
-    return newest === null ? 0 : messageId(newest.firstId + newest.spots.findLastIndex((spot) => spot !== 0));
+    return newest === null ? 0 : messageId(newest.firstId + newest.locations.findLastIndex((location) => location !== 0));
   }
 
   /** Removes a message. `last` is the highest ID ever assigned. An empty page stays if new messages may still be added to it. */
   remove(id: MessageId, last: number): void {
     const page = this.#writable(id);
     if (page === undefined) return;
-    page.spots[slotOf(id)] = 0;
+    page.locations[slotOf(id)] = 0;
     page.live -= 1;
     if (page.live > 0 || page.firstId + PAGE - 1 > last) return;
     this.#pages.delete(pageOf(id));
@@ -183,7 +183,7 @@ export class MessageIndex {
   #writable(id: MessageId): IndexPage | undefined {
     const page = this.#pages.get(pageOf(id));
     if (page === undefined || page.version === this.#version) return page;
-    const copy = new IndexPage(this.#version, page.firstId, page.spots);
+    const copy = new IndexPage(this.#version, page.firstId, page.locations);
     copy.live = page.live;
     this.#pages.set(pageOf(id), copy);
     this.#latest = null;
@@ -195,7 +195,7 @@ export class MessageIndex {
 export class FrozenIndex {
   readonly #pages: FrozenPages;
   /** The last page that was read, cached because adjacent records have adjacent IDs. */
-  #seen: Pick<IndexPage, 'firstId' | 'spots'> | undefined;
+  #lastPage: Pick<IndexPage, 'firstId' | 'locations'> | undefined;
 
   constructor(pages: FrozenPages) {
     this.#pages = pages;
@@ -206,15 +206,15 @@ export class FrozenIndex {
   }
 
   /** Whether the message is stored at this location. */
-  liesAt(id: MessageId, slab: number, at: number): boolean {
-    const spot = this.find(id);
-    return spot !== 0 && slabOf(spot) === slab && offsetOf(spot) === at;
+  isStoredAt(id: MessageId, slab: number, at: number): boolean {
+    const location = this.find(id);
+    return location !== 0 && slabOf(location) === slab && offsetOf(location) === at;
   }
 
-  find(id: MessageId): Spot {
-    let page = this.#seen;
+  find(id: MessageId): MessageLocation {
+    let page = this.#lastPage;
     if (page === undefined || id < page.firstId || id >= page.firstId + PAGE)
-      page = this.#seen = this.#pages.get(pageOf(id));
-    return page?.spots[slotOf(id)] ?? 0;
+      page = this.#lastPage = this.#pages.get(pageOf(id));
+    return page?.locations[slotOf(id)] ?? 0;
   }
 }

@@ -112,12 +112,12 @@ export class MessageStore {
 
   /** Marks a line as not received. Returns false if it is not stored, or is marked already. */
   beginWaiting(id: MessageId): boolean {
-    return this.#index.beginWaiting(id) !== 0;
+    return this.#index.tryMarkWaiting(id) !== 0;
   }
 
   /** Skips a gap of removed messages. Returns this ID, or a higher one if no message from this ID up to that one is stored. */
   passGone(id: MessageId): MessageId {
-    return this.#index.passGone(id);
+    return this.#index.skipGap(id);
   }
 
   /** Stores a message under the next ID. Returns its fact (its hash and size), which must be used immediately. */
@@ -247,7 +247,7 @@ export class MessageStore {
     for (let at = 0, next = 0; at < slab.usedBytes; at = next) {
       next = slab.read(at, record);
       const { id, start, end } = record;
-      if (!this.#index.liesAt(id, number, at)) continue;
+      if (!this.#index.isStoredAt(id, number, at)) continue;
       const to = this.#heap.slabFor(end - start);
       this.#index.move(id, this.#heap.newest, to.usedBytes);
       // The record is copied with its digest, because the state's hash includes that digest.
@@ -353,7 +353,7 @@ class RunReader {
     const record = this.#record;
     while (this.#at < Math.min(end, slab.usedBytes)) {
       const next = slab.read(this.#at, record);
-      const isStored = record.id <= this.#length && this.#index.liesAt(record.id, this.#number, this.#at);
+      const isStored = record.id <= this.#length && this.#index.isStoredAt(record.id, this.#number, this.#at);
       if (isStored !== (which === 'stored')) return;
       this.#at = next;
     }
