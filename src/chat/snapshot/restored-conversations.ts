@@ -211,7 +211,7 @@ export class MessageBuilder {
   /** Reads message records up to the end of the item, and stores them unchanged. */
   records(reader: ByteReader): void {
     const { messages, hash } = this.#state;
-    messages.fillRun(reader.part(reader.leftBytes), (record, fact) => {
+    messages.restoreRun(reader.part(reader.leftBytes), (record, fact) => {
       // The file's checksums guarantee that the texts are unchanged, and so valid UTF-8. Validating them again would take a tenth of the startup
       // time.
       const line = checkMessage(record);
@@ -252,7 +252,7 @@ export class MessageBuilder {
     const { messages, conversations } = this.#state;
     let work = 0;
     for (let next = this.#firstWaiting; next <= this.#lastWaiting; next += 1) {
-      const id = messages.passGone(messageId(next));
+      const id = messages.skipGap(messageId(next));
       next = id;
       const head = messages.isWaiting(id) ? messages.lineHead(id) : undefined;
       if (head !== undefined) {
@@ -282,7 +282,7 @@ export class MessageBuilder {
 
   /** Marks a line as not yet received by its recipient. */
   #markWaiting(id: MessageId): void {
-    if (!this.#state.messages.beginWaiting(id))
+    if (!this.#state.messages.tryMarkWaiting(id))
       throw new SnapshotError(`message ${id} is not in it, or has two places`);
     this.#firstWaiting = Math.min(this.#firstWaiting, id);
     this.#lastWaiting = Math.max(this.#lastWaiting, id);

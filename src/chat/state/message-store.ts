@@ -74,14 +74,14 @@ export class MessageStore {
 
   /** The bytes of a stored message in the format of `encodeMessage`, not copied. Use them immediately. */
   bytesOf(id: MessageId): BytesInPlace | undefined {
-    const spot = this.#index.find(id);
-    return this.#heap.at(slabOf(spot))?.bytesAt(offsetOf(spot));
+    const location = this.#index.find(id);
+    return this.#heap.at(slabOf(location))?.bytesAt(offsetOf(location));
   }
 
   /** Like `bytesOf`, but the bytes stay valid even if the message is changed or removed. */
   bytesToKeep(id: MessageId): BytesInPlace | undefined {
-    const spot = this.#index.find(id);
-    return this.#heap.at(slabOf(spot))?.bytesToKeep(offsetOf(spot));
+    const location = this.#index.find(id);
+    return this.#heap.at(slabOf(location))?.bytesToKeep(offsetOf(location));
   }
 
   has(id: MessageId): boolean {
@@ -111,12 +111,12 @@ export class MessageStore {
   }
 
   /** Marks a line as not received. Returns false if it is not stored, or is marked already. */
-  beginWaiting(id: MessageId): boolean {
+  tryMarkWaiting(id: MessageId): boolean {
     return this.#index.tryMarkWaiting(id) !== 0;
   }
 
   /** Skips a gap of removed messages. Returns this ID, or a higher one if no message from this ID up to that one is stored. */
-  passGone(id: MessageId): MessageId {
+  skipGap(id: MessageId): MessageId {
     return this.#index.skipGap(id);
   }
 
@@ -143,21 +143,21 @@ export class MessageStore {
 
   /** The fact of a stored message. Use it immediately. */
   factOf(id: MessageId): Fact | undefined {
-    const spot = this.#index.find(id);
-    return this.#heap.at(slabOf(spot))?.fact(offsetOf(spot));
+    const location = this.#index.find(id);
+    return this.#heap.at(slabOf(location))?.fact(offsetOf(location));
   }
 
   /** Replaces a stored message, keeping its ID. Returns its new fact, which must be used immediately. */
   rewrite({ id, from, wallTimeMs, ...head }: Omit<StoredLine, 'text'>, text: TextInPlace): Fact {
-    const spot = this.#index.find(id);
-    const slab = this.#roomFor(from, text);
+    const location = this.#index.find(id);
+    const slab = this.#slabFor(from, text);
     this.#index.move(id, this.#heap.newest, slab.usedBytes);
     const fact = slab.write(id, head, from, wallTimeMs, text);
-    this.#heap.discard(slabOf(spot), offsetOf(spot));
+    this.#heap.discard(slabOf(location), offsetOf(location));
     return fact;
   }
 
-  /** Prepares an empty store for a restore. `length` is the number of messages ever stored; `fillRun` then adds those that still exist. */
+  /** Prepares an empty store for a restore. `length` is the number of messages ever stored; `restoreRun` then adds those that still exist. */
   extendTo(length: number): void {
     this.#length = length;
     this.#index.extendTo(length);
@@ -183,7 +183,7 @@ export class MessageStore {
    * Stores consecutive records, as `FrozenMessages.runs` returns them. Calls `accept` with each record and its fact before storing it; both must be
    * used immediately. An error from `accept`, or an `UnreadableBytesError` for malformed records, leaves the store unusable.
    */
-  fillRun(records: BytesInPlace, accept: (record: Readonly<SlabRecord>, fact: Fact) => void): void {
+  restoreRun(records: BytesInPlace, accept: (record: Readonly<SlabRecord>, fact: Fact) => void): void {
     const slab = this.#heap.slabFor(records.end - records.start);
     const record = newSlabRecord();
     let at = slab.usedBytes;
@@ -191,14 +191,14 @@ export class MessageStore {
     for (let next = at; at < slab.usedBytes; at = next) {
       next = slab.read(at, record);
       accept(record, slab.fact(at));
-      this.#note(record.id, at);
+      this.#addToIndex(record.id, at);
     }
   }
 
   /** Removes a message. Returns its fact, which must be used immediately. */
   remove(id: MessageId): Fact | undefined {
-    const spot = this.#index.find(id);
-    const [number, at] = [slabOf(spot), offsetOf(spot)];
+    const location = this.#index.find(id);
+    const [number, at] = [slabOf(location), offsetOf(location)];
     const slab = this.#heap.at(number);
     if (slab === undefined) return undefined;
     this.#index.remove(id, this.#length);
@@ -223,18 +223,18 @@ export class MessageStore {
     this.#length += 1;
     this.#live += 1;
     const id = messageId(this.#length);
-    const slab = this.#roomFor(from, text);
+    const slab = this.#slabFor(from, text);
     this.#index.add(id, this.#heap.newest, slab.usedBytes, state);
     const fact = slab.write(id, head, from, wallTimeMs, text);
     this.#latestBytes = fact.bytes;
     return fact;
   }
 
-  #roomFor(from: string, text: TextInPlace): MessageSlab {
+  #slabFor(from: string, text: TextInPlace): MessageSlab {
     return this.#heap.slabFor(MAX_BYTES + 3 * from.length + text.end - text.start);
   }
 
-  #note(id: MessageId, at: number): void {
+  #addToIndex(id: MessageId, at: number): void {
     this.#index.add(id, this.#heap.newest, at);
     this.#live += 1;
   }
@@ -341,11 +341,11 @@ class RunReader {
     if (loaded !== null) this.#ahead.delete(number);
     this.#slab = loaded ?? this.#slabs[number]?.loadSync();
     this.#at = 0;
-    const later = number + SLABS_AHEAD;
-    const slab = this.#slabs[later];
+    const aheadNumber = number + SLABS_AHEAD;
+    const slab = this.#slabs[aheadNumber];
     if (slab === undefined || slab.cold === null || this.#ahead.size >= SLABS_AHEAD) return;
-    this.#ahead.set(later, null);
-    slab.load((it) => (later > this.#number ? this.#ahead.set(later, it) : this.#ahead.delete(later)));
+    this.#ahead.set(aheadNumber, null);
+    slab.load((it) => (aheadNumber > this.#number ? this.#ahead.set(aheadNumber, it) : this.#ahead.delete(aheadNumber)));
   }
 
   /** Skips records of the given kind, and stops at the first that begins at or after `end`. */

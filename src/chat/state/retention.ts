@@ -114,7 +114,7 @@ function forget(state: ChatState, upTo: number, maxDrops: number): void {
   const { conversations, messages } = state;
   let drops = 0;
   for (let looks = 0; looks < MAX_SCANNED && conversations.forgottenTo < upTo;) {
-    const id = messages.passGone(messageId(conversations.forgottenTo + 1));
+    const id = messages.skipGap(messageId(conversations.forgottenTo + 1));
     if (id > upTo) {
       conversations.forgottenTo = upTo;
       return;

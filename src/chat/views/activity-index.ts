@@ -94,7 +94,7 @@ function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] 
   const ids: MessageId[] = [];
   for (let id = after; id < messages.length && ids.length < LINES_PER_TURN; ids.push(messageId(id)))
     // After a restore, IDs continue hundreds of millions higher.
-    id = Math.min(messages.passGone(messageId(id + 1)), messages.length);
+    id = Math.min(messages.skipGap(messageId(id + 1)), messages.length);
   return ids;
 }
 

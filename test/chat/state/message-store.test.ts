@@ -96,7 +96,7 @@ describe('the store of messages', () => {
     other.extendTo(5_000);
     const accepted: number[] = [];
     for (const run of one.freeze().runs())
-      other.fillRun(run, ({ id }, { low, high, bytes }) => {
+      other.restoreRun(run, ({ id }, { low, high, bytes }) => {
         const fact = messageFact(id, encodeMessage(message(id, text(id))));
         expect([low, high, bytes]).toEqual([fact.low, fact.high, fact.bytes]);
         accepted.push(id);
@@ -118,7 +118,7 @@ describe('the store of messages', () => {
     store.extendTo(1);
     for (const run of one.freeze().runs()) {
       run.view.setUint8(run.end - 4, 0xff);
-      store.fillRun(run, () => undefined);
+      store.restoreRun(run, () => undefined);
     }
     for (let id = 2; id <= 4_000; id++) append(store, message(id, long));
     const before = store.heapBytes;
@@ -210,7 +210,7 @@ describe('the store of messages', () => {
         // As history is forgotten: from what was looked at last.
         for (let last = 0; last < store.length;) {
           const before = last;
-          last = store.passGone(messageId(last + 1));
+          last = store.skipGap(messageId(last + 1));
           expect(stored.some((id) => id > before && id < last)).toBe(false);
           if (store.has(messageId(last))) found.push(last);
         }
