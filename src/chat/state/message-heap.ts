@@ -63,7 +63,7 @@ export class MessageHeap {
   /** The slab for the next message, with room for `length` bytes. */
   slabFor(length: number): MessageSlab {
     const record = recordBytes(length);
-    if (!this.#slab.hasRoomFor(record)) this.#open(Math.max(this.#cold?.slabBytes ?? SLAB_BYTES, record));
+    if (!this.#slab.hasSpaceFor(record)) this.#open(Math.max(this.#cold?.slabBytes ?? SLAB_BYTES, record));
     return this.#slab;
   }
 

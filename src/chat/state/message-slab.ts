@@ -24,7 +24,7 @@ const AT_LENGTH = 16;
 const NOTHING = new Uint8Array(0);
 const NO_BYTES = new DataView(NOTHING.buffer);
 const utf8 = new TextEncoder();
-const found = { low: 0, high: 0, bytes: 0 };
+const scratchFact = { low: 0, high: 0, bytes: 0 };
 
 /** A message's ID and the range of its bytes. One object is reused for many messages. */
 export interface SlabRecord {
@@ -41,10 +41,10 @@ export const recordBytes = (length: number): number => HEAD_BYTES + ((length + 3
 
 /** Reads the record at this offset, and returns the offset of the next. Throws an `UnreadableBytesError` if it extends past `end`. */
 export function readRecord(view: DataView, at: number, end: number, into: SlabRecord): number {
-  const room = end - at - HEAD_BYTES;
-  const length = room < 0 ? 0 : view.getUint32(at + AT_LENGTH, true);
+  const available = end - at - HEAD_BYTES;
+  const length = available < 0 ? 0 : view.getUint32(at + AT_LENGTH, true);
   const next = at + recordBytes(length);
-  if (length > room || next > end) throw new UnreadableBytesError('A record ends too early.');
+  if (length > available || next > end) throw new UnreadableBytesError('A record ends too early.');
   into.id = messageId(view.getFloat64(at, true));
   into.view = view;
   into.start = at + HEAD_BYTES;
@@ -56,10 +56,10 @@ const lengthAt = (view: DataView, at: number): number => view.getUint32(at + AT_
 
 /** Reads the fact (hash and size) of a message from its record's header. The returned object is reused. */
 function factAt(view: DataView, at: number): Fact {
-  found.low = view.getInt32(at + AT_LOW, true);
-  found.high = view.getInt32(at + AT_HIGH, true);
-  found.bytes = messageFactBytes(lengthAt(view, at));
-  return found;
+  scratchFact.low = view.getInt32(at + AT_LOW, true);
+  scratchFact.high = view.getInt32(at + AT_HIGH, true);
+  scratchFact.bytes = messageFactBytes(lengthAt(view, at));
+  return scratchFact;
 }
 
 /**
@@ -78,7 +78,7 @@ export class MessageSlab {
   /** The size of the removed records whose contents have been overwritten with zeros. */
   #erasedBytes = 0;
   /** Whether a reader may keep a view of `#bytes`, so that they must never be reused. */
-  #isLent = false;
+  #isShared = false;
   /** The search texts of a cold slab (`search-texts.ts`). Undefined: not prepared yet. Null: preparing them failed. */
   searchTexts: ColdBytes | null | undefined;
 
@@ -119,7 +119,7 @@ export class MessageSlab {
     return this.#liveBytes;
   }
 
-  hasRoomFor(record: number): boolean {
+  hasSpaceFor(record: number): boolean {
     return this.#end + record <= this.#bytes.length;
   }
 
@@ -178,7 +178,7 @@ export class MessageSlab {
   /** Like `bytesAt`, for callers that keep the bytes. Cold ones are copied, because they would keep a whole page in memory. */
   bytesToKeep(at: number): BytesInPlace {
     const bytes = this.bytesAt(at);
-    this.#isLent = true;
+    this.#isShared = true;
     if (this.#cold === null) return bytes;
     const copy = asBytes(bytes).slice();
     return { view: new DataView(copy.buffer), start: 0, end: copy.length };
@@ -187,14 +187,14 @@ export class MessageSlab {
   /** Moves the bytes of a full slab out of memory. `onFree` gets that memory if nothing else refers to it. */
   moveTo(store: ColdStore, onFree: (memory: Uint8Array) => void): void {
     const bytes = this.#bytes;
-    this.#cold = store.put(bytes.subarray(0, this.#end), this.#isLent ? undefined : () => onFree(bytes));
+    this.#cold = store.put(bytes.subarray(0, this.#end), this.#isShared ? undefined : () => onFree(bytes));
     this.#bytes = NOTHING;
     this.#view = NO_BYTES;
   }
 
   /** Returns an in-memory copy of the slab, which shares its bytes unless the slab is cold. Blocks on the disk if it is. */
   loadSync(): MessageSlab {
-    this.#isLent = true;
+    this.#isShared = true;
     return this.#copyWith(this.#cold?.readAllSync() ?? this.#bytes);
   }
 
