@@ -6,7 +6,7 @@ import { fault, firstField, isFault, lineReader } from '../declare/line.ts';
 import { timeOfLine } from '../state/change-lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata, fileLimits, storedFile, type StoredFile } from '../state/message-metadata.ts';
-import { accountCalled } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 import { fileWithId } from '../state/personal.ts';
 import type { Account } from '../state/records.ts';
 import { sendDirect } from './send.ts';
@@ -90,7 +90,7 @@ export function sendTo(
       roomLine(room.index, by, 'text', text),
     ]) as Decision as Decision<never>;
   }
-  const recipient = accountCalled(state, to);
+  const recipient = findAccount(state, to);
   return recipient === undefined
     ? changeNothing({ kind: 'no-recipient', to })
     : enforceQuotas(state, by, sendDirect(state, by, recipient, 0, text, state.conversations.offsetMs));

@@ -4,7 +4,7 @@ import { text } from '../declare/field.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import { isBlocked } from '../state/conversation.ts';
 import type { Change } from '../state/change.ts';
-import { accountCalled } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 
 /** Invites a user to a room. Any member may invite, even a user who was removed before. A banned user must be unbanned first. */
 export const invite = command('invite', {
@@ -17,7 +17,7 @@ export const invite = command('invite', {
     const room = roomOfMember(state, by, roomName);
     if ('result' in room) return room;
     if (room.talk !== null) return refuse('talk-stays', room.name);
-    const person = accountCalled(state, name);
+    const person = findAccount(state, name);
     if (person === undefined) return refuse('no-person', name);
     const membership = room.places.get(person.index);
     if (membership?.kind === 'member') return refuse('member-already', person.name);

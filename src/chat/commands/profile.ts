@@ -2,7 +2,7 @@ import { command, done, refuse } from '../decide/command.ts';
 import { text, word } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
-import { accountCalled, type Profile } from '../state/people.ts';
+import { findAccount, type Profile } from '../state/people.ts';
 import { areQuietHours } from '../text/quiet-hours.ts';
 import { LAST_MS, isoTime, timeOf } from '../text/search-terms.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
@@ -38,7 +38,7 @@ export const profile = command('profile', {
       ]);
     switch (part) {
       case 'name': {
-        const other = accountCalled(state, words);
+        const other = findAccount(state, words);
         return other === undefined || other.index === by.index
           ? changed({ displayName: words })
           : refuse('name-of-another', words);

@@ -15,7 +15,7 @@ import type { Change } from '../state/change.ts';
 import { roomEventText } from '../text/room-events.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf, memberOf, type Member, type Room } from '../state/conversation.ts';
-import { accountCalled } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 
 const RANKS = ['operator', 'member', 'banned', 'none', 'speaker'] as const;
@@ -120,7 +120,7 @@ function decideRank(
 > {
   const room = roomOfMember(state, by, roomName);
   if ('result' in room) return room;
-  const person = accountCalled(state, name);
+  const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   switch (wanted) {
     case 'operator':

@@ -11,7 +11,7 @@ import { timeOfLine } from '../state/change-lines.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { onlineConnection } from '../state/presence.ts';
-import { accountCalled } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 import type { Account, ConnectionRef } from '../state/records.ts';
 import { wallClockOffset, withClock } from '../state/conversation-tables.ts';
 
@@ -93,7 +93,7 @@ function sendToName(
   { to, text }: Send,
   offsetMs: number,
 ): Decision<never> {
-  const recipient = accountCalled(state, to);
+  const recipient = findAccount(state, to);
   return recipient === undefined
     ? changeNothing({ kind: 'no-recipient', to })
     : sendDirect(state, sender, recipient, 0, text, offsetMs);

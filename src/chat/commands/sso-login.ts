@@ -40,7 +40,7 @@ export const ssoLogin = command('vouch', {
     if (providerOf(state) === null) return refuse('no-provider', '');
     const { people, accounts } = state;
     const currentAccount = from.login === null ? undefined : accounts.get(from.login);
-    const [known] = people.byCompany.of(identity.company);
+    const [known] = people.bySsoIdentity.of(identity.company);
     // The caller is already logged in. Refuses if the account has another identity, or the identity belongs to another account.
     if (currentAccount !== undefined) {
       const person = people.personOf(currentAccount.index);
@@ -154,7 +154,7 @@ export const expireSsoLogins = internalCommand('rest', {
   decide(state) {
     const changes: Change[] = [];
     let ended = 0;
-    for (const person of state.people.ofCompany()) {
+    for (const person of state.people.withSsoIdentity()) {
       const account = isSsoExpired(state, person) ? state.accounts.get(person.account) : undefined;
       const logins = account === undefined ? [] : logOut(state, account, 'lapsed');
       if (logins.length === 0) continue;

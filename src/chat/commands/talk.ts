@@ -7,7 +7,7 @@ import { accountIndex, type AccountIndex } from '../ids.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isBlocked, memberOf, type Room } from '../state/conversation.ts';
-import { accountCalled } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 
 type Person = Readonly<Account>;
@@ -26,7 +26,7 @@ export const talk = command('talk', {
   decide(state, by, { names }) {
     const people = new Map<AccountIndex, Person>([[by.index, by]]);
     for (const name of names) {
-      const person = accountCalled(state, name);
+      const person = findAccount(state, name);
       if (person === undefined) return refuse('no-person', name);
       const bot = refuseHookBot(state, person);
       if (bot !== null) return bot;

@@ -3,7 +3,7 @@ import { refuseIfFull } from './limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { onlineConnection } from '../state/presence.ts';
-import { accountCalled } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { loginChanges } from './logins.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
@@ -22,7 +22,7 @@ export function keepInMailbox(
   sender: Readonly<Account>,
   { to, text, wallTimeMs }: Send,
 ): Decision<never> {
-  const recipient = accountCalled(state, to);
+  const recipient = findAccount(state, to);
   if (recipient === undefined) return changeNothing({ kind: 'no-recipient', to });
   const { mailboxMessages, storedMessages } = state.limits;
   if (recipient.mailbox.size + recipient.outstanding >= mailboxMessages) {

@@ -78,16 +78,16 @@ function checkMailQuota(state: ChatState, sender: AccountIndex, to: AccountIndex
   const recipient = state.accounts.get(to);
   const pair = conversations.pairOf(sender, to);
   if (recipient === undefined) return null;
-  const unread = pair === undefined ? 0 : people.shares.messagesTo(sender, to, pair);
+  const unread = pair === undefined ? 0 : people.unreadBySender.messagesTo(sender, to, pair);
   const leftInMailbox = limits.mailboxMessages - recipient.mailbox.size - recipient.outstanding;
   if (isOver(unread, quota(leftInMailbox, limits.mailboxMessages, MAILBOX_FACTOR)))
     return refuse('unread-by', recipient.name, unread);
   const { history } = conversations;
-  const count = people.shares.messagesOf(sender);
+  const count = people.unreadBySender.messagesOf(sender);
   const leftMessages = limits.storedMessages - (messages.live - history.messages);
   const leftBytes = limits.stateBytes - (state.bytes - history.bytes);
   return isOver(count, quota(leftMessages, limits.storedMessages, STORE_FACTOR)) ||
-    isOver(people.shares.bytesOf(sender), quota(leftBytes, limits.stateBytes, STORE_FACTOR))
+    isOver(people.unreadBySender.bytesOf(sender), quota(leftBytes, limits.stateBytes, STORE_FACTOR))
     ? refuse('unread-in-all', '', count)
     : null;
 }

@@ -6,7 +6,7 @@ import { wallTimeNow } from '../state/conversation-tables.ts';
 import { changeNothing, refuse, type Decision, type Origin } from './command.ts';
 import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import type { Codec } from '../declare/field.ts';
-import { Person, accountCalled, accountWithId, isTaken, nameKey } from '../state/people.ts';
+import { Person, findAccount, accountWithId, isTaken, nameKey } from '../state/people.ts';
 import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { refuseIfFull } from './limits.ts';
 import { oldestClients } from '../state/presence.ts';
@@ -171,7 +171,7 @@ export function createPerson(state: ChatState, from: Origin, account: NewAccount
 
 /** Returns the display name that an import or a provider supplied for a new account. Returns '' if it is the name or ID of an existing account. */
 export const displayNameFor = (state: ChatState, wanted: string): string =>
-  accountCalled(state, wanted) === undefined ? wanted : '';
+  findAccount(state, wanted) === undefined ? wanted : '';
 
 /** `@all` mentions everyone, so no new account can have this name from version 4 of the rules on. */
 export const isMentionAllName = (name: string): boolean => nameKey(name) === 'all';

@@ -2,7 +2,7 @@ import { indexAbove } from '../state/containers/message-lists.ts';
 import { blocksOf, isBlocked, memberOf, otherSide, type Block } from '../state/conversation.ts';
 import { timeOfLine, type NewLine } from '../state/change-lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { accountCalled } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { done, refuse, type Decision } from './command.ts';
 import { refuseIfFull } from './limits.ts';
@@ -30,7 +30,7 @@ export function addLineTo<const Action extends string>(
     const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
     return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, by, kind, text)]);
   }
-  const person = accountCalled(state, to);
+  const person = findAccount(state, to);
   if (person === undefined) return refuse('no-person', to);
   const bot = refuseHookBot(state, person);
   if (bot !== null) return bot;
@@ -101,7 +101,7 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   name: string,
   action: Action,
 ): Decision<Action> {
-  const person = accountCalled(state, name);
+  const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (person.index === by.index) return refuse('not-yourself', person.name);
   const last = state.messages.length;

@@ -5,7 +5,7 @@ import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf, memberOf, type Member, type Rank, type Room } from '../state/conversation.ts';
 import type { LineKind } from '../state/message-codec.ts';
-import { Person, accountCalled, isTaken } from '../state/people.ts';
+import { Person, findAccount, isTaken } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { changeNothing, done, refuse, type Decision, type Origin } from './command.ts';
 import { isRoomVisible, wallTimeNow } from '../state/conversation-tables.ts';
@@ -186,7 +186,7 @@ export function memberForOwner(
   const room = roomOfMember(state, by, roomName);
   if ('result' in room) return room;
   if (room.owner !== by.index) return refuseUnprivileged(room, 'not-the-owner');
-  const person = accountCalled(state, name);
+  const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (memberOf(room, person.index) === null) return refuse('no-member', person.name);
   return refuseHookBot(state, person) ?? { room, person };
@@ -260,7 +260,7 @@ export function memberToRemove(
 ): { readonly room: Readonly<Room>; readonly person: ReadonlyAccount; readonly place: Member } | Decision<never> {
   const room = roomOfOperator(state, by, roomName);
   if ('result' in room) return room;
-  const person = accountCalled(state, name);
+  const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   const membership = memberOf(room, person.index);
   return membership === null
@@ -377,7 +377,7 @@ function findHook(
   { index }: Readonly<Room>,
   name: string,
 ): { readonly hook: Hook; readonly bot: Readonly<Account> } | null {
-  const bot = accountCalled(state, botOf(name));
+  const bot = findAccount(state, botOf(name));
   const hook = bot === undefined ? undefined : state.hooks.get(bot.index);
   return bot === undefined || hook?.room !== index ? null : { hook, bot };
 }

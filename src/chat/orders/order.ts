@@ -2,7 +2,7 @@ import { changeNothing, refuse, type Decision, type Origin } from '../decide/com
 import type { Codecs, ValuesOf } from '../declare/group.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { accountCalled, type AuditKind } from '../state/people.ts';
+import { findAccount, type AuditKind } from '../state/people.ts';
 import type { PeopleViews } from '../views/people-views.ts';
 import type { Account } from '../state/records.ts';
 
@@ -161,7 +161,7 @@ export const withAccount =
     ) => Omit<OrderResult, 'subject'> | Decision<never>,
   ) =>
   (state: ChatState, order: Order, from: Origin): OrderResult | Decision<never> => {
-    const account = accountCalled(state, order.name);
+    const account = findAccount(state, order.name);
     if (account === undefined) return refuse('no-person', order.name);
     return { subject: account.name, ...decide(state, account, order, from) };
   };

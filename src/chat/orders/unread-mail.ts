@@ -48,7 +48,7 @@ function collectUnreadSent(
   if (pair?.kind !== 'pair') return 0;
   const recipient = accounts.get(otherSide(pair, sender).account);
   if (recipient === undefined) return 0;
-  let remaining = people.shares.messagesTo(sender, recipient.index, conversation);
+  let remaining = people.unreadBySender.messagesTo(sender, recipient.index, conversation);
   let scanned = 0;
   // Scan backwards, because undelivered messages are usually at the end.
   let below = Infinity;

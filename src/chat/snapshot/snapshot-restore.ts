@@ -276,7 +276,7 @@ const RECORD_CHECKS: Readonly<Record<number, (state: ChatState, record: never) =
   [Departure.item]: ({ accounts }, { account }: Departure) => accounts.get(account) === undefined,
   [Invitation.item]: ({ people }, { number }: Invitation) => number <= people.invitationsEver,
   [AuditEntry.item]: ({ people }, { number }: AuditEntry) =>
-    number <= people.deedsEver && people.journal.size <= MAX_AUDIT_ENTRIES,
+    number <= people.deedsEver && people.auditLog.size <= MAX_AUDIT_ENTRIES,
   // A deleted account keeps its level in a room until it has left that room.
   [Level.item]: ({ accounts, people, conversations }, { account, conversation }: Level) =>
     (accounts.get(account) !== undefined || people.departures.has(account)) &&

@@ -207,7 +207,7 @@ export function countLatestAsUnread(
   conversation: ConversationIndex,
 ): void {
   if (people.countedFrom === 0) return;
-  people.shares.begin(sender, recipient, conversation, messages.latestBytes);
+  people.unreadBySender.begin(sender, recipient, conversation, messages.latestBytes);
 }
 
 /** Stops counting a message against its sender's quota, because this recipient is receiving it. */
@@ -218,7 +218,7 @@ export function uncountOnReceipt(
   { sender, conversation }: LineHead,
 ): void {
   if (people.countedFrom === 0 || id < people.countedFrom) return;
-  people.shares.end(sender, recipient, conversation, messages.factOf(id)?.bytes ?? 0);
+  people.unreadBySender.end(sender, recipient, conversation, messages.factOf(id)?.bytes ?? 0);
 }
 
 /** Stops counting a message against its sender's quota. Call this before the message is changed or removed. */
@@ -230,5 +230,5 @@ function updateUnreadCount({ people, messages, conversations }: ChatState, id: M
   const pair = head === undefined ? undefined : conversations.table.get(head.conversation);
   if (head === undefined || pair?.kind !== 'pair') return;
   const { account: recipient } = otherSide(pair, head.sender);
-  people.shares[what](head.sender, recipient, head.conversation, messages.factOf(id)?.bytes ?? 0);
+  people.unreadBySender[what](head.sender, recipient, head.conversation, messages.factOf(id)?.bytes ?? 0);
 }

@@ -309,7 +309,7 @@ const CHANGES = {
   'drop-invitation': ({ people }: ChatState, it: Has<{ number: number }>) =>
     people.invitations.delete(it.number),
   /** Appends an entry to the audit log. */
-  'note-deed': ({ people }: ChatState, it: Has<{ deed: AuditEntry }>) => people.note(it.deed),
+  'note-deed': ({ people }: ChatState, it: Has<{ deed: AuditEntry }>) => people.appendAudit(it.deed),
 } as const;
 
 type Has<Fields> = Readonly<Fields>;

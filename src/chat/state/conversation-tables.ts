@@ -9,7 +9,7 @@ import {
   type NodeId,
 } from '../ids.ts';
 import { CowMap, RecordTable, type FrozenMap } from './containers/copy-on-write.ts';
-import { accountCalled, nameKey } from './people.ts';
+import { findAccount, nameKey } from './people.ts';
 import {
   DEFAULT_CONVERSATION_LIMITS,
   conversationLimits,
@@ -344,7 +344,7 @@ export function findConversation(
     if (room?.kind !== 'room') return 'no-room';
     return memberOf(room, account) === null ? 'not-a-member' : room;
   }
-  const other = accountCalled(state, name)?.index ?? deletedAccount(state, account, name);
+  const other = findAccount(state, name)?.index ?? deletedAccount(state, account, name);
   if (other === null) return 'no-person';
   const index = conversations.pairOf(account, other);
   return (index === undefined ? undefined : conversations.table.get(index)) ?? 'no-conversation';

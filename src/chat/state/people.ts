@@ -217,26 +217,26 @@ export class PeopleTables implements PeopleScalars {
   deedsEver = 0;
   readonly persons;
   /** People by their single sign-on identity, if they have one. */
-  readonly byCompany;
+  readonly bySsoIdentity;
   /** People by the `mailKey` of their email address, if they have one. */
   readonly byMail;
   readonly invitations;
   /** Invitations by the user who created them. */
   readonly invitationsBy;
   /** The newest entries of the audit log. */
-  readonly journal;
+  readonly auditLog;
   readonly departures;
 
   /** Derived: each sender's unread messages, for the quota. */
-  readonly shares = new SenderShares();
+  readonly unreadBySender = new UnreadBySender();
 
   constructor(tables: StoredTables) {
     this.persons = tables.of(Person, (it) => it.account);
-    this.byCompany = this.persons.indexedBy((it) => (it.company === '' ? null : it.company));
+    this.bySsoIdentity = this.persons.indexedBy((it) => (it.company === '' ? null : it.company));
     this.byMail = this.persons.indexedBy((it) => (it.mail === '' ? null : mailKey(it.mail)));
     this.invitations = tables.of(Invitation, (it) => it.number);
     this.invitationsBy = this.invitations.indexedBy((it) => (it.inviter === 0 ? null : it.inviter));
-    this.journal = tables.of(AuditEntry, (it) => it.number);
+    this.auditLog = tables.of(AuditEntry, (it) => it.number);
     this.departures = tables.of(Departure, (it) => it.account);
   }
 
@@ -246,16 +246,16 @@ export class PeopleTables implements PeopleScalars {
   }
 
   /** The people who have a single sign-on identity, sorted by account. */
-  ofCompany(): readonly Person[] {
+  withSsoIdentity(): readonly Person[] {
     const found = Array.from(this.persons.values()).filter(({ company }) => company !== '');
     return found.sort((a, b) => a.account - b.account);
   }
 
   /** Appends an entry to the audit log, and drops the oldest one beyond the limit. */
-  note(deed: AuditEntry): void {
-    this.journal.delete(deed.number - MAX_AUDIT_ENTRIES);
-    this.journal.set(deed);
-    this.deedsEver = deed.number;
+  appendAudit(entry: AuditEntry): void {
+    this.auditLog.delete(entry.number - MAX_AUDIT_ENTRIES);
+    this.auditLog.set(entry);
+    this.deedsEver = entry.number;
   }
 
   freeze(): PeopleScalars {
@@ -266,7 +266,7 @@ export class PeopleTables implements PeopleScalars {
 const FIRST_SIZE = 4_096;
 
 /** Counts the unread messages that each account has sent, in total and per recipient. Derived from the messages. */
-class SenderShares {
+class UnreadBySender {
   /** Unread messages of each sender. */
   #messages = new Uint32Array(FIRST_SIZE);
   #bytes = new Float64Array(FIRST_SIZE);
@@ -275,19 +275,19 @@ class SenderShares {
 
   /** Counts a message that waits for its recipient. */
   begin(sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex, bytes: number): void {
-    const place = shareKey(sender, recipient, conversation);
-    this.#reserve(sender, place);
+    const slot = counterIndex(sender, recipient, conversation);
+    this.#reserve(sender, slot);
     this.#messages[sender] = this.messagesOf(sender) + 1;
     this.#bytes[sender] = this.bytesOf(sender) + bytes;
-    this.#inConversation[place] = (this.#inConversation[place] ?? 0) + 1;
+    this.#inConversation[slot] = (this.#inConversation[slot] ?? 0) + 1;
   }
 
   /** Stops counting a message that no longer waits for its recipient. */
   end(sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex, bytes: number): void {
-    const place = shareKey(sender, recipient, conversation);
+    const slot = counterIndex(sender, recipient, conversation);
     this.#messages[sender] = this.messagesOf(sender) - 1;
     this.#bytes[sender] = this.bytesOf(sender) - bytes;
-    this.#inConversation[place] = (this.#inConversation[place] ?? 0) - 1;
+    this.#inConversation[slot] = (this.#inConversation[slot] ?? 0) - 1;
   }
 
   messagesOf(sender: AccountIndex): number {
@@ -300,20 +300,20 @@ class SenderShares {
 
   /** Messages of this sender that wait for this recipient. */
   messagesTo(sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex): number {
-    return this.#inConversation[shareKey(sender, recipient, conversation)] ?? 0;
+    return this.#inConversation[counterIndex(sender, recipient, conversation)] ?? 0;
   }
 
-  #reserve(sender: number, place: number): void {
+  #reserve(sender: number, slot: number): void {
     if (sender >= this.#messages.length) {
       this.#messages = grown(this.#messages, new Uint32Array(2 * sender));
       this.#bytes = grown(this.#bytes, new Float64Array(2 * sender));
     }
-    if (place >= this.#inConversation.length)
-      this.#inConversation = grown(this.#inConversation, new Uint32Array(2 * place));
+    if (slot >= this.#inConversation.length)
+      this.#inConversation = grown(this.#inConversation, new Uint32Array(2 * slot));
   }
 }
 
-const shareKey = (sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex): number =>
+const counterIndex = (sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex): number =>
   2 * conversation + (sender > recipient ? 1 : 0);
 
 const ID_SUFFIX = '123';
@@ -343,7 +343,7 @@ export function accountWithId(state: ChatState, id: string): Readonly<Account> |
  * The account with this name or ID, ignoring case. Names and IDs share one namespace, so at most one account matches. A name refers to the same
  * account for as long as that exists, so recent lookups can be cached.
  */
-export function accountCalled(state: ChatState, nameOrId: string): Readonly<Account> | undefined {
+export function findAccount(state: ChatState, nameOrId: string): Readonly<Account> | undefined {
   const cached = state.nameCache.get(nameOrId);
   if (cached !== undefined) {
     const account = state.accounts.get(cached);
@@ -357,7 +357,7 @@ export function accountCalled(state: ChatState, nameOrId: string): Readonly<Acco
 
 /** Whether the name, or its ID, is taken. */
 export function isTaken(state: ChatState, name: string): boolean {
-  return accountCalled(state, name) !== undefined || state.accountByNameKey.has(nameKey(idOfName(name)));
+  return findAccount(state, name) !== undefined || state.accountByNameKey.has(nameKey(idOfName(name)));
 }
 
 function cacheLookup({ nameCache }: ChatState, nameOrId: string, { index }: Readonly<Account>): void {

@@ -20,7 +20,7 @@ import {
 } from '../state/login-and-mail.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import {
-  accountCalled,
+  findAccount,
   mailKey,
   type AuditEntry,
   type Invitation,
@@ -108,7 +108,7 @@ export class PeopleViews {
 
   /** The audit log, oldest entry first. */
   get journal(): readonly AuditEntry[] {
-    return this.#state.people.journal.ascending();
+    return this.#state.people.auditLog.ascending();
   }
 
   /** The highest account index ever assigned. */
@@ -150,7 +150,7 @@ export class PeopleViews {
 
   /** The account with this name or ID. */
   called(name: string): PersonSummary | null {
-    const account = accountCalled(this.#state, name);
+    const account = findAccount(this.#state, name);
     return account === undefined ? null : this.#summary(account);
   }
 
@@ -190,7 +190,7 @@ export class PeopleViews {
   /** Whether an account whose single sign-on has expired is still logged in. */
   get someRest(): boolean {
     const { people, accounts } = this.#state;
-    return people.ofCompany().some((it) => {
+    return people.withSsoIdentity().some((it) => {
       const account = isSsoExpired(this.#state, it) ? accounts.get(it.account) : undefined;
       return account !== undefined && logOut(this.#state, account, 'lapsed').length > 0;
     });
@@ -228,8 +228,8 @@ export class PeopleViews {
       logins: devices.length + (session === null ? 0 : 1),
       password,
       kept: mailbox.size + outstanding,
-      unreadByOthers: people.shares.messagesOf(index),
-      unreadBytes: people.shares.bytesOf(index),
+      unreadByOthers: people.unreadBySender.messagesOf(index),
+      unreadBytes: people.unreadBySender.bytesOf(index),
       browsers: subscriptionsOf.of(index),
       inviter: person.invitedBy === 0 ? undefined : accounts.get(person.invitedBy)?.name,
       picture: pictures.get(index)?.file.id,
@@ -328,7 +328,7 @@ export function* findPeople(
 }
 
 export function cardCalled(state: ChatState, name: string): PersonCard | null {
-  const account = accountCalled(state, name);
+  const account = findAccount(state, name);
   return account === undefined ? null : cardOf(state, account);
 }
 
@@ -377,7 +377,7 @@ export function* writtenBy(
   state: ChatState,
   { name, room, sinceMs }: WrittenQuery,
 ): Generator<Pause, readonly Written[]> {
-  const by = accountCalled(state, name)?.index;
+  const by = findAccount(state, name)?.index;
   const { conversations, messages } = state;
   const only = room === '' ? null : conversations.findRoom(room);
   if (by === undefined || only === undefined) return [];

@@ -7,7 +7,7 @@ import {
   type Room,
 } from '../state/conversation.ts';
 import { findConversation, isRoomVisible, nameFor } from '../state/conversation-tables.ts';
-import { accountCalled } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { hookOf, type Hook } from '../state/settings-and-hooks.ts';
 import type {
@@ -192,7 +192,7 @@ export function memberCalled(
   name: string,
 ): MemberSummary | null {
   const room = conversationFor(state, account, roomName);
-  const member = accountCalled(state, name);
+  const member = findAccount(state, name);
   return typeof room === 'string' || room.kind !== 'room' || member === undefined
     ? null
     : memberSummary(state, room, member.index);

@@ -4,7 +4,7 @@ import { firstLineSince } from '../state/change-imported.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Shortlist } from '../state/cold-messages.ts';
 import { decodeLineHead, decodeText } from '../state/message-codec.ts';
-import { accountCalled } from '../state/people.ts';
+import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { fileIn } from '../text/file-address.ts';
 import { folded, searchableText, type SearchTerms } from '../text/search-terms.ts';
@@ -52,7 +52,7 @@ export function* queryFor(
   const conversation = name === null ? null : conversationFor(state, account, name);
   if (typeof conversation === 'string') return conversation;
   const names = new Map(
-    from.map((it) => [it, accountCalled(state, it) === undefined ? folded(`from:${it}`) : null]),
+    from.map((it) => [it, findAccount(state, it) === undefined ? folded(`from:${it}`) : null]),
   );
   const query = { conversation: name, words, hasFile, ...(names.size > 0 && { from: names }) };
   if (sinceMs === 0 && untilMs === Infinity) return query;
