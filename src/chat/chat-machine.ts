@@ -124,7 +124,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   expireClients(): void {
     const clients = [...this.#state.clients.values()].sort((a, b) => a.lastUse - b.lastUse);
     for (const { key } of clients) applyChange(this.#state, { kind: 'expire-client', client: key });
-    this.#state.presence.settle(this.#state);
+    this.#state.presence.flush(this.#state);
   }
 
   /**
@@ -174,7 +174,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const decide = this.#rulesOf(state.rules);
     const { result, changes } = decide(state, { node, number: decoded.connection }, decoded);
     for (const change of changes) applyChange(state, change);
-    state.presence.settle(state);
+    state.presence.flush(state);
     if (result.kind === 'sent') {
       this.#lastSentMs = result.wallTimeMs;
       this.#lastSentAtMs = clusterTimeMs;
@@ -200,7 +200,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     state.nodes.set(node, newNodeRecord(incarnation));
     state.hash.add(nodeFact(node, incarnation));
     if (state.conversations.clocks.has(node)) setClock(state, node, null);
-    state.presence.settle(state);
+    state.presence.flush(state);
   }
 
   /** Switches to a newer version of the rules, and ignores older ones. Throws an `UnknownRulesError` for an unsupported version; the node must then stop. */
@@ -220,7 +220,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
       withPeople,
       withMargins: withMetadata,
     });
-    this.#state.presence.settle(this.#state);
+    this.#state.presence.flush(this.#state);
   }
 
   takeSnapshot(): Iterator<Uint8Array, undefined> {

@@ -6,7 +6,7 @@ import type { Account, Client, Connection, ConnectionRef } from '../state/record
 import type { AccountIndex } from '../ids.ts';
 import type { Change } from '../state/change.ts';
 import { refused, type ChatResult, type Done, type Refusal } from '../state/result.ts';
-import { currentClient, loginThrough } from '../state/presence.ts';
+import { currentClient, loginOfClient } from '../state/presence.ts';
 
 /*
  * How commands are declared. One declaration defines a command's encoding in the log, its rule, its protocol line and its help. See
@@ -240,7 +240,7 @@ export const done = <const Action extends string>(
 export function originOf(state: ChatState, ref: ConnectionRef, request: ClientRequest | null): Origin {
   const connection = state.connection(ref);
   const client = currentClient(state, connection);
-  const login = loginThrough(client, connection);
+  const login = loginOfClient(client, connection);
   return { at: connection?.ref ?? ref, connection, client, login, request };
 }
 

@@ -141,7 +141,7 @@ export class ConversationBuilder {
     for (const { index, session, devices } of state.accounts.values()) {
       const isLoggedIn = session !== null || devices.length > 0;
       if (isLoggedIn) state.presence.markDirty(index);
-      state.presence.settle(state);
+      state.presence.flush(state);
       if (isLoggedIn || index % 1_000 === 0) yield;
     }
   }

@@ -99,7 +99,7 @@ export function markRead(
   const unreadFrom = isAdvancing || seen ? 0 : before.unreadFrom;
   if (isAdvancing || unreadFrom !== before.unreadFrom)
     setMarks(state, index, account, { readUpTo: isAdvancing ? upTo : before.readUpTo, unreadFrom });
-  if (unreadFrom !== before.unreadFrom) state.pendingChanges.renamed(account);
+  if (unreadFrom !== before.unreadFrom) state.pendingChanges.listChanged(account);
   if (isAdvancing || state.conversations.table.get(index)?.kind === 'pair') state.pendingChanges.marks(account, index);
 }
 
@@ -114,7 +114,7 @@ export function markUnread(
   if (before === null || before.unreadFrom === from) return;
   setMarks(state, index, account, { ...before, unreadFrom: from });
   // Prompts a reload, because clients that do not support unread marks would rely on the read mark alone.
-  state.pendingChanges.renamed(account);
+  state.pendingChanges.listChanged(account);
 }
 
 function setMarks(state: ChatState, index: ConversationIndex, account: AccountIndex, marks: Marks): void {
@@ -161,7 +161,7 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
     dropLevel(state, index, account);
     const others = [conversation.first, conversation.second].filter((it) => it.account !== account);
     if (others.every((it) => state.accounts.get(it.account) === undefined)) endConversation(state, index);
-    else for (const other of others) state.pendingChanges.renamed(other.account);
+    else for (const other of others) state.pendingChanges.listChanged(other.account);
   }
 }
 
@@ -199,7 +199,7 @@ export function addClearingLine(state: ChatState, index: ConversationIndex, text
     for (const { account } of [it.first, it.second]) touchDevices(state, account);
   }
   const accounts = it.kind === 'room' ? presence.inRoom(index) : [it.first.account, it.second.account];
-  for (const account of accounts) pendingChanges.renamed(account);
+  for (const account of accounts) pendingChanges.listChanged(account);
 }
 
 /** Sets or removes an account's entry in the room, which is a membership, an invitation or a ban. The room ends with its last member. */
@@ -250,7 +250,7 @@ export function setRoom(state: ChatState, index: ConversationIndex, to: RoomSett
   conversations.unindex(before);
   alterConversation(state, index, (it) => Object.assign(it, to));
   conversations.index(conversations.table.get(index) ?? before);
-  for (const account of presence.inRoom(index)) pendingChanges.renamed(account);
+  for (const account of presence.inRoom(index)) pendingChanges.listChanged(account);
 }
 
 /** Stores in each membership how far back the member can read now, so that a change of the room's history visibility does not reduce that. */

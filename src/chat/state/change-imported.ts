@@ -114,7 +114,7 @@ export function appendLateLines(
 /** Removes the account from the room, and prompts its devices to reload their rooms. */
 export function revokeRelation(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
   setRelation(state, room, account, null);
-  state.pendingChanges.renamed(account);
+  state.pendingChanges.listChanged(account);
 }
 
 /** The kinds of line that record events, as opposed to messages. */
@@ -150,7 +150,7 @@ export function removeImported(state: ChatState, index: ConversationIndex, max: 
   const it = state.conversations.table.get(index);
   if (it?.kind === 'pair') {
     for (const id of state.conversations.lines.of(index).after(0, max)) dropLine(state, id);
-    for (const { account } of [it.first, it.second]) state.pendingChanges.renamed(account);
+    for (const { account } of [it.first, it.second]) state.pendingChanges.listChanged(account);
     return;
   }
   const accounts = [...(it?.places.keys() ?? [])];

@@ -287,7 +287,7 @@ export function setLevel(state: ChatState, level: Level): void {
   if (level.level === defaultLevel(conversation) && !level.star)
     dropLevel(state, level.conversation, level.account);
   else state.levels.set(level);
-  state.pendingChanges.renamed(level.account);
+  state.pendingChanges.listChanged(level.account);
 }
 
 /** Removes the account's level and star, because it has left the conversation or chosen the default. */

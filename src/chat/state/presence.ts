@@ -13,11 +13,11 @@ export function currentClient(
 
 /** The account that this connection, or its client, is logged in as. */
 export function loginOf(state: ChatState, connection: Readonly<Connection> | undefined): AccountIndex | null {
-  return loginThrough(currentClient(state, connection), connection);
+  return loginOfClient(currentClient(state, connection), connection);
 }
 
 /** Like `loginOf`, for a caller that has already looked up the connection's client. */
-export function loginThrough(
+export function loginOfClient(
   client: Readonly<Client> | undefined,
   connection: Readonly<Connection> | undefined,
 ): AccountIndex | null {
@@ -74,9 +74,9 @@ function isOlder(a: Readonly<Client>, b: Readonly<Client>): boolean {
 export function unreceivedBy(state: ChatState, index: AccountIndex): readonly MessageId[] {
   const account = state.accounts.get(index);
   if (account === undefined) return [];
-  const kept = account.mailbox.after(0, Infinity);
+  const inMailbox = account.mailbox.after(0, Infinity);
   // Messages are rarely outside the mailbox here. It happens while another connection is reading it.
-  return account.outstanding === 0 ? kept : [...kept, ...outstandingOf(state, index)].sort((a, b) => a - b);
+  return account.outstanding === 0 ? inMailbox : [...inMailbox, ...outstandingOf(state, index)].sort((a, b) => a - b);
 }
 
 function* outstandingOf(state: ChatState, index: AccountIndex): Generator<MessageId> {
@@ -105,13 +105,13 @@ export class Presence {
     return this.#inRoom.get(room) ?? NOBODY;
   }
 
-  /** Marks the account for the next `settle`, because its logins may have changed. */
+  /** Marks the account for the next `flush`, because its logins may have changed. */
   markDirty(account: AccountIndex): void {
     this.#dirty.add(account);
   }
 
   /** Updates all accounts whose logins have changed. Call this after each command. */
-  settle(state: ChatState): void {
+  flush(state: ChatState): void {
     if (this.#dirty.size === 0) return;
     if (state.conversations.firstLine !== 0) for (const account of this.#dirty) this.#refresh(state, account);
     this.#dirty.clear();
@@ -188,7 +188,7 @@ export interface ChangeSet {
   /** Per account, the conversations in which its read mark or membership has changed, or in which others have received its messages. */
   readonly marks: ReadonlyMap<AccountIndex, ReadonlySet<ConversationIndex>>;
   /** Accounts whose devices must reload their list of conversations, such as after an account was deleted or a room has changed. */
-  readonly renamed: ReadonlySet<AccountIndex>;
+  readonly listChanged: ReadonlySet<AccountIndex>;
   /** Messages whose reactions have changed. */
   readonly reactions: ReadonlySet<MessageId>;
   /** Conversations whose pinned messages have changed. */
@@ -207,7 +207,7 @@ export interface ChangeSet {
 interface MutableChangeSet extends ChangeSet {
   readonly presence: Set<AccountIndex>;
   readonly marks: Map<AccountIndex, Set<ConversationIndex>>;
-  readonly renamed: Set<AccountIndex>;
+  readonly listChanged: Set<AccountIndex>;
   readonly reactions: Set<MessageId>;
   readonly pins: Set<ConversationIndex>;
   readonly profiles: Map<AccountIndex, Set<string>>;
@@ -215,10 +215,10 @@ interface MutableChangeSet extends ChangeSet {
   history: boolean;
 }
 
-const nothing = (): MutableChangeSet => ({
+const emptyChangeSet = (): MutableChangeSet => ({
   presence: new Set(),
   marks: new Map(),
-  renamed: new Set(),
+  listChanged: new Set(),
   reactions: new Set(),
   pins: new Set(),
   profiles: new Map(),
@@ -243,8 +243,8 @@ export class PendingChanges {
     }
   }
 
-  renamed(account: AccountIndex): void {
-    for (const it of this.#pending.values()) it.renamed.add(account);
+  listChanged(account: AccountIndex): void {
+    for (const it of this.#pending.values()) it.listChanged.add(account);
   }
 
   reactions(message: MessageId): void {
@@ -272,15 +272,15 @@ export class PendingChanges {
   take(node: NodeId): ChangeSet | null {
     const before = this.#pending.get(node);
     if (before === undefined) {
-      this.#pending.set(node, nothing());
-      return { ...nothing(), everything: true };
+      this.#pending.set(node, emptyChangeSet());
+      return { ...emptyChangeSet(), everything: true };
     }
-    const { presence, marks, renamed, reactions, pins, profiles, activityMarks, history } = before;
-    const isQuiet = [presence, marks, renamed, reactions, pins, profiles, activityMarks].every(
+    const { presence, marks, listChanged, reactions, pins, profiles, activityMarks, history } = before;
+    const isEmpty = [presence, marks, listChanged, reactions, pins, profiles, activityMarks].every(
       ({ size }) => size === 0,
     );
-    if (isQuiet && !history) return null;
-    this.#pending.set(node, nothing());
+    if (isEmpty && !history) return null;
+    this.#pending.set(node, emptyChangeSet());
     return before;
   }
 }

@@ -348,7 +348,7 @@ function* noticesFor(account: AccountIndex, news: ChangeSet, views: Conversation
   if (news.history) yield historyNotice(views.limits);
   if (news.history || news.everything) yield statusNotices(account, views);
   else if (news.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
-  if (news.everything || news.renamed.has(account)) yield CHANGED_NOTICE;
+  if (news.everything || news.listChanged.has(account)) yield CHANGED_NOTICE;
   const marks: Iterable<ConversationIndex> = news.marks.get(account) ?? [];
   for (const conversation of marks) {
     const chat = views.chat(account, conversation);
