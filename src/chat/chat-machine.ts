@@ -40,7 +40,7 @@ import {
   type CredentialView,
   type FrozenNames,
 } from './views/chat-views.ts';
-import { currentClient, touchReaders } from './state/presence.ts';
+import { currentClient, markReadersDirty } from './state/presence.ts';
 import { accountWithId } from './state/people.ts';
 
 interface ChatMachineOptions {
@@ -259,7 +259,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   takeConcerned(): Iterable<NodeId> {
-    touchReaders(this.#state);
+    markReadersDirty(this.#state);
     const { dirtyNodes } = this.#state;
     if (dirtyNodes.size === 0) return [];
     const nodes = [...dirtyNodes];
@@ -272,8 +272,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    * because the node reported them itself.
    */
   takeTouched(node: NodeId): readonly ConnectionNumber[] {
-    touchReaders(this.#state);
-    const touched = this.#state.nodes.get(node)?.touched;
+    markReadersDirty(this.#state);
+    const touched = this.#state.nodes.get(node)?.dirtyConnections;
     if (touched === undefined || touched.size === 0) return [];
     const numbers = [...touched].sort((a, b) => a - b);
     touched.clear();

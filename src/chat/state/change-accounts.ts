@@ -160,7 +160,7 @@ function removeConnection(state: ChatState, at: ConnectionRef): void {
   state.hash.remove(Connection.fact(connection));
   state.hash.remove(ordinalFact(connection));
   node.connections.remove(at.number);
-  node.touched.delete(at.number);
+  node.dirtyConnections.delete(at.number);
 }
 
 /** Binds the client to this account, or to none. A client is bound to the account that it last logged in to, and counts against its limit. */
@@ -328,7 +328,7 @@ export function beginDeviceLogin(
     const [oldest = state.nextMessage] = unreceivedBy(state, index);
     setReceived(state, key, after === 0 ? messageId(oldest - 1) : messageId(Math.min(after, oldest - 1)));
   }
-  touchDevice(state, key);
+  markDeviceDirty(state, key);
 }
 
 export function endDeviceLogin(state: ChatState, key: ClientKey, because: LoggedOutBecause): void {
@@ -342,7 +342,7 @@ export function endDeviceLogin(state: ChatState, key: ClientKey, because: Logged
     it.app = '';
     it.loggedOutBecause = because;
   });
-  touchDevice(state, key);
+  markDeviceDirty(state, key);
 }
 
 /** Advances a device's position, which never goes back. The received messages also leave the mailbox. */
@@ -368,7 +368,7 @@ function setReceived(state: ChatState, key: ClientKey, upTo: MessageId | null): 
   if (upTo !== null) state.hash.add(deviceFact(key, upTo));
 }
 
-function touchDevice(state: ChatState, key: ClientKey): void {
+function markDeviceDirty(state: ChatState, key: ClientKey): void {
   const at = state.clients.get(key)?.connection ?? null;
   if (at !== null) state.markConnectionDirty(at);
 }

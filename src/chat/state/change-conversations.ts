@@ -27,7 +27,7 @@ import { deliverNew } from './change-mail.ts';
 import type { ChatState } from './chat-state.ts';
 import { addLine, alterConversation, endConversation, countLatestAsUnread, type NewLine } from './change-lines.ts';
 import type { ConnectionRef } from './records.ts';
-import { touchDevices, touchReader } from './presence.ts';
+import { markDevicesDirty, markReaderDirty } from './presence.ts';
 
 /** Adds a direct message to the conversation, and sends it to the recipient. */
 export function sendDirect(
@@ -59,8 +59,8 @@ function addPairLine(
   const index = state.conversations.pairOf(sender, to) ?? openPair(state, sender, to);
   const id = addLine(state, index, line, status);
   if (state.deviceLogins > 0) {
-    touchDevices(state, to);
-    if (sender !== to) touchDevices(state, sender);
+    markDevicesDirty(state, to);
+    if (sender !== to) markDevicesDirty(state, sender);
   }
   return id;
 }
@@ -196,7 +196,7 @@ export function addClearingLine(state: ChatState, index: ConversationIndex, text
   if (it.kind === 'room') addRoomLine(state, index, line);
   else {
     addLine(state, index, line);
-    for (const { account } of [it.first, it.second]) touchDevices(state, account);
+    for (const { account } of [it.first, it.second]) markDevicesDirty(state, account);
   }
   const accounts = it.kind === 'room' ? presence.inRoom(index) : [it.first.account, it.second.account];
   for (const account of accounts) pendingChanges.listChanged(account);
@@ -224,7 +224,7 @@ export function setRelation(
   if (before === undefined && place !== null) state.conversations.addForAccount(account, index);
   if (before !== undefined && place === null) state.conversations.removeForAccount(account, index);
   if (place?.kind !== 'member') dropLevel(state, index, account);
-  if (!isMember && state.presence.inRoom(index).has(account)) touchReader(state, account);
+  if (!isMember && state.presence.inRoom(index).has(account)) markReaderDirty(state, account);
   state.presence.roomChanged(state, index, account);
   state.pendingChanges.marks(account, index);
   if (room.members === 0) closeRoom(state, index);

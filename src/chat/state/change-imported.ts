@@ -15,7 +15,7 @@ import {
   type StoredFile,
 } from './message-metadata.ts';
 import { FLAG, type LineKind } from './message-codec.ts';
-import { touchDevices } from './presence.ts';
+import { markDevicesDirty } from './presence.ts';
 import { unpin } from './retention.ts';
 
 /** A line from an export, with its reactions, file and pin. */
@@ -108,7 +108,7 @@ export function appendLateLines(
   });
   const it = state.conversations.table.get(index);
   if (it?.kind === 'room') state.roomsWithNewLines.add(index);
-  else if (it !== undefined) for (const { account } of [it.first, it.second]) touchDevices(state, account);
+  else if (it !== undefined) for (const { account } of [it.first, it.second]) markDevicesDirty(state, account);
 }
 
 /** Removes the account from the room, and prompts its devices to reload their rooms. */

@@ -150,7 +150,7 @@ export class ChatState {
 
   /** Marks the connection as dirty, because its view may have changed. */
   markConnectionDirty(ref: ConnectionRef): void {
-    this.nodes.get(ref.node)?.touched.add(ref.number);
+    this.nodes.get(ref.node)?.dirtyConnections.add(ref.number);
     this.dirtyNodes.add(ref.node);
   }
 

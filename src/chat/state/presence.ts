@@ -155,7 +155,7 @@ function isAccountOnline(state: ChatState, index: AccountIndex): boolean {
 }
 
 /** Marks the connections of the account's devices as dirty, so that their nodes check for something to send. */
-export function touchDevices(state: ChatState, account: AccountIndex): void {
+export function markDevicesDirty(state: ChatState, account: AccountIndex): void {
   const devices = state.accounts.get(account)?.devices ?? [];
   for (const key of devices) {
     const at = state.clients.get(key)?.connection ?? null;
@@ -164,21 +164,21 @@ export function touchDevices(state: ChatState, account: AccountIndex): void {
 }
 
 /** Marks all connections that show the account's rooms as dirty. They are those of its devices and of its session. */
-export function touchReader(state: ChatState, account: AccountIndex): void {
-  touchDevices(state, account);
+export function markReaderDirty(state: ChatState, account: AccountIndex): void {
+  markDevicesDirty(state, account);
   const record = state.accounts.get(account);
   const at = record === undefined ? undefined : onlineConnection(state, record);
   if (at !== undefined) state.markConnectionDirty(at.ref);
 }
 
 /** Marks the readers of all rooms with new lines as dirty. Runs once for many commands, so that a line costs the same in a room of any size. */
-export function touchReaders(state: ChatState): void {
+export function markReadersDirty(state: ChatState): void {
   if (state.roomsWithNewLines.size === 0) return;
   const readers = new Set<AccountIndex>();
   for (const room of state.roomsWithNewLines)
     for (const account of state.presence.inRoom(room)) readers.add(account);
   state.roomsWithNewLines.clear();
-  for (const account of readers) touchReader(state, account);
+  for (const account of readers) markReaderDirty(state, account);
 }
 
 /** The changes besides new lines that a node may have to push to its connections. A hint, not part of the state. */

@@ -217,13 +217,13 @@ export interface NodeRecord {
   readonly incarnation: number;
   readonly connections: RecordTable<ConnectionNumber, Connection>;
   /** The open connections whose view may have changed. A hint for the node itself, not part of the state. */
-  readonly touched: Set<ConnectionNumber>;
+  readonly dirtyConnections: Set<ConnectionNumber>;
 }
 
 export const newNodeRecord = (incarnation: number): NodeRecord => ({
   incarnation,
   connections: new RecordTable(Connection.copy),
-  touched: new Set(),
+  dirtyConnections: new Set(),
 });
 
 export const sameConnection = (a: ConnectionRef | null, b: ConnectionRef): boolean =>

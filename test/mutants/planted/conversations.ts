@@ -37,7 +37,7 @@ export const conversationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What an account says is not shown on its other devices until something else happens.',
     file: 'src/chat/state/change-conversations.ts',
-    find: '  if (sender !== to) touchDevices(state, sender);\n',
+    find: "  if (sender !== to) markDevicesDirty(state, sender);\n",
     replace: '',
   },
   {
