@@ -11,7 +11,7 @@ import {
 import { refuseIfNoSpaceForLine, withTrim, freesSpace, isFullOfBytes, refuseIfReserveFull } from './decide/limits.ts';
 import { hidingRooms } from './decide/rooms.ts';
 import type { ChatState } from './state/chat-state.ts';
-import type { ConnectionRef, Client, Remembered } from './state/records.ts';
+import type { ConnectionRef, Client, StoredResult } from './state/records.ts';
 import { NEWEST } from './newest-rules.ts';
 import { NO_MAIL, type ChatResult } from './state/result.ts';
 import { heldMail } from './state/message-codec.ts';
@@ -195,7 +195,7 @@ export function replayResult(
   state: ChatState,
   client: Readonly<Client>,
   number: number,
-  { result }: Remembered,
+  { result }: StoredResult,
 ): ChatResult {
   if (result.kind !== 'collected') return result;
   return { ...result, messages: heldMail(state.messages, client.held.get(number)) };

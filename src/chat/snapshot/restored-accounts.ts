@@ -7,7 +7,7 @@ import {
   Connection,
   heldFact,
   inFlightFact,
-  keptFact,
+  mailboxFact,
   ordinalFact,
   resultFact,
   type ConnectionRef,
@@ -64,7 +64,7 @@ export class AccountBuilder {
       if (id <= last) throw new SnapshotError(`a mailbox is out of order at message ${id}`);
       mailbox.add(id);
       last = id;
-      this.#state.hash.add(keptFact(index, id));
+      this.#state.hash.add(mailboxFact(index, id));
     } while (reader.leftBytes > 0);
   }
 }

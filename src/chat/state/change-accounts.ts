@@ -9,7 +9,7 @@ import {
   sameConnection,
   type ConnectionRef,
   type LoggedOutBecause,
-  type Remembered,
+  type StoredResult,
 } from './records.ts';
 import { connectionNumber, messageId, type AccountIndex, type ClientKey, type MessageId } from '../ids.ts';
 import { leavePairs, setBlocks, setRelation } from './change-conversations.ts';
@@ -275,7 +275,7 @@ export function raiseFloor(state: ChatState, key: ClientKey, floor: number): voi
 }
 
 /** Stores the result of a client's numbered request, so that a retry gets the same reply. */
-export function storeResult(state: ChatState, key: ClientKey, number: number, remembered: Remembered): void {
+export function storeResult(state: ChatState, key: ClientKey, number: number, remembered: StoredResult): void {
   const client = state.clients.write(key);
   if (client === undefined) return;
   client.results.set(number, remembered);

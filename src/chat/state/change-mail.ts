@@ -4,7 +4,7 @@ import type { ChatState } from './chat-state.ts';
 import {
   heldFact,
   inFlightFact,
-  keptFact,
+  mailboxFact,
   ordinalFact,
   type Account,
   type Connection,
@@ -56,7 +56,7 @@ export function deliverNew(
     return;
   }
   state.accounts.write(account)?.mailbox.add(id);
-  state.hash.add(keptFact(account, id));
+  state.hash.add(mailboxFact(account, id));
 }
 
 /** Puts the whole mailbox in flight to a connection. */
@@ -162,7 +162,7 @@ function putBack(state: ChatState, index: AccountIndex, ids: readonly MessageId[
   const receivedUpTo = account.devices.length === 0 ? 0 : furthestDevicePosition(state, account);
   const back = ids.filter((id) => id > receivedUpTo);
   account.mailbox.insertAll(back);
-  for (const id of back) state.hash.add(keptFact(index, id));
+  for (const id of back) state.hash.add(mailboxFact(index, id));
   for (const id of ids) if (id <= receivedUpTo) onReceived(state, index, id);
   const online = account.session?.kind === 'client' ? onlineConnection(state, account) : undefined;
   if (online !== undefined) flushMailbox(state, index, online.ref, 'push');
@@ -174,7 +174,7 @@ const furthestDevicePosition = (state: ChatState, { devices }: Readonly<Account>
 
 function takeMailbox(state: ChatState, account: AccountIndex): readonly MessageId[] {
   const ids = state.accounts.write(account)?.mailbox.takeAll() ?? [];
-  for (const id of ids) state.hash.remove(keptFact(account, id));
+  for (const id of ids) state.hash.remove(mailboxFact(account, id));
   return ids;
 }
 
@@ -233,7 +233,7 @@ export function receiveMailboxUpTo(state: ChatState, account: AccountIndex, upTo
   const mailbox = state.accounts.write(account)?.mailbox;
   for (let id = mailbox?.first; id !== undefined && id <= upTo; id = mailbox?.first) {
     mailbox?.remove(id);
-    state.hash.remove(keptFact(account, id));
+    state.hash.remove(mailboxFact(account, id));
     onReceived(state, account, id);
   }
 }
@@ -244,7 +244,7 @@ export function removeFromMailbox(state: ChatState, account: AccountIndex, id: M
   const size = mailbox?.size;
   mailbox?.remove(id);
   if (mailbox?.size === size) return;
-  state.hash.remove(keptFact(account, id));
+  state.hash.remove(mailboxFact(account, id));
   onReceived(state, account, id);
 }
 
@@ -290,7 +290,7 @@ export function dropMail(state: ChatState, account: AccountIndex, id: MessageId)
   const mailbox = state.accounts.write(account)?.mailbox;
   if (mailbox?.has(id) !== true) return;
   mailbox.remove(id);
-  state.hash.remove(keptFact(account, id));
+  state.hash.remove(mailboxFact(account, id));
   uncountAsUnread(state, id);
   dropLine(state, id);
 }

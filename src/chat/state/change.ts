@@ -77,7 +77,7 @@ import {
 } from './change-conversations.ts';
 import type { ChatState } from './chat-state.ts';
 import type { Hook, Setting, Subscription } from './settings-and-hooks.ts';
-import type { ChatLimits, ConnectionRef, LoggedOutBecause, Remembered } from './records.ts';
+import type { ChatLimits, ConnectionRef, LoggedOutBecause, StoredResult } from './records.ts';
 import {
   appKey,
   type AppPassword,
@@ -160,7 +160,7 @@ const CHANGES = {
   'raise-floor': (state: ChatState, it: Has<{ client: ClientKey; floor: number }>) =>
     raiseFloor(state, it.client, it.floor),
   /** Stores the result of a client's numbered request, so that a retry gets the same reply. */
-  remember: (state: ChatState, it: Has<{ client: ClientKey; number: number; remembered: Remembered }>) =>
+  remember: (state: ChatState, it: Has<{ client: ClientKey; number: number; remembered: StoredResult }>) =>
     storeResult(state, it.client, it.number, it.remembered),
   /** Marks the connection as belonging to a client that the cluster does not know. */
   'mark-expired': (state: ChatState, it: Has<{ at: ConnectionRef }>) => markExpired(state, it.at),

@@ -6,7 +6,7 @@ import {
   deviceFact,
   heldFact,
   inFlightFact,
-  keptFact,
+  mailboxFact,
   limitsFact,
   messageFact,
   messageFactBytes,
@@ -325,7 +325,7 @@ function sumOfFacts(state: FrozenState): StateHash {
   const sum = new StateHash();
   for (const account of state.accounts.values()) {
     sum.add(Account.fact(account));
-    for (const message of account.mailbox) sum.add(keptFact(account.index, message));
+    for (const message of account.mailbox) sum.add(mailboxFact(account.index, message));
   }
   for (const record of state.messages.records()) sum.add(messageFact(record.id, asBytes(record)));
   for (const client of state.clients.values()) {

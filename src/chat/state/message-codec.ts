@@ -10,7 +10,7 @@ import {
 } from '../ids.ts';
 import { NO_MAIL, type Mail, type Message } from './result.ts';
 import type { MessageStore } from './message-store.ts';
-import type { Held } from './records.ts';
+import type { HeldMessages } from './records.ts';
 
 /** The kinds of line, indexed by their stored code. Append new ones at the end. Clients skip lines of an unknown kind. */
 export const LINE_KINDS = [
@@ -191,10 +191,10 @@ export class StoredMail implements Mail {
 }
 
 /** Caches the `Mail` of a stored result while it is being read. A client may retry the same request many times, and the retries then cost nothing. */
-const mailCache = new WeakMap<Held, WeakRef<Mail>>();
+const mailCache = new WeakMap<HeldMessages, WeakRef<Mail>>();
 
 /** The mailbox messages that the stored result of a client's request holds. */
-export function heldMail(store: MessageStore, held: Held | undefined): Mail {
+export function heldMail(store: MessageStore, held: HeldMessages | undefined): Mail {
   if (held === undefined) return NO_MAIL;
   const before = mailCache.get(held)?.deref();
   if (before !== undefined) return before;

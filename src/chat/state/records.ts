@@ -123,7 +123,7 @@ const standing = oneOf('standing', {
 });
 
 /** A `connectionRef` that is stored without its node, because a snapshot names the node once, before all of its connections. */
-const ownRef: Field<ConnectionRef> = {
+const refWithoutNode: Field<ConnectionRef> = {
   ...connectionRef,
   write: (writer, { number }) => connectionNumber.write(writer, number),
   read: (reader) => ({ node: nodeId(''), number: connectionNumber.read(reader) }),
@@ -135,7 +135,7 @@ export const Connection = record(
   { item: 9, fact: 6, bytes: 400 },
   {
     version,
-    ref: ownRef,
+    ref: refWithoutNode,
     standing: initially<ConnectionStatus>({ kind: 'none' }, standing),
     /** The account that the connection itself is logged in as. Null for a client's connection, because the client holds the login. */
     account: initially(null, orNone(account)),
@@ -153,7 +153,7 @@ export const Connection = record(
 );
 
 /** The stored result of a numbered request, so that a retry gets the same reply. A `collected` result is stored without its messages, which are in `held`. */
-export interface Remembered {
+export interface StoredResult {
   readonly fingerprint: string;
   readonly result: ChatResult;
 }
@@ -163,7 +163,7 @@ const held = group('held', { account, messages: list(message) });
  * The mailbox messages that a numbered request returned. They count as delivered once the client's `floor` passes that number, which proves that the
  * reply arrived.
  */
-export type Held = ValueOf<typeof held>;
+export type HeldMessages = ValueOf<typeof held>;
 
 /** The floor of an expired client. All request numbers are below it, so the client is never mistaken for a new one. */
 export const EXPIRED_FLOOR = Number.MAX_SAFE_INTEGER;
@@ -198,12 +198,12 @@ export const Client = record(
     receivedUpTo: derived<MessageId | null>(() => null),
     /** The stored results of its requests, by request number. */
     results: derived(
-      () => new Map<number, Remembered>(),
+      () => new Map<number, StoredResult>(),
       (it) => new Map(it),
     ),
     /** The mailbox messages that those results hold, by request number. */
     held: derived(
-      () => new Map<number, Held>(),
+      () => new Map<number, HeldMessages>(),
       (it) => new Map(it),
     ),
     /** The app password that it logged in with; empty: none. */
@@ -284,7 +284,7 @@ export const messageFactCopied = (
 export const messageFactBytes = (length: number): number => MESSAGE.bytes + length;
 
 /** The fact that a message is in an account's mailbox. */
-export const keptFact = factOf('kept', { fact: 3, bytes: 0 }, account, message);
+export const mailboxFact = factOf('kept', { fact: 3, bytes: 0 }, account, message);
 
 /** The fact that a message is in flight to a connection. */
 export const inFlightFact = (to: ConnectionRef, it: InFlightEntry): Fact =>
@@ -302,7 +302,7 @@ const ordinalOf = factOf('ordinal', { fact: 7, bytes: 0 }, node, connectionNumbe
 
 /** The fact of the stored result of a client's numbered request. */
 export const resultFact = factOf('result', { fact: 9, bytes: 130 }, client, whole, {
-  hash: (digest: FactDigest, it: Remembered) => chatResult.hash(digest.text(it.fingerprint), it.result),
+  hash: (digest: FactDigest, it: StoredResult) => chatResult.hash(digest.text(it.fingerprint), it.result),
 });
 
 /** The fact of the mailbox messages that the result of a client's request holds. */
