@@ -46,16 +46,16 @@ export const needsTrimming = (state: ChatState): boolean => {
 
 /** Removes a bounded amount of history. */
 export function trim(state: ChatState): void {
-  emptyEnded(state);
+  drainEndedConversation(state);
   enforceLineLimit(state);
   if (hasTooManyFiles(state)) evictFiles(state, null);
-  forget(state, expiredTo(state), MAX_DROPS);
-  forgetHours(state);
+  expireUpTo(state, expiredTo(state), MAX_DROPS);
+  dropOldHours(state);
   const exceeded = exceededLimit(state);
   if (exceeded === null) return;
   const maxDrops = isNearlyFull(state) ? MAX_DROPS : DROPS_FOR_SHARE;
   if (trimFloodedConversation(state, exceeded, maxDrops) === 0)
-    forget(state, state.messages.length, maxDrops);
+    expireUpTo(state, state.messages.length, maxDrops);
 }
 
 /** The last message that is older than the retention period. */
@@ -75,18 +75,18 @@ function exceededLimit(state: ChatState): LimitKind | null {
   const { conversations, limits } = state;
   const { messages, bytes } = conversations.history;
   if (messages === 0) return null;
-  if (messages > limits.storedMessages * HISTORY_SHARE || hasManyMessages(state)) return 'messages';
-  return bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || hasManyBytes(state)
+  if (messages > limits.storedMessages * HISTORY_SHARE || isNearMessageLimit(state)) return 'messages';
+  return bytes - state.exemptBytes > limits.stateBytes * HISTORY_SHARE || isNearByteLimit(state)
     ? 'bytes'
     : null;
 }
 
-const isNearlyFull = (state: ChatState): boolean => hasManyMessages(state) || hasManyBytes(state);
+const isNearlyFull = (state: ChatState): boolean => isNearMessageLimit(state) || isNearByteLimit(state);
 
-const hasManyMessages = ({ messages, limits }: ChatState): boolean =>
+const isNearMessageLimit = ({ messages, limits }: ChatState): boolean =>
   messages.live >= limits.storedMessages * NEARLY_FULL;
 
-const hasManyBytes = ({ limitedBytes, limits }: ChatState): boolean =>
+const isNearByteLimit = ({ limitedBytes, limits }: ChatState): boolean =>
   limitedBytes >= limits.stateBytes * NEARLY_FULL;
 
 /**
@@ -110,10 +110,10 @@ function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops
 }
 
 /** Removes history up to this message, oldest first. */
-function forget(state: ChatState, upTo: number, maxDrops: number): void {
+function expireUpTo(state: ChatState, upTo: number, maxDrops: number): void {
   const { conversations, messages } = state;
   let drops = 0;
-  for (let looks = 0; looks < MAX_SCANNED && conversations.forgottenTo < upTo;) {
+  for (let scanned = 0; scanned < MAX_SCANNED && conversations.forgottenTo < upTo;) {
     const id = messages.skipGap(messageId(conversations.forgottenTo + 1));
     if (id > upTo) {
       conversations.forgottenTo = upTo;
@@ -124,7 +124,7 @@ function forget(state: ChatState, upTo: number, maxDrops: number): void {
       isStored && id >= conversations.firstLine && !messages.isWaiting(id) && !isPinnedAnywhere(state, id);
     if (isHistory && drops === maxDrops) return;
     conversations.forgottenTo = id;
-    if (isStored) looks += 1;
+    if (isStored) scanned += 1;
     if (!isHistory) continue;
     dropLine(state, id);
     drops += 1;
@@ -146,7 +146,7 @@ function isPinnedAnywhere(state: ChatState, id: MessageId): boolean {
 }
 
 /** Drops the `Hour` records that no kept message needs. */
-function forgetHours({ conversations, hash }: ChatState): void {
+function dropOldHours({ conversations, hash }: ChatState): void {
   const { hours, forgottenTo } = conversations;
   // Keeps the last hour that begins at or before the oldest kept message, so that the message's age stays known.
   const first = hours.findIndex((_, at) => (hours[at + 1]?.first ?? Infinity) > forgottenTo + 1);
@@ -156,7 +156,7 @@ function forgetHours({ conversations, hash }: ChatState): void {
 }
 
 /** Removes lines of conversations that nobody can read any more. */
-function emptyEnded(state: ChatState): void {
+function drainEndedConversation(state: ChatState): void {
   const [index] = state.conversations.ended;
   // The conversation is removed with its last line.
   const lines = index === undefined ? [] : state.conversations.lines.of(index).after(0, MAX_DROPS);
@@ -166,7 +166,7 @@ function emptyEnded(state: ChatState): void {
 /** Shortens the conversations that exceed the line limit after it was lowered. */
 function enforceLineLimit(state: ChatState): void {
   const { conversations } = state;
-  for (let looks = 0; looks < MAX_SCANNED && conversations.thinningFrom !== 0; looks++) {
+  for (let scanned = 0; scanned < MAX_SCANNED && conversations.thinningFrom !== 0; scanned++) {
     const index = conversationIndex(conversations.thinningFrom);
     const { historyLines } = conversations.limits;
     if (trimToLineLimit(state, index, historyLines, MAX_DROPS) === 'longer') return;
