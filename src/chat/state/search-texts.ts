@@ -17,7 +17,7 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
   const record = newSlabRecord();
   const texts: string[] = [];
   const ends: number[] = [];
-  const places: number[] = [];
+  const offsets: number[] = [];
   let end = 0;
   for (let at = 0, next = 0; at < slab.length; at = next) {
     next = readRecord(view, at, slab.length, record);
@@ -27,9 +27,9 @@ export function searchTextsOf(slab: Uint8Array): Uint8Array {
     end += Buffer.byteLength(text);
     texts.push(text);
     ends.push(end);
-    places.push(at);
+    offsets.push(at);
   }
-  const table = [texts.length, ...ends, ...places];
+  const table = [texts.length, ...ends, ...offsets];
   const bytes = Buffer.alloc(U32 * table.length + end);
   for (const [at, value] of table.entries()) bytes.writeUInt32LE(value, U32 * at);
   bytes.write(texts.join(''), U32 * table.length);
@@ -48,12 +48,12 @@ export function offsetsWith(word: string, searchTexts: Uint8Array): ReadonlySet<
   const count = bytes.readUInt32LE(0);
   const texts = bytes.subarray(U32 * (1 + 2 * count));
   const endOf = (text: number): number => bytes.readUInt32LE(U32 * (1 + text));
-  const sought = Buffer.from(word);
-  const places = new Set<number>();
+  const needle = Buffer.from(word);
+  const offsets = new Set<number>();
   let text = 0;
-  for (let hit = texts.indexOf(sought); hit !== -1; hit = texts.indexOf(sought, endOf(text))) {
+  for (let hit = texts.indexOf(needle); hit !== -1; hit = texts.indexOf(needle, endOf(text))) {
     while (endOf(text) <= hit) text += 1;
-    places.add(bytes.readUInt32LE(U32 * (1 + count + text)));
+    offsets.add(bytes.readUInt32LE(U32 * (1 + count + text)));
   }
-  return places;
+  return offsets;
 }
