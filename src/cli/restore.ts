@@ -10,7 +10,7 @@ import {
   type FolderChat,
   type FolderEnd,
 } from '../node/backups.ts';
-import { undecidedText } from '../chat/state/settings-and-hooks.ts';
+import { suspendedWarning } from '../chat/state/settings-and-hooks.ts';
 import type { ChatMachine } from '../chat/chat-machine.ts';
 import { overridesOf, valueText } from '../config/shared-settings.ts';
 import { valuesOfStored } from '../node/shared-settings.ts';
@@ -66,7 +66,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   chat.machine.suspendIntegrations();
   const kept = mergeSharedSettings(chat.machine, config);
   const outside = chat.machine.outside();
-  const undecided = outside === null ? null : undecidedText(outside.undecided);
+  const undecided = outside === null ? null : suspendedWarning(outside.undecided);
   for (const { path } of here) setFolderAside(path);
   await createClusterFrom(chat, config, founder);
   const saved = backupFilesFolder(resolve(file));

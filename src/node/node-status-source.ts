@@ -1,5 +1,5 @@
 import { limitChat } from '../chat/commands/limits.ts';
-import { undecidedText } from '../chat/state/settings-and-hooks.ts';
+import { suspendedWarning } from '../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { NodeSnapshot } from '../raft/driver/node-status.ts';
 import type { AsideFiles } from '../raft/storage/folder-identity.ts';
@@ -196,7 +196,7 @@ const shownMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
 /** Warns while push notifications, webhooks, single sign-on or email are off and await an operator's decision. */
 function undecided(views: ChatViews): readonly string[] {
   const outside = views.outside();
-  const text = outside === null ? null : undecidedText(outside.undecided);
+  const text = outside === null ? null : suspendedWarning(outside.undecided);
   return text === null ? [] : [`this chat ${text}`];
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Undecided } from '../../src/chat/state/settings-and-hooks.ts';
+import type { SuspendedFeatures } from '../../src/chat/state/settings-and-hooks.ts';
 import type { OutsideViews } from '../../src/chat/views/outside-views.ts';
 import { statusSource, type StatusParts } from '../../src/node/node-status-source.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
@@ -118,7 +118,7 @@ describe('what a node raises an alarm about', () => {
   });
 
   it('is that an operator has to decide on what reaches out of a restored chat', () => {
-    const since = (undecided: Undecided): readonly string[] =>
+    const since = (undecided: SuspendedFeatures): readonly string[] =>
       alarmsOf({}, { views: viewsWith({ outside: () => ({ undecided }) as OutsideViews }) });
     expect(since({ push: false, webhooks: 0 })).toEqual([]);
     expect(since({ push: true, webhooks: 2 })).toEqual([

@@ -141,7 +141,7 @@ export const RESTORED = 'restored from a backup';
 export const WEBHOOKS_OFF = 'webhooks are off';
 
 /** The features that a restore turned off, and that no operator has turned on or off since. */
-export interface Undecided {
+export interface SuspendedFeatures {
   readonly push: boolean;
   /** How many webhooks reject posts. */
   readonly webhooks: number;
@@ -160,7 +160,7 @@ export function suspendIntegrations(state: ChatState): void {
   }
 }
 
-export function undecided({ settings, hooks, people }: ChatState): Undecided {
+export function undecided({ settings, hooks, people }: ChatState): SuspendedFeatures {
   const isOff = [...hooks.values()].filter(({ account }) => people.personOf(account).ban === RESTORED);
   const wasOn = (name: string): boolean => settings.get(name)?.value === RESTORED;
   return {
@@ -172,7 +172,7 @@ export function undecided({ settings, hooks, people }: ChatState): Undecided {
 }
 
 /** The warning text, as the rest of a sentence that begins with `this chat`; null: there is nothing to decide. */
-export function undecidedText({ push, webhooks, login, mail }: Undecided): string | null {
+export function suspendedWarning({ push, webhooks, login, mail }: SuspendedFeatures): string | null {
   const hooks = webhooks === 1 ? '1 webhook is off' : `${webhooks} webhooks are off`;
   const parts = [
     [push, 'push notifications are off', 'push'],
@@ -180,14 +180,14 @@ export function undecidedText({ push, webhooks, login, mail }: Undecided): strin
     [login, 'single sign-on is off', 'login'],
     [mail, 'email is off', 'mail'],
   ] as const;
-  const open = parts.filter(([isOpen]) => isOpen === true);
-  const isOff = open.map(([, what]) => what);
-  const remedies = open.map(([, , word]) => `npx --no conclave people ${word} on (or off)`);
+  const suspended = parts.filter(([isOpen]) => isOpen === true);
+  const isOff = suspended.map(([, what]) => what);
+  const remedies = suspended.map(([, , word]) => `npx --no conclave people ${word} on (or off)`);
   return isOff.length === 0
     ? null
-    : `was restored from a backup. In case this is a rehearsal, ${inWords(isOff)}. To decide, run ${inWords(remedies)}`;
+    : `was restored from a backup. In case this is a rehearsal, ${joinWithAnd(isOff)}. To decide, run ${joinWithAnd(remedies)}`;
 }
 
 /** Joins words as in `a, b and c`. */
-const inWords = (words: readonly string[]): string =>
+const joinWithAnd = (words: readonly string[]): string =>
   [words.slice(0, -1).join(', '), ...words.slice(-1)].filter((it) => it !== '').join(' and ');

@@ -8,7 +8,7 @@ import {
   pushServices,
   undecided,
   type Subscription,
-  type Undecided,
+  type SuspendedFeatures,
 } from '../state/settings-and-hooks.ts';
 import {
   levelOf,
@@ -62,7 +62,7 @@ export class OutsideViews {
   }
 
   /** The decisions that an operator still has to make after a restore from a backup. */
-  get undecided(): Undecided {
+  get undecided(): SuspendedFeatures {
     return undecided(this.#state);
   }
 
