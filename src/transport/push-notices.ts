@@ -9,7 +9,7 @@ import type { AccountIndex, MessageId } from '../chat/ids.ts';
 import type { Subscription } from '../chat/state/settings-and-hooks.ts';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { OutsideCommand } from './pipe/submissions.ts';
-import { beginningOf } from '../chat/text/letters.ts';
+import { firstGraphemes } from '../chat/text/letters.ts';
 import type { PushNotice } from '../chat/views/outside-views.ts';
 
 interface PushNoticesParts {
@@ -218,7 +218,7 @@ export class PushSender {
     const { origin } = target.url;
     let body: Buffer;
     try {
-      const text = beginningOf(notice.text, MAX_CHARACTERS);
+      const text = firstGraphemes(notice.text, MAX_CHARACTERS);
       body = encryptNotice(JSON.stringify({ ...notice, text }), to);
     } catch {
       // The browser's key is invalid.

@@ -23,7 +23,7 @@ export const charAt = (text: string, at: number): string => {
 export function visibleAfter(text: string, at: number): string {
   let next = at;
   let char = charAt(text, next);
-  for (let passed = 0; passed < MAX_INVISIBLE && INVISIBLE.test(char); passed += 1) {
+  for (let skipped = 0; skipped < MAX_INVISIBLE && INVISIBLE.test(char); skipped += 1) {
     next += char.length;
     char = charAt(text, next);
   }
@@ -33,7 +33,7 @@ export function visibleAfter(text: string, at: number): string {
 /** Returns the last visible character before `at`, or an empty string. */
 export function visibleBefore(text: string, at: number): string {
   let end = at;
-  for (let passed = 0; passed <= MAX_INVISIBLE; passed += 1) {
+  for (let skipped = 0; skipped <= MAX_INVISIBLE; skipped += 1) {
     const isPair = end > 1 && /[\udc00-\udfff]/.test(text.charAt(end - 1));
     const char = text.slice(Math.max(0, end - (isPair ? 2 : 1)), end);
     if (!INVISIBLE.test(char)) return char;
@@ -46,15 +46,15 @@ export function visibleBefore(text: string, at: number): string {
 const MAX_UNITS = 32;
 
 /** Returns the first `most` graphemes of a text. */
-export function beginningOf(text: string, most: number): string {
-  if (text.length <= most) return text;
-  const piece = text.slice(0, most * MAX_UNITS);
+export function firstGraphemes(text: string, max: number): string {
+  if (text.length <= max) return text;
+  const piece = text.slice(0, max * MAX_UNITS);
   // Firefox has had `Intl.Segmenter` only since 2024.
   const characters =
     'Segmenter' in Intl
       ? Array.from(new Intl.Segmenter().segment(piece), ({ segment }) => segment)
       : Array.from(piece);
-  return characters.slice(0, most).join('');
+  return characters.slice(0, max).join('');
 }
 
 /** In UTF-16 units. The longest emoji, a couple with two skin tones, has 15. */
@@ -71,7 +71,7 @@ const EMOJI =
 const EMOJI_SELECTOR = '\u{fe0f}';
 const SELECTORS = /[\u{fe0e}\u{fe0f}]/gu;
 /** Characters that may be shown as text, and so need the emoji variation selector unless they have a skin tone. */
-const MAY_BE_LETTER = /(?!\p{Emoji_Presentation})\p{Extended_Pictographic}(?!\p{Emoji_Modifier})|[0-9#*]/gu;
+const NEEDS_SELECTOR = /(?!\p{Emoji_Presentation})\p{Extended_Pictographic}(?!\p{Emoji_Modifier})|[0-9#*]/gu;
 
 /** Returns the end of the emoji that begins at `start`, or -1. */
 function endOfEmoji(text: string, start: number): number {
@@ -82,14 +82,14 @@ function endOfEmoji(text: string, start: number): number {
 /** Normalizes a single emoji, so that all keyboards give the same string. Returns undefined for anything else. */
 export function emojiOf(typed: string): string | undefined {
   if (typed.length > MAX_TYPED || endOfEmoji(typed, 0) !== typed.length) return undefined;
-  const emoji = typed.replaceAll(SELECTORS, '').replaceAll(MAY_BE_LETTER, (it) => it + EMOJI_SELECTOR);
+  const emoji = typed.replaceAll(SELECTORS, '').replaceAll(NEEDS_SELECTOR, (it) => it + EMOJI_SELECTOR);
   return emoji.length > LONGEST_EMOJI ? undefined : emoji;
 }
 
 /** Counts the emoji in a text that has nothing else. Returns 0 for other texts, or for more than `most` emoji. */
-export function countOnlyEmoji(text: string, most: number): number {
+export function countOnlyEmoji(text: string, max: number): number {
   let at = 0;
-  for (let count = 1; count <= most; count += 1) {
+  for (let count = 1; count <= max; count += 1) {
     at = endOfEmoji(text, at);
     if (at === -1) return 0;
     if (at === text.length) return count;

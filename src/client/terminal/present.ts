@@ -8,7 +8,7 @@ import {
   type ConversationLine,
   type PushedMessage,
 } from '../server-line.ts';
-import { beginningOf } from '../../chat/text/letters.ts';
+import { firstGraphemes } from '../../chat/text/letters.ts';
 import { readAppPassword, readPerson } from '../people.ts';
 import { readReactions, type Reaction } from '../messages.ts';
 import { readChat, readHook, readMember, readOutsider, readRoom, type Room } from '../rooms.ts';
@@ -236,7 +236,7 @@ const shownText = (text: string, { paint }: Look): string =>
 export function quoted(message: string): string {
   const found = fileIn(message);
   const text = found === null ? message : found.caption || found.file.name;
-  const beginning = beginningOf(text.split('\n', 1)[0] ?? '', MAX_QUOTED);
+  const beginning = firstGraphemes(text.split('\n', 1)[0] ?? '', MAX_QUOTED);
   return `"${safeLine(beginning)}${beginning === text ? '' : '…'}"`;
 }
 

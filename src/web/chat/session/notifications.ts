@@ -13,7 +13,7 @@ import {
   newConversation,
   othersIn,
 } from '../model/conversation.ts';
-import { beginningOf } from '../../../chat/text/letters.ts';
+import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { conversationName, shownName } from '../model/names.ts';
 import { spokenText } from '../view/text.tsx';
 import type { BrowserStorage } from './device-storage.ts';
@@ -164,7 +164,7 @@ export class Notifier {
           ? say('saidIn', { name: who, room: conversationName(this.#state.value, conversation) })
           : who;
     return this.#board.show(title, {
-      body: beginningOf(
+      body: firstGraphemes(
         spokenText(text, (name) => shownName(this.#state.value.people, name)),
         MAX_CHARACTERS,
       ),

@@ -37,7 +37,7 @@ import {
   type WholeMessage,
 } from '../model/rows.ts';
 import { Avatar, Icon, tintOf } from './elements.tsx';
-import { beginningOf } from '../../../chat/text/letters.ts';
+import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
 import { FileTiles } from '../files/files.tsx';
 import { EventText } from './event-text.tsx';
@@ -340,7 +340,7 @@ export function Quote({ line }: { readonly line: ConversationLine | null | undef
       <span class="said" dir="auto">
         {line.kind === 'deleted'
           ? say('deletedMessage')
-          : beginningOf(spokenText(line.text, shown), MAX_CHARACTERS)}
+          : firstGraphemes(spokenText(line.text, shown), MAX_CHARACTERS)}
       </span>
     </a>
   );
