@@ -1,4 +1,4 @@
-import { fileNameOf, sizeInWords, textWithFile } from '../chat/text/file-address.ts';
+import { sanitizeFileName, fileSizeText, textWithFile } from '../chat/text/file-address.ts';
 import type { ArchiveFile, ArchiveRoom } from './archive.ts';
 import type { SortedLine } from './survey.ts';
 
@@ -154,4 +154,4 @@ const storedFileOf = ({ id, name, type, bytes, checksum }: UploadedFile): BatchL
 });
 
 const missingFile = ({ name, bytes }: Pick<ArchiveFile, 'name' | 'bytes'>): string =>
-  `(file not imported: ${fileNameOf(name)}${bytes > 0 ? `, ${sizeInWords(bytes)}` : ''})`;
+  `(file not imported: ${sanitizeFileName(name)}${bytes > 0 ? `, ${fileSizeText(bytes)}` : ''})`;

@@ -1,4 +1,4 @@
-import { sizeInWords } from '../chat/text/file-address.ts';
+import { fileSizeText } from '../chat/text/file-address.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { Archive } from './archive.ts';
 import type { ImportFacts } from '../chat/views/whole-views.ts';
@@ -90,7 +90,7 @@ function headline(
     counted(named, 'room'),
     ...(rooms.length > named ? [counted(rooms.length - named, 'private conversation')] : []),
     counted(lines.size, 'message'),
-    ...(files > 0 ? [`${counted(files, 'file')}${fileBytes > 0 ? ` (${sizeInWords(fileBytes)})` : ''}`] : []),
+    ...(files > 0 ? [`${counted(files, 'file')}${fileBytes > 0 ? ` (${fileSizeText(fileBytes)})` : ''}`] : []),
   ];
   const when = lines.size === 0 ? '' : `, ${dayOf(firstMs)} to ${dayOf(lastMs)}`;
   return `${format}${when}: ${parts.join(', ')}`;
@@ -107,7 +107,7 @@ function importedContent({ rooms }: Archive, { answers, files }: Survey): string
 
 function diskSpace({ lines, textBytes, fileBytes }: Survey): readonly string[] {
   const bytes = DISK_FACTOR * (textBytes + lines.size * STORED_BYTES) + fileBytes;
-  return bytes < NOTABLE_BYTES ? [] : [`up to ${sizeInWords(bytes)} of disk space on each node`];
+  return bytes < NOTABLE_BYTES ? [] : [`up to ${fileSizeText(bytes)} of disk space on each node`];
 }
 
 function conversions({ format, people }: Archive, { answers }: Survey, plan: Plan): readonly string[] {
@@ -227,18 +227,18 @@ function exceededLimits(
     exceeds(problem, 'roomMembers', largest.members.length);
   }
   if (largestFile > limits.file) {
-    const problem = `The largest file has ${sizeInWords(largestFile)}, but the limit is ${sizeInWords(limits.file)}.`;
+    const problem = `The largest file has ${fileSizeText(largestFile)}, but the limit is ${fileSizeText(limits.file)}.`;
     exceeds(problem, 'fileMB', largestFile / MEGABYTE);
   }
   // After an earlier import, the cluster's files include those of the export.
   const isFirst = rooms.every(({ origin }) => !origin.startsWith(`${archive.origin} `));
   const otherFiles = isFirst ? fileBytesHere : 0;
   if (fileBytes + otherFiles > limits.files) {
-    const problem = `The files have ${sizeInWords(fileBytes)}, but the cluster has space for ${sizeInWords(Math.max(0, limits.files - otherFiles))}.`;
+    const problem = `The files have ${fileSizeText(fileBytes)}, but the cluster has space for ${fileSizeText(Math.max(0, limits.files - otherFiles))}.`;
     exceeds(problem, 'filesMB', (fileBytes + otherFiles) / MEGABYTE);
   }
   if (largestShare > limits.filesOfSender) {
-    const problem = `One person has ${sizeInWords(largestShare)} of files, but the limit is ${sizeInWords(limits.filesOfSender)}. Their next upload deletes the oldest.`;
+    const problem = `One person has ${fileSizeText(largestShare)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.`;
     exceeds(problem, 'filesOfSenderMB', largestShare / MEGABYTE);
   }
   if (limits.historyDays < LONG_DAYS && lines.size > 0) {

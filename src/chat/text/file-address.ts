@@ -74,7 +74,7 @@ export function fileIn(text: string): FileText | null {
 }
 
 /** Makes the file address in a text absolute, with the origin `site`. */
-export function completeFileText(text: string, site: string | null): string {
+export function withAbsoluteFileAddress(text: string, site: string | null): string {
   if (site === null || fileIn(text)?.site !== null) return text;
   const at = text.lastIndexOf('/files/');
   return `${text.slice(0, at)}${site}${text.slice(at)}`;
@@ -85,7 +85,7 @@ export function plainFileText(text: string): string {
   const found = fileIn(text);
   if (found === null) return text;
   const { caption, site, file } = found;
-  const words = `${file.name} (${sizeInWords(file.bytes)})`;
+  const words = `${file.name} (${fileSizeText(file.bytes)})`;
   const where = file.isGone ? 'is gone' : `${site ?? ''}${pathOf(file)}`;
   return `${caption === '' ? '' : `${caption} `}${words} ${where}`;
 }
@@ -93,7 +93,7 @@ export function plainFileText(text: string): string {
 const UNITS = ['bytes', 'kB', 'MB', 'GB'] as const;
 
 /** Formats a size, such as `812 bytes`, `81 kB` or `3.4 MB`. */
-export function sizeInWords(bytes: number): string {
+export function fileSizeText(bytes: number): string {
   let value = bytes;
   let unit = 0;
   while (value >= 999.5 && unit < UNITS.length - 1) {
@@ -105,21 +105,21 @@ export function sizeInWords(bytes: number): string {
 }
 
 /** Sanitizes a file name. Removes the path, control characters and line breaks, and shortens a long name but keeps its extension. */
-export function fileNameOf(given: string): string {
-  const name = (given.split(/[/\\]/).at(-1) ?? '')
+export function sanitizeFileName(raw: string): string {
+  const name = (raw.split(/[/\\]/).at(-1) ?? '')
     .replace(/(?!\p{Join_Control}|\p{Variation_Selector})[\p{C}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, '')
     .replace(/[|<>:"?*]/g, '_')
     .trim()
     .replace(/^\.+/, '');
   const characters = Array.from(name);
   if (characters.length <= MAX_NAME_CHARACTERS) return name === '' ? 'file' : name;
-  const ending = /\.[A-Za-z0-9]{1,10}$/.exec(name)?.[0] ?? '';
-  return `${characters.slice(0, MAX_NAME_CHARACTERS - ending.length).join('')}${ending}`;
+  const extension = /\.[A-Za-z0-9]{1,10}$/.exec(name)?.[0] ?? '';
+  return `${characters.slice(0, MAX_NAME_CHARACTERS - extension.length).join('')}${extension}`;
 }
 
 function decoded(encoded: string): string | null {
   try {
-    return fileNameOf(decodeURIComponent(encoded));
+    return sanitizeFileName(decodeURIComponent(encoded));
   } catch {
     return null;
   }

@@ -5,7 +5,7 @@ import { Busboy, type BusboyHeaders, type BusboyInstance } from '@fastify/busboy
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { FileViews } from '../../chat/views/outside-views.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
-import { fileNameOf, pathOf } from '../../chat/text/file-address.ts';
+import { sanitizeFileName, pathOf } from '../../chat/text/file-address.ts';
 import {
   FileFolderError,
   UploadError,
@@ -225,7 +225,7 @@ async function receive(
     const upload = await source.store.receive({
       id: known.id,
       account: known.account,
-      name: fileNameOf(String(name) || file.name),
+      name: sanitizeFileName(String(name) || file.name),
       body: file.body,
       expectedBytes,
       mostBytes,

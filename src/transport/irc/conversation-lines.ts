@@ -1,5 +1,5 @@
 import { RecentMap } from '../../base/memory.ts';
-import { completeFileText, plainFileText } from '../../chat/text/file-address.ts';
+import { withAbsoluteFileAddress, plainFileText } from '../../chat/text/file-address.ts';
 import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { isSameName, timeTag } from './irc-context.ts';
@@ -148,7 +148,7 @@ function textLines(
 ): readonly ServerLine[] {
   const source = session.maskOf(line.from);
   const target = targetOf(session, line);
-  const words = `${replyPrefix(session, line)}${plainFileText(completeFileText(text, session.context.site))}`;
+  const words = `${replyPrefix(session, line)}${plainFileText(withAbsoluteFileAddress(text, session.context.site))}`;
   const isOld = session.context.clock.wallTimeMs() - line.wallTimeMs > OLD_AFTER_MS;
   const dated =
     isOld && !session.capabilities.has('server-time')

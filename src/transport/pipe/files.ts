@@ -6,7 +6,7 @@ import { NOT_LOGGED_IN, conversationReply, invalidReply, nothingDone } from '../
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { refused } from '../../chat/state/result.ts';
 import { fromDevice } from '../../chat/text/visible-text.ts';
-import { completeFileText, plainFileText, textWithFile } from '../../chat/text/file-address.ts';
+import { withAbsoluteFileAddress, plainFileText, textWithFile } from '../../chat/text/file-address.ts';
 import { UNKNOWN_FILE_INFO, type Upload } from '../../file-store/upload.ts';
 import { wait, type PendingRequest, type Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
@@ -37,7 +37,7 @@ export function readable<Message extends { readonly text: string }>(
 ): Message {
   // Fast path for nearly every message.
   if (!message.text.includes('/files/')) return message;
-  const text = completeFileText(message.text, files?.site ?? null);
+  const text = withAbsoluteFileAddress(message.text, files?.site ?? null);
   return { ...message, text: reader === 'person' ? plainFileText(text) : text };
 }
 

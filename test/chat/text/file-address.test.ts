@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import {
-  completeFileText,
+  withAbsoluteFileAddress,
   fileIn,
-  fileNameOf,
+  sanitizeFileName,
   plainFileText,
-  sizeInWords,
+  fileSizeText,
   textWithFile,
 } from '../../../src/chat/text/file-address.ts';
 
@@ -24,12 +24,12 @@ describe('the text that brings a file', () => {
   it.each(['', 'look', 'two\nlines', 'see /files/ there'])('says what was said with it: %j', (caption) => {
     const text = textWithFile(caption, photo);
     expect(fileIn(text)).toEqual({ caption, site: null, file: photo });
-    expect(fileIn(completeFileText(text, SITE))).toEqual({ caption, site: SITE, file: photo });
-    expect(completeFileText(completeFileText(text, SITE), 'http://elsewhere')).toContain(SITE);
+    expect(fileIn(withAbsoluteFileAddress(text, SITE))).toEqual({ caption, site: SITE, file: photo });
+    expect(withAbsoluteFileAddress(withAbsoluteFileAddress(text, SITE), 'http://elsewhere')).toContain(SITE);
   });
 
   it('reads well where files are not shown', () => {
-    const text = completeFileText(textWithFile('look', { ...photo, name: 'a b.jpg' }), SITE);
+    const text = withAbsoluteFileAddress(textWithFile('look', { ...photo, name: 'a b.jpg' }), SITE);
     expect(plainFileText(text)).toBe(`look a b.jpg (81 kB) ${SITE}/files/${ID}/a%20b.jpg`);
     expect(plainFileText(textWithFile('', { ...photo, name: 'a.jpg', isGone: true }))).toBe(
       'a.jpg (81 kB) is gone',
@@ -58,7 +58,7 @@ it.each([
   ['..', 'file'],
   [`${'x'.repeat(300)}.jpeg`, `${'x'.repeat(95)}.jpeg`],
 ])('a file that is called %j is kept as %j', (given, name) => {
-  expect(fileNameOf(given)).toBe(name);
+  expect(sanitizeFileName(given)).toBe(name);
 });
 
 it.each([
@@ -70,5 +70,5 @@ it.each([
   [3_400_000, '3.4 MB'],
   [120_000_000, '120 MB'],
 ])('%d is said as %s', (bytes, words) => {
-  expect(sizeInWords(bytes)).toBe(words);
+  expect(fileSizeText(bytes)).toBe(words);
 });
