@@ -31,7 +31,7 @@ const NEXT = /[,;|]https?:\/\//iy;
 /** How far to search for a closing bracket. */
 const MAX_IN_BRACKETS = 200;
 /** Characters that users put around a URL in pairs. A single one may be part of it, as in `Devil's_advocate`. */
-const AROUND = /['’|]/;
+const ENCLOSING = /['’|]/;
 
 /** A web address in a text. */
 interface WebAddress {
@@ -51,14 +51,14 @@ export function webAddressAt(text: string, start: number, open: readonly string[
   const isBare = scheme.endsWith('.');
   if (scheme === '' || (isBare && /[.-]/.test(text.charAt(start - 1)))) return null;
   const from = start + (isBare ? 0 : scheme.length);
-  const server = hostEnd(text, lengthOf(USER, text, from) + from);
-  const after = server + lengthOf(PORT, text, server);
+  const server = hostEnd(text, matchLength(USER, text, from) + from);
+  const after = server + matchLength(PORT, text, server);
   const name = text.slice(from, after);
   // Only the host is validated, because the rest cannot make a URL invalid.
   // Without a scheme, the host needs two dots, as in `www.example.com`.
   if (server === from || (isBare && !/\..*\./.test(name)) || !URL.canParse(`http://${name}`)) return null;
   const around = text.charAt(start - 1);
-  const ends = AROUND.test(around) ? [...open, around === '‘' ? '’' : around] : open;
+  const ends = ENCLOSING.test(around) ? [...open, around === '‘' ? '’' : around] : open;
   const endInBrackets = /[/?#]/.test(text.charAt(after)) ? pathEnd(text, after, ends) : after;
   let end = endInBrackets;
   while (end > after && TRAILING_PUNCTUATION.test(text.charAt(end - 1))) end -= 1;
@@ -67,7 +67,7 @@ export function webAddressAt(text: string, start: number, open: readonly string[
 
 /** Returns the end of a host name such as `example.com`, or `start` if there is none. */
 function hostEnd(text: string, start: number): number {
-  const numbers = lengthOf(IPV6, text, start);
+  const numbers = matchLength(IPV6, text, start);
   if (numbers > 0) return start + numbers;
   let end = start;
   /** The start of the last label, and the end of that label's ASCII prefix. */
@@ -91,23 +91,23 @@ function hostEnd(text: string, start: number): number {
 /** Returns the end of a URL's path. A closing bracket is included if it was opened in the path, as in `a_(b)`. */
 function pathEnd(text: string, start: number, ends: readonly string[]): number {
   const opened: { readonly sign: string; readonly at: number }[] = [];
-  let at = start + lengthOf(PLAIN, text, start);
-  for (; at < text.length; at += 1 + lengthOf(PLAIN, text, at + 1)) {
+  let at = start + matchLength(PLAIN, text, start);
+  for (; at < text.length; at += 1 + matchLength(PLAIN, text, at + 1)) {
     const sign = text.charAt(at);
-    if (ENDS.test(sign) || at - (opened[0]?.at ?? at) > MAX_IN_BRACKETS || lengthOf(NEXT, text, at) > 0)
+    if (ENDS.test(sign) || at - (opened[0]?.at ?? at) > MAX_IN_BRACKETS || matchLength(NEXT, text, at) > 0)
       break;
     if ('([{'.includes(sign)) opened.push({ sign, at });
     else if (sign in BRACKETS) {
       if (opened.at(-1)?.sign !== BRACKETS[sign]) break;
       opened.pop();
     } else if (sign === '’' && !isWordChar(charAt(text, at + 1))) break;
-    else if (ends.some((end) => text.startsWith(end, at) && !goesOn(text, at + end.length))) break;
+    else if (ends.some((end) => text.startsWith(end, at) && !continues(text, at + end.length))) break;
   }
   return opened[0]?.at ?? at;
 }
 
 /** Whether the character at `at` continues a URL after punctuation that could have ended it. */
-const goesOn = (text: string, at: number): boolean =>
+const continues = (text: string, at: number): boolean =>
   isWordChar(charAt(text, at)) || /[(/=&%#+@$-]/.test(text.charAt(at));
 
 const LOCAL_PART_CHAR = /[\p{L}\p{M}\p{N}.+_%-]/u;
@@ -144,7 +144,7 @@ const DIGITS =
   /^(?:\(\+?\d{1,4}\)\d*|\+?\d+)(?:(?:[ \u00a0\u202f][/.\u2010-\u2013-]?[ \u00a0\u202f]?|[/.\u2010-\u2013-][ \u00a0\u202f]?)(?:\(\d{1,4}\)\d*|\d+)|\(\d{1,4}\)\d*)*/;
 const MAX_DIGITS = 15;
 /** The longest phone number in characters, including separators. */
-const MAX_OF_NUMBER = 40;
+const MAX_PHONE_LENGTH = 40;
 /** `01.02.2026`, `2026-02-01` and the like. */
 const DATE = /^(?:\d{1,2}([./-])\d{1,2}\1\d{2,4}|\d{4}-\d\d-\d\d)(?!\d)/;
 
@@ -153,16 +153,16 @@ export function phoneAt(
   text: string,
   start: number,
 ): { readonly end: number; readonly number: string } | null {
-  const [all = ''] = DIGITS.exec(text.slice(start, start + MAX_OF_NUMBER)) ?? [];
+  const [all = ''] = DIGITS.exec(text.slice(start, start + MAX_PHONE_LENGTH)) ?? [];
   // `030 / 123456` is one number, and `0171 1234567 / 0172 1234567` are two.
   const typed = all.replaceAll(/\D/g, '').length > MAX_DIGITS ? (all.split(/ [/–-] /)[0] ?? '') : all;
   const end = start + typed.length;
-  const goesOn =
+  const continues =
     // The digits are part of something longer, such as a word, a time or an amount.
     /^(?:[\p{L}\p{N}:@%€$£]|[.,/-]\d)/u.test(text.slice(end, end + 2)) && !isUnspaced(charAt(text, end));
   const groups = typed.match(/\d+/g) ?? [];
   const digits = groups.join('');
-  if (goesOn || digits.length > MAX_DIGITS || DATE.test(typed)) return null;
+  if (continues || digits.length > MAX_DIGITS || DATE.test(typed)) return null;
   // In `+49 (0)30 123456`, the zero is for callers within the country.
   if (/^\(?\+/.test(typed))
     return digits.length < 8 ? null : { end, number: `+${typed.replace('(0)', '').replaceAll(/\D/g, '')}` };
@@ -172,7 +172,7 @@ export function phoneAt(
 }
 
 /** Returns the length of a sticky pattern's match at `at`, or 0. */
-function lengthOf(pattern: RegExp, text: string, at: number): number {
+function matchLength(pattern: RegExp, text: string, at: number): number {
   pattern.lastIndex = at;
   return pattern.exec(text)?.[0].length ?? 0;
 }
@@ -224,7 +224,7 @@ export function codeIn(text: string): readonly Code[] {
     const next = isFence ? run.atLeast : run.same;
     const end = runs[next];
     if (end === undefined) continue;
-    const code = isFence ? blockBetween(text, run, end) : lineBetween(text, run, end);
+    const code = isFence ? blockBetween(text, run, end) : inlineCodeBetween(text, run, end);
     if (code === null) continue;
     found.push(code);
     at = next;
@@ -271,7 +271,7 @@ function runsIn(text: string): readonly Run[] {
 }
 
 /** Returns the inline code between two runs. A backtick within a word counts as an apostrophe. */
-function lineBetween(text: string, run: Run, end: Run): Code | null {
+function inlineCodeBetween(text: string, run: Run, end: Run): Code | null {
   const from = run.start + run.length;
   const code = text.slice(from, end.start);
   const isInWord = isWordChar(visibleBefore(text, run.start));
@@ -310,22 +310,22 @@ const ADDRESS = /https?:\/\/|www\./gi;
 /** Splits a text into parts that concatenate to it. Prose is at even indexes, and code and URLs are at odd ones. */
 export function splitProse(text: string): readonly string[] {
   const codes = codeIn(text);
-  const quiet: { readonly start: number; readonly end: number }[] = [];
+  const nonProse: { readonly start: number; readonly end: number }[] = [];
   let next = 0;
   for (const { index } of text.matchAll(ADDRESS)) {
     for (let code = codes[next]; code !== undefined && code.end <= index; code = codes[next]) {
-      quiet.push(code);
+      nonProse.push(code);
       next += 1;
     }
     // Skip a match inside the previous URL or inside code.
-    const isQuiet = index < (quiet.at(-1)?.end ?? 0) || index > (codes[next]?.start ?? Infinity);
-    if (isQuiet || isWordChar(visibleBefore(text, index))) continue;
+    const isInsideNonProse = index < (nonProse.at(-1)?.end ?? 0) || index > (codes[next]?.start ?? Infinity);
+    if (isInsideNonProse || isWordChar(visibleBefore(text, index))) continue;
     const address = webAddressAt(text, index);
-    if (address !== null) quiet.push({ start: index, end: address.end });
+    if (address !== null) nonProse.push({ start: index, end: address.end });
   }
   const parts: string[] = [];
   let from = 0;
-  for (const { start, end } of [...quiet, ...codes.slice(next)]) {
+  for (const { start, end } of [...nonProse, ...codes.slice(next)]) {
     parts.push(text.slice(from, start), text.slice(start, end));
     from = end;
   }
@@ -353,7 +353,7 @@ export function* namesIn(text: string): Iterable<string> {
  */
 export function mentionMatcher(name: string, isBot = false): (text: string) => boolean {
   const names = [name.toLowerCase(), ...(isBot ? [] : ['all'])];
-  const isCalled = (text: string): boolean => {
+  const isMentioned = (text: string): boolean => {
     for (const [, typed = ''] of text.matchAll(MENTION)) {
       const word = typed.toLowerCase();
       if (names.some((one) => word.startsWith(one) && !/\w/.test(word.slice(one.length)))) return true;
@@ -361,10 +361,10 @@ export function mentionMatcher(name: string, isBot = false): (text: string) => b
     return false;
   };
   return (text) => {
-    if (!text.includes('@') || !isCalled(text)) return false;
+    if (!text.includes('@') || !isMentioned(text)) return false;
     // Fast path, because nearly every text has no code or URL.
     if (!/`|:\/\/|www\./i.test(text)) return true;
-    return splitProse(text).some((part, place) => place % 2 === 0 && isCalled(part));
+    return splitProse(text).some((part, index) => index % 2 === 0 && isMentioned(part));
   };
 }
 
