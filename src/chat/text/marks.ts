@@ -40,7 +40,7 @@ const MARKS: Readonly<Record<string, { readonly type: 'bold' | 'italic' | 'struc
 
 /** Punctuation of Chinese and Japanese, which needs no space beside it. */
 const WIDE = /[\u3001-\u303f\uff01-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65]/;
-const PICTURE = /\p{Extended_Pictographic}/u;
+const EMOJI = /\p{Extended_Pictographic}/u;
 /** Punctuation that may precede an opening mark. It has both kinds of quotation marks, because languages differ in which one opens. */
 const OPENS = /[\p{Ps}\p{Pi}\p{Pf}–—]/u;
 /** Punctuation that ends a sentence or clause, in any script. */
@@ -55,16 +55,16 @@ const BEFORE_SPACE = /[\p{So}\u2190-\u21ff]/u;
 const MAX_BESIDE = 4;
 
 /** Whether the character counts as content: a letter, digit, emoji or code placeholder. */
-const isWords = (char: string): boolean =>
-  char === CODE || isWordChar(char) || isUnspaced(char) || PICTURE.test(char);
+const isContent = (char: string): boolean =>
+  char === CODE || isWordChar(char) || isUnspaced(char) || EMOJI.test(char);
 /** Whether the character is a word boundary, so that a mark beside it needs no space. */
-const isFree = (char: string): boolean =>
-  char.trim() === '' || isUnspaced(char) || WIDE.test(char) || PICTURE.test(char);
+const isBoundary = (char: string): boolean =>
+  char.trim() === '' || isUnspaced(char) || WIDE.test(char) || EMOJI.test(char);
 
 /** Skips adjacent marks, as in `**_both_**`. */
-function besideMarks(text: string, from: number, step: 1 | -1): number {
+function skipMarks(text: string, from: number, step: 1 | -1): number {
   let at = from;
-  for (let passed = 0; passed < MAX_BESIDE; passed += 1) {
+  for (let skipped = 0; skipped < MAX_BESIDE; skipped += 1) {
     if (!MARK.test(text.charAt(step === 1 ? at : at - 1))) break;
     at += step;
   }
@@ -73,19 +73,19 @@ function besideMarks(text: string, from: number, step: 1 | -1): number {
 
 /** Whether the marks from `start` to `end` can open a span. */
 function mayOpen(text: string, start: number, end: number): boolean {
-  const edge = besideMarks(text, start, -1);
+  const edge = skipMarks(text, start, -1);
   const before = visibleBefore(text, edge);
   const two = text.slice(Math.max(0, edge - 2), edge);
-  const isEdge = isFree(before) || OPENS.test(before) || /^(?:[*_~]\/|[\s([{]?["'])$/.test(two);
-  return isEdge && beginsWords(text, end);
+  const isEdge = isBoundary(before) || OPENS.test(before) || /^(?:[*_~]\/|[\s([{]?["'])$/.test(two);
+  return isEdge && startsContent(text, end);
 }
 
 /** Whether content follows at `start`, after at most a few punctuation characters. */
-function beginsWords(text: string, start: number): boolean {
+function startsContent(text: string, start: number): boolean {
   let at = start;
-  for (let passed = 0; passed <= MAX_BESIDE; passed += 1) {
+  for (let skipped = 0; skipped <= MAX_BESIDE; skipped += 1) {
     const char = visibleAfter(text, at);
-    if (isWords(char)) return true;
+    if (isContent(char)) return true;
     at = text.indexOf(char, at) + char.length;
     if (BEFORE_SPACE.test(char)) at += text.charAt(at) === ' ' ? 1 : 0;
     else if (char === '' || !BEGINS_WORDS.test(char)) return false;
@@ -95,15 +95,15 @@ function beginsWords(text: string, start: number): boolean {
 
 /** Whether the marks from `start` to `end` can close a span. */
 function mayClose(text: string, start: number, end: number): boolean {
-  const before = visibleBefore(text, besideMarks(text, start, -1));
-  if (!isWords(before) && !ENDS_WORDS.test(before) && !WIDE.test(before)) return false;
-  const edge = besideMarks(text, end, 1);
+  const before = visibleBefore(text, skipMarks(text, start, -1));
+  if (!isContent(before) && !ENDS_WORDS.test(before) && !WIDE.test(before)) return false;
+  const edge = skipMarks(text, end, 1);
   const after = visibleAfter(text, edge);
-  if (isFree(after) || CLOSES.test(after)) return true;
+  if (isBoundary(after) || CLOSES.test(after)) return true;
   // `_config_.yml` and `_posts_/2026` do not close. `**E-mail**-address` does, because file names have no doubled marks.
   if (after === '-' && end - start > 1) return true;
   const next = charAt(text, text.indexOf(after, edge) + 1);
-  return after === '/' ? MARK.test(next) : after === "'" || (/[".:-]/.test(after) && !isWords(next));
+  return after === '/' ? MARK.test(next) : after === "'" || (/[".:-]/.test(after) && !isContent(next));
 }
 
 /** A delimiter that may open a span. It is plain text until it is closed. */
@@ -114,9 +114,9 @@ interface Opener {
   /** Where it ends in the text. */
   readonly end: number;
   /** Its index in `#parts`. */
-  readonly place: number;
+  readonly partIndex: number;
   /** A bit set of the marks used between this opener and the next. No mark nests within itself, which limits the depth. */
-  within: number;
+  nestedMarks: number;
 }
 
 const PLAIN = /[a-z\d]+/iy;
@@ -138,7 +138,7 @@ class InlineParser {
   readonly #open = new Map<string, number>();
   #at = 0;
   /** The text before this offset is already in `#parts`. */
-  #taken = 0;
+  #emittedTo = 0;
   /** The range of the next email address. */
   #mail: Span | null = null;
   /** The offset at which the search for the next `@` resumes. */
@@ -152,8 +152,8 @@ class InlineParser {
   read(): readonly Markup[] {
     this.#findMail();
     while (this.#at < this.#text.length) if (!this.#readPart()) this.#at += 1;
-    this.#takeWords();
-    return joined(this.#parts);
+    this.#flushText();
+    return mergeText(this.#parts);
   }
 
   /** Parses whatever begins at the current position. Returns whether the position has advanced. */
@@ -189,7 +189,7 @@ class InlineParser {
       case '#':
         return this.#takeName('room', ROOM, /[\w&/#]/);
       default:
-        return this.#takeAddress(char) || this.#takePhone() || this.#pass(PLAIN);
+        return this.#takeAddress(char) || this.#takePhone() || this.#skip(PLAIN);
     }
   }
 
@@ -202,7 +202,7 @@ class InlineParser {
     const isMark = sign === '*' ? count <= 3 : count === (sign === '~' ? 2 : 1);
     const left = isMark && mayClose(text, this.#at, end) ? this.#close(sign, count) : count;
     if (isMark && left === count && mayOpen(text, this.#at, end)) return this.#begin(sign, count);
-    if (left < count) this.#taken = end - left;
+    if (left < count) this.#emittedTo = end - left;
     this.#at = end;
     return true;
   }
@@ -218,22 +218,22 @@ class InlineParser {
       const used = opener.count === 3 && left === 3 ? 1 : Math.min(opener.count, left);
       const { type, bit } = MARKS[sign.repeat(used)] ?? { type: 'italic', bit: 0 };
       // `(*o*)` is a smiley, not italics.
-      const isFace =
+      const isSmiley =
         this.#at - opener.end < 2 &&
         this.#text.charAt(opener.end - 2) === '(' &&
         this.#text.charAt(this.#at + 1) === ')';
-      if ((opener.within & bit) !== 0 || isFace) {
+      if ((opener.nestedMarks & bit) !== 0 || isSmiley) {
         this.#pop(opener);
         continue;
       }
-      this.#takeWords();
-      const content = joined(this.#parts.splice(opener.place + 1));
+      this.#flushText();
+      const content = mergeText(this.#parts.splice(opener.partIndex + 1));
       const rest = opener.count - used;
       this.#pop(opener);
       this.#parts.pop();
       if (rest > 0) this.#reopen(opener, rest);
       this.#parts.push({ type, content });
-      this.#note(bit);
+      this.#addNestedMarks(bit);
       left -= used;
     }
   }
@@ -242,7 +242,7 @@ class InlineParser {
   #begin(sign: string, count: number): boolean {
     const end = this.#at + count;
     this.#take(end, { type: 'words', text: sign.repeat(count) });
-    this.#push({ sign, count, end, place: this.#parts.length - 1, within: 0 });
+    this.#push({ sign, count, end, partIndex: this.#parts.length - 1, nestedMarks: 0 });
     return true;
   }
 
@@ -268,19 +268,19 @@ class InlineParser {
   }
 
   /** Pops the last opener. */
-  #pop({ sign, count, within }: Opener): void {
+  #pop({ sign, count, nestedMarks: within }: Opener): void {
     const kind = sign.repeat(count);
     const others = (this.#open.get(kind) ?? 0) - 1;
     if (others > 0) this.#open.set(kind, others);
     else this.#open.delete(kind);
     this.#openers.pop();
-    this.#note(within);
+    this.#addNestedMarks(within);
   }
 
   /** Records in the innermost opener that these marks were used inside it. */
-  #note(bits: number): void {
+  #addNestedMarks(bits: number): void {
     const last = this.#openers.at(-1);
-    if (last !== undefined) last.within |= bits;
+    if (last !== undefined) last.nestedMarks |= bits;
   }
 
   /** Parses the end of a link such as `[words](https://example.com)`. */
@@ -294,8 +294,8 @@ class InlineParser {
       this.#pop(opener);
       return false;
     }
-    this.#takeWords();
-    const content = withoutLinks(joined(this.#parts.splice(opener.place + 1)));
+    this.#flushText();
+    const content = withoutLinks(mergeText(this.#parts.splice(opener.partIndex + 1)));
     this.#pop(opener);
     this.#parts.pop();
     const url = text.slice(start, address.endInBrackets);
@@ -351,22 +351,22 @@ class InlineParser {
 
   /** Emits `part` for the text up to `end`. */
   #take(end: number, part: Markup): true {
-    this.#takeWords();
+    this.#flushText();
     this.#parts.push(part);
     this.#at = end;
-    this.#taken = end;
+    this.#emittedTo = end;
     return true;
   }
 
   /** Emits the pending plain text before the current position. */
-  #takeWords(): void {
-    if (this.#taken < this.#at)
-      this.#parts.push({ type: 'words', text: this.#text.slice(this.#taken, this.#at) });
-    this.#taken = this.#at;
+  #flushText(): void {
+    if (this.#emittedTo < this.#at)
+      this.#parts.push({ type: 'words', text: this.#text.slice(this.#emittedTo, this.#at) });
+    this.#emittedTo = this.#at;
   }
 
   /** Skips a match of the sticky pattern, which stays pending plain text. */
-  #pass(pattern: RegExp): boolean {
+  #skip(pattern: RegExp): boolean {
     pattern.lastIndex = this.#at;
     const length = pattern.exec(this.#text)?.[0].length ?? 0;
     this.#at += length;
@@ -392,7 +392,7 @@ const isBlock = (one: Markup | undefined): boolean =>
   one !== undefined && ['block', 'quote', 'list', 'heading', 'table'].includes(one.type);
 
 /** Merges adjacent text nodes. Drops the line breaks beside a block, which has lines of its own. */
-export function joined(parts: readonly Markup[]): readonly Markup[] {
+export function mergeText(parts: readonly Markup[]): readonly Markup[] {
   const whole: Markup[] = [];
   let words: string[] = [];
   const endWords = (next?: Markup): void => {

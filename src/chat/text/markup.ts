@@ -1,6 +1,6 @@
 import { codeIn, type Code } from './links.ts';
 import { fileIn } from './file-address.ts';
-import { CODE, joined, readMarks, type Alignment, type Markup } from './marks.ts';
+import { CODE, mergeText, readMarks, type Alignment, type Markup } from './marks.ts';
 
 /*
  * Parses the markup of messages. Ambiguous markup stays plain text, because smileys, formulas and file names use the same characters.
@@ -73,7 +73,7 @@ class BlockParser {
       at += block?.lines.length ?? 1;
     }
     endPlain();
-    return joined(parts);
+    return mergeText(parts);
   }
 
   #blockOf({ type, lines }: Block, depth: number): Markup {
