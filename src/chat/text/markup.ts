@@ -12,7 +12,7 @@ import { CODE, mergeText, readMarks, type Alignment, type Markup } from './marks
 /** Parses a message: `**bold**`, `*italic*`, `~~struck~~`, `code`, code blocks, quotes, lists, headings, tables, links and mentions. */
 export function markup(text: string): readonly Markup[] {
   try {
-    if (SIGNS.test(text)) return read(text);
+    if (MAY_HAVE_MARKUP.test(text)) return read(text);
   } catch {
     // Fall back to plain text. Previews, notifications and titles parse texts too, and a parser error must not crash a page or a node.
   }
@@ -31,7 +31,7 @@ function read(text: string): readonly Markup[] {
 }
 
 /** A text without any of these characters has no markup. */
-const SIGNS = /[*_~`@#[•>:+(|\d]|www\.|^ {0,3}-/im;
+const MAY_HAVE_MARKUP = /[*_~`@#[•>:+(|\d]|www\.|^ {0,3}-/im;
 const withoutPlaceholders = (text: string): string => text.replaceAll(CODE, '\ufffd');
 
 /** The deepest nesting of quotes and lists. Deeper markers are plain text. */
@@ -53,9 +53,9 @@ class BlockParser {
 
   /**
    * Parses a text into blocks and inline markup.
-   * @param leastItems the fewest items that form a list.
+   * @param minItems the fewest items that form a list.
    */
-  read(text: string, depth: number, leastItems = 2): readonly Markup[] {
+  read(text: string, depth: number, minItems = 2): readonly Markup[] {
     const lines = text.split('\n');
     const parts: Markup[] = [];
     let plain: string[] = [];
@@ -64,7 +64,7 @@ class BlockParser {
       plain = [];
     };
     for (let at = 0; at < lines.length;) {
-      const block = depth < MAX_DEPTH ? blockAt(lines, at, leastItems) : null;
+      const block = depth < MAX_DEPTH ? blockAt(lines, at, minItems) : null;
       if (block === null) plain.push(lines[at] ?? '');
       else {
         endPlain('\n');
@@ -77,8 +77,8 @@ class BlockParser {
   }
 
   #blockOf({ type, lines }: Block, depth: number): Markup {
-    const inside = (text: string, leastItems?: number): readonly Markup[] =>
-      this.read(text, depth + 1, leastItems);
+    const inside = (text: string, minItems?: number): readonly Markup[] =>
+      this.read(text, depth + 1, minItems);
     switch (type) {
       case 'quote':
         return { type, content: inside(lines.map((line) => line.slice(2)).join('\n')) };
@@ -117,7 +117,7 @@ interface Block {
 }
 
 /** Returns the block that begins at this line, or null. */
-function blockAt(lines: readonly string[], at: number, leastItems: number): Block | null {
+function blockAt(lines: readonly string[], at: number, minItems: number): Block | null {
   const first = lines[at] ?? '';
   if (HEADING.test(first)) return { type: 'heading', lines: [first] };
   if (QUOTED.test(first)) {
@@ -125,7 +125,7 @@ function blockAt(lines: readonly string[], at: number, leastItems: number): Bloc
     while (QUOTED.test(lines[end] ?? '')) end += 1;
     return { type: 'quote', lines: lines.slice(at, end) };
   }
-  return ITEM.test(first) ? listAt(lines, at, leastItems) : tableAt(lines, at);
+  return ITEM.test(first) ? listAt(lines, at, minItems) : tableAt(lines, at);
 }
 
 /** Parses a table. It has a header, a delimiter row such as `|---|--:|` with as many cells, and all following lines that contain a bar. */
@@ -153,7 +153,7 @@ function alignmentOf(delimiter: string): Alignment {
 }
 
 /** Parses a list. A single item counts only inside another list, so that `- 5 °C` gets no bullet. */
-function listAt(lines: readonly string[], at: number, leastItems: number): Block | null {
+function listAt(lines: readonly string[], at: number, minItems: number): Block | null {
   let items = 1;
   let end = at + 1;
   for (; end < lines.length; end += 1) {
@@ -163,7 +163,7 @@ function listAt(lines: readonly string[], at: number, leastItems: number): Block
     if (ITEM.test(line)) items += 1;
     else if (!isGap && !CONTINUATION.test(line)) break;
   }
-  return items < leastItems ? null : { type: 'list', lines: lines.slice(at, end) };
+  return items < minItems ? null : { type: 'list', lines: lines.slice(at, end) };
 }
 
 interface Item {
@@ -195,9 +195,9 @@ export const plainText = (text: string): string =>
   text.startsWith(ME) ? `* ${withoutMarkup(text.slice(ME.length))}` : withoutMarkup(text);
 
 function withoutMarkup(text: string): string {
-  const imported = fileIn(text);
-  if (imported === null) return inOneLine(plain(markup(text)));
-  const { caption, file } = imported;
+  const attachment = fileIn(text);
+  if (attachment === null) return inOneLine(plain(markup(text)));
+  const { caption, file } = attachment;
   return caption === '' ? file.name : `${inOneLine(plain(markup(caption)))} (${file.name})`;
 }
 
