@@ -13,7 +13,7 @@ import { reactionFields } from '../views/lines.ts';
 import { counted } from '../views/question.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
 import { ACCOUNT_CREATED, LOGGED_IN, SENDS, inBrackets } from '../text/read-replies.ts';
-import { BEFORE_REASON, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
+import { REASON_PREFIX, REFUSALS, refusalText, type ReplyCode } from '../text/refusals.ts';
 
 /** The machine-readable outcome of sending a message. */
 interface SentDetails {
@@ -206,7 +206,7 @@ const fillTemplate = (template: string, values: Readonly<Record<string, string |
   template.replaceAll(/\{(\w+)\}/g, (_, key: string) => safeLine(`${values[key] ?? ''}`));
 
 /** The reply to a line that is malformed or has invalid values. */
-export const invalidReply = (why: string): Reply => oneLine('invalid', BEFORE_REASON.invalid + why);
+export const invalidReply = (why: string): Reply => oneLine('invalid', REASON_PREFIX.invalid + why);
 
 /** The reply to a command that was certainly not executed. */
 export const nothingDone = (why: string): Reply => nothingDoneAs('unavailable', why);
@@ -215,9 +215,9 @@ export const nothingDone = (why: string): Reply => nothingDoneAs('unavailable', 
 export const busyReply = (why: string): Reply => nothingDoneAs('busy', why);
 
 /** The reply to a command that is in doubt. It may still take effect. */
-export const inDoubtReply = (why: string): Reply => oneLine('unknown', BEFORE_REASON.unknown + why);
+export const inDoubtReply = (why: string): Reply => oneLine('unknown', REASON_PREFIX.unknown + why);
 
-const nothingDoneAs = (code: ReplyCode, why: string): Reply => oneLine(code, BEFORE_REASON.unavailable + why);
+const nothingDoneAs = (code: ReplyCode, why: string): Reply => oneLine(code, REASON_PREFIX.unavailable + why);
 
 const PLAIN = /^[^\n]*$/;
 

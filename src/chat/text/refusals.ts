@@ -222,11 +222,11 @@ interface Placeholders {
 const PLACEHOLDER = /\{(subject|limit)\}/g;
 
 /** Returns the text for a node's refusal. The caller must make `subject` safe to show. */
-export const refusalText = (reason: keyof typeof NODE_REFUSALS, places: Placeholders = {}): string =>
-  NODE_REFUSALS[reason].replaceAll(PLACEHOLDER, (_, name: keyof Placeholders) => `${places[name] ?? ''}`);
+export const refusalText = (reason: keyof typeof NODE_REFUSALS, values: Placeholders = {}): string =>
+  NODE_REFUSALS[reason].replaceAll(PLACEHOLDER, (_, name: keyof Placeholders) => `${values[name] ?? ''}`);
 
 /** The standard prefix of replies with these codes. */
-export const BEFORE_REASON = {
+export const REASON_PREFIX = {
   invalid: 'Please give a valid input as instructed in the documentation: ',
   unavailable: 'The service is unavailable, nothing was done: ',
   unknown: 'The service is unavailable, the command may still be carried out: ',
@@ -235,24 +235,24 @@ export const BEFORE_REASON = {
 /** Extracts the reason from a reply's text, without the brackets or the standard prefix. A client may have prepended a node's address. */
 export function reasonText(text: string): string {
   if (text.startsWith('[')) return withoutBrackets(text);
-  const before = Object.values(BEFORE_REASON).find((words) => text.includes(words));
+  const before = Object.values(REASON_PREFIX).find((words) => text.includes(words));
   return before === undefined ? text : text.slice(text.indexOf(before) + before.length);
 }
 
 /** A parsed refusal. `subject` and `limit` are empty if its text has none. */
-export interface ReadRefusal {
+export interface ParsedRefusal {
   readonly reason: Reason;
   readonly subject: string;
   readonly limit: string;
 }
 
 /** All refusal texts, split at their placeholders. Built on first use. */
-let sentences: readonly (readonly [reason: string, parts: readonly string[]])[] | undefined;
+let templates: readonly (readonly [reason: string, parts: readonly string[]])[] | undefined;
 
 /** Parses the reason from a reply's text, in linear time. Returns null if the text is not declared here. */
-export function refusalIn(text: string): ReadRefusal | null {
+export function refusalIn(text: string): ParsedRefusal | null {
   // Try templates that begin with a placeholder last. Other texts may quote user input, and so end like them.
-  sentences ??= [
+  templates ??= [
     ...Object.entries(REFUSALS).flatMap(([reason, [, ...texts]]) => texts.map((it) => [reason, it] as const)),
     ...Object.entries(NODE_REFUSALS),
   ]
@@ -260,10 +260,10 @@ export function refusalIn(text: string): ReadRefusal | null {
     .sort(
       ([, a], [, b]) => (b[0]?.length ?? 0) - (a[0]?.length ?? 0) || b.join('').length - a.join('').length,
     );
-  const why = reasonText(text);
-  for (const [reason, parts] of sentences) {
-    const places = matchTemplate(parts, why);
-    if (places !== null) return { reason: reason as Reason, subject: '', limit: '', ...places };
+  const reasonPart = reasonText(text);
+  for (const [reason, parts] of templates) {
+    const values = matchTemplate(parts, reasonPart);
+    if (values !== null) return { reason: reason as Reason, subject: '', limit: '', ...values };
   }
   return null;
 }
@@ -274,14 +274,14 @@ function matchTemplate(
   text: string,
 ): Record<string, string> | null {
   if (!text.startsWith(start)) return null;
-  const places: Record<string, string> = {};
+  const values: Record<string, string> = {};
   let at = start.length;
   for (let next = 0; next < others.length; next += 2) {
     const [name = '', after = ''] = others.slice(next, next + 2);
     const end = next + 2 < others.length ? text.indexOf(after, at) : text.length - after.length;
     if (end < at || !text.startsWith(after, end)) return null;
-    places[name] = text.slice(at, end);
+    values[name] = text.slice(at, end);
     at = end + after.length;
   }
-  return at === text.length ? places : null;
+  return at === text.length ? values : null;
 }
