@@ -1,7 +1,7 @@
 import { LineSplitter } from '../base/line-splitter.ts';
 import { fromDevice } from '../chat/text/visible-text.ts';
 import { fileIn } from '../chat/text/file-address.ts';
-import { clearingInText } from '../chat/text/room-events.ts';
+import { parseClearingText } from '../chat/text/room-events.ts';
 import type { SentFile } from './messages.ts';
 
 /** A message that the cluster pushed to this client. */
@@ -68,7 +68,7 @@ export interface Clearing {
 
 /** What a line of the kind `clearing` removes; null for other lines. */
 export function clearingIn({ kind, text }: Pick<ConversationLine, 'kind' | 'text'>): Clearing | null {
-  return kind === 'clearing' ? clearingInText(text) : null;
+  return kind === 'clearing' ? parseClearingText(text) : null;
 }
 
 /** Whether the clearing removes this line. The caller must check that both are in the same conversation. */

@@ -18,14 +18,14 @@ const SENTENCES = {
 } as const;
 
 type Sentences = typeof SENTENCES;
-type PlacesIn<Text> = Text extends `${string}{${infer Place}}${infer Rest}` ? Place | PlacesIn<Rest> : never;
+type PlaceholdersIn<Text> = Text extends `${string}{${infer Placeholder}}${infer Rest}` ? Placeholder | PlaceholdersIn<Rest> : never;
 
 export type RoomEvent = {
-  [Kind in keyof Sentences]: { readonly kind: Kind } & Readonly<Record<PlacesIn<Sentences[Kind]>, string>>;
+  [Kind in keyof Sentences]: { readonly kind: Kind } & Readonly<Record<PlaceholdersIn<Sentences[Kind]>, string>>;
 }[keyof Sentences];
 
 export const roomEventText = (event: RoomEvent): string =>
-  SENTENCES[event.kind].replaceAll(/\{(\w+)\}/g, (_, place: string) => event[place as 'kind']);
+  SENTENCES[event.kind].replaceAll(/\{(\w+)\}/g, (_, placeholder: string) => event[placeholder as 'kind']);
 
 const PATTERNS = Object.entries(SENTENCES).map(
   ([kind, sentence]) => [kind, new RegExp(`^${sentence.replaceAll(/\{(\w+)\}/g, '(?<$1>\\S+)')}$`)] as const,
@@ -44,7 +44,7 @@ export function roomEventIn(text: string): RoomEvent | null {
 export const clearingText = (name: string, first: number, last: number): string =>
   `removed what ${name} wrote from ${first} to ${last}`;
 
-export function clearingInText(text: string): { name: string; first: number; last: number } | null {
+export function parseClearingText(text: string): { name: string; first: number; last: number } | null {
   const [, name, first, last] = /^removed what (\S+) wrote from (\d{1,15}) to (\d{1,15})$/.exec(text) ?? [];
   return name === undefined ? null : { name, first: Number(first), last: Number(last) };
 }
