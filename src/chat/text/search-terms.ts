@@ -1,11 +1,11 @@
 /** Matches more than 30 combining marks in a row. That is the limit of Unicode's stream-safe format, and more than any language needs. */
-const MANY = /(\p{M}{30})\p{M}+/gu;
+const EXCESS_MARKS = /(\p{M}{30})\p{M}+/gu;
 
 /**
  * Keeps at most 30 combining marks per letter, so that normalization takes linear time. Normalization sorts each letter's marks, which is quadratic
  * in their number.
  */
-export const withFewMarks = (text: string): string => text.replaceAll(MANY, '$1');
+export const limitCombiningMarks = (text: string): string => text.replaceAll(EXCESS_MARKS, '$1');
 
 /** Matches texts that need no normalization besides lower case, which is most texts. */
 const PLAIN = /^[\0-\x7fа-зик-я\u3041-\u3096\u30a1-\u30fa\u30fc\u4e00-\u9fff\uac00-\ud7a3]*$/;
@@ -17,11 +17,11 @@ const ATTACHED = /[\p{M}\u1100-\u11ff\uff9e\uff9f]/u;
  * Characters that search ignores: accents of Latin, Greek and Cyrillic letters, the points of Hebrew and Arabic, and invisible characters such as
  * joiners and soft hyphens. Marks of other scripts are kept, because they change the letter.
  */
-const LEFT_OUT =
+const IGNORED =
   /[\u0300-\u036f\u0591-\u05c7\u0610-\u061a\u064b-\u065f\u0670\u0640]|\p{Default_Ignorable_Code_Point}/gu;
 
 /** Variants that search treats as equal: quotation marks, dashes, Arabic letters in Persian, and letters that Unicode does not decompose. */
-const SAME: ReadonlyMap<string, string> = new Map(
+const EQUIVALENTS: ReadonlyMap<string, string> = new Map(
   [
     ['‘’‚‛ʼ′', "'"],
     ['“”„‟″«»', '"'],
@@ -37,7 +37,7 @@ const SAME: ReadonlyMap<string, string> = new Map(
     ['œ', 'oe'],
   ].flatMap(([letters = '', same = '']) => Array.from(letters, (it): [string, string] => [it, same])),
 );
-const DIFFERENT = /[‘’‚‛ʼ′“”„‟″«»‐‑‒–—−يىكςłøđðþæœ]/g;
+const HAS_EQUIVALENT = /[‘’‚‛ʼ′“”„‟″«»‐‑‒–—−يىكςłøđðþæœ]/g;
 
 /** A cache of folded pieces, because the same few letters recur. */
 const foldCache = new Map<string, string>();
@@ -47,9 +47,9 @@ const LONGEST_CACHED = 16;
 
 /** Normalizes a text for search, so that case, accents and Unicode composition do not matter. */
 export function folded(text: string): string {
-  const small = text.toLowerCase();
-  if (PLAIN.test(small)) return small;
-  return ATTACHED.test(small) ? fold(small) : small.replace(OTHERS, foldCached);
+  const lower = text.toLowerCase();
+  if (PLAIN.test(lower)) return lower;
+  return ATTACHED.test(lower) ? fold(lower) : lower.replace(OTHERS, foldCached);
 }
 
 function foldCached(part: string): string {
@@ -57,28 +57,28 @@ function foldCached(part: string): string {
   const before = foldCache.get(part);
   if (before !== undefined) return before;
   if (foldCache.size >= MAX_CACHED) foldCache.clear();
-  const made = fold(part);
-  foldCache.set(part, made);
-  return made;
+  const result = fold(part);
+  foldCache.set(part, result);
+  return result;
 }
 
 /** Converts to lower, upper and lower case again, which turns ß into ss and unifies the sigmas. */
 const fold = (text: string): string =>
-  withFewMarks(text)
+  limitCombiningMarks(text)
     .normalize('NFKD')
-    .replace(LEFT_OUT, '')
+    .replace(IGNORED, '')
     .toLowerCase()
     .toUpperCase()
     .toLowerCase()
-    .replaceAll(DIFFERENT, (it) => SAME.get(it) ?? it)
+    .replaceAll(HAS_EQUIVALENT, (it) => EQUIVALENTS.get(it) ?? it)
     .normalize('NFC');
 
 /** Percent-encoded bytes in a URL, as in `M%C3%A4rz`. */
-const CODED = /(?:%[0-9a-f]{2})+/gi;
+const PERCENT_ENCODED = /(?:%[0-9a-f]{2})+/gi;
 
 /** Returns the folded text that a search scans. If it has percent-encoding, as file names do, a decoded copy is appended. */
 export function searchableText(text: string): string {
-  const read = text.includes('%') ? text.replaceAll(CODED, decoded) : text;
+  const read = text.includes('%') ? text.replaceAll(PERCENT_ENCODED, decoded) : text;
   return folded(read === text ? text : `${text}\n${read}`);
 }
 
@@ -125,14 +125,14 @@ export function searchTerms(typed: string): SearchTerms {
     .filter((_, at) => at % 2 === 0)
     .join(' ')
     .split(/\s+/)) {
-    const small = term.toLowerCase();
+    const lower = term.toLowerCase();
     const [, name] = FROM.exec(term) ?? [];
-    const after = small.startsWith('after:') ? timeOf(term.slice('after:'.length)) : null;
-    const before = small.startsWith('before:') ? timeOf(term.slice('before:'.length)) : null;
+    const after = lower.startsWith('after:') ? timeOf(term.slice('after:'.length)) : null;
+    const before = lower.startsWith('before:') ? timeOf(term.slice('before:'.length)) : null;
     if (name !== undefined) from.add(name.toLowerCase());
     else if (after !== null) sinceMs = Math.max(sinceMs, after);
     else if (before !== null) untilMs = Math.min(untilMs, before);
-    else if (small === 'has:file') hasFile = true;
+    else if (lower === 'has:file') hasFile = true;
     else words.add(folded(term));
   }
   words.delete('');

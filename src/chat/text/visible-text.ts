@@ -1,4 +1,4 @@
-import { withFewMarks } from './search-terms.ts';
+import { limitCombiningMarks } from './search-terms.ts';
 import { refusalText } from './refusals.ts';
 
 /*
@@ -145,7 +145,7 @@ type ProfileText = keyof typeof MAX_LENGTHS;
 
 /** Normalizes a text to NFC, trims it, and collapses its whitespace. */
 export const normalText = (text: string): string =>
-  withFewMarks(text).normalize('NFC').trim().replaceAll(/\s+/gu, ' ');
+  limitCombiningMarks(text).normalize('NFC').trim().replaceAll(/\s+/gu, ' ');
 
 /**
  * Returns why a profile text cannot be shown, as a text for the user, or null. The node that receives the command runs this check. `apply` never

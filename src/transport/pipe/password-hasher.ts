@@ -1,5 +1,5 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
-import { withFewMarks } from '../../chat/text/search-terms.ts';
+import { limitCombiningMarks } from '../../chat/text/search-terms.ts';
 import { RecentMap } from '../../base/memory.ts';
 import type { PasswordAnswer } from './pipe-context.ts';
 import { ScryptPool, type ScryptJob } from './scrypt-pool.ts';
@@ -107,7 +107,7 @@ export class PasswordHasher {
 const composed = (password: string): string => normalised(password, 'NFC');
 const decomposed = (password: string): string => normalised(password, 'NFD');
 const normalised = (password: string, form: 'NFC' | 'NFD'): string =>
-  withFewMarks(password) === password ? password.normalize(form) : password;
+  limitCombiningMarks(password) === password ? password.normalize(form) : password;
 
 /** Returns the Unicode forms in which this password may have been hashed. There is nearly always just one. */
 const formsOf = (password: string, { ofForm }: StoredHash): readonly string[] => {

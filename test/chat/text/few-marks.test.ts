@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { folded, withFewMarks } from '../../../src/chat/text/search-terms.ts';
+import { folded, limitCombiningMarks } from '../../../src/chat/text/search-terms.ts';
 import { normalText } from '../../../src/chat/text/visible-text.ts';
 
 /** Marks that go below and above a letter by turns, which are sorted when the text is normalised. */
@@ -7,10 +7,10 @@ const piled = (marks: number): string => `a${'\u0301\u0323'.repeat(marks / 2)}`;
 
 describe('a letter with many marks', () => {
   it('keeps thirty of them', () => {
-    expect(withFewMarks(`x${piled(100)}y`)).toBe(`x${piled(30)}y`);
-    expect(withFewMarks(piled(30))).toBe(piled(30));
+    expect(limitCombiningMarks(`x${piled(100)}y`)).toBe(`x${piled(30)}y`);
+    expect(limitCombiningMarks(piled(30))).toBe(piled(30));
     const names = 'Ünïcödé שָׁלוֹם हिन्दी ভাষা ภาษาไทย';
-    expect(withFewMarks(names)).toBe(names);
+    expect(limitCombiningMarks(names)).toBe(names);
   });
 
   // If all marks were sorted, this would take an hour.
