@@ -66,18 +66,18 @@ function harmlessDirections(line: string): ReadonlySet<number> {
   const open: { readonly sign: string; readonly at: number }[] = [];
   let isolates = 0;
   /** No letter so far is at or after this offset. */
-  let letters = 0;
+  let lettersEnd = 0;
   let from = 0;
   /** Closes the innermost `count` controls, and records the harmless ones. `open` means that the line ended without their terminator. */
   const end = (count: number, how: 'ended' | 'open'): void => {
     for (const { sign, at } of open.splice(open.length - count)) {
       if (ISOLATES.includes(sign)) isolates -= 1;
-      const isHarmless = sign === LTR_OVERRIDE ? letters <= at : sign !== RTL_OVERRIDE && how === 'ended';
+      const isHarmless = sign === LTR_OVERRIDE ? lettersEnd <= at : sign !== RTL_OVERRIDE && how === 'ended';
       if (isHarmless || LTR_EMBEDDINGS.includes(sign)) harmless.add(at);
     }
   };
   for (const { index, 0: sign } of line.matchAll(DIRECTIONS)) {
-    if (/\p{L}/u.test(line.slice(from, index))) letters = index;
+    if (/\p{L}/u.test(line.slice(from, index))) lettersEnd = index;
     from = index;
     if (sign === POP_FORMATTING || sign === POP_ISOLATE) harmless.add(index);
     else {
@@ -90,7 +90,7 @@ function harmlessDirections(line: string): ReadonlySet<number> {
     if (sign === POP_ISOLATE && isolates > 0)
       end(open.length - open.findLastIndex((it) => ISOLATES.includes(it.sign)), 'ended');
   }
-  if (/\p{L}/u.test(line.slice(from))) letters = line.length;
+  if (/\p{L}/u.test(line.slice(from))) lettersEnd = line.length;
   end(open.length, 'open');
   return harmless;
 }
