@@ -1,4 +1,4 @@
-import { fromDevice } from '../chat/text/visible-text.ts';
+import { decodeDeviceText } from '../chat/text/visible-text.ts';
 
 /* Parsers for the cluster's replies about rooms and conversations (docs/protocol.md, "Fields for programs"). */
 
@@ -119,7 +119,7 @@ export function readRoom(fields: string): Room {
     role,
     rank: rank === 'operator' || rank === 'banned' ? rank : role,
     past: fact('shows') === 'all' ? 'shown' : 'hidden',
-    topic: fromDevice(fields.slice(name.length + facts.length + 2)),
+    topic: decodeDeviceText(fields.slice(name.length + facts.length + 2)),
     writes,
     mayWrite: writes === 'all' ? role === 'owner' || role === 'member' : writes === 'operators' && isHeard,
     topics: fact('topics') === 'operators' ? 'operators' : 'all',

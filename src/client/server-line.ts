@@ -1,5 +1,5 @@
 import { LineSplitter } from '../base/line-splitter.ts';
-import { fromDevice } from '../chat/text/visible-text.ts';
+import { decodeDeviceText } from '../chat/text/visible-text.ts';
 import { fileIn } from '../chat/text/file-address.ts';
 import { parseClearingText } from '../chat/text/room-events.ts';
 import type { SentFile } from './messages.ts';
@@ -126,7 +126,7 @@ export function parseConversationLine(fields: string): ConversationLine | undefi
     time,
     kind,
     about: Number(about),
-    text: fromDevice(text),
+    text: decodeDeviceText(text),
     ...(flags.includes('thread') && { isComment: true }),
     ...(flags.includes('continued') && { isContinued: true }),
   });

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { fromDevice } from '../../src/chat/text/visible-text.ts';
+import { decodeDeviceText } from '../../src/chat/text/visible-text.ts';
 import { plainText } from '../../src/chat/text/markup.ts';
 import { HIDDEN_SIGNS, LINKED_TEXTS, MARKED_TEXTS, PLAIN_TEXTS } from '../chat/text/typed-texts.ts';
 import { LineClient } from '../support/line-client.ts';
@@ -30,7 +30,7 @@ describe('what people type comes out as they typed it', () => {
     ann.says(`3|#hall|${text}`);
     expect(bob.read()).toEqual([`ann in #hall: ${text}`]);
     const [line = ''] = page.read();
-    expect(fromDevice(line.split('|').slice(6).join('|'))).toBe(text);
+    expect(decodeDeviceText(line.split('|').slice(6).join('|'))).toBe(text);
     expect(bob.says('history|#hall|1')[0]).toContain(` ann: ${text}]`);
     ann.says(`3|bob|${text}`);
     expect(bob.read()).toEqual([`ann: ${text}`]);

@@ -120,10 +120,10 @@ const UNESCAPED: Readonly<Record<string, string>> = { '\\': '\\', n: '\n', t: '\
 export const escapeText = (text: string): string => text.replace(ESCAPED, (it) => ESCAPES[it] ?? it);
 
 /** Encodes a text that is sent to a device. Characters that could control a terminal are escaped too. */
-export const toDevice = (text: string): string => escapeText(safeLines(text));
+export const encodeDeviceText = (text: string): string => escapeText(safeLines(text));
 
 /** Decodes a text that a device sent. */
-export const fromDevice = (text: string): string =>
+export const decodeDeviceText = (text: string): string =>
   text.replace(ESCAPE, (_, it: string) => UNESCAPED[it] ?? it);
 
 const NAME = /^[A-Za-z0-9_.-]{1,32}$/;

@@ -9,7 +9,7 @@ import type {
 import { FLAG } from '../state/message-codec.ts';
 import type { AppPassword } from '../state/people.ts';
 import type { OwnFacts, PersonCard } from './people-views.ts';
-import { safeLine, toDevice } from '../text/visible-text.ts';
+import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
 
 /* Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people get readable text, mostly in brackets. */
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();
@@ -23,7 +23,7 @@ const flagsOf = ({ flags = 0 }: Line): string =>
 
 /** A line with all its fields, as programs read it: `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`. */
 export const fieldsOf = (it: Line, withFlags = false): string =>
-  `${it.id}|${it.conversation}|${it.from}|${iso(it.wallTimeMs)}|${it.kind}${withFlags ? flagsOf(it) : ''}|${it.about}|${toDevice(it.text)}`;
+  `${it.id}|${it.conversation}|${it.from}|${iso(it.wallTimeMs)}|${it.kind}${withFlags ? flagsOf(it) : ''}|${it.about}|${encodeDeviceText(it.text)}`;
 
 /** A line with all its fields, as it is pushed to a device. */
 export const devicePushLine = (it: Line, withFlags = false): string => `@${fieldsOf(it, withFlags)}\n`;
@@ -141,7 +141,7 @@ export const roomLine = (it: RoomSummary, reader: 'program' | 'person'): string 
   const ranked = rank === null ? '' : `;rank=${rank}`;
   const ruled = `${writersOf(it)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${talkersOf(it)}`;
   if (reader === 'program')
-    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${ranked}${ruled}${displayOf(it)}${fieldIf('by', it.invitedBy)}|${toDevice(topic)}`;
+    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${ranked}${ruled}${displayOf(it)}${fieldIf('by', it.invitedBy)}|${encodeDeviceText(topic)}`;
   const own = rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   const writers = writes === 'operators' && speaks ? `${WRITERS.operators}, and you` : WRITERS[writes];
   const entered = entry === 'open' ? 'open' : 'by invitation';

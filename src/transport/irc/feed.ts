@@ -1,4 +1,4 @@
-import { fromDevice } from '../../chat/text/visible-text.ts';
+import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import { roomEventIn } from '../../chat/text/room-events.ts';
 import type { MessageId } from '../../chat/ids.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
@@ -336,6 +336,6 @@ function lineOf(text: string): Line {
     wallTimeMs: Date.parse(time),
     kind: kind as Line['kind'],
     about: Number(about) as Line['about'],
-    text: fromDevice(fields.slice(6).join('|')),
+    text: decodeDeviceText(fields.slice(6).join('|')),
   };
 }

@@ -5,7 +5,7 @@ import type { AccountIndex } from '../../chat/ids.ts';
 import { NOT_LOGGED_IN, conversationReply, invalidReply, nothingDone } from '../../chat/pipe/replies.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
 import { refused } from '../../chat/state/result.ts';
-import { fromDevice } from '../../chat/text/visible-text.ts';
+import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import { withAbsoluteFileAddress, plainFileText, textWithFile } from '../../chat/text/file-address.ts';
 import { UNKNOWN_FILE_INFO, type Upload } from '../../file-store/upload.ts';
 import { wait, type PendingRequest, type Steps } from './connection.ts';
@@ -75,7 +75,7 @@ export function* sendFile(service: PipeService, item: PendingRequest, request: S
           : { ...storedOf(upload), ...(upload.width === null && { type: UNKNOWN_FILE_INFO.type }) },
     });
   }
-  const said = connection.isDevice ? fromDevice(request.caption) : request.caption;
+  const said = connection.isDevice ? decodeDeviceText(request.caption) : request.caption;
   const parts = uploads.map((it, at) => ({
     text: textWithFile(at === 0 ? said : '', { ...it, isGone: false }),
     file: storedOf(it),

@@ -5,7 +5,7 @@ import type { CommandExtension } from '../../chat/decide/command.ts';
 import { commandWordOf } from '../../chat/declare/line.ts';
 import { invalidReply, type Reply } from '../../chat/pipe/replies.ts';
 import { commandNumber, helpFor, noCommand, type Request } from '../../chat/pipe/requests.ts';
-import { fromDevice } from '../../chat/text/visible-text.ts';
+import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 import type { PipeOptions } from './pipe-context.ts';
@@ -120,5 +120,5 @@ const unknownCommand = ({ command, request }: PendingRequest): Reply =>
 export const withPlainText = <Typed extends TypedCommand>(typed: Typed): Typed => {
   const field = TEXT_FIELDS.get(typed.kind) ?? null;
   if (field === null) return typed;
-  return { ...typed, [field]: fromDevice(String(typed[field as keyof Typed])) };
+  return { ...typed, [field]: decodeDeviceText(String(typed[field as keyof Typed])) };
 };

@@ -14,7 +14,7 @@ import {
 } from '../../chat/pipe/replies.ts';
 import { commandNumber, type Request } from '../../chat/pipe/requests.ts';
 import type { ChatResult, Message } from '../../chat/state/result.ts';
-import { fromDevice } from '../../chat/text/visible-text.ts';
+import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import {
   Attachments,
   appKeyOf,
@@ -174,7 +174,7 @@ export class RequestRunner {
       case 'send': {
         const { to } = request;
         const wallTimeMs = this.#service.context.clock.wallTimeMs();
-        const text = connection.isDevice ? fromDevice(request.text) : request.text;
+        const text = connection.isDevice ? decodeDeviceText(request.text) : request.text;
         if (to.startsWith('#')) this.#readsRooms(connection);
         this.submit(connection, item, { kind: 'send', to, text, wallTimeMs });
         return;

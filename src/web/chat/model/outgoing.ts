@@ -1,5 +1,5 @@
 import { refusalSentence } from './conversation.ts';
-import { escapeText, fromDevice } from '../../../chat/text/visible-text.ts';
+import { escapeText, decodeDeviceText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
 import { say } from '../words/say.ts';
@@ -40,7 +40,7 @@ export const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test
 export function readSendLine(line: string, places: ConversationsById): Outgoing | undefined {
   const [, command, kind = command, target = '', rest = ''] = SENDS.exec(line) ?? [];
   if (command === undefined) return undefined;
-  const text = fromDevice(sendsFiles(line) ? rest.slice(rest.indexOf('|') + 1) : rest);
+  const text = decodeDeviceText(sendsFiles(line) ? rest.slice(rest.indexOf('|') + 1) : rest);
   if (kind === '3' || kind === 'file' || kind === 'files') return { to: target, text, about: 0 };
   const id = Number(target);
   const to = places[id];
