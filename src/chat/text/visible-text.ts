@@ -132,9 +132,9 @@ const NAME = /^[A-Za-z0-9_.-]{1,32}$/;
 const RESERVED_NAMES: ReadonlySet<string> = new Set(['receiver']);
 
 /** Returns why a name is invalid, as a text for the user, or null. */
-export const nameFault = (name: string, wrong: 'bad-name' | 'bad-room-name' = 'bad-name'): string | null => {
+export const nameFault = (name: string, refusal: 'bad-name' | 'bad-room-name' = 'bad-name'): string | null => {
   if (name === '') return 'the name is missing, as in 1|name or 1|name|password';
-  if (!NAME.test(name)) return refusalText(wrong, { subject: echo(name) });
+  if (!NAME.test(name)) return refusalText(refusal, { subject: echo(name) });
   if (RESERVED_NAMES.has(name.toLowerCase())) return refusalText('name-reserved', { subject: name });
   return null;
 };
@@ -152,11 +152,11 @@ export const normalText = (text: string): string =>
  * does, because versions of Node differ in what counts as a letter.
  */
 export function profileFault(what: ProfileText, text: string): string | null {
-  const most = MAX_LENGTHS[what];
+  const maxLength = MAX_LENGTHS[what];
   if (text.includes('|')) return refusalText('profile-bar', { subject: what });
   if ((what === 'name' ? visibleText : safeLine)(text) !== text)
     return refusalText('profile-invisible', { subject: what });
-  return Array.from(text).length > most ? refusalText('too-long', { subject: what, limit: most }) : null;
+  return Array.from(text).length > maxLength ? refusalText('too-long', { subject: what, limit: maxLength }) : null;
 }
 
 const NOT_ASCII = /[^\n\x20-\x7e]/gu;
@@ -185,14 +185,14 @@ const LETTERS: Readonly<Record<string, string>> = {
 
 /**
  * Derives a valid account or room name from an external one: `Zoë Weiß` becomes `Zoe.Weiss`, or `Zoe.Weiss2` if that is taken.
- * @param wanted the candidates, best first. The last one must be a valid name.
+ * @param candidates the candidates, best first. The last one must be a valid name.
  * @param from the first number to append to a name that is taken.
  */
-export function accountName(wanted: readonly string[], isTaken: (name: string) => boolean, from = 2): string {
-  const made = wanted.map(plainName).find((it) => nameFault(it) === null) ?? '';
-  if (!isTaken(made)) return made;
+export function accountName(candidates: readonly string[], isTaken: (name: string) => boolean, from = 2): string {
+  const baseName = candidates.map(plainName).find((it) => nameFault(it) === null) ?? '';
+  if (!isTaken(baseName)) return baseName;
   for (let number = from; ; number += 1) {
-    const next = `${made.slice(0, MAX_CHARACTERS - `${number}`.length)}${number}`;
+    const next = `${baseName.slice(0, MAX_CHARACTERS - `${number}`.length)}${number}`;
     if (!isTaken(next)) return next;
   }
 }
