@@ -25,7 +25,7 @@ const BLOCK = 1_024;
 export interface Thread {
   /** The message that started the thread. */
   readonly first: MessageId;
-  readonly answers: IdList;
+  readonly replies: IdList;
   /** The first message that each account wrote there. */
   readonly writers: Map<AccountIndex, MessageId>;
 }
@@ -121,7 +121,7 @@ export class ActivityIndex {
   readonly #mentions = new Map<AccountIndex | 'all', IdList>();
   readonly #rooms = new Map<ConversationIndex, RoomIndex>();
   /** The replies of all threads. */
-  readonly #answers = new IdList();
+  readonly #replies = new IdList();
   /** Threads by message ID, in blocks. */
   readonly #threads = new Map<number, Thread[]>();
   /** Threads by the accounts that have written in them. */
@@ -146,14 +146,14 @@ export class ActivityIndex {
 
   /** Lists of candidates for the account's Activity. They may include other lines. */
   listsFor(account: AccountIndex): readonly IdList[] {
-    const lists = [this.#mentions.get(account), this.#mentions.get('all'), ...this.answersFor(account)];
+    const lists = [this.#mentions.get(account), this.#mentions.get('all'), ...this.repliesFor(account)];
     return lists.filter((it) => it !== undefined);
   }
 
   /** Returns the replies in all threads in which an account has written. Beyond `MANY_THREADS`, returns the replies of every thread. */
-  answersFor(account: AccountIndex): readonly IdList[] {
+  repliesFor(account: AccountIndex): readonly IdList[] {
     const threads = this.#threadsBy.get(account) ?? [];
-    return threads.length > MANY_THREADS ? [this.#answers] : threads.map((it) => it.answers);
+    return threads.length > MANY_THREADS ? [this.#replies] : threads.map((it) => it.replies);
   }
 
   /** Texts of one room that may mention the account or reply to it, and the last text that it wrote there. */
@@ -185,11 +185,11 @@ export class ActivityIndex {
     if (about !== 0 && (isText(kind) || kind === 'deleted')) {
       const thread = this.threadOf(about) ?? this.#begin(state, about);
       this.#put(id, thread);
-      thread.answers.add(id);
-      this.#answers.add(id);
+      thread.replies.add(id);
+      this.#replies.add(id);
       this.#addWriter(sender, thread, id);
-      const answered = state.messages.lineHead(about)?.sender;
-      if (answered !== undefined) addTo(room.calls, answered, id);
+      const parentAuthor = state.messages.lineHead(about)?.sender;
+      if (parentAuthor !== undefined) addTo(room.calls, parentAuthor, id);
     } else if (isText(kind) || kind === 'deleted') room.wrote.set(sender, id);
     return isText(kind) ? this.#readNames(state, room, id) : 1;
   }
@@ -211,7 +211,7 @@ export class ActivityIndex {
   }
 
   #begin(state: ChatState, first: MessageId): Thread {
-    const thread = { first, answers: new IdList(), writers: new Map<AccountIndex, MessageId>() };
+    const thread = { first, replies: new IdList(), writers: new Map<AccountIndex, MessageId>() };
     this.#put(first, thread);
     const author = state.messages.lineHead(first)?.sender;
     if (author !== undefined) this.#addWriter(author, thread, first);

@@ -60,7 +60,7 @@ export function* activityOf(
   const reader = new ActivityReader(state, edits, index, account);
   const lines: ActivityEntry[] = [];
   let [looked, turn, cursor] = [0, LINES_PER_TURN, 0];
-  for (const ids of batches(of === 'entries' ? index.listsFor(account) : index.answersFor(account), below)) {
+  for (const ids of batches(of === 'entries' ? index.listsFor(account) : index.repliesFor(account), below)) {
     if (of === 'entries')
       yield* state.messages.cold.load(ids.filter((id) => index.concerns(account, id) !== 'no'));
     for (const id of ids) {
@@ -151,12 +151,12 @@ class ActivityReader {
   /** If `id` is the last reply in one of the account's threads, returns that thread's first line and last replies, oldest first. */
   *threadEndingWith(id: MessageId): Generator<Pause, readonly ActivityEntry[]> {
     const thread = this.#index.threadOf(id);
-    if (thread?.answers.last !== id || !thread.writers.has(this.#account)) return [];
-    const { first, answers } = thread;
-    const ids = answers.before(id + 1, REPLIES_CHECKED).toReversed();
+    if (thread?.replies.last !== id || !thread.writers.has(this.#account)) return [];
+    const { first, replies } = thread;
+    const ids = replies.before(id + 1, REPLIES_CHECKED).toReversed();
     yield* this.#state.messages.cold.load([first, ...ids]);
-    const replies = ids.flatMap((it) => this.#text(it, first)).slice(-LAST_REPLIES);
-    return replies.length === 0 ? [] : [...this.#text(first, first), ...replies];
+    const lastReplies = ids.flatMap((it) => this.#text(it, first)).slice(-LAST_REPLIES);
+    return lastReplies.length === 0 ? [] : [...this.#text(first, first), ...lastReplies];
   }
 
   /** Returns the line if it is a text that the account may see. Skips continuation lines, which carry a message's additional files. */
