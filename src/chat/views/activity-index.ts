@@ -32,7 +32,7 @@ export interface Thread {
 
 interface RoomIndex {
   /** Texts that mention an account, or reply to one of its messages. */
-  readonly calls: Map<AccountIndex | 'all', IdList>;
+  readonly mentions: Map<AccountIndex | 'all', IdList>;
   /** Each account's last text that is not a reply. Everything before it counts as read. */
   readonly wrote: Map<AccountIndex, MessageId>;
 }
@@ -157,12 +157,12 @@ export class ActivityIndex {
   }
 
   /** Texts of one room that may mention the account or reply to it, and the last text that it wrote there. */
-  callsIn(
+  mentionsIn(
     room: ConversationIndex,
     account: AccountIndex,
   ): { readonly lists: readonly IdList[]; readonly wrote: number } {
-    const { calls, wrote } = this.#room(room);
-    const lists = [calls.get(account), calls.get('all')].filter((it) => it !== undefined);
+    const { mentions, wrote } = this.#room(room);
+    const lists = [mentions.get(account), mentions.get('all')].filter((it) => it !== undefined);
     return { lists, wrote: wrote.get(account) ?? 0 };
   }
 
@@ -180,7 +180,7 @@ export class ActivityIndex {
     this.taken += 1;
     const room = this.#room(conversation);
     // An edit may add mentions.
-    if (kind === 'edit') return about === 0 ? 1 : this.#readNames(state, room, about);
+    if (kind === 'edit') return about === 0 ? 1 : this.#indexMentions(state, room, about);
     // A deleted reply stays in its thread, because others may have replied to it.
     if (about !== 0 && (isText(kind) || kind === 'deleted')) {
       const thread = this.threadOf(about) ?? this.#begin(state, about);
@@ -189,13 +189,13 @@ export class ActivityIndex {
       this.#replies.add(id);
       this.#addWriter(sender, thread, id);
       const parentAuthor = state.messages.lineHead(about)?.sender;
-      if (parentAuthor !== undefined) addTo(room.calls, parentAuthor, id);
+      if (parentAuthor !== undefined) addTo(room.mentions, parentAuthor, id);
     } else if (isText(kind) || kind === 'deleted') room.wrote.set(sender, id);
-    return isText(kind) ? this.#readNames(state, room, id) : 1;
+    return isText(kind) ? this.#indexMentions(state, room, id) : 1;
   }
 
   #room(index: ConversationIndex): RoomIndex {
-    const room = this.#rooms.get(index) ?? { calls: new Map(), wrote: new Map() };
+    const room = this.#rooms.get(index) ?? { mentions: new Map(), wrote: new Map() };
     this.#rooms.set(index, room);
     return room;
   }
@@ -226,13 +226,13 @@ export class ActivityIndex {
     threads.push(thread);
   }
 
-  #readNames(state: ChatState, room: RoomIndex, id: MessageId): number {
+  #indexMentions(state: ChatState, room: RoomIndex, id: MessageId): number {
     const text = state.messages.line(id)?.text ?? '';
     for (const name of namesIn(text)) {
       const named = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
       if (named === undefined) continue;
       addTo(this.#mentions, named, id);
-      addTo(room.calls, named, id);
+      addTo(room.mentions, named, id);
     }
     return scanCost(text);
   }

@@ -237,7 +237,7 @@ function* unreadMentions(
   let turns = 0;
   const index = yield* activity.current(state, { isLate: () => (turns += 1) > MAX_INDEX_TURNS });
   if (index === null) return 0;
-  const { lists, wrote } = index.callsIn(room, account);
+  const { lists, wrote } = index.mentionsIn(room, account);
   const read = chat.unreadFrom > 0 ? chat.unreadFrom - 1 : Math.max(chat.readUpTo, wrote);
   let [mentions, checked, looked] = [0, 0, 0];
   for (const batch of batches(lists, chat.last + 1)) {
