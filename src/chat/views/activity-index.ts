@@ -59,7 +59,7 @@ export class ActivityIndexer {
     }: { readonly upTo?: number; readonly isLate?: (() => boolean) | undefined } = {},
   ): Generator<Pause, ActivityIndex | null> {
     const { messages } = state;
-    if (this.#index === null || this.#index.taken > 2 * Math.min(messages.live, this.#lines) + FEW_LINES)
+    if (this.#index === null || this.#index.indexedCount > 2 * Math.min(messages.live, this.#lines) + FEW_LINES)
       this.#index = new ActivityIndex(lastBefore(state, this.#lines));
     const index = this.#index;
     const isBehind = (): boolean => index.upTo < Math.min(upTo, messages.length);
@@ -117,7 +117,7 @@ export class ActivityIndex {
   /** All lines up to this ID are indexed. */
   upTo: number;
   /** How many room lines were indexed, including those removed since. */
-  taken = 0;
+  indexedCount = 0;
   readonly #mentions = new Map<AccountIndex | 'all', IdList>();
   readonly #rooms = new Map<ConversationIndex, RoomIndex>();
   /** The replies of all threads. */
@@ -167,7 +167,7 @@ export class ActivityIndex {
   }
 
   /** Returns `answer` for a reply in a thread that the account had written in, and `naming` for a mention. */
-  concerns(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
+  relevanceTo(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
     const own = this.threadOf(id)?.writers.get(account);
     if (own !== undefined && own < id) return 'answer';
     const isNamed =
@@ -177,7 +177,7 @@ export class ActivityIndex {
 
   /** Indexes one line. @returns the units of work that it took. */
   #indexLine(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): number {
-    this.taken += 1;
+    this.indexedCount += 1;
     const room = this.#room(conversation);
     // An edit may add mentions.
     if (kind === 'edit') return about === 0 ? 1 : this.#indexMentions(state, room, about);

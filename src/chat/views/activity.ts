@@ -62,7 +62,7 @@ export function* activityOf(
   let [looked, turn, cursor] = [0, LINES_PER_TURN, 0];
   for (const ids of batches(of === 'entries' ? index.listsFor(account) : index.repliesFor(account), below)) {
     if (of === 'entries')
-      yield* state.messages.cold.load(ids.filter((id) => index.concerns(account, id) !== 'no'));
+      yield* state.messages.cold.load(ids.filter((id) => index.relevanceTo(account, id) !== 'no'));
     for (const id of ids) {
       if (id < cursor) return { lines, below: cursor };
       const found = of === 'entries' ? reader.entry(id) : yield* reader.threadEndingWith(id);
@@ -141,7 +141,7 @@ class ActivityReader {
 
   /** Returns the line if another user wrote it, and it mentions the account or replies in one of its unmuted threads. Otherwise returns nothing. */
   entry(id: MessageId): readonly ActivityEntry[] {
-    const why = this.#index.concerns(this.#account, id);
+    const why = this.#index.relevanceTo(this.#account, id);
     const isOfOther = why !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
     return (isOfOther ? this.#text(id, this.threadOf(id)) : []).filter(
       ({ thread, text }) => (why === 'answer' && !this.#isMuted(thread)) || this.#isMentioned(text),

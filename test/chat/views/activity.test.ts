@@ -170,7 +170,7 @@ describe('the index of a long history', () => {
     const indexer = new ActivityIndexer(10);
     const covered = async (): Promise<readonly number[]> => {
       const index = await runView(indexer.current(state));
-      return ids.filter((id) => index?.concerns(hall.account('ann'), id) !== 'no');
+      return ids.filter((id) => index?.relevanceTo(hall.account('ann'), id) !== 'no');
     };
     expect(await covered()).toEqual(ids.slice(-10));
     for (let at = 0; at < 10_100; at += 1) {
