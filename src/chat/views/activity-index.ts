@@ -39,11 +39,11 @@ interface RoomIndex {
 
 /** Keeps a node's `ActivityIndex` up to date, and replaces it when most of its lines are gone or too old. */
 export class ActivityIndexer {
-  readonly #lines: number;
+  readonly #maxLines: number;
   #index: ActivityIndex | null = null;
 
   constructor(lines = INDEXED_LINES) {
-    this.#lines = lines;
+    this.#maxLines = lines;
   }
 
   /**
@@ -59,14 +59,14 @@ export class ActivityIndexer {
     }: { readonly upTo?: number; readonly isLate?: (() => boolean) | undefined } = {},
   ): Generator<Pause, ActivityIndex | null> {
     const { messages } = state;
-    if (this.#index === null || this.#index.indexedCount > 2 * Math.min(messages.live, this.#lines) + FEW_LINES)
-      this.#index = new ActivityIndex(lastBefore(state, this.#lines));
+    if (this.#index === null || this.#index.indexedCount > 2 * Math.min(messages.live, this.#maxLines) + FEW_LINES)
+      this.#index = new ActivityIndex(lastBefore(state, this.#maxLines));
     const index = this.#index;
     const isBehind = (): boolean => index.upTo < Math.min(upTo, messages.length);
     while (isBehind()) {
       const from = index.upTo;
       const ids = idsAfter(state, from);
-      yield* loadWithSubjects(state, ids);
+      yield* loadWithParents(state, ids);
       if (index.upTo === from) index.read(state, ids);
       if (!isBehind()) break;
       if (isLate?.() === true) return null;
@@ -99,7 +99,7 @@ function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] 
 }
 
 /** Loads lines, and the messages that they reply to or edit, from the history file into the cache. */
-export function* loadWithSubjects(
+export function* loadWithParents(
   { messages }: ChatState,
   ids: readonly MessageId[],
 ): Generator<Pause, void> {
@@ -183,8 +183,8 @@ export class ActivityIndex {
     if (kind === 'edit') return about === 0 ? 1 : this.#indexMentions(state, room, about);
     // A deleted reply stays in its thread, because others may have replied to it.
     if (about !== 0 && (isText(kind) || kind === 'deleted')) {
-      const thread = this.threadOf(about) ?? this.#begin(state, about);
-      this.#put(id, thread);
+      const thread = this.threadOf(about) ?? this.#createThread(state, about);
+      this.#setThread(id, thread);
       thread.replies.add(id);
       this.#replies.add(id);
       this.#addWriter(sender, thread, id);
@@ -204,15 +204,15 @@ export class ActivityIndex {
     return this.#threads.get(Math.floor(id / BLOCK))?.[id % BLOCK];
   }
 
-  #put(id: MessageId, thread: Thread): void {
+  #setThread(id: MessageId, thread: Thread): void {
     const block = this.#threads.get(Math.floor(id / BLOCK)) ?? [];
     this.#threads.set(Math.floor(id / BLOCK), block);
     block[id % BLOCK] = thread;
   }
 
-  #begin(state: ChatState, first: MessageId): Thread {
+  #createThread(state: ChatState, first: MessageId): Thread {
     const thread = { first, replies: new IdList(), writers: new Map<AccountIndex, MessageId>() };
-    this.#put(first, thread);
+    this.#setThread(first, thread);
     const author = state.messages.lineHead(first)?.sender;
     if (author !== undefined) this.#addWriter(author, thread, first);
     return thread;

@@ -6,7 +6,7 @@ import type { IdList } from '../state/containers/message-lists.ts';
 import { FLAG } from '../state/message-codec.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { mentionMatcher } from '../text/links.ts';
-import { loadWithSubjects, scanCost, type ActivityIndex } from './activity-index.ts';
+import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import { idsFrom, inOrder, type ViewCaches } from './history-views.ts';
 import { MAX_UNREAD_COUNT, countMentions } from './unread-texts.ts';
@@ -93,7 +93,7 @@ export function* concernOf(
   account: AccountIndex,
   id: MessageId,
 ): Generator<Pause, Concern> {
-  yield* loadWithSubjects(state, [id]);
+  yield* loadWithParents(state, [id]);
   const head = state.messages.lineHead(id);
   const isInRoom = head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room';
   const index = isInRoom ? yield* activity.current(state, { upTo: id }) : null;
@@ -242,7 +242,7 @@ function* unreadMentions(
   let [mentions, checked, looked] = [0, 0, 0];
   for (const batch of batches(lists, chat.last + 1)) {
     const ids = batch.filter((id) => id > read);
-    yield* loadWithSubjects(state, ids);
+    yield* loadWithParents(state, ids);
     for (const id of ids) {
       const line =
         state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
