@@ -35,7 +35,7 @@ export const reactions = question('reactions', {
     for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
       const page = asker.views.reactions(asker.account, conversation, between, {
         from: next,
-        looks: LINES_PER_TURN,
+        scanBudget: LINES_PER_TURN,
       });
       if (typeof page === 'string') return { refused: page, subject: conversation };
       messages.push(...page.messages);

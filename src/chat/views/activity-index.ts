@@ -133,14 +133,14 @@ export class ActivityIndex {
 
   /** Indexes these lines in order. Stops early once one turn's work is done, which happens if they are long. */
   read(state: ChatState, ids: readonly MessageId[]): void {
-    let looked = 0;
+    let scanned = 0;
     for (const id of ids) {
       const head = state.messages.lineHead(id);
       const isInRoom =
         head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room';
-      looked += isInRoom ? this.#indexLine(state, id, head) : 1;
+      scanned += isInRoom ? this.#indexLine(state, id, head) : 1;
       this.upTo = id;
-      if (looked >= LINES_PER_TURN) return;
+      if (scanned >= LINES_PER_TURN) return;
     }
   }
 

@@ -59,7 +59,7 @@ export function* activityOf(
   if (index === null) return { lines: [], below: Math.min(below, state.messages.length + 1) };
   const reader = new ActivityReader(state, edits, index, account);
   const lines: ActivityEntry[] = [];
-  let [looked, turn, cursor] = [0, LINES_PER_TURN, 0];
+  let [scanned, turn, cursor] = [0, LINES_PER_TURN, 0];
   for (const ids of batches(of === 'entries' ? index.listsFor(account) : index.repliesFor(account), below)) {
     if (of === 'entries')
       yield* state.messages.cold.load(ids.filter((id) => index.relevanceTo(account, id) !== 'no'));
@@ -67,11 +67,11 @@ export function* activityOf(
       if (id < cursor) return { lines, below: cursor };
       const found = of === 'entries' ? reader.entry(id) : yield* reader.threadEndingWith(id);
       lines.push(...found);
-      looked += reader.takeLooks();
+      scanned += reader.takeLooks();
       if (lines.length >= MAX_LINES) return { lines, below: id };
-      if (looked >= MAX_SCANNED || (looked >= turn && isLate?.() === true)) cursor = id - (id % CURSOR_STEP);
-      if (looked < turn) continue;
-      turn = looked + LINES_PER_TURN;
+      if (scanned >= MAX_SCANNED || (scanned >= turn && isLate?.() === true)) cursor = id - (id % CURSOR_STEP);
+      if (scanned < turn) continue;
+      turn = scanned + LINES_PER_TURN;
       yield;
     }
   }
@@ -124,9 +124,9 @@ class ActivityReader {
 
   /** Returns the units of work done since the last call, at least 1, and resets the count. */
   takeLooks(): number {
-    const looks = Math.max(1, this.#looks);
+    const work = Math.max(1, this.#looks);
     this.#looks = 0;
-    return looks;
+    return work;
   }
 
   /** The first message of a reply's thread; 0 for any other line. */
@@ -239,7 +239,7 @@ function* unreadMentions(
   if (index === null) return 0;
   const { lists, wrote } = index.mentionsIn(room, account);
   const read = chat.unreadFrom > 0 ? chat.unreadFrom - 1 : Math.max(chat.readUpTo, wrote);
-  let [mentions, checked, looked] = [0, 0, 0];
+  let [mentions, checked, scanned] = [0, 0, 0];
   for (const batch of batches(lists, chat.last + 1)) {
     const ids = batch.filter((id) => id > read);
     yield* loadWithParents(state, ids);
@@ -247,9 +247,9 @@ function* unreadMentions(
       const line =
         state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
       if (line !== null && isCounted(line)) mentions += countMentions(state, account, [id]);
-      looked += scanCost(line?.text ?? '');
-      if (looked < LINES_PER_TURN) continue;
-      looked = 0;
+      scanned += scanCost(line?.text ?? '');
+      if (scanned < LINES_PER_TURN) continue;
+      scanned = 0;
       yield;
     }
     checked += ids.length;

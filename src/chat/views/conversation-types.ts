@@ -129,10 +129,10 @@ export interface ReactionPage {
   readonly next: number;
 }
 
-/** One step of a scan for reactions. `from` is the message to continue from. `looks` is the maximum number of lines to scan, 1,000 by default. */
+/** One step of a scan for reactions. `from` is the message to continue from. `scanBudget` is the maximum number of lines to scan, 1,000 by default. */
 export interface ReactionStep {
   readonly from?: number;
-  readonly looks?: number;
+  readonly scanBudget?: number;
 }
 
 export interface PinnedMessages {

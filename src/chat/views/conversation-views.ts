@@ -122,7 +122,7 @@ export class ConversationViews {
 
   /** Returns the next lines above `after` that the account may read, in order. `rooms` limits them to rooms. */
   linesAfter(account: AccountIndex, after: number, max: number, of: 'all' | 'rooms'): readonly Line[] {
-    return this.nextLines(account, after, { max, of, looks: Infinity }).lines;
+    return this.nextLines(account, after, { max, of, scanBudget: Infinity }).lines;
   }
 
   /** Like `linesAfter`, but scans at most `query.looks` lines, including those that the account may not see. */
@@ -157,8 +157,8 @@ export class ConversationViews {
   }
 
   /** Returns a page of history. `looks` is roughly the most hidden lines to skip. */
-  page(account: AccountIndex, conversation: string, query: PageQuery, looks?: number): Page | Refusal {
-    return pageOf(this.#state, this.#caches, account, conversation, query, looks);
+  page(account: AccountIndex, conversation: string, query: PageQuery, scanBudget?: number): Page | Refusal {
+    return pageOf(this.#state, this.#caches, account, conversation, query, scanBudget);
   }
 
   /** Reads the lines of a page from the disk, so that `page` does not block. */
@@ -312,8 +312,8 @@ export class ConversationViews {
   }
 
   /** Scans at most `looks` lines, newest first, and fewer if they are long. */
-  search(account: AccountIndex, query: SearchQuery, looks: number): SearchStep | Refusal {
-    return searchStep(this.#state, this.#caches, account, query, looks);
+  search(account: AccountIndex, query: SearchQuery, scanBudget: number): SearchStep | Refusal {
+    return searchStep(this.#state, this.#caches, account, query, scanBudget);
   }
 
   /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden from accounts that have no entry in the room's `places`. */

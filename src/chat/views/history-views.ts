@@ -28,7 +28,7 @@ export function pageOf(
   account: AccountIndex,
   name: string,
   { direction, from, max }: PageQuery,
-  looks = Infinity,
+  scanBudget = Infinity,
 ): Page | Refusal {
   const conversation = conversationFor(state, account, name);
   if (typeof conversation === 'string') return conversation;
@@ -37,8 +37,8 @@ export function pageOf(
   const first = viewer.readsFrom;
   const lines = state.conversations.lines.of(conversation.index);
   let at: number = direction === 'before' ? from : Math.max(from, first - 1);
-  for (let looked = 0; ; looked += max) {
-    if (looked >= looks) return { lines: [], more: true, hiddenTo: at };
+  for (let scanned = 0; ; scanned += max) {
+    if (scanned >= scanBudget) return { lines: [], more: true, hiddenTo: at };
     const ids = direction === 'before' ? lines.before(at, max + 1) : lines.after(at, max + 1);
     const readable = ids.filter((id) => id >= first);
     const shown = readable.slice(0, max).flatMap((id) => seen(viewer, id) ?? []);
@@ -317,7 +317,7 @@ export function* threadOf(
   const lines: Line[] = after < message ? [first] : [];
   const belongs = new ThreadMembership(state, message);
   let at = Math.max(after, message);
-  for (let looked = 0; looked < MAX_SCANNED; looked += LINES_PER_TURN) {
+  for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
     const ids = state.conversations.lines.of(index).after(at, LINES_PER_TURN);
     if (yield* cold.load(ids)) viewer = viewerNow();
     if (viewer === null) return null;

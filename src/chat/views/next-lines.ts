@@ -10,7 +10,7 @@ export interface LinesQuery {
   readonly max: number;
   readonly of: 'all' | 'rooms';
   /** The most lines to scan, including those that the account may not see. */
-  readonly looks: number;
+  readonly scanBudget: number;
   /** The read stops once the total length of its texts reaches this number. */
   readonly characters?: number;
 }
@@ -23,7 +23,7 @@ export interface NextLines {
 }
 
 /** `isBehind` scans at most this many lines, including hidden ones, for each visible line that it allows. */
-const LOOKS_FOR_A_LINE = 5;
+const SCANS_PER_VISIBLE_LINE = 5;
 /** Lines that are read from the disk together. */
 const LOAD_BATCH = 256;
 
@@ -40,15 +40,15 @@ export class AccountLines {
   }
 
   /** Returns the visible lines above an ID, in order, within the query's limits. */
-  after(after: number, { max, of, looks, characters = Infinity }: LinesQuery): NextLines {
+  after(after: number, { max, of, scanBudget, characters = Infinity }: LinesQuery): NextLines {
     const lines: Line[] = [];
-    let [upTo, looked, length] = [after, 0, 0];
+    let [upTo, scanned, length] = [after, 0, 0];
     for (const id of idsAfter(this.#state, this.#account, after, of)) {
-      if (lines.length === max || looked === looks || length >= characters) return { lines, upTo };
+      if (lines.length === max || scanned === scanBudget || length >= characters) return { lines, upTo };
       const line = this.read(id);
       if (line !== null && (of === 'all' || line.conversation.startsWith('#'))) lines.push(line);
       upTo = id;
-      looked += 1;
+      scanned += 1;
       length += line?.text.length ?? 0;
     }
     return { lines, upTo: Math.max(after, this.#state.messages.length) };
@@ -66,8 +66,8 @@ export class AccountLines {
   *isBehind(after: number, max: number): Generator<Pause, boolean> {
     const { messages } = this.#state;
     if (messages.length - after <= max) return false;
-    const ids = this.#idsAfter(after, 'all', LOOKS_FOR_A_LINE * max + 1);
-    if (ids.length <= max || ids.length > LOOKS_FOR_A_LINE * max) return ids.length > max;
+    const ids = this.#idsAfter(after, 'all', SCANS_PER_VISIBLE_LINE * max + 1);
+    if (ids.length <= max || ids.length > SCANS_PER_VISIBLE_LINE * max) return ids.length > max;
     let shown = 0;
     for (let at = 0; at < ids.length && shown <= max; at += LOAD_BATCH) {
       const some = ids.slice(at, at + LOAD_BATCH);

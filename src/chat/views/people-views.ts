@@ -382,7 +382,7 @@ export function* writtenBy(
   const only = room === '' ? null : conversations.findRoom(room);
   if (by === undefined || only === undefined) return [];
   const written: Written[] = [];
-  let looks = 0;
+  let scannedLines = 0;
   const last = only ?? conversationIndex(conversations.ever);
   for (let index = only ?? conversationIndex(1); index <= last; index = conversationIndex(index + 1)) {
     const waiting: MessageId[] = [];
@@ -397,14 +397,14 @@ export function* writtenBy(
         (messages.isWaiting(id) ? waiting : received).push(id);
         if (isText(head.kind)) texts += 1;
       }
-      looks += some.length;
-      if (looks >= LINES_PER_TURN) {
-        looks = 0;
+      scannedLines += some.length;
+      if (scannedLines >= LINES_PER_TURN) {
+        scannedLines = 0;
         yield;
       }
       some = linesAfter(state, index, some.at(-1) ?? Infinity);
     }
-    looks += 1;
+    scannedLines += 1;
     if (waiting.length + received.length === 0) continue;
     written.push({ conversation: index, waiting, received, texts });
   }

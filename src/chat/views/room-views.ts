@@ -291,7 +291,7 @@ export function reactionsIn(
   account: AccountIndex,
   name: string,
   between: { readonly first: number; readonly last: number } | null,
-  { from = 0, looks = MAX_SCANNED }: ReactionStep = {},
+  { from = 0, scanBudget = MAX_SCANNED }: ReactionStep = {},
 ): ReactionPage | Refusal {
   const conversation = conversationFor(state, account, name);
   if (typeof conversation === 'string') return conversation;
@@ -304,14 +304,14 @@ export function reactionsIn(
           .before(Infinity, NEWEST)
           .filter((id) => id >= from)
           .toReversed()
-          .slice(0, looks)
-      : lines.after(Math.max(between.first, from) - 1, looks).filter((id) => id <= between.last);
+          .slice(0, scanBudget)
+      : lines.after(Math.max(between.first, from) - 1, scanBudget).filter((id) => id <= between.last);
   const mostNames = between?.first === between?.last ? Infinity : MAX_NAMES;
   const messages = ids.flatMap((id) => {
     const found = state.messageMetadata.has(id) ? reactionsFor(viewer, id, mostNames) : null;
     return found === null || found.reactions.length === 0 ? [] : [found];
   });
-  const next = ids.length === looks ? (ids.at(-1) ?? 0) + 1 : 0;
+  const next = ids.length === scanBudget ? (ids.at(-1) ?? 0) + 1 : 0;
   return { messages, next: next <= (between?.last ?? lines.last ?? 0) ? next : 0 };
 }
 

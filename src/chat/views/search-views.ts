@@ -105,7 +105,7 @@ export function searchStep(
   { edits }: ViewCaches,
   account: AccountIndex,
   query: SearchQuery,
-  looks: number,
+  scanBudget: number,
 ): SearchStep | Refusal {
   const { words, below, from, hasFile = false, shortlist } = query;
   const all = linesToSearch(state, account, query);
@@ -119,7 +119,7 @@ export function searchStep(
     return viewer;
   };
   const found: Line[] = [];
-  let looked = 0;
+  let scanned = 0;
   for (const id of shortlist?.ids.filter((it) => it < below) ?? all) {
     const bytes = state.messages.bytesOf(id);
     const head = bytes === undefined ? null : decodeLineHead(bytes);
@@ -135,10 +135,10 @@ export function searchStep(
       if (isWanted) found.push(line);
       // Each text is scanned at least once, and once more for each `from:` name.
       const tried = Math.max(1, missing === -1 ? words.length : missing + 1) + (from?.size ?? 0);
-      looked += Math.floor((text.length * tried) / CHARACTERS_PER_UNIT);
+      scanned += Math.floor((text.length * tried) / CHARACTERS_PER_UNIT);
     }
-    looked += 1;
-    if (looked >= looks) return { found, below: id };
+    scanned += 1;
+    if (scanned >= scanBudget) return { found, below: id };
   }
   return { found, below: shortlist?.downTo ?? 0 };
 }

@@ -54,7 +54,7 @@ export function* exportPage(
   const { lines } = yield* conversations.loadLines(account, after, {
     max: LINES_OF_PAGE,
     of: 'all',
-    looks: Infinity,
+    scanBudget: Infinity,
   });
   const messages = lines.map(({ kind: type, wallTimeMs, ...message }) => ({
     kind: 'message',

@@ -282,7 +282,7 @@ export class Feed {
     }
     // Scan the range page by page.
     for (let from = start; from < upTo; yield) {
-      const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', looks: Infinity });
+      const { lines } = yield* views.loadLines(account, from, { max: PAGE, of: 'all', scanBudget: Infinity });
       session.chargeWork(WORK_PER_LINE * lines.length);
       for (const { id, conversation, kind, about } of lines)
         if (id <= upTo && kind === 'invitation') invitations.push(id);

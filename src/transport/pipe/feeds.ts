@@ -155,7 +155,7 @@ export class Feeds {
     for (let batches = 0; feed.upTo < views.last; batches += 1) {
       if (this.#isFull(connection)) return 'held';
       if (batches === BATCHES_PER_TURN) return 'more';
-      const query = { max: batchFor(connection), of, looks: 4 * BATCH, characters: BATCH_CHARACTERS };
+      const query = { max: batchFor(connection), of, scanBudget: 4 * BATCH, characters: BATCH_CHARACTERS };
       const next = this.#read(connection, feed, views, () => views.loadLines(account, feed.upTo, query));
       if (next === null) return 'loading';
       // The device may have set a credit limit during the disk read.

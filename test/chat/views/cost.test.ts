@@ -137,7 +137,7 @@ describe('what a question looks at', () => {
     expect(machine.conversations()!.isBehind(account, from, 1_000).next().value).toBe(true);
     expect(lines.mock.calls.length).toBeLessThanOrEqual(5_000);
     lines.mockClear();
-    const query = { max: 64, of: 'all', looks: 256 } as const;
+    const query = { max: 64, of: 'all', scanBudget: 256 } as const;
     let steps = 0;
     const found: string[] = [];
     for (let upTo: number = from; upTo < machine.conversations()!.last; steps += 1) {
