@@ -59,7 +59,7 @@ export function* activityOf(
   if (index === null) return { lines: [], below: Math.min(below, state.messages.length + 1) };
   const reader = new ActivityReader(state, edits, index, account);
   const lines: ActivityEntry[] = [];
-  let [scanned, turn, cursor] = [0, LINES_PER_TURN, 0];
+  let [scanned, yieldAt, cursor] = [0, LINES_PER_TURN, 0];
   for (const ids of batches(of === 'entries' ? index.listsFor(account) : index.repliesFor(account), below)) {
     if (of === 'entries')
       yield* state.messages.cold.load(ids.filter((id) => index.relevanceTo(account, id) !== 'no'));
@@ -67,11 +67,11 @@ export function* activityOf(
       if (id < cursor) return { lines, below: cursor };
       const found = of === 'entries' ? reader.entry(id) : yield* reader.threadEndingWith(id);
       lines.push(...found);
-      scanned += reader.takeLooks();
+      scanned += reader.takeWork();
       if (lines.length >= MAX_LINES) return { lines, below: id };
-      if (scanned >= MAX_SCANNED || (scanned >= turn && isLate?.() === true)) cursor = id - (id % CURSOR_STEP);
-      if (scanned < turn) continue;
-      turn = scanned + LINES_PER_TURN;
+      if (scanned >= MAX_SCANNED || (scanned >= yieldAt && isLate?.() === true)) cursor = id - (id % CURSOR_STEP);
+      if (scanned < yieldAt) continue;
+      yieldAt = scanned + LINES_PER_TURN;
       yield;
     }
   }
@@ -109,7 +109,7 @@ class ActivityReader {
   readonly #index: ActivityIndex;
   readonly #account: AccountIndex;
   readonly #isMentioned: (text: string) => boolean;
-  #looks = 0;
+  #work = 0;
 
   constructor(state: ChatState, edits: LastEdits, index: ActivityIndex, account: AccountIndex) {
     this.#state = state;
@@ -123,9 +123,9 @@ class ActivityReader {
   }
 
   /** Returns the units of work done since the last call, at least 1, and resets the count. */
-  takeLooks(): number {
-    const work = Math.max(1, this.#looks);
-    this.#looks = 0;
+  takeWork(): number {
+    const work = Math.max(1, this.#work);
+    this.#work = 0;
     return work;
   }
 
@@ -141,10 +141,10 @@ class ActivityReader {
 
   /** Returns the line if another user wrote it, and it mentions the account or replies in one of its unmuted threads. Otherwise returns nothing. */
   entry(id: MessageId): readonly ActivityEntry[] {
-    const why = this.#index.relevanceTo(this.#account, id);
-    const isOfOther = why !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
-    return (isOfOther ? this.#text(id, this.threadOf(id)) : []).filter(
-      ({ thread, text }) => (why === 'answer' && !this.#isMuted(thread)) || this.#isMentioned(text),
+    const relevance = this.#index.relevanceTo(this.#account, id);
+    const isFromOtherUser = relevance !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
+    return (isFromOtherUser ? this.#text(id, this.threadOf(id)) : []).filter(
+      ({ thread, text }) => (relevance === 'answer' && !this.#isMuted(thread)) || this.#isMentioned(text),
     );
   }
 
@@ -162,7 +162,7 @@ class ActivityReader {
   /** Returns the line if it is a text that the account may see. Skips continuation lines, which carry a message's additional files. */
   #text(id: MessageId, thread: MessageId | 0): readonly ActivityEntry[] {
     const line = textSeenBy(this.#state, this.#edits, this.#account, id);
-    this.#looks += scanCost(line?.text ?? '');
+    this.#work += scanCost(line?.text ?? '');
     return line === null || ((line.flags ?? 0) & FLAG.continued) !== 0 ? [] : [{ ...line, thread }];
   }
 }
