@@ -137,7 +137,7 @@ export class PushNotices {
     const { views, sender, submit, nowMs } = this.#parts;
     const conversations = views.conversations();
     if (conversations === null) return;
-    const concern = await runView(conversations.concern(account, id));
+    const concern = await runView(conversations.activityMatch(account, id));
     const outside = views.outside();
     // Checked just before sending, because the message may have been read, deleted or muted meanwhile.
     const notice = outside?.isOn === true ? outside.noticeFor(account, id, concern) : null;

@@ -79,25 +79,25 @@ export function* activityOf(
 }
 
 /** Whether a line is in an account's Activity, and which thread it is in. */
-export interface Concern {
+export interface ActivityMatch {
   readonly isEntry: boolean;
   readonly thread: MessageId | 0;
 }
 
-export const NO_CONCERN: Concern = { isEntry: false, thread: 0 };
+export const NO_ACTIVITY_MATCH: ActivityMatch = { isEntry: false, thread: 0 };
 
-/** Returns the `Concern` of one line. Does not yield if the index is up to date. */
-export function* concernOf(
+/** Returns the `ActivityMatch` of one line. Does not yield if the index is up to date. */
+export function* activityMatchOf(
   state: ChatState,
   { edits, activity }: ViewCaches,
   account: AccountIndex,
   id: MessageId,
-): Generator<Pause, Concern> {
+): Generator<Pause, ActivityMatch> {
   yield* loadWithParents(state, [id]);
   const head = state.messages.lineHead(id);
   const isInRoom = head !== undefined && state.conversations.table.get(head.conversation)?.kind === 'room';
   const index = isInRoom ? yield* activity.current(state, { upTo: id }) : null;
-  if (index === null) return NO_CONCERN;
+  if (index === null) return NO_ACTIVITY_MATCH;
   const reader = new ActivityReader(state, edits, index, account);
   return { isEntry: reader.entry(id).length > 0, thread: reader.threadOf(id) };
 }

@@ -10,12 +10,12 @@ import type { Refusal } from '../state/result.ts';
 import { needsTrimming } from '../state/retention.ts';
 import {
   activityOf,
-  concernOf,
+  activityMatchOf,
   withCommentMentions,
   withOlderMentions,
   type Activity,
   type ActivityQuery,
-  type Concern,
+  type ActivityMatch,
 } from './activity.ts';
 import { AccountLines, type LinesQuery, type NextLines } from './next-lines.ts';
 import {
@@ -289,8 +289,8 @@ export class ConversationViews {
   }
 
   /** Whether one line belongs to the account's Activity. Yields only if the node has to read other lines first. */
-  concern(account: AccountIndex, id: MessageId): Generator<Pause, Concern> {
-    return concernOf(this.#state, this.#caches, account, id);
+  activityMatch(account: AccountIndex, id: MessageId): Generator<Pause, ActivityMatch> {
+    return activityMatchOf(this.#state, this.#caches, account, id);
   }
 
   activityMarks(account: AccountIndex): ActivityMarks {

@@ -26,7 +26,7 @@ import { mentionMatcher } from '../text/links.ts';
 import type { Line } from './conversation-types.ts';
 import { activityMarksOf, fileWithId } from '../state/personal.ts';
 import { safeLines } from '../text/visible-text.ts';
-import { NO_CONCERN, type Concern } from './activity.ts';
+import { NO_ACTIVITY_MATCH, type ActivityMatch } from './activity.ts';
 import { countMentions } from './unread-texts.ts';
 import { isText, seen, viewerOf } from './who-sees.ts';
 import {
@@ -91,8 +91,8 @@ export class OutsideViews {
   }
 
   /** The push notification about a message for an account, or null. */
-  noticeFor(account: AccountIndex, id: MessageId, concern = NO_CONCERN): PushNotice | null {
-    return noticeOf(this.#state, account, id, concern);
+  noticeFor(account: AccountIndex, id: MessageId, activityMatch = NO_ACTIVITY_MATCH): PushNotice | null {
+    return noticeOf(this.#state, account, id, activityMatch);
   }
 
   /** When the account's notification pause or quiet hours end, in wall-clock time. 0 if it has neither. */
@@ -139,7 +139,7 @@ function noticeOf(
   state: ChatState,
   account: AccountIndex,
   id: MessageId,
-  concern: Concern,
+  activityMatch: ActivityMatch,
 ): PushNotice | null {
   const index = state.messages.lineHead(id)?.conversation;
   const conversation = index === undefined ? undefined : state.conversations.table.get(index);
@@ -149,9 +149,9 @@ function noticeOf(
   const line = viewer === null ? null : seen(viewer, id);
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
   const level = levelForLine(state, conversation, account, line);
-  const isCall = (): boolean => concern.isEntry || countMentions(state, account, [id]) > 0;
+  const isCall = (): boolean => activityMatch.isEntry || countMentions(state, account, [id]) > 0;
   const isWanted = level === 'all' || (level === 'mentions' && isCall());
-  if (!isWanted || hasRead(state, conversation, account, line, concern)) return null;
+  if (!isWanted || hasRead(state, conversation, account, line, activityMatch)) return null;
   const { from } = line;
   const text = plainText(safeLines(line.text));
   const displayName = conversation.kind === 'room' ? conversation.displayName : '';
@@ -195,7 +195,7 @@ function hasRead(
   conversation: Readonly<Conversation>,
   account: AccountIndex,
   { id, flags = 0 }: Line,
-  { isEntry, thread }: Concern,
+  { isEntry, thread }: ActivityMatch,
 ): boolean {
   const { readUpTo, opened } = activityMarksOf(state, account);
   if (isEntry && (id <= readUpTo || opened.includes(id))) return true;

@@ -19,7 +19,7 @@ export function activityNotice(
   if (!connection.watchesActivity || !isText(line.kind)) return '';
   // Fast path for most lines.
   if (line.about === 0 && !line.text.includes('@')) return '';
-  const { done, value } = views.concern(account, line.id).next();
+  const { done, value } = views.activityMatch(account, line.id).next();
   if (done === true)
     return value.isEntry ? `!activity|${value.thread}|${fieldsOf(line, connection.wantsFlags)}\n` : '';
   connection.watchesActivity = false;

@@ -220,7 +220,7 @@ describe('marks in Activity', () => {
     team.ben.says(`comment|${post}|me`);
     team.ann.says(`comment|${post}|thanks`);
     const [ben, id] = [team.account('ben'), messageId(post + 2)];
-    const concern = await runView(team.machine.conversations()!.concern(ben, id));
+    const concern = await runView(team.machine.conversations()!.activityMatch(ben, id));
     const pushed = () => team.machine.outside()?.noticeFor(ben, id, concern)?.text;
     team.ben.says(`read|#hall|${id}`);
     expect(pushed()).toBe('thanks');
