@@ -271,7 +271,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    * Returns the node's connections that may have new output, in ascending order, and clears that set. Deliveries and acknowledgements do not count,
    * because the node reported them itself.
    */
-  takeTouched(node: NodeId): readonly ConnectionNumber[] {
+  takeChangedConnections(node: NodeId): readonly ConnectionNumber[] {
     markReadersDirty(this.#state);
     const touched = this.#state.nodes.get(node)?.dirtyConnections;
     if (touched === undefined || touched.size === 0) return [];
@@ -285,7 +285,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /** Returns the stored result of a client's numbered request, if the fingerprint shows that it is the same request. */
-  remembered(key: ClientKey, { number, fingerprint }: ClientRequest): ChatResult | undefined {
+  storedResult(key: ClientKey, { number, fingerprint }: ClientRequest): ChatResult | undefined {
     const client = this.#state.clients.get(key);
     const before = client?.results.get(number);
     if (client === undefined || before?.fingerprint !== fingerprint) return undefined;

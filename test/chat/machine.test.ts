@@ -109,15 +109,15 @@ describe('the chat machine', () => {
     const chat = new Chat();
     const ann = chat.person('ann', n1);
     const bob = chat.person('bob', n2);
-    expect(chat.machine.takeTouched(n1)).toEqual([ann.number]);
-    expect(chat.machine.takeTouched(n1)).toEqual([]);
+    expect(chat.machine.takeChangedConnections(n1)).toEqual([ann.number]);
+    expect(chat.machine.takeChangedConnections(n1)).toEqual([]);
     chat.do(bob, send('ann', 'x'));
-    expect(chat.machine.takeTouched(n1)).toEqual([ann.number]);
+    expect(chat.machine.takeChangedConnections(n1)).toEqual([ann.number]);
     const elsewhere = chat.seat(n2);
     chat.do(elsewhere, login('ann123'));
-    expect(chat.machine.takeTouched(n1)).toEqual([ann.number]);
-    expect(chat.machine.takeTouched(n2)).toEqual([bob.number, elsewhere.number]);
-    expect(chat.machine.takeTouched(nodeId('n9'))).toEqual([]);
+    expect(chat.machine.takeChangedConnections(n1)).toEqual([ann.number]);
+    expect(chat.machine.takeChangedConnections(n2)).toEqual([bob.number, elsewhere.number]);
+    expect(chat.machine.takeChangedConnections(nodeId('n9'))).toEqual([]);
   });
 
   it('does not name connections that are over', () => {
@@ -125,8 +125,8 @@ describe('the chat machine', () => {
     chat.do(chat.person('ann', n1), logout);
     chat.person('bob', n2);
     chat.restart(n2);
-    expect(chat.machine.takeTouched(n1)).toEqual([]);
-    expect(chat.machine.takeTouched(n2)).toEqual([]);
+    expect(chat.machine.takeChangedConnections(n1)).toEqual([]);
+    expect(chat.machine.takeChangedConnections(n2)).toEqual([]);
   });
 
   it('counts accounts, messages, connections and clients', () => {

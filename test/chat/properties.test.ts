@@ -25,7 +25,7 @@ describe('over random logs', () => {
           const result = take(a, step);
           // Freezing, and asking for views, is one node's own business.
           b.machine.freeze();
-          b.machine.takeTouched(n1);
+          b.machine.takeChangedConnections(n1);
           expect(take(b, step)).toEqual(result);
           expect(b.machine.stateHash()).toBe(a.machine.stateHash());
         }

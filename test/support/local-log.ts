@@ -33,7 +33,7 @@ export class LocalCluster {
 
   /** The state comes back as a snapshot, and what this node was to look at in the one before is forgotten. */
   jump(node: NodeId): void {
-    this.machine.takeTouched(node);
+    this.machine.takeChangedConnections(node);
     const restore = this.machine.beginRestore();
     const snapshot = this.machine.takeSnapshot();
     for (let next = snapshot.next(); next.done !== true; next = snapshot.next())

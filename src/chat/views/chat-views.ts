@@ -18,14 +18,14 @@ export interface ChatViews {
    * Returns the connections of this node's current incarnation whose view may have changed since the last call. This saves checking all of them.
    * After a snapshot, it returns all. Deliveries and acknowledgements that the node itself reported do not count as changes.
    */
-  takeTouched(node: NodeId): readonly ConnectionNumber[];
+  takeChangedConnections(node: NodeId): readonly ConnectionNumber[];
   /** Returns the key of the client that uses this connection, if it has sent `hello` (protocol part 2). */
   clientAt(node: NodeId, connection: ConnectionNumber): ClientKey | undefined;
   /**
    * Returns the stored result of a client's numbered command, if exactly that command has taken effect. A node needs this if its replica skipped
    * ahead, and so did not apply the command itself.
    */
-  remembered(client: ClientKey, request: ClientRequest): ChatResult | undefined;
+  storedResult(client: ClientKey, request: ClientRequest): ChatResult | undefined;
   /** Returns a client's state, or undefined if there never was one with this key. */
   client(client: ClientKey): ClientView | undefined;
   /** Returns the credentials of the account with this ID (`wayne123`), ignoring case. */

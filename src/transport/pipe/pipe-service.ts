@@ -353,7 +353,7 @@ export class PipeService implements LogListener<ChatResult> {
       connection.waitsForReplies = false;
       this.flow.advance(connection);
     }
-    for (const number of this.context.views.takeTouched(this.context.node)) {
+    for (const number of this.context.views.takeChangedConnections(this.context.node)) {
       const connection = this.#byNumber.get(number);
       if (connection !== undefined) this.pushes.stale(connection);
     }

@@ -370,7 +370,7 @@ export class RequestRunner {
     }
     const request = numberOf(connection, item);
     if (request === null || connection.role.kind !== 'client') return undefined;
-    return views.remembered(clientKeyOf(connection.role.clientId), request);
+    return views.storedResult(clientKeyOf(connection.role.clientId), request);
   }
 
   /**

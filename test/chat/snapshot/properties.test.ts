@@ -76,7 +76,7 @@ describe('a snapshot, over random logs', () => {
               .nodes.find((it) => it.node === node)
               ?.connections.values() ?? [];
           const living = [...connections].map((it) => it.ref.number).sort((a, b) => a - b);
-          expect(copy.takeTouched(node)).toEqual(living);
+          expect(copy.takeChangedConnections(node)).toEqual(living);
         }
       }),
       RUNS,
