@@ -90,7 +90,7 @@ export interface FrozenNames {
   /** Includes the slots of deleted accounts. */
   readonly length: number;
   /** Returns the name in a slot, or undefined if the account was deleted. */
-  at(place: number): string | undefined;
+  at(index: number): string | undefined;
 }
 
 /** A connection's current state. Read it at once, because it is not valid after the next command. */
@@ -137,8 +137,8 @@ export class ConnectionView {
   }
 }
 
-function clientOf(standing: ConnectionStatus): ConnectionView['client'] {
-  switch (standing.kind) {
+function clientOf(status: ConnectionStatus): ConnectionView['client'] {
+  switch (status.kind) {
     case 'none':
     case 'expired':
       return 'none';
@@ -148,6 +148,6 @@ function clientOf(standing: ConnectionStatus): ConnectionView['client'] {
     case 'forgotten':
       return 'replaced';
     default:
-      return standing satisfies never;
+      return status satisfies never;
   }
 }
