@@ -327,7 +327,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   conversations(): ConversationViews | null {
     if (this.#state.conversations.firstLine === 0) return null;
-    if (this.#conversations?.shows(this.#state) !== true)
+    if (this.#conversations?.isViewOf(this.#state) !== true)
       this.#conversations = new ConversationViews(this.#state);
     return this.#conversations;
   }
@@ -338,7 +338,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   outside(): OutsideViews | null {
     if (this.#state.conversations.marginsFrom === 0) return null;
-    if (this.#integrations?.shows(this.#state) !== true) this.#integrations = new OutsideViews(this.#state);
+    if (this.#integrations?.isViewOf(this.#state) !== true) this.#integrations = new OutsideViews(this.#state);
     return this.#integrations;
   }
 

@@ -87,7 +87,7 @@ export class ConversationViews {
   }
 
   /** Whether this view belongs to `state`. */
-  shows(state: ChatState): boolean {
+  isViewOf(state: ChatState): boolean {
     return this.#state === state;
   }
 

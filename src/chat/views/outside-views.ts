@@ -47,7 +47,7 @@ export class OutsideViews {
   }
 
   /** Whether this view belongs to `state`. */
-  shows(state: ChatState): boolean {
+  isViewOf(state: ChatState): boolean {
     return this.#state === state;
   }
 
