@@ -116,7 +116,7 @@ export class ConversationViews {
   }
 
   /** Returns what may have changed since this node's last call, except for new lines. */
-  takeNews(node: NodeId): ChangeSet | null {
+  takeChanges(node: NodeId): ChangeSet | null {
     return this.#state.pendingChanges.take(node);
   }
 

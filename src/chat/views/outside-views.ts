@@ -295,7 +295,7 @@ export class FileViews {
   }
 
   /** The files that were added and removed since the last call. */
-  takeNews(): FileChanges {
+  takeChanges(): FileChanges {
     return this.#state.files.takeChanges();
   }
 }

@@ -229,7 +229,7 @@ export class ChangeNotices {
   /** Queues the latest changes. Called once a turn, with all connections of the node. */
   tell(connections: Iterable<Connection>): void {
     const { node, views } = this.#service.context;
-    const news = views.conversations()?.takeNews(node) ?? null;
+    const news = views.conversations()?.takeChanges(node) ?? null;
     if (news === null) return;
     for (const connection of connections) {
       if (connection.phase.kind !== 'open' || !isListening(connection)) continue;

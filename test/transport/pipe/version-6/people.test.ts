@@ -105,12 +105,12 @@ describe("a user's picture", () => {
     const [first, second, third] = [team.upload('ann'), team.upload('ann'), team.upload('ben')];
     team.ask(team.ann, `picture|${first}`);
     team.ask(team.ben, `picture|${third}`);
-    files.takeNews();
+    files.takeChanges();
     team.ask(team.ann, `picture|${second}`);
-    expect(files.takeNews()).toEqual({ kind: 'some', added: [second], removed: [first] });
+    expect(files.takeChanges()).toEqual({ kind: 'some', added: [second], removed: [first] });
     team.ask(team.ann, 'picture|');
     team.ask(team.ben, '5|ben123');
-    expect(files.takeNews()).toEqual({ kind: 'some', added: [], removed: [second, third] });
+    expect(files.takeChanges()).toEqual({ kind: 'some', added: [], removed: [second, third] });
     expect(files.count).toBe(0);
   });
 
@@ -151,12 +151,12 @@ describe("a user's picture", () => {
     const id = team.upload('ann');
     team.ask(team.ann, `picture|${id}`);
     const files = team.machine.files()!;
-    files.takeNews();
+    files.takeChanges();
     for (const _ of ['first', 'repeated'])
       team.chat.n1.service.nodeCommands.operate('root', { kind: 'remove-picture', name: 'ann' }, () => {});
     team.chat.settle();
     expect(profileOfAnn(team).picture).toBeUndefined();
-    expect(files.takeNews()).toEqual({ kind: 'some', added: [], removed: [id] });
+    expect(files.takeChanges()).toEqual({ kind: 'some', added: [], removed: [id] });
     expect(team.restored().people()?.journal).toMatchObject([{ what: 'remove-picture', subject: 'ann' }]);
   });
 
