@@ -39,7 +39,7 @@ export const search = question('search', {
     page: 'talk',
   },
   *answer(asker, { terms, conversation, below }) {
-    const query = yield* asker.views.searchFor(asker.account, terms, conversation);
+    const query = yield* asker.views.buildSearchQuery(asker.account, terms, conversation);
     if (typeof query === 'string') return { refused: query, subject: conversation ?? '' };
     const found: Line[] = [];
     let next = below;

@@ -298,7 +298,7 @@ export class ConversationViews {
   }
 
   /** Builds a search query from parsed terms. Yields about every millisecond. */
-  searchFor(
+  buildSearchQuery(
     account: AccountIndex,
     terms: SearchTerms,
     conversation: string | null,
@@ -317,7 +317,7 @@ export class ConversationViews {
   }
 
   /** Whether the room exists and is visible to the account. Invitation-only rooms are hidden from accounts that have no entry in the room's `places`. */
-  knowsRoom(account: AccountIndex, room: string): boolean {
+  canSeeRoom(account: AccountIndex, room: string): boolean {
     return isRoomVisible(this.#state, account, room);
   }
 
@@ -343,7 +343,7 @@ export class ConversationViews {
   }
 
   /** Returns the encoding with which an emoji is stored in a message's reactions. `account` is the user who reacts. */
-  writtenBelow(account: AccountIndex | null, message: MessageId, emoji: string): string {
+  storedEmoji(account: AccountIndex | null, message: MessageId, emoji: string): string {
     return storedEmoji(this.#state, account, message, emoji);
   }
 
@@ -373,8 +373,8 @@ export class ConversationViews {
 
   /** The names of the users whom the account currently blocks. */
   blocked(account: AccountIndex): readonly string[] {
-    const lasting = blocksOf(this.#state, account).filter(({ upTo }) => upTo === null);
-    return lasting.flatMap(({ whom }) => this.nameOf(whom) ?? []);
+    const active = blocksOf(this.#state, account).filter(({ upTo }) => upTo === null);
+    return active.flatMap(({ whom }) => this.nameOf(whom) ?? []);
   }
 
   get onlineCount(): number {

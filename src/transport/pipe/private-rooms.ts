@@ -26,7 +26,7 @@ export function hidePrivateRooms(
     if (account !== undefined && conversations.room(account, result.subject) !== null) return result;
     const room = roomIn(request);
     if (room === null) return refused('no-message', 'message' in request ? `${request.message}` : '');
-    const isKnown = account === undefined || conversations.knowsRoom(account, room);
+    const isKnown = account === undefined || conversations.canSeeRoom(account, room);
     return refused(isKnown ? result.why : 'no-room', room);
   }
   if (result.why === 'not-your-message' && account !== undefined) {

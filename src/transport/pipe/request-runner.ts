@@ -200,7 +200,7 @@ export class RequestRunner {
       case 'unreact': {
         const { node, views } = this.#service.context;
         const account = views.connection(node, connection.number)?.account?.index ?? null;
-        const emoji = views.conversations()?.writtenBelow(account, request.message, request.emoji);
+        const emoji = views.conversations()?.storedEmoji(account, request.message, request.emoji);
         this.#readsRooms(connection);
         this.submit(connection, item, { ...request, emoji: emoji ?? request.emoji });
         return;
