@@ -39,7 +39,7 @@ export async function purgeMessages(parts: Parts, by: string, order: PurgeMessag
     parts.service.nodeCommands.operate(by, { ...order, found }, done),
   );
   if (outcome !== 'done' || noted?.kind !== 'ordered') return [outcome, noted];
-  const account = parts.machine.people()?.called(noted.subject)?.account;
+  const account = parts.machine.people()?.byName(noted.subject)?.account;
   if (account === undefined) return ['done', noted];
   let count = 0;
   for (let round = 1; written.length > 0 && round <= MAX_ROUNDS; round += 1) {

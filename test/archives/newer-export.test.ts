@@ -78,7 +78,7 @@ describe('rights that people have lost', () => {
       ['one', 'two'],
     ]);
     expect(talk.texts('ben', '#den')).toBeTypeOf('string');
-    expect(talk.chat.machine.people()?.called('dora')?.ban).toBe('deactivated in Slack');
+    expect(talk.chat.machine.people()?.byName('dora')?.ban).toBe('deactivated in Slack');
     expect(await dryRun(friday)).toBe('');
   });
 

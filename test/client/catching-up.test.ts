@@ -45,7 +45,7 @@ async function member(name: string, room: string, options: { readonly stateFile?
 
 function chatOf(name: string, conversation: string) {
   const account = chat.machine.credentialById(`${name}123`)!.account;
-  return chat.machine.conversations()!.chatCalled(account, conversation)!;
+  return chat.machine.conversations()!.chatByName(account, conversation)!;
 }
 
 const terminal = (options: { readonly stateFile?: string } = {}) =>

@@ -23,7 +23,7 @@ test('who gets mail at an address hears there that it goes to another one', () =
     return 'sent';
   };
   chat.person('ann');
-  const account = chat.cluster.machine.people()!.called('ann')!.account;
+  const account = chat.cluster.machine.people()!.byName('ann')!.account;
   const gives = (mail: string): void => {
     node.tell({ kind: 'set-mail', account, mail }, () => undefined);
     chat.settle();
@@ -52,7 +52,7 @@ test('a reminder is in the log before the mail server confirms it', async () => 
   chat.n1.service.nodeCommands.operate('root', { kind: 'mail', mail: 'on', ...settings }, () => undefined);
   chat.settle();
   chat.person('ann').says('bye');
-  const { account } = views.people()!.called('ann')!;
+  const { account } = views.people()!.byName('ann')!;
   submit({ kind: 'set-mail', account, mail: 'ann@example.com' }, () => undefined);
   chat.person('bob').says('3|ann|hello');
   const clock = vi.spyOn(performance, 'now');

@@ -118,7 +118,7 @@ describe('what an account said', () => {
     chat.say('spammer', 'bob', 'buy');
     await chat.unsay();
     expect(chat.views.chats(chat.account('bob')).map(({ name }) => name)).toEqual(['#hall']);
-    expect(chat.chat.machine.people()?.called('bob')?.kept).toBe(0);
+    expect(chat.chat.machine.people()?.byName('bob')?.kept).toBe(0);
   });
 
   it('is said to be gone where a device may show it already, though it was not received', async () => {

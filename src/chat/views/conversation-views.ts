@@ -19,7 +19,7 @@ import {
 } from './activity.ts';
 import { AccountLines, type LinesQuery, type NextLines } from './next-lines.ts';
 import {
-  cardCalled,
+  cardByName,
   findPeople,
   ownFacts,
   type PersonCard,
@@ -43,7 +43,7 @@ import type { Pause } from '../../base/cold-store.ts';
 import type { Shortlist } from '../state/cold-messages.ts';
 import {
   hooksIn,
-  memberCalled,
+  memberByName,
   membersOf,
   outsidersOf,
   ownerOf,
@@ -200,7 +200,7 @@ export class ConversationViews {
   }
 
   /** The summary of one conversation, by the account's name for it. */
-  chatCalled(account: AccountIndex, conversation: string): ChatSummary | null {
+  chatByName(account: AccountIndex, conversation: string): ChatSummary | null {
     const it = findConversation(this.#state, account, conversation);
     return typeof it === 'string' ? null : summaryOf(this.#state, this.#caches, account, it);
   }
@@ -250,7 +250,7 @@ export class ConversationViews {
 
   /** One member of a room, by name. Null if there is none, or if the account may not see the members. */
   member(account: AccountIndex, room: string, name: string): MemberSummary | null {
-    return memberCalled(this.#state, account, room, name);
+    return memberByName(this.#state, account, room, name);
   }
 
   /** People who are invited to a room, and, for its operators, those who were removed or banned. */
@@ -275,7 +275,7 @@ export class ConversationViews {
 
   /** Returns a user's public profile, by name or ID. */
   card(name: string): PersonCard | null {
-    return cardCalled(this.#state, name);
+    return cardByName(this.#state, name);
   }
 
   /** A message and its replies. Null if the account does not see it. Yields about every millisecond. */

@@ -149,7 +149,7 @@ export class PeopleViews {
   }
 
   /** The account with this name or ID. */
-  called(name: string): PersonSummary | null {
+  byName(name: string): PersonSummary | null {
     const account = findAccount(this.#state, name);
     return account === undefined ? null : this.#summary(account);
   }
@@ -310,7 +310,7 @@ export function* findPeople(
 ): Generator<undefined, FoundPeople> {
   const { accounts, nameList } = state;
   if (words.startsWith('@')) {
-    const one = cardCalled(state, words.slice(1));
+    const one = cardByName(state, words.slice(1));
     return { people: one === null ? [] : [one], next: 0 };
   }
   const found: PersonCard[] = [];
@@ -327,7 +327,7 @@ export function* findPeople(
   return { people: found, next: end < nameList.length ? end : 0 };
 }
 
-export function cardCalled(state: ChatState, name: string): PersonCard | null {
+export function cardByName(state: ChatState, name: string): PersonCard | null {
   const account = findAccount(state, name);
   return account === undefined ? null : cardOf(state, account);
 }

@@ -185,7 +185,7 @@ export function membersOf(
 }
 
 /** One member of a room, by name. */
-export function memberCalled(
+export function memberByName(
   state: ChatState,
   account: AccountIndex,
   roomName: string,

@@ -88,7 +88,7 @@ export function addPeopleRoutes(
   );
   app.get<Named>('/people/:name', admits('operators'), (request, reply) =>
     requests.look(reply, (views) => {
-      const person = views.called(request.params.name);
+      const person = views.byName(request.params.name);
       if (person !== null) return shown(person);
       send(reply, { code: 'refused', message: `There is no account ${request.params.name}.` });
       return reply;
@@ -118,7 +118,7 @@ export function addPeopleRoutes(
   });
 
   async function pageOf(name: string, after: number): Promise<PeopleDone & ExportPage> {
-    const person = source.views()?.called(name) ?? null;
+    const person = source.views()?.byName(name) ?? null;
     const conversations = source.conversations();
     const page =
       person === null || conversations === null

@@ -151,7 +151,7 @@ export class Feed {
   /** Returns the time of the last line that the account has read in this conversation, or 0 if there is none. */
   readTimeOf(conversation: string): number {
     const { views, account } = this.#session;
-    const chat = views.chatCalled(account, conversation);
+    const chat = views.chatByName(account, conversation);
     if (chat === null || chat.readUpTo === 0) return 0;
     const page = views.page(account, conversation, { direction: 'before', from: chat.readUpTo + 1, max: 1 });
     const line = typeof page === 'string' ? undefined : page.lines.at(-1);

@@ -215,7 +215,7 @@ function missedBy(
   conversations: ConversationViews,
   people: PeopleViews,
 ): Missed | null {
-  const shown = (name: string): string => shownName(people.called(name), name);
+  const shown = (name: string): string => shownName(people.byName(name), name);
   const lines: string[] = [];
   let [count, elsewhere, upTo] = [0, 0, 0 as MessageId | 0];
   for (const { name, displayName, unread, notifications, last, talk } of chats) {

@@ -139,14 +139,14 @@ describe('lines of another chat', () => {
   it('ring nobody, and leave nothing unread', () => {
     const chat = chatOf();
     chat.do(NODE, batch({ opening: OPEN }));
-    expect(views(chat).chatCalled(BEN, '#lobby')).toMatchObject({ unread: 0 });
+    expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
     // Devices look them up when somebody scrolls back.
     expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toEqual([]);
     const ann = chat.seat();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('#lobby', 'here we are'));
     expect(views(chat).linesAfter(BEN, 0, 100, 'all')).toMatchObject([{ text: 'here we are' }]);
-    expect(views(chat).chatCalled(BEN, '#lobby')).toMatchObject({ unread: 1 });
+    expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 1 });
   });
 
   it('come behind those of an earlier import, unless somebody has written since', () => {
@@ -154,7 +154,7 @@ describe('lines of another chat', () => {
     chat.do(NODE, batch({ opening: OPEN }));
     chat.do(NODE, batch({ after: THEN + 5, lines: [said('a week later')] }));
     expect(textsOf(chat, ANN, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
-    expect(views(chat).chatCalled(BEN, '#lobby')).toMatchObject({ unread: 0 });
+    expect(views(chat).chatByName(BEN, '#lobby')).toMatchObject({ unread: 0 });
     const ann = chat.seat();
     chat.do(ann, { kind: 'login', id: 'ann123', proof: { kind: 'none' } });
     chat.do(ann, send('#lobby', 'here I am'));
@@ -173,7 +173,7 @@ describe('lines of another chat', () => {
     chat.do(NODE, batch({ after: THEN + 5, lines: [said('a week later')], opening }));
     for (const account of [ANN, BEN, accountIndex(3)]) {
       expect(textsOf(chat, account, '#lobby')).toEqual(['hello', 'hi', 'a week later']);
-      expect(views(chat).chatCalled(account, '#lobby')).toMatchObject({ unread: 0 });
+      expect(views(chat).chatByName(account, '#lobby')).toMatchObject({ unread: 0 });
     }
     expect(views(chat).rooms(ANN)).toMatchObject([{ members: 3, writes: 'all' }]);
     expect(views(chat).ownerOf(ANN, '#lobby')).toBe('ben');
@@ -217,7 +217,7 @@ describe('lines of another chat', () => {
     chat.do(NODE, batch({ ...talk, after: THEN + 5, lines: [], opening }));
     expectSound(chat);
     expect(textsOf(chat, BEN, '#ann-ben-zoe~1')).toEqual(['hello', 'hi']);
-    expect(views(chat).chatCalled(BEN, '#ann-ben-zoe~1')).toMatchObject({ unread: 0, talk: ['ann', 'zoe'] });
+    expect(views(chat).chatByName(BEN, '#ann-ben-zoe~1')).toMatchObject({ unread: 0, talk: ['ann', 'zoe'] });
     // The older one, also for a replica that loads a snapshot.
     for (const it of [chat, chat.with(copyOf(chat.machine, NEXT_RULES))])
       expect(it.do(zoe, { kind: 'talk', names: ['ben', 'ann'] })).toMatchObject({
@@ -242,7 +242,7 @@ describe('lines of another chat', () => {
     const pair = { beginning: { kind: 'pair', one: BEN, other: ANN }, origin: 'slack T1 D1' } as const;
     chat.do(NODE, batch(pair));
     expect(textsOf(chat, BEN, 'ann')).toEqual(['hello', 'hi']);
-    expect(views(chat).chatCalled(BEN, 'ann')).toMatchObject({ unread: 0 });
+    expect(views(chat).chatByName(BEN, 'ann')).toMatchObject({ unread: 0 });
     expectSound(chat);
     chat.do(chat.person('zoe'), send('ann', 'hello'));
     const taken = {
@@ -479,7 +479,7 @@ describe('people of another chat', () => {
   it('are not shown by the name of somebody else', () => {
     const chat = chatOf();
     chat.do(NODE, come({ ...zoe, displayName: 'Ann' }, { ...zoe, origin: 'slack T1 U5', name: 'yan' }));
-    const shown = ['zoe', 'yan'].map((name) => chat.machine.people()?.called(name)?.displayName);
+    const shown = ['zoe', 'yan'].map((name) => chat.machine.people()?.byName(name)?.displayName);
     expect(shown).toEqual(['', 'Zoë']);
   });
 

@@ -14,7 +14,7 @@ function answered(): readonly [Typed, number] {
 }
 
 const chatOf = (talk: Typed, name: string, conversation: string) =>
-  talk.views.chatCalled(talk.account(name), conversation)!;
+  talk.views.chatByName(talk.account(name), conversation)!;
 const lastOf = (talk: Typed, name: string, conversation: string): number =>
   talk.history(name, conversation).at(-1)!.id;
 

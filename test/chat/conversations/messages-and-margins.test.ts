@@ -62,7 +62,7 @@ describe('an upgrade to version 4', () => {
   it('counts mentions in what was unread and counted before', () => {
     const talk = new Talk(VERSION_WITH_PEOPLE);
     talk.do('ann', send('#hall', '@bob tea?'));
-    const hall = () => talk.views.chatCalled(talk.account('bob'), '#hall');
+    const hall = () => talk.views.chatByName(talk.account('bob'), '#hall');
     expect(hall()).toMatchObject({ unread: 1, notifications: null });
     talk.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
     expect(hall()).toMatchObject({ unread: 1, notifications: { mentions: 1 } });

@@ -35,7 +35,7 @@ let chat: Chat;
 const order = (it: Order): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order: it });
 const whoIs = (seat: Seat): string | null => chat.view(seat)?.account?.name ?? null;
-const personOf = (name: string) => chat.machine.people()!.called(name)!;
+const personOf = (name: string) => chat.machine.people()!.byName(name)!;
 
 function device(secret: string, body: CommandBody): Seat {
   const seat = chat.seat(n2);

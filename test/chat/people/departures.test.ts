@@ -128,7 +128,7 @@ describe("an operator's clear", () => {
       ['kept', 0],
     ] as const) {
       talk.order({ kind: 'clear', name: mail === 'sent' ? 'ann' : 'ben', mail });
-      expect(talk.chat.machine.people()?.called('ben')?.kept).toBe(kept);
+      expect(talk.chat.machine.people()?.byName('ben')?.kept).toBe(kept);
     }
   });
 });

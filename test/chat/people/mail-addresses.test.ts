@@ -14,7 +14,7 @@ let ann: Seat;
 const node = { node: n1, number: 0 };
 
 const order = (it: Order): ChatResult => chat.do(node, { kind: 'operate', by: 'root', order: it });
-const personOf = (name: string) => chat.machine.people()!.called(name)!;
+const personOf = (name: string) => chat.machine.people()!.byName(name)!;
 /** Somebody has opened the link that was sent there. */
 const confirm = (name: string, mail: string): ChatResult =>
   chat.do(node, { kind: 'set-mail', account: personOf(name).account, mail });

@@ -165,7 +165,7 @@ describe('an operator', () => {
     expect(copyOf(chat.machine).stateHash()).toBe(chat.machine.recomputeHash());
     chat.do(chat.seat(), create('ann'));
     expect(chat.do(bob, send('ann', 'who are you?')).kind).toBe('sent');
-    expect(chat.machine.people()?.called('bob')?.unreadByOthers).toBe(1);
+    expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(1);
   });
 
   it('removes what nobody has read: from a mailbox, or from its sender', () => {
@@ -181,7 +181,7 @@ describe('an operator', () => {
     expect(textsOf(chat.do(chat.seat(), collect('ann123')))).toEqual(['hello']);
     expect(order(chat, { kind: 'clear', name: 'cleo', mail: 'kept' })).toMatchObject({ count: 1 });
     expect(chat.do(chat.seat(), collect('cleo123')).kind).toBe('nothing-kept');
-    expect(chat.machine.people()?.called('bob')?.unreadByOthers).toBe(0);
+    expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(0);
   });
 
   it('is remembered, with what he did and to whom, for a thousand deeds', () => {
@@ -268,7 +268,7 @@ describe('an account', () => {
     const chat = withPeople();
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: 1e12 });
     const ann = chat.person('ann');
-    const times = () => chat.machine.people()?.called('ann');
+    const times = () => chat.machine.people()?.byName('ann');
     expect(times()).toMatchObject({ createdMs: 1e12 + 1, loginMs: 1e12 + 1 });
     chat.pass(5_000);
     chat.do(ann, login('ann123'));

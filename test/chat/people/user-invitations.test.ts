@@ -36,7 +36,7 @@ it("a user's invitation creates one account, which remembers that user", () => {
   for (const _ of ['first', 'repeated']) expect(invite('a')).toMatchObject({ deed: 'invitation-made' });
   expect(register('a', 'ben')).toMatchObject({ kind: 'created' });
   expect(register('a', 'cleo')).toMatchObject({ why: 'no-invitation' });
-  expect(chat.machine.people()?.called('ben')?.invitedBy).toBe(
+  expect(chat.machine.people()?.byName('ben')?.invitedBy).toBe(
     chat.machine.credentialById('ann123')?.account,
   );
 });
@@ -68,7 +68,7 @@ it("users' invitations never push operators' entries out of the audit log", () =
   invite('a');
   register('a', 'ben');
   expect(chat.machine.people()?.journal).toEqual(before);
-  expect(chat.machine.people()?.called('ben')?.inviter).toBe('ann');
+  expect(chat.machine.people()?.byName('ben')?.inviter).toBe('ann');
 });
 
 it("a deleted user's invitations are deleted too, and leave their places to others", () => {

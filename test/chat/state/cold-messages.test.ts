@@ -260,7 +260,7 @@ describe('loading a snapshot with interleaved mailboxes', () => {
         history.raw.settle();
       }
     restoring.finish();
-    expect(machine.people()?.called('ann')).toEqual(chat.machine.people()?.called('ann'));
+    expect(machine.people()?.byName('ann')).toEqual(chat.machine.people()?.byName('ann'));
     const { reads, fileBytes } = history.file.status;
     expect(reads).toBeGreaterThan(0);
     expect(reads).toBeLessThanOrEqual(Math.ceil(fileBytes / pageBytes));

@@ -63,7 +63,7 @@ export class Promises {
       case 'operate':
         return ({ kind }) => {
           if (body.order.kind !== 'address' || kind !== 'ordered') return;
-          this.#hasNewAddress(this.#machine.people()?.called(body.order.name)?.account ?? 0);
+          this.#hasNewAddress(this.#machine.people()?.byName(body.order.name)?.account ?? 0);
         };
       default:
         return NOTHING;

@@ -298,7 +298,7 @@ export class ReferenceLog {
 function whoMayEnter(machine: ChatMachine, names: readonly string[]): Omit<NamesFrom, 'ordinal' | 'names'> {
   const people = machine.people();
   const bans = names.flatMap((name) => {
-    const ban = people?.called(name)?.ban ?? null;
+    const ban = people?.byName(name)?.ban ?? null;
     return ban === null ? [] : [[`${name}123`, ban] as const];
   });
   return {

@@ -116,7 +116,7 @@ export class AccountKeeper {
     this.#world.tell({ kind: 'operator', what: `removes at ${host.id} what ${name} said` });
     host.act(({ machine, service }) => {
       const people = machine.people();
-      const account = people?.called(name)?.account;
+      const account = people?.byName(name)?.account;
       if (people === null || account === undefined) return;
       const search = people.writtenBy({ name, room: '', sinceMs: 0 });
       let step = search.next();

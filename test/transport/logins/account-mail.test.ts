@@ -362,7 +362,7 @@ test('a reminder leaves out messages that the user marked as unread', async () =
   annWithMail();
   const bob = chat.person('bob');
   bob.says('3|ann|hello', '3|ann|again');
-  const { account } = chat.cluster.machine.people()!.called('ann')!;
+  const { account } = chat.cluster.machine.people()!.byName('ann')!;
   const bobs = () => chat.cluster.machine.conversations()!.chats(account)[0]!;
   const { last } = bobs();
   chat.connect().says('0|ann123|secret', `read|bob|${last}`, `unread|${last - 1}`, 'bye');

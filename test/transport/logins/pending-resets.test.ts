@@ -18,7 +18,7 @@ beforeEach(() => {
   letters = [];
   chat = new PipeHarness({}, {}, RULES);
   chat.person('ann');
-  const { account } = chat.cluster.machine.people()!.called('ann')!;
+  const { account } = chat.cluster.machine.people()!.byName('ann')!;
   chat.n1.service.nodeCommands.submit(
     { kind: 'set-mail', account, mail: 'ann@example.com' },
     () => undefined,

@@ -117,7 +117,7 @@ describe('missed lines in the history file', () => {
     const { blockingReads } = history.file.status;
     const { machine } = chat.cluster;
     const page = history.finish(
-      exportPage(machine.people()!.called('bob')!, machine.conversations()!, [], 0),
+      exportPage(machine.people()!.byName('bob')!, machine.conversations()!, [], 0),
     );
     expect(page.records).toContainEqual(expect.objectContaining({ text: LINES[100] }));
     expect(history.file.status.blockingReads).toBe(blockingReads);

@@ -201,7 +201,7 @@ class HistoryReader {
 
   get exists(): boolean {
     const { views, account } = this.#session;
-    return views.chatCalled(account, this.#name) !== null;
+    return views.chatByName(account, this.#name) !== null;
   }
 
   /**
@@ -424,7 +424,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const { context, views, account, nick } = session;
   const read = { account: nick, conversation: target, timeMs };
   context.readMarks.raise(nick, target, timeMs);
-  const chat = views.chatCalled(account, target);
+  const chat = views.chatByName(account, target);
   const after = chat === null ? 0 : reader.positionAt(timeMs).after;
   if (chat !== null && after > chat.readUpTo) {
     // The chat notifies the user's other devices.

@@ -192,7 +192,7 @@ describe("a user's picture", () => {
     team.ask(team.ann, `picture|${picture}`);
     team.ann.says('3|#hall|hello');
     team.ann.says(`mute|${team.last}|yes`, 'profile|hours|22:00-07:00 UTC', 'profile|status|here');
-    const person = team.machine.people()!.called('ann')!;
+    const person = team.machine.people()!.byName('ann')!;
     const { records } = await runView(exportPage(person, team.machine.conversations()!, [], 0));
     expect(records[0]).toMatchObject({
       picture,
@@ -228,7 +228,7 @@ describe("a user's invitation to sign up", () => {
   it('is remembered by the new account', () => {
     const { chat, inviter, register } = invited();
     register();
-    expect(chat.machine.people()?.called('ben')?.invitedBy).toBe(inviter);
+    expect(chat.machine.people()?.byName('ben')?.invitedBy).toBe(inviter);
   });
 
   it.each<Order>([

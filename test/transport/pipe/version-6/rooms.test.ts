@@ -138,7 +138,7 @@ describe('places for group conversations', () => {
 it('a snapshot can be loaded while a deleted account is still in a room that it had muted', () => {
   const team = limited(6, { roomsOfAccount: 5 });
   team.ben.says('create|#den', 'notify|#den|none', '5|ben123');
-  expect(team.machine.people()?.called('ben')).toBeNull();
+  expect(team.machine.people()?.byName('ben')).toBeNull();
   expect(team.machine.conversations()?.room(team.account('ann'), '#den')?.members).toBe(1);
   expect(team.restored().stateHash()).toBe(team.machine.stateHash());
 });
