@@ -21,10 +21,10 @@ import { AccountLines, type LinesQuery, type NextLines } from './next-lines.ts';
 import {
   cardByName,
   findPeople,
-  ownFacts,
+  privateProfile,
   type PersonCard,
   type FoundPeople,
-  type OwnFacts,
+  type PrivateProfile,
   type PeopleQuery,
 } from './people-views.ts';
 import {
@@ -389,8 +389,8 @@ export class ConversationViews {
     return this.#state.accounts.get(account)?.name ?? null;
   }
 
-  ownFacts(account: AccountIndex): OwnFacts {
-    return ownFacts(this.#state, account);
+  privateProfile(account: AccountIndex): PrivateProfile {
+    return privateProfile(this.#state, account);
   }
 
   isOnline(account: AccountIndex): boolean {

@@ -8,7 +8,7 @@ import type {
 } from './conversation-types.ts';
 import { FLAG } from '../state/message-codec.ts';
 import type { AppPassword } from '../state/people.ts';
-import type { OwnFacts, PersonCard } from './people-views.ts';
+import type { PrivateProfile, PersonCard } from './people-views.ts';
 import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
 
 /* Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people get readable text, mostly in brackets. */
@@ -165,7 +165,7 @@ export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): str
 export const personLine = (
   it: PersonCard,
   reader: 'program' | 'person',
-  own: OwnFacts | null = null,
+  own: PrivateProfile | null = null,
 ): string => {
   const { name, displayName, status, away, isBot, isOnline } = it;
   const yes = (is: boolean): string => (is ? 'yes' : 'no');

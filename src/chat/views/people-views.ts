@@ -253,7 +253,7 @@ export interface PersonCard {
 }
 
 /** The details that only an account's owner sees. Times are wall-clock times, and 0 if not set. */
-export interface OwnFacts {
+export interface PrivateProfile {
   /** When the notification pause ends. */
   readonly quietUntilMs: number;
   /** Empty if there are none. */
@@ -268,7 +268,7 @@ export interface OwnFacts {
   readonly password: 'own' | 'none';
 }
 
-export function ownFacts(state: ChatState, account: AccountIndex): OwnFacts {
+export function privateProfile(state: ChatState, account: AccountIndex): PrivateProfile {
   const person = state.people.personOf(account);
   const nowMs = wallTimeNow(state);
   const untilMs = loginUntilMs(state, person);

@@ -309,7 +309,7 @@ it('all that company logins store is in snapshots', () => {
 it('people are told when their logins end, and whether they have a password', () => {
   chat.do(chat.seat(), vouch('c-ann', { name: 'ann', mail: 'ann@example.com' }));
   chat.person('bob', n1, 'own');
-  const factsOf = (name: string) => chat.machine.conversations()!.ownFacts(personOf(name).account);
+  const factsOf = (name: string) => chat.machine.conversations()!.privateProfile(personOf(name).account);
   const { companyMs, lapsesMs, ...others } = factsOf('ann');
   expect(lapsesMs - companyMs).toBe(30 * DAY_MS);
   expect(others).toEqual({ quietUntilMs: 0, quietHours: '', mail: 'ann@example.com', password: 'none' });
