@@ -23,7 +23,7 @@ import type { AccountIndex, ClientKey, ConnectionNumber, NodeId } from './ids.ts
 import { PeopleViews } from './views/people-views.ts';
 import { FileViews, OutsideViews } from './views/outside-views.ts';
 import { ConversationViews } from './views/conversation-views.ts';
-import { historyFigures, type HistoryFigures } from './views/history-figures.ts';
+import { historyStats, type HistoryStats } from './views/history-figures.ts';
 import { WholeViews } from './views/whole-views.ts';
 import { suspendIntegrations } from './state/settings-and-hooks.ts';
 import { setClock } from './state/conversation-tables.ts';
@@ -76,8 +76,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /** Returns statistics about the stored history, or null before version 2 of the rules. */
-  historyFigures(): HistoryFigures | null {
-    return this.#state.conversations.firstLine === 0 ? null : historyFigures(this.#state);
+  historyFigures(): HistoryStats | null {
+    return this.#state.conversations.firstLine === 0 ? null : historyStats(this.#state);
   }
 
   /** Makes every further use of the state throw this error. Call it after a failed read of the cold store, which may have interrupted a command halfway. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import type { ChatMachine } from '../chat/chat-machine.ts';
 import type { PrepareSearch } from '../chat/state/cold-messages.ts';
-import type { HistoryFigures } from '../chat/views/history-figures.ts';
+import type { HistoryStats } from '../chat/views/history-figures.ts';
 import type { HistoryStatus } from '../transport/http/node-status.ts';
 import { HistoryFile, type HistoryReadError } from '../files/history-file.ts';
 import { UnnamedFile } from '../files/unnamed-file.ts';
@@ -55,7 +55,7 @@ export class NodeHistory {
   readonly #keeper: HistoryKeeper;
   readonly #thread = new SearchThread();
   #lastMessage = 0;
-  #figures: { readonly key: string; readonly value: HistoryFigures | null } | null = null;
+  #figures: { readonly key: string; readonly value: HistoryStats | null } | null = null;
 
   constructor(parts: NodeHistoryParts) {
     this.#parts = parts;

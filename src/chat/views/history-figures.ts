@@ -16,7 +16,7 @@ const ENOUGH_LINES = 1_000;
 const MAX_COUNTED = 200_000;
 
 /** Statistics on the size of history, and on what its limits delete. They are estimates for operators, and no command depends on them. */
-export interface HistoryFigures {
+export interface HistoryStats {
   /** Stored lines, except for undelivered direct messages. */
   readonly lines: number;
   /** Roughly how many more lines fit before the oldest are deleted. `limitedBy` is the limit that is reached first. */
@@ -33,7 +33,7 @@ export interface HistoryFigures {
 }
 
 /** Computes the statistics. Takes a few milliseconds for ten million lines. */
-export function historyFigures(state: ChatState): HistoryFigures {
+export function historyStats(state: ChatState): HistoryStats {
   const { conversations, messages } = state;
   const { historyDays, historyLines } = conversations.limits;
   const nowHour = Math.floor(state.atMs / HOUR_MS);
@@ -68,13 +68,13 @@ export function historyFigures(state: ChatState): HistoryFigures {
 }
 
 /** Mirrors `exceededLimit` in retention.ts. Space for less than 0.1% more lines counts as none, because a full chat hovers just below its limit. */
-function spaceLeft(state: ChatState): Pick<HistoryFigures, 'linesLeft' | 'limitedBy'> {
+function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedBy'> {
   const { limits, messages, exemptBytes } = state;
   const { messages: lines, bytes } = state.conversations.history;
-  const isKnown = lines >= ENOUGH_LINES;
+  const isMeasurable = lines >= ENOUGH_LINES;
   const isExempt = state.rules >= VERSION_WITH_HISTORY_ON_DISK;
-  const lineBytes = isKnown ? (bytes - exemptBytes) / lines : isExempt ? 0 : USUAL_LINE_BYTES;
-  const indexBytes = isKnown ? messages.chunkBytes / messages.live : isExempt ? USUAL_INDEX_BYTES : 0;
+  const lineBytes = isMeasurable ? (bytes - exemptBytes) / lines : isExempt ? 0 : USUAL_LINE_BYTES;
+  const indexBytes = isMeasurable ? messages.chunkBytes / messages.live : isExempt ? USUAL_INDEX_BYTES : 0;
   const byMemory = Math.min(
     (limits.stateBytes * HISTORY_SHARE - (bytes - exemptBytes)) / lineBytes,
     (limits.stateBytes * NEARLY_FULL - state.limitedBytes) / (lineBytes + indexBytes),
@@ -84,7 +84,7 @@ function spaceLeft(state: ChatState): Pick<HistoryFigures, 'linesLeft' | 'limite
     limits.storedMessages * NEARLY_FULL - messages.live,
   );
   const maxBytes = limits.stateBytes * (MAX_EXEMPT_FACTOR + HISTORY_SHARE);
-  const byText = (maxBytes - bytes) / (isKnown ? bytes / lines : USUAL_LINE_BYTES);
+  const byText = (maxBytes - bytes) / (isMeasurable ? bytes / lines : USUAL_LINE_BYTES);
   const left = Math.floor(Math.min(byMemory, byText, byCount));
   return {
     linesLeft: left <= lines / 1_000 ? 0 : left,

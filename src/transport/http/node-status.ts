@@ -1,4 +1,4 @@
-import type { HistoryFigures } from '../../chat/views/history-figures.ts';
+import type { HistoryStats } from '../../chat/views/history-figures.ts';
 import type { FilesStatus } from './stream-message.ts';
 
 /** What a node reports about itself at `/status`. All of it is the view of this node at this moment. */
@@ -109,7 +109,7 @@ export interface WaitingSetting {
 }
 
 /** The history of the chat, and this node's history file. In a large chat the figures may be a minute old. */
-export interface HistoryStatus extends HistoryFigures {
+export interface HistoryStatus extends HistoryStats {
   /** The size of the file. It is unlinked, so `df` counts it and `du` does not. */
   readonly fileBytes: number;
   /** Bytes that stay in memory because they are not written to disk yet. */
