@@ -110,15 +110,15 @@ export function summaryOf(
 /** Like `summaryOf`, but does not count messages that the account has already seen and then marked as unread. */
 export function unseenSummaryOf(
   state: ChatState,
-  remembered: ViewCaches,
+  caches: ViewCaches,
   account: AccountIndex,
   conversation: Readonly<Conversation>,
 ): ChatSummary | null {
   const marks = marksIn(conversation, account);
-  if (marks === null || marks.unreadFrom === 0) return summaryOf(state, remembered, account, conversation);
+  if (marks === null || marks.unreadFrom === 0) return summaryOf(state, caches, account, conversation);
   const readUpTo = messageId(Math.max(marks.readUpTo, marks.unreadFrom));
   // The shared cache holds counts for the account's real read marks, so bypass it.
-  const uncached = { edits: remembered.edits, activity: remembered.activity, unread: new UnreadTexts() };
+  const uncached = { edits: caches.edits, activity: caches.activity, unread: new UnreadTexts() };
   return summaryOf(state, uncached, account, conversation, { ...marks, readUpTo, unreadFrom: 0 });
 }
 
@@ -143,7 +143,7 @@ function receivedUpTo(
 }
 
 /** Converts a direct message from before version 2 of the rules to a line. The conversation is assumed to be the one with its sender. */
-export function readOldMail(state: ChatState, id: MessageId): Line | null {
+export function readLegacyMessage(state: ChatState, id: MessageId): Line | null {
   const message = state.messages.get(id);
   if (message === undefined) return null;
   const { from, wallTimeMs, text } = message;
@@ -151,7 +151,7 @@ export function readOldMail(state: ChatState, id: MessageId): Line | null {
 }
 
 /** Up to this many new messages per conversation, scanning all messages is faster than merging the conversations. */
-const FEW = 2;
+const FULL_SCAN_THRESHOLD = 2;
 /** The first and the largest batch of IDs read from a conversation. */
 const FIRST_BATCH = 4;
 const MAX_BATCH = 32;
@@ -171,7 +171,7 @@ export function* idsAfter(
   }
   const start = Math.max(after, firstLine - 1);
   const ours = conversations.of(account);
-  if (messages.length - start <= FEW * ours.length) {
+  if (messages.length - start <= FULL_SCAN_THRESHOLD * ours.length) {
     for (let id = start + 1; id <= messages.length; id++) yield messageId(id);
     return;
   }
@@ -268,11 +268,11 @@ export function* idsFrom(
   direction: 'after' | 'before',
 ): Generator<MessageId, undefined> {
   let last = from;
-  for (let asked = FIRST_BATCH; ; asked = Math.min(2 * asked, MAX_BATCH)) {
-    const some = lines[direction](last, asked);
-    yield* some;
-    if (some.length < asked) return;
-    last = some.at(-1) ?? last;
+  for (let batchSize = FIRST_BATCH; ; batchSize = Math.min(2 * batchSize, MAX_BATCH)) {
+    const batch = lines[direction](last, batchSize);
+    yield* batch;
+    if (batch.length < batchSize) return;
+    last = batch.at(-1) ?? last;
   }
 }
 
@@ -323,7 +323,7 @@ export function* threadOf(
     if (viewer === null) return null;
     for (const id of ids) {
       // Following a long chain of replies up to its start may take several turns.
-      while (!belongs.isKnown(id)) {
+      while (!belongs.resolve(id)) {
         yield;
         viewer = viewerNow();
         if (viewer === null) return null;
@@ -361,11 +361,11 @@ class ThreadMembership {
   }
 
   /** Follows a message's reply chain for at most `LINES_PER_TURN` steps. Returns false if it must be called again. */
-  isKnown(id: MessageId): boolean {
+  resolve(id: MessageId): boolean {
     if (this.#path.length === 0) this.#path.push(id);
     for (let steps = 0; steps < LINES_PER_TURN; steps += 1) {
       const top = this.#path.at(-1) ?? id;
-      const about = answeredBy(this.#state.messages.lineHead(top));
+      const about = parentOf(this.#state.messages.lineHead(top));
       const known = about < this.#first ? false : this.#known.get(about as MessageId);
       if (known !== undefined) {
         // Nearly all lines are not replies, and those are not cached.
@@ -380,5 +380,5 @@ class ThreadMembership {
 }
 
 /** The message that a line replies to, or 0. A deleted reply still counts, because others may have replied to it. */
-const answeredBy = (head: LineHead | undefined): MessageId | 0 =>
+const parentOf = (head: LineHead | undefined): MessageId | 0 =>
   head !== undefined && (isText(head.kind) || head.kind === 'deleted') ? head.about : 0;

@@ -2,7 +2,7 @@ import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Line } from './conversation-types.ts';
-import { idsAfter, readOldMail } from './history-views.ts';
+import { idsAfter, readLegacyMessage } from './history-views.ts';
 import { seen, sees, viewerIn, type LastEdits, type Viewer } from './who-sees.ts';
 
 /** The limits of one read. */
@@ -79,7 +79,7 @@ export class AccountLines {
 
   /** Returns one line as the account sees it, or null if it is not pushed to the account. */
   read(id: MessageId): Line | null {
-    if (id < this.#state.conversations.firstLine) return readOldMail(this.#state, id);
+    if (id < this.#state.conversations.firstLine) return readLegacyMessage(this.#state, id);
     const viewer = this.#viewerOf(id);
     return viewer === null ? null : seen(viewer, id);
   }
