@@ -8,7 +8,7 @@ import { activityMarksOf } from '../state/personal.ts';
 import { mentionMatcher } from '../text/links.ts';
 import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
-import { idsFrom, inOrder, type ViewCaches } from './history-views.ts';
+import { idsFrom, mergeSorted, type ViewCaches } from './history-views.ts';
 import { MAX_UNREAD_COUNT, countMentions } from './unread-texts.ts';
 import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
@@ -171,7 +171,7 @@ class ActivityReader {
 function* batches(lists: readonly IdList[], below: number): Generator<readonly MessageId[]> {
   let ids: MessageId[] = [];
   let last = below;
-  for (const id of inOrder(
+  for (const id of mergeSorted(
     lists.map((list) => idsFrom(list, below, 'before')),
     'before',
   )) {

@@ -176,11 +176,11 @@ export function* idsAfter(
     return;
   }
   const wanted = of === 'all' ? ours : ours.filter((it) => conversations.table.get(it)?.kind === 'room');
-  yield* merged(state, wanted, start, 'after');
+  yield* mergeConversationIds(state, wanted, start, 'after');
 }
 
 /** Merges the IDs of these conversations, ascending above `from` or descending below it. */
-export function* merged(
+export function* mergeConversationIds(
   state: ChatState,
   indexes: readonly ConversationIndex[],
   from: number,
@@ -194,11 +194,11 @@ export function* merged(
       ? idsFrom(lines, from, direction)
       : idsWithin(lines, span, Math.min(from, span.below));
   });
-  yield* inOrder(lists, direction);
+  yield* mergeSorted(lists, direction);
 }
 
 /** Merges sorted lists of IDs, which are all ascending or all descending. */
-export function* inOrder(
+export function* mergeSorted(
   lists: Iterable<Iterator<MessageId, undefined>>,
   direction: 'after' | 'before',
 ): Generator<MessageId> {

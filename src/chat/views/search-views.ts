@@ -9,7 +9,7 @@ import type { Refusal } from '../state/result.ts';
 import { fileIn } from '../text/file-address.ts';
 import { folded, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import type { Line } from './conversation-types.ts';
-import { merged, type ViewCaches, type Span, type Spans } from './history-views.ts';
+import { mergeConversationIds, type ViewCaches, type Span, type Spans } from './history-views.ts';
 import { conversationFor } from './room-views.ts';
 import { seen, seesText, viewerIn, withFileStatus, type Viewer } from './who-sees.ts';
 
@@ -77,7 +77,7 @@ function linesToSearch(
   if (typeof conversation === 'string') return conversation;
   const all = conversation === null ? state.conversations.of(account) : [conversation.index];
   const where = spans === undefined ? all : all.filter((index) => spans.has(index));
-  return merged(state, where, below, 'before', spans);
+  return mergeConversationIds(state, where, below, 'before', spans);
 }
 
 /** Preselects the next candidates by one word of the query, and loads them from the disk. Returns undefined if all messages are in memory. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
-import { merged } from '../../../src/chat/views/history-views.ts';
+import { mergeConversationIds } from '../../../src/chat/views/history-views.ts';
 import { MessageStore } from '../../../src/chat/state/message-store.ts';
 import type { ChatState } from '../../../src/chat/state/chat-state.ts';
 import type { ConversationIndex, MessageId } from '../../../src/chat/ids.ts';
@@ -39,7 +39,7 @@ describe('what a question looks at', () => {
             direction === 'after'
               ? ids.filter((id) => id > from)
               : ids.filter((id) => id < from).toReversed();
-          const found: MessageId[] = [...merged(stateOf(conversations), indexes, from, direction)];
+          const found: MessageId[] = [...mergeConversationIds(stateOf(conversations), indexes, from, direction)];
           expect(found).toEqual(wanted);
         },
       ),
