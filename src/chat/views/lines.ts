@@ -14,9 +14,9 @@ import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
 /* Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people get readable text, mostly in brackets. */
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 /** Formats a text as one line for a person. */
-const shown = (text: string): string => safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
+const singleLineText = (text: string): string => safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
 
-const isSaid = ({ kind }: Line): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
+const isMessage = ({ kind }: Line): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
 const flagsOf = ({ flags = 0 }: Line): string =>
   `${(flags & FLAG.thread) === 0 ? '' : '+thread'}${(flags & FLAG.continued) === 0 ? '' : '+continued'}`;
@@ -33,13 +33,13 @@ export const devicePushLine = (it: Line, withFlags = false): string => `@${field
  * colon, and all other lines begin with a bracket.
  */
 export const roomPushLine = (it: Line): string =>
-  isSaid(it) ? `${it.from} in ${it.conversation}: ${shown(it.text)}\n` : `[${eventText(it)}]\n`;
+  isMessage(it) ? `${it.from} in ${it.conversation}: ${singleLineText(it.text)}\n` : `[${eventText(it)}]\n`;
 
 /** Formats a line of history for a person. With `where`, it names the conversation. */
-export const historyLine = (it: Line, where: boolean): string => {
+export const historyLine = (it: Line, withConversation: boolean): string => {
   const head = `${it.id} ${iso(it.wallTimeMs).slice(0, 16).replace('T', ' ')}`;
-  const text = isSaid(it) ? `${it.from}: ${shown(it.text)}` : eventText(it);
-  return `[${head}${where ? ` ${it.conversation}` : ''} ${text}]`;
+  const text = isMessage(it) ? `${it.from}: ${singleLineText(it.text)}` : eventText(it);
+  return `[${head}${withConversation ? ` ${it.conversation}` : ''} ${text}]`;
 };
 
 /** Describes an event line for a person. */
@@ -48,7 +48,7 @@ function eventText({ kind, from, conversation, about, text }: Line): string {
     case 'text':
     case 'edited':
     case 'notice':
-      return `${from}: ${shown(text)}`;
+      return `${from}: ${singleLineText(text)}`;
     case 'deleted':
       return `${from}: deleted`;
     case 'joined':
@@ -56,30 +56,30 @@ function eventText({ kind, from, conversation, about, text }: Line): string {
     case 'left':
       return text === ''
         ? `${from} left ${conversation}`
-        : `${shown(text)} removed ${from} from ${conversation}`;
+        : `${singleLineText(text)} removed ${from} from ${conversation}`;
     case 'topic':
       return text === ''
         ? `${from} cleared the topic of ${conversation}`
-        : `${from} set the topic of ${conversation}: ${shown(text)}`;
+        : `${from} set the topic of ${conversation}: ${singleLineText(text)}`;
     case 'owner':
-      return `${shown(text)} now owns ${conversation}`;
+      return `${singleLineText(text)} now owns ${conversation}`;
     case 'edit':
-      return `${from} changed message ${about}: ${shown(text)}`;
+      return `${from} changed message ${about}: ${singleLineText(text)}`;
     case 'deletion':
       return text === ''
         ? `${from} deleted message ${about}`
-        : `${shown(text)} deleted message ${about} of ${from}`;
+        : `${singleLineText(text)} deleted message ${about} of ${from}`;
     case 'invitation':
       return conversation === from
-        ? `${from} invited you to ${shown(text)}: join|${shown(text)}`
-        : `${from} invited ${conversation} to ${shown(text)}`;
+        ? `${from} invited you to ${singleLineText(text)}: join|${singleLineText(text)}`
+        : `${from} invited ${conversation} to ${singleLineText(text)}`;
     case 'removal':
       return conversation === from
-        ? `${from} removed you from ${shown(text)}`
-        : `${from} removed ${conversation} from ${shown(text)}`;
+        ? `${from} removed you from ${singleLineText(text)}`
+        : `${from} removed ${conversation} from ${singleLineText(text)}`;
     case 'room':
     case 'clearing':
-      return `${from} ${shown(text)}`;
+      return `${from} ${singleLineText(text)}`;
     default:
       return kind satisfies never;
   }
@@ -96,13 +96,13 @@ export const reactionLine = ({ id, reactions }: MessageReactions): string =>
 /** Formats an entry of the list of conversations, for a program or a person. */
 export const chatLine = (it: ChatSummary, reader: 'program' | 'person'): string =>
   reader === 'program'
-    ? `${it.name}|last=${it.last};at=${iso(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${notificationsOf(it)}${marksOf(it)}${writersOf(it)}${talkersOf(it)}${displayOf(it)}`
+    ? `${it.name}|last=${it.last};at=${iso(it.lastMs)};unread=${it.unread};read=${it.readUpTo};received=${it.receivedUpTo}${notificationsOf(it)}${marksOf(it)}${writersOf(it)}${participantsField(it)}${displayOf(it)}`
     : `[${withDisplayName(it.name, it.displayName)}, ${unreadWords(it)}, ${iso(it.lastMs).slice(0, 16).replace('T', ' ')}]`;
 
 const notificationsOf = ({ notifications }: ChatSummary): string =>
   notifications === null ? '' : `;mentions=${notifications.mentions};notify=${notifications.notify}`;
 
-const talkersOf = ({ talk }: Pick<ChatSummary, 'talk'>): string =>
+const participantsField = ({ talk }: Pick<ChatSummary, 'talk'>): string =>
   talk === null ? '' : `;talk=${talk.join(',')}`;
 
 /** A field that is left out where it does not apply. */
@@ -122,9 +122,9 @@ const writersOf = ({ writes }: Pick<RoomSummary, 'writes'>): string =>
 
 function unreadWords({ unread, notifications, isStarred, writes }: ChatSummary): string {
   const words = unread === 0 ? 'all read' : `${unread} unread`;
-  const called = (notifications?.mentions ?? 0) === 0 ? '' : `, ${notifications?.mentions} for you`;
+  const mentionText = (notifications?.mentions ?? 0) === 0 ? '' : `, ${notifications?.mentions} for you`;
   const muted = notifications?.notify === 'none' ? ', muted' : '';
-  return `${words}${called}${muted}${isStarred ? ', starred' : ''}${writes === 'nobody' ? ', archived' : ''}`;
+  return `${words}${mentionText}${muted}${isStarred ? ', starred' : ''}${writes === 'nobody' ? ', archived' : ''}`;
 }
 
 const OWN_ROLE = {
@@ -138,15 +138,15 @@ const WRITERS = { all: '', operators: ', only operators write', nobody: ', archi
 
 export const roomLine = (it: RoomSummary, reader: 'program' | 'person'): string => {
   const { name, entry, members, shows, role, rank, topic, writes, topics, speaks } = it;
-  const ranked = rank === null ? '' : `;rank=${rank}`;
-  const ruled = `${writersOf(it)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${talkersOf(it)}`;
+  const rankField = rank === null ? '' : `;rank=${rank}`;
+  const permissionFields = `${writersOf(it)}${topics === 'all' ? '' : `;topics=${topics}`}${speaks ? ';speaks=yes' : ''}${participantsField(it)}`;
   if (reader === 'program')
-    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${ranked}${ruled}${displayOf(it)}${fieldIf('by', it.invitedBy)}|${encodeDeviceText(topic)}`;
+    return `${name}|entry=${entry};members=${members};role=${role};shows=${shows}${rankField}${permissionFields}${displayOf(it)}${fieldIf('by', it.invitedBy)}|${encodeDeviceText(topic)}`;
   const own = rank === null ? OWN_ROLE[role] : OWN_RANK[rank];
   const writers = writes === 'operators' && speaks ? `${WRITERS.operators}, and you` : WRITERS[writes];
   const entered = entry === 'open' ? 'open' : 'by invitation';
   const words = `${it.talk === null ? entered : 'a talk'}, ${members} in it${own}${it.invitedBy === undefined ? '' : ` by ${it.invitedBy}`}${writers}`;
-  return `[${withDisplayName(name, it.displayName)} ${words}${topic === '' ? '' : `: ${shown(topic)}`}]`;
+  return `[${withDisplayName(name, it.displayName)} ${words}${topic === '' ? '' : `: ${singleLineText(topic)}`}]`;
 };
 
 export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): string => {
@@ -157,8 +157,8 @@ export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): str
     else if (isOperator) rank = ', operator';
     return `[${withDisplayName(name, displayName)}${rank}${isOnline ? ', online' : ''}]`;
   }
-  const facts = `role=${role};online=${isOnline ? 'yes' : 'no'}${isOperator ? ';rank=operator' : ''}${speaks ? ';speaks=yes' : ''}`;
-  return `${name}|${facts}${fieldIf('picture', it.picture)}${displayName === '' ? '' : `|${shown(displayName)}`}`;
+  const details = `role=${role};online=${isOnline ? 'yes' : 'no'}${isOperator ? ';rank=operator' : ''}${speaks ? ';speaks=yes' : ''}`;
+  return `${name}|${details}${fieldIf('picture', it.picture)}${displayName === '' ? '' : `|${singleLineText(displayName)}`}`;
 };
 
 /** Formats a result of `people`. `own` is set for the caller's own account. */
@@ -178,7 +178,7 @@ export const personLine = (
     password = 'own',
   } = own ?? {};
   if (reader === 'program') {
-    const told = [
+    const fields = [
       `online=${yes(isOnline)}`,
       `bot=${yes(isBot)}`,
       ...(it.statusUntilMs === undefined ? [] : [`until=${iso(it.statusUntilMs)}`]),
@@ -189,9 +189,9 @@ export const personLine = (
       ...(lapsesMs === 0 ? [] : [`company=${iso(companyMs)}`, `lapses=${iso(lapsesMs)}`]),
       ...(password === 'own' ? [] : ['password=none']),
     ];
-    return `${name}|${told.join(';')}|${[displayName, status, away].map(shown).join('|')}`;
+    return `${name}|${fields.join(';')}|${[displayName, status, away].map(singleLineText).join('|')}`;
   }
-  const facts = [
+  const details = [
     isBot ? 'bot' : '',
     isOnline ? 'online' : '',
     away === '' ? '' : `away: ${away}`,
@@ -201,7 +201,7 @@ export const personLine = (
     mail === '' ? '' : `mail goes to ${mail}`,
     lapsesMs === 0 ? '' : `logged in until ${iso(lapsesMs)}`,
   ];
-  const words = [withDisplayName(name, displayName), ...facts.filter((fact) => fact !== '').map(shown)];
+  const words = [withDisplayName(name, displayName), ...details.filter((fact) => fact !== '').map(singleLineText)];
   return `[${words.join(', ')}]`;
 };
 
@@ -216,8 +216,8 @@ export const hookLine = ({ name, bot, by, createdMs, usedMs }: HookSummary, read
 /** Formats an app password in a list. */
 export const appLine = ({ name, createdMs }: AppPassword, reader: 'program' | 'person') =>
   reader === 'program'
-    ? `${shown(name)}|created=${iso(createdMs)}`
-    : `[${shown(name)}, since ${iso(createdMs).slice(0, 16).replace('T', ' ')}]`;
+    ? `${singleLineText(name)}|created=${iso(createdMs)}`
+    : `[${singleLineText(name)}, since ${iso(createdMs).slice(0, 16).replace('T', ' ')}]`;
 
 const withDisplayName = (name: string, displayName = ''): string =>
-  displayName === '' ? name : `${name} (${shown(displayName)})`;
+  displayName === '' ? name : `${name} (${singleLineText(displayName)})`;
