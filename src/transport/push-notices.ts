@@ -67,7 +67,7 @@ export class PushNotices {
   said(id: MessageId): void {
     const { views, nowMs } = this.#parts;
     const outside = views.outside();
-    if (outside?.isOn !== true) return;
+    if (outside?.isPushEnabled !== true) return;
     for (const account of outside.reachable(id)) {
       const isOnline = views.conversations()?.isOnline(account) === true;
       const dueMs = nowMs() + (isOnline ? ONLINE_DELAY_MS : 0);
@@ -78,7 +78,7 @@ export class PushNotices {
   /** Sends the notifications that are due. Call it periodically. */
   look(): void {
     const outside = this.#parts.views.outside();
-    if (outside?.isOn !== true) {
+    if (outside?.isPushEnabled !== true) {
       this.#waiting = [];
       this.#held.clear();
       return;
@@ -140,7 +140,7 @@ export class PushNotices {
     const concern = await runView(conversations.activityMatch(account, id));
     const outside = views.outside();
     // Checked just before sending, because the message may have been read, deleted or muted meanwhile.
-    const notice = outside?.isOn === true ? outside.noticeFor(account, id, concern) : null;
+    const notice = outside?.isPushEnabled === true ? outside.noticeFor(account, id, concern) : null;
     if (notice === null || outside === null || outside.key === null) return;
     const { key, contact, services } = outside;
     const sent = await sender.send(browser, notice, { key, contact, services });

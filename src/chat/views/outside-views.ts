@@ -52,7 +52,7 @@ export class OutsideViews {
   }
 
   /** Whether push notifications are enabled. */
-  get isOn(): boolean {
+  get isPushEnabled(): boolean {
     return isPushOn(this.#state);
   }
 

@@ -259,7 +259,7 @@ export class Answers {
 
   #pushKey(): Answer {
     const push = this.#context.views.outside();
-    return push?.isOn !== true || push.key === null
+    return push?.isPushEnabled !== true || push.key === null
       ? { refused: 'push-off', subject: '' }
       : { lines: [publicKeyOf(push.key)], words: 'end' };
   }

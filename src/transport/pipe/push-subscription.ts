@@ -13,7 +13,7 @@ export function* subscribe(
 ): Steps {
   const isUnknown = (): boolean => {
     const push = context.views.outside();
-    return push?.isOn === true && context.mayPushTo?.(request.address, push.services) === false;
+    return push?.isPushEnabled === true && context.mayPushTo?.(request.address, push.services) === false;
   };
   // An operator may just have added the service on another node.
   if (isUnknown()) yield* reads.safe(item);

@@ -67,7 +67,7 @@ describe('what reaches out of a chat', () => {
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     const restored = chat.with(copyOf(chat.machine));
-    expect(restored.machine.outside()?.isOn).toBe(false);
+    expect(restored.machine.outside()?.isPushEnabled).toBe(false);
     expect(left(restored)).toEqual({ push: true, webhooks: 1 });
     expect(post(restored, 'alerts')).toMatchObject({ why: 'banned', subject: RESTORED });
     order(restored, { kind: 'unban', name: 'alerts-bot' });
