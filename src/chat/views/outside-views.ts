@@ -149,8 +149,8 @@ function noticeOf(
   const line = viewer === null ? null : seen(viewer, id);
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
   const level = levelForLine(state, conversation, account, line);
-  const isCall = (): boolean => activityMatch.isEntry || countMentions(state, account, [id]) > 0;
-  const isWanted = level === 'all' || (level === 'mentions' && isCall());
+  const isMention = (): boolean => activityMatch.isEntry || countMentions(state, account, [id]) > 0;
+  const isWanted = level === 'all' || (level === 'mentions' && isMention());
   if (!isWanted || hasRead(state, conversation, account, line, activityMatch)) return null;
   const { from } = line;
   const text = plainText(safeLines(line.text));
@@ -173,15 +173,15 @@ function levelForLine(
   const level = levelOf(state, conversation, account);
   if (level === 'none' || (flags & FLAG.continued) !== 0) return 'none';
   const { muted } = activityMarksOf(state, account);
-  for (let up = about, depth = 0; up !== 0 && muted.length > 0 && depth < MAX_DEPTH; depth += 1) {
-    if (muted.includes(up)) {
-      const calls = mentionMatcher(
+  for (let ancestor = about, depth = 0; ancestor !== 0 && muted.length > 0 && depth < MAX_DEPTH; depth += 1) {
+    if (muted.includes(ancestor)) {
+      const isMentionedIn = mentionMatcher(
         state.accounts.get(account)?.name ?? '',
         state.people.personOf(account).isBot,
       );
-      return calls(text) ? 'mentions' : 'none';
+      return isMentionedIn(text) ? 'mentions' : 'none';
     }
-    up = state.messages.lineHead(up)?.about ?? 0;
+    ancestor = state.messages.lineHead(ancestor)?.about ?? 0;
   }
   return (flags & FLAG.thread) === 0 ? level : 'mentions';
 }
@@ -202,8 +202,8 @@ function hasRead(
   const isInRoom = (flags & FLAG.thread) === 0;
   const mark = conversation.kind === 'pair' ? sideOf(conversation, account) : memberOf(conversation, account);
   if (isInRoom && (mark?.readUpTo ?? 0) >= id) return true;
-  const later = state.conversations.lines.of(conversation.index).after(id, RESPONSE_WINDOW);
-  return later.some((it) => {
+  const newerLines = state.conversations.lines.of(conversation.index).after(id, RESPONSE_WINDOW);
+  return newerLines.some((it) => {
     const head = state.messages.lineHead(it);
     if (head?.sender !== account || !isText(head.kind)) return false;
     return head.about === 0 ? isInRoom : head.about === id || head.about === thread;
@@ -224,29 +224,29 @@ const MAX_LINES = 64;
 
 /** Caches the members of each room who have push subscriptions, so that a message needs no scan of all members. Some may have left since. */
 class Subscribers {
-  readonly #known = new Map<ConversationIndex, CachedSubscribers>();
+  readonly #cache = new Map<ConversationIndex, CachedSubscribers>();
 
   in(state: ChatState, { index, places }: Readonly<Room>): readonly AccountIndex[] {
     const { subscriptionsOf, conversations, messages } = state;
-    const known = this.#known.get(index);
+    const cached = this.#cache.get(index);
     const lines = conversations.lines.of(index);
-    const later = known?.version === subscriptionsOf.version ? lines.after(known.upTo, MAX_LINES) : null;
-    if (known === undefined || later === null || later.length === MAX_LINES) {
+    const newerLines = cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES) : null;
+    if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES) {
       const accounts = subscriptionsOf.fields().filter((it) => places.has(it));
-      this.#known.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 });
+      this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 });
       return accounts;
     }
-    for (const id of later) {
-      known.upTo = id;
+    for (const id of newerLines) {
+      cached.upTo = id;
       const head = messages.lineHead(id);
       if (
         head?.kind === 'joined' &&
         subscriptionsOf.count(head.sender) > 0 &&
-        !known.accounts.includes(head.sender)
+        !cached.accounts.includes(head.sender)
       )
-        known.accounts.push(head.sender);
+        cached.accounts.push(head.sender);
     }
-    return known.accounts;
+    return cached.accounts;
   }
 }
 
