@@ -86,7 +86,7 @@ export class LoginsAndMail {
     // Once an hour, the leader expires old single sign-on logins. The command for that is called `rest`.
     if (role === 'other' || people === null || people.provider === null || nowMs < this.#expireAtMs) return;
     this.#expireAtMs = nowMs + EXPIRE_EVERY_MS;
-    if (!people.someRest) return;
+    if (!people.hasExpiredSsoLogins) return;
     this.#parts.submit({ kind: 'rest' }, () => {
       this.#expireAtMs = performance.now() + MORE_AFTER_MS;
     });

@@ -65,7 +65,7 @@ test('a reminder is in the log before the mail server confirms it', async () => 
     await expect
       .poll(() => server.mails, { timeout: 30_000 })
       .toMatchObject([{ greeting: 'chat.example.org' }]);
-    expect(views.people()?.awayWithMail(0)).toEqual([]);
+    expect(views.people()?.emailCandidates(0)).toEqual([]);
   } finally {
     clock.mockRestore();
     server.close();

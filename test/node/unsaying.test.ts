@@ -107,7 +107,7 @@ describe('what an account said', () => {
     expect(await chat.unsay()).toMatchObject(['done', { count: 2_500 }]);
     expect(chat.removals).toBe(25);
     expect(chat.read('ann').filter((it) => it.includes('removed what'))).toHaveLength(1);
-    expect(chat.chat.machine.people()?.journal).toMatchObject([
+    expect(chat.chat.machine.people()?.auditLog).toMatchObject([
       { by: 'root', what: 'unsay', subject: 'spammer', note: '2500' },
     ]);
   });
@@ -228,5 +228,5 @@ it('an order about nobody, or no room, is refused, and one that finds nothing is
   expect(await chat.unsay({ name: 'nobody' })).toMatchObject(['done', { why: 'no-person' }]);
   expect(await chat.unsay({ room: '#nowhere' })).toMatchObject(['done', { why: 'no-room' }]);
   expect(await chat.unsay()).toMatchObject(['done', { kind: 'ordered', count: 0 }]);
-  expect(chat.chat.machine.people()?.journal).toEqual([]);
+  expect(chat.chat.machine.people()?.auditLog).toEqual([]);
 });

@@ -107,12 +107,12 @@ export class PeopleViews {
   }
 
   /** The audit log, oldest entry first. */
-  get journal(): readonly AuditEntry[] {
+  get auditLog(): readonly AuditEntry[] {
     return this.#state.people.auditLog.ascending();
   }
 
   /** The highest account index ever assigned. */
-  get last(): number {
+  get lastAccountIndex(): number {
     return this.#state.nameList.length;
   }
 
@@ -166,7 +166,7 @@ export class PeopleViews {
   }
 
   /** Accounts that may get an email about missed messages. They are offline, and have had no such email since they were last online. */
-  awayWithMail(
+  emailCandidates(
     wallTimeMs: number,
     /** Returns the `mailedUpTo` value that the caller has recorded for an email that it could not send yet, or null. */
     unsent: (account: AccountIndex) => number | null = () => null,
@@ -188,7 +188,7 @@ export class PeopleViews {
   }
 
   /** Whether an account whose single sign-on has expired is still logged in. */
-  get someRest(): boolean {
+  get hasExpiredSsoLogins(): boolean {
     const { people, accounts } = this.#state;
     return people.withSsoIdentity().some((it) => {
       const account = isSsoExpired(this.#state, it) ? accounts.get(it.account) : undefined;

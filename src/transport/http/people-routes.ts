@@ -63,7 +63,7 @@ export function addPeopleRoutes(
     requests.look(reply, ({ webhooks }) => ({ webhooks })),
   );
   app.get('/journal', admits('operators'), (_request, reply) =>
-    requests.look(reply, ({ journal }) => ({ journal: journal.map(shownAuditEntry) })),
+    requests.look(reply, ({ auditLog: journal }) => ({ journal: journal.map(shownAuditEntry) })),
   );
 
   app.get('/people', admits('operators'), (request, reply) =>
@@ -77,13 +77,13 @@ export function addPeopleRoutes(
       const wanted = name.toLowerCase();
       const people: PersonSummary[] = [];
       let at = after;
-      const end = Math.min(views.last, after + MAX_SCANNED);
+      const end = Math.min(views.lastAccountIndex, after + MAX_SCANNED);
       while (at < end && people.length < max) {
         at += 1;
         const person = views.at(at, wanted);
         if (person !== null) people.push(person);
       }
-      return { people: people.map(shown), next: at < views.last ? at : null };
+      return { people: people.map(shown), next: at < views.lastAccountIndex ? at : null };
     }),
   );
   app.get<Named>('/people/:name', admits('operators'), (request, reply) =>

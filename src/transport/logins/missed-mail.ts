@@ -92,7 +92,7 @@ export class MissedMail {
     if (this.#round.length === 0 && this.#steps === null) {
       if (nowMs() < this.#nextRoundMs) return;
       this.#nextRoundMs = nowMs() + ROUND_MS;
-      this.#round = people.awayWithMail(wallTimeMs(), (it) => this.#absent.get(it)?.claimedUpTo ?? null);
+      this.#round = people.emailCandidates(wallTimeMs(), (it) => this.#absent.get(it)?.claimedUpTo ?? null);
       const away = new Set(this.#round);
       for (const account of this.#absent.keys()) if (!away.has(account)) this.#absent.delete(account);
     }

@@ -404,7 +404,7 @@ describe('what an import has brought', () => {
     expect(views(chat).chats(ANN)).toEqual([]);
     expect(views(chat).rooms(ANN)).toEqual([]);
     expect(chat.names()).toEqual(['ann', 'ben']);
-    expect(chat.machine.people()?.journal).toMatchObject([
+    expect(chat.machine.people()?.auditLog).toMatchObject([
       { what: 'delete', subject: '3 conversations', note: 'from slack T1' },
     ]);
     for (let at = 0; at < 3; at += 1) chat.do(NODE, { kind: 'trim' });
@@ -465,7 +465,7 @@ describe('people of another chat', () => {
     });
     expect(chat.do(NODE, come(zoe, ann))).toMatchObject({ count: 0 });
     expect(chat.names()).toEqual(['ann', 'ben', 'zoe']);
-    expect(chat.machine.people()?.journal).toMatchObject([{ subject: '2 people', note: 'from slack T1' }]);
+    expect(chat.machine.people()?.auditLog).toMatchObject([{ subject: '2 people', note: 'from slack T1' }]);
     expectSound(chat);
   });
 

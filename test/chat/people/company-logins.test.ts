@@ -126,7 +126,7 @@ describe('a login with the company', () => {
     expect(chat.do(seat, { kind: 'mail' })).toMatchObject({ deed: 'mail-removed' });
     chat.do(seat, anna);
     chat.do(seat, { kind: 'logout' });
-    expect(chat.machine.people()?.awayWithMail(0)).toEqual([]);
+    expect(chat.machine.people()?.emailCandidates(0)).toEqual([]);
   });
 
   it('belongs from then on to who is logged in and has none', () => {
@@ -216,7 +216,7 @@ describe('an operator who names a provider', () => {
   });
 
   it('is in the journal, and the password of the chat is not', () => {
-    const [deed] = chat.machine.people()!.journal;
+    const [deed] = chat.machine.people()!.auditLog;
     expect(JSON.stringify(deed)).not.toContain('hush');
     expect(deed).toMatchObject({ what: 'login', subject: 'https://login.example.com' });
   });
@@ -243,9 +243,9 @@ describe('who leaves the company', () => {
     expect([phone, irssi].map(whoIs)).toEqual(['ann', 'ann']);
     chat.pass(DAY_MS);
     chat.do({ node: n1, number: 0 }, { kind: 'trim' });
-    expect(chat.machine.people()?.someRest).toBe(true);
+    expect(chat.machine.people()?.hasExpiredSsoLogins).toBe(true);
     expect(rest()).toMatchObject({ count: 1 });
-    expect(chat.machine.people()?.someRest).toBe(false);
+    expect(chat.machine.people()?.hasExpiredSsoLogins).toBe(false);
     expect([phone, irssi].map(whoIs)).toEqual([null, null]);
     expect(chat.view(phone)?.loggedOutBecause).toBe('lapsed');
     expect(personOf('ann').browsers, 'her phone shows no notices any more').toEqual([]);

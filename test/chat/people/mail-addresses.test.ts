@@ -18,7 +18,7 @@ const personOf = (name: string) => chat.machine.people()!.byName(name)!;
 /** Somebody has opened the link that was sent there. */
 const confirm = (name: string, mail: string): ChatResult =>
   chat.do(node, { kind: 'set-mail', account: personOf(name).account, mail });
-const away = (): readonly AccountIndex[] => chat.machine.people()!.awayWithMail(HOUR_MS);
+const away = (): readonly AccountIndex[] => chat.machine.people()!.emailCandidates(HOUR_MS);
 const mailed = (name: string, upTo: number): ChatResult =>
   chat.do(node, { kind: 'mailed', account: personOf(name).account, upTo: upTo as never });
 
@@ -54,7 +54,7 @@ describe('a mail address', () => {
     expect(order({ kind: 'address', name: 'nobody', mail: '' })).toMatchObject({ why: 'no-person' });
     order({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
     expect(personOf('ann')).toMatchObject({ mail: 'ann@example.com', isMailGiven: true });
-    expect(chat.machine.people()?.journal.at(-1)).toMatchObject({ what: 'address', note: 'ann@example.com' });
+    expect(chat.machine.people()?.auditLog.at(-1)).toMatchObject({ what: 'address', note: 'ann@example.com' });
   });
 });
 
@@ -164,7 +164,7 @@ describe('mail about what somebody missed', () => {
     expect(personOf('ann').mail).toBe('ann@example.com');
     const copy = copyOf(chat.machine, NEXT_RULES);
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
-    expect(copy.people()?.awayWithMail(HOUR_MS)).toEqual([]);
+    expect(copy.people()?.emailCandidates(HOUR_MS)).toEqual([]);
     chat.do(seat, checkedLogin(chat, 'ann123', true));
     confirm('ann', 'ann@example.com');
     chat.do(seat, { kind: 'logout' });

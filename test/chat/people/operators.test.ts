@@ -189,13 +189,13 @@ describe('an operator', () => {
     chat.person('ann');
     order(chat, { kind: 'ban', name: 'ann', note: 'spam' }, 'wayne');
     order(chat, { kind: 'ban', name: 'nobody', note: '' });
-    expect(chat.machine.people()?.journal).toMatchObject([
+    expect(chat.machine.people()?.auditLog).toMatchObject([
       { number: 1, by: 'wayne', what: 'ban', subject: 'ann', note: 'spam' },
     ]);
     for (let n = 0; n < 1_000; n += 1) order(chat, { kind: 'export', name: 'ann' });
-    const journal = chat.machine.people()?.journal ?? [];
+    const journal = chat.machine.people()?.auditLog ?? [];
     expect([journal.length, journal[0]?.number, journal.at(-1)?.number]).toEqual([1_000, 2, 1_001]);
-    expect(copyOf(chat.machine).people()?.journal).toEqual(journal);
+    expect(copyOf(chat.machine).people()?.auditLog).toEqual(journal);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
 

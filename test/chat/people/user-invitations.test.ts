@@ -64,10 +64,10 @@ it('an app password cannot invite', () => {
 });
 
 it("users' invitations never push operators' entries out of the audit log", () => {
-  const before = chat.machine.people()?.journal;
+  const before = chat.machine.people()?.auditLog;
   invite('a');
   register('a', 'ben');
-  expect(chat.machine.people()?.journal).toEqual(before);
+  expect(chat.machine.people()?.auditLog).toEqual(before);
   expect(chat.machine.people()?.byName('ben')?.inviter).toBe('ann');
 });
 

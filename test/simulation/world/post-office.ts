@@ -71,8 +71,8 @@ export class PostOffice {
   #lead(host: NodeHost, process: NodeProcess): void {
     const people = process.machine.people();
     if (people === null) return;
-    if (people.mailServer !== null) this.#remind(host, process, people.awayWithMail(this.#wallTimeMs));
-    if (people.provider !== null && people.someRest) submit(host, { kind: 'rest' });
+    if (people.mailServer !== null) this.#remind(host, process, people.emailCandidates(this.#wallTimeMs));
+    if (people.provider !== null && people.hasExpiredSsoLogins) submit(host, { kind: 'rest' });
   }
 
   get #wallTimeMs(): number {

@@ -157,7 +157,7 @@ describe("a user's picture", () => {
     team.chat.settle();
     expect(profileOfAnn(team).picture).toBeUndefined();
     expect(files.takeChanges()).toEqual({ kind: 'some', added: [], removed: [id] });
-    expect(team.restored().people()?.journal).toMatchObject([{ what: 'remove-picture', subject: 'ann' }]);
+    expect(team.restored().people()?.auditLog).toMatchObject([{ what: 'remove-picture', subject: 'ann' }]);
   });
 
   it('is never taken over by an imported message', () => {
