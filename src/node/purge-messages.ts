@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runView } from '../base/run-view.ts';
 import type { Order } from '../chat/orders/index.ts';
-import type { Written } from '../chat/views/people-views.ts';
+import type { AuthoredLines } from '../chat/views/people-views.ts';
 import { messageId, type AccountIndex, type MessageId } from '../chat/ids.ts';
 import type { NodeCommands, OutsideCommand, TaskDone } from '../transport/pipe/submissions.ts';
 import type { Replication } from './replication.ts';
@@ -70,7 +70,7 @@ const outcomeOf = (ask: (done: TaskDone) => void): Promise<Outcome> =>
     ask((...outcome) => resolve(outcome));
   });
 
-async function find({ machine }: Parts, { name, room, sinceMs }: PurgeMessages): Promise<readonly Written[]> {
+async function find({ machine }: Parts, { name, room, sinceMs }: PurgeMessages): Promise<readonly AuthoredLines[]> {
   const search = machine.people()?.writtenBy({ name, room, sinceMs });
   return search === undefined ? [] : runView(search);
 }
@@ -84,7 +84,7 @@ async function find({ machine }: Parts, { name, room, sinceMs }: PurgeMessages):
  */
 export function* commandsFor(
   account: AccountIndex,
-  written: readonly Written[],
+  written: readonly AuthoredLines[],
   { round = 1, last = messageId(0) }: { readonly round?: number; readonly last?: MessageId | undefined },
 ): Generator<Removal> {
   const kind = 'unsay';

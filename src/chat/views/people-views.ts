@@ -135,12 +135,12 @@ export class PeopleViews {
         const room = conversations.table.get(hook.room);
         if (room?.kind !== 'room') return [];
         const { maker } = hook;
-        const isThere =
+        const isCreatorPresent =
           maker !== 0 &&
           accounts.get(maker) !== undefined &&
           memberOf(room, maker) !== null &&
           people.personOf(maker).ban === null;
-        const member = isThere ? 'member' : 'nobody-there';
+        const member = isCreatorPresent ? 'member' : 'nobody-there';
         const madeBy = maker === 0 ? 'operator' : member;
         const { ban } = people.personOf(hook.account);
         return [{ ...hookSummary(this.#state, hook), room: room.name, madeBy, ...(ban !== null && { ban }) }];
@@ -155,7 +155,7 @@ export class PeopleViews {
   }
 
   /** The lines that an account wrote, by conversation. Yields about every millisecond. */
-  writtenBy(query: WrittenQuery): Generator<Pause, readonly Written[]> {
+  writtenBy(query: WrittenQuery): Generator<Pause, readonly AuthoredLines[]> {
     return writtenBy(this.#state, query);
   }
 
@@ -273,13 +273,13 @@ export function privateProfile(state: ChatState, account: AccountIndex): Private
   const nowMs = wallTimeNow(state);
   const untilMs = loginUntilMs(state, person);
   /** Converts cluster time, by which logins expire, to wall-clock time. */
-  const shown = (timeMs: number): number => nowMs + timeMs - state.atMs;
+  const toWallTime = (timeMs: number): number => nowMs + timeMs - state.atMs;
   return {
     quietUntilMs: person.quietUntilMs > nowMs ? person.quietUntilMs : 0,
     quietHours: person.quietHours,
     mail: person.mail,
-    companyMs: untilMs === null ? 0 : shown(person.companyMs),
-    lapsesMs: untilMs === null ? 0 : shown(untilMs),
+    companyMs: untilMs === null ? 0 : toWallTime(person.companyMs),
+    lapsesMs: untilMs === null ? 0 : toWallTime(untilMs),
     password: state.accounts.get(account)?.passwordHash === NO_PASSWORD ? 'none' : 'own',
   };
 }
@@ -352,7 +352,7 @@ function cardOf(state: ChatState, { index, name }: Readonly<Account>): PersonCar
 const LINES_PER_TURN = 1_000;
 
 /** The stored lines that one account wrote in one conversation. */
-export interface Written {
+export interface AuthoredLines {
   readonly conversation: ConversationIndex;
   /** The undelivered lines, in ascending order. */
   readonly waiting: readonly MessageId[];
@@ -376,33 +376,33 @@ interface WrittenQuery {
 export function* writtenBy(
   state: ChatState,
   { name, room, sinceMs }: WrittenQuery,
-): Generator<Pause, readonly Written[]> {
+): Generator<Pause, readonly AuthoredLines[]> {
   const by = findAccount(state, name)?.index;
   const { conversations, messages } = state;
   const only = room === '' ? null : conversations.findRoom(room);
   if (by === undefined || only === undefined) return [];
-  const written: Written[] = [];
+  const written: AuthoredLines[] = [];
   let scannedLines = 0;
   const last = only ?? conversationIndex(conversations.ever);
   for (let index = only ?? conversationIndex(1); index <= last; index = conversationIndex(index + 1)) {
     const waiting: MessageId[] = [];
     const received: MessageId[] = [];
     let texts = 0;
-    for (let some = linesAfter(state, index, 0); some.length > 0;) {
-      yield* messages.cold.load(some);
-      for (const id of some) {
+    for (let batch = linesAfter(state, index, 0); batch.length > 0;) {
+      yield* messages.cold.load(batch);
+      for (const id of batch) {
         const head = messages.lineHead(id);
         if (head === undefined || !isSaidBy(head, by)) continue;
         if (sinceMs > 0 && (messages.line(id)?.wallTimeMs ?? 0) < sinceMs) continue;
         (messages.isWaiting(id) ? waiting : received).push(id);
         if (isText(head.kind)) texts += 1;
       }
-      scannedLines += some.length;
+      scannedLines += batch.length;
       if (scannedLines >= LINES_PER_TURN) {
         scannedLines = 0;
         yield;
       }
-      some = linesAfter(state, index, some.at(-1) ?? Infinity);
+      batch = linesAfter(state, index, batch.at(-1) ?? Infinity);
     }
     scannedLines += 1;
     if (waiting.length + received.length === 0) continue;
