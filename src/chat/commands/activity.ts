@@ -2,7 +2,7 @@ import type { Pause } from '../../base/cold-store.ts';
 import { fault } from '../declare/line.ts';
 import type { ActivityQuery } from '../views/activity.ts';
 import { fieldsOf } from '../views/lines.ts';
-import { counted, lazily, linesFor, question, type Answer, type Asker } from '../views/question.ts';
+import { counted, lazily, linesFor, question, type Answer, type QuestionContext } from '../views/question.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 
@@ -13,7 +13,7 @@ function parseCursor(typed: string): number | null {
 }
 
 /** Returns one page of activity entries or threads. With `withThreads`, each line for a client begins with the ID of its thread's first message. */
-function* list(asker: Asker, query: ActivityQuery, withThreads: boolean): Generator<Pause, Answer> {
+function* list(asker: QuestionContext, query: ActivityQuery, withThreads: boolean): Generator<Pause, Answer> {
   const { lines, below } = yield* asker.views.activity(asker.account, { ...query, isLate: asker.isLate });
   const older = `; older ones: ${query.of === 'threads' ? 'threads' : 'activity'}|${below}`;
   return {

@@ -8,7 +8,7 @@ import type { Line } from './conversation-types.ts';
 import { fieldsOf, historyLine } from './lines.ts';
 
 /** The context of a question (a read-only request): the calling account, and the views that answer it. */
-export interface Asker {
+export interface QuestionContext {
   /** The current state. It may change at each `yield`. */
   readonly views: ConversationViews;
   readonly account: AccountIndex;
@@ -33,10 +33,10 @@ export type Answer =
 /** An answer that may take over a millisecond is a generator. It yields about that often, so that other work can run. */
 export type Answering = Answer | Generator<Pause, Answer>;
 
-type AnswerTo<Asked> = (asker: Asker, asked: Asked) => Answering;
+type QuestionHandler<Args> = (asker: QuestionContext, asked: Args) => Answering;
 
 /** The options of `question`. */
-interface Declared<Asked> {
+interface QuestionOptions<Asked> {
   /** The syntax of the request, with the placeholders of `declare/line.ts`. */
   readonly line: string;
   /** A custom parser, for a line that those placeholders cannot describe. */
@@ -46,14 +46,14 @@ interface Declared<Asked> {
   readonly help: Help;
   readonly terminal: Terminal;
   /** `by-node` if the answer needs more than the chat's state. `transport/pipe/answers.ts` then produces it. */
-  readonly answer: AnswerTo<Asked> | 'by-node';
+  readonly answer: QuestionHandler<Asked> | 'by-node';
 }
 
 /** A request that only reads. A node answers it from its own copy of the state, and it never enters the log. */
 export interface Question<Asked = unknown> {
   readonly kind: string;
   readonly since: number;
-  readonly answer: AnswerTo<Asked> | 'by-node';
+  readonly answer: QuestionHandler<Asked> | 'by-node';
   /** The request's syntax and help in the pipe protocol. */
   readonly spoken: {
     readonly line: string;
@@ -65,17 +65,17 @@ export interface Question<Asked = unknown> {
 }
 
 /** Declares a question. Its parser is derived from `line`, unless `read` is given. */
-export function question<const Kind extends string, Asked extends object = object>(
+export function question<const Kind extends string, Args extends object = object>(
   kind: Kind,
-  { line, read = lineReader(line) as LineReader<Asked>, since, help, terminal, answer }: Declared<Asked>,
-): Question<{ readonly kind: Kind } & Asked> {
+  { line, read = lineReader(line) as LineReader<Args>, since, help, terminal, answer }: QuestionOptions<Args>,
+): Question<{ readonly kind: Kind } & Args> {
   return {
     kind,
     since,
     answer,
     spoken: {
       line,
-      read: read as LineReader<{ readonly kind: Kind } & Asked>,
+      read: read as LineReader<{ readonly kind: Kind } & Args>,
       help,
       terminal,
       about: 'conversations',
@@ -99,14 +99,14 @@ export const listed = <It>(
     : { lines: lazily(found, lineOf), words: counted(found.length, ...what) };
 
 /** Builds an answer that lists names, in one line for people and one per line for programs. */
-export const named = (names: readonly string[], what: string, reader: Asker['reader']): Answer =>
+export const named = (names: readonly string[], what: string, reader: QuestionContext['reader']): Answer =>
   reader === 'person'
     ? { lines: [], words: `${what}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
     : { lines: names, words: counted(names.length, 'name') };
 
 /** Formats lines of conversations, with all fields for programs. With `where`, lines for people name their conversation. */
 export const linesFor = (
-  { reader, readable, wantsFlags }: Pick<Asker, 'reader' | 'readable' | 'wantsFlags'>,
+  { reader, readable, wantsFlags }: Pick<QuestionContext, 'reader' | 'readable' | 'wantsFlags'>,
   lines: readonly Line[],
   where: boolean,
 ): Iterable<string> =>

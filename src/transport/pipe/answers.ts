@@ -18,7 +18,7 @@ import type { ConversationQuestion } from '../../chat/pipe/requests.ts';
 import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';
-import type { Answer, Answering, Asker } from '../../chat/views/question.ts';
+import type { Answer, Answering, QuestionContext } from '../../chat/views/question.ts';
 import type { ReadId } from '../../base/ordered-log.ts';
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push-notices.ts';
@@ -45,7 +45,7 @@ const COMPILING_STEPS = 10_000;
 const ANSWERS = new Map(
   QUESTIONS.map(({ kind, answer }) => [
     kind,
-    answer as ((asker: Asker, asked: ConversationQuestion) => Answering) | 'by-node',
+    answer as ((asker: QuestionContext, asked: ConversationQuestion) => Answering) | 'by-node',
   ]),
 );
 
@@ -231,7 +231,7 @@ export class Answers {
     const { views, files, clock, options } = this.#context;
     const lateAtMs = clock.nowMs() + options.commandTimeoutMs / 2;
     const reader = tag === null ? 'person' : 'program';
-    const asker: Asker = {
+    const asker: QuestionContext = {
       get views() {
         const now = views.conversations();
         if (now === null) throw new TypeError('the rules have no conversations any more');
@@ -401,7 +401,7 @@ function* namesIn(
 
 function* linesOf(
   { lines, words, end }: Extract<Answer, { readonly words: string }>,
-  reader: Asker['reader'],
+  reader: QuestionContext['reader'],
 ): Generator<string> {
   yield* lines;
   if (reader === 'program') yield end ?? words;
