@@ -2,7 +2,7 @@ import type { Pause } from '../../base/cold-store.ts';
 import { fault } from '../declare/line.ts';
 import type { ActivityQuery } from '../views/activity.ts';
 import { fieldsOf } from '../views/lines.ts';
-import { counted, lazily, linesFor, question, type Answer, type QuestionContext } from '../views/question.ts';
+import { counted, formatLazily, linesFor, question, type Answer, type QuestionContext } from '../views/question.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 
@@ -19,7 +19,7 @@ function* list(asker: QuestionContext, query: ActivityQuery, withThreads: boolea
   return {
     lines:
       withThreads && asker.reader === 'program'
-        ? lazily(lines, (it) => `${it.thread}|${fieldsOf(asker.readable(it), asker.wantsFlags)}`)
+        ? formatLazily(lines, (it) => `${it.thread}|${fieldsOf(asker.readable(it), asker.wantsFlags)}`)
         : linesFor(asker, lines, true),
     end: below === 0 ? 'end' : `more|${below}`,
     words: `${counted(lines.length, 'message')}${below === 0 ? '' : older}`,

@@ -7,7 +7,7 @@ import { wallTimeNow } from '../state/conversation-tables.ts';
 import { accountWithId, appKey, MAX_APPS } from '../state/people.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';
 import { appLine } from '../views/lines.ts';
-import { listed, question } from '../views/question.ts';
+import { listAnswer, question } from '../views/question.ts';
 
 /** The code is typed in place of a password, so it must not contain `|` or `:`, which end a password in some protocols. */
 const CODE = /^[A-Za-z0-9_-]{16,128}$/;
@@ -86,7 +86,7 @@ export const apps = question('apps', {
   help: { besides: 'app|name|code' },
   terminal: { typed: '/apps', line: 'apps', help: 'list your app passwords', page: 'people' },
   answer: ({ views, account, reader }) =>
-    listed(views.apps(account), '', (it) => appLine(it, reader), 'app password'),
+    listAnswer(views.apps(account), '', (it) => appLine(it, reader), 'app password'),
 });
 
 /** `0|id|code`: logs in with an app password. `after` is the message after which a new device starts reading (see `attach`). */

@@ -1,4 +1,4 @@
-import { named, question } from '../views/question.ts';
+import { namesAnswer, question } from '../views/question.ts';
 
 export const blocked = question('blocked', {
   line: 'blocked',
@@ -10,5 +10,5 @@ export const blocked = question('blocked', {
     help: 'list the users that you have blocked',
     page: 'people',
   },
-  answer: ({ views, account, reader }) => named(views.blocked(account), 'blocked', reader),
+  answer: ({ views, account, reader }) => namesAnswer(views.blocked(account), 'blocked', reader),
 });

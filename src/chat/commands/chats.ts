@@ -1,6 +1,6 @@
 import { newestFirst, type ChatSummary } from '../views/conversation-types.ts';
 import { chatLine } from '../views/lines.ts';
-import { counted, lazily, question } from '../views/question.ts';
+import { counted, formatLazily, question } from '../views/question.ts';
 
 const starredFirst = (a: ChatSummary, b: ChatSummary): number =>
   Number(b.isStarred) - Number(a.isStarred) || newestFirst(a, b);
@@ -24,7 +24,7 @@ export const chats = question('chats', {
       yield;
     }
     return {
-      lines: lazily(found.sort(reader === 'person' ? starredFirst : newestFirst), (it) =>
+      lines: formatLazily(found.sort(reader === 'person' ? starredFirst : newestFirst), (it) =>
         chatLine(it, reader),
       ),
       words: `${counted(found.length, 'conversation')}, kept for ${counted(views.limits.historyDays, 'day')}`,

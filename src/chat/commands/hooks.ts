@@ -1,5 +1,5 @@
 import { hookLine } from '../views/lines.ts';
-import { listed, question } from '../views/question.ts';
+import { listAnswer, question } from '../views/question.ts';
 
 /** Lists the webhooks of a room. Only its members may see them. */
 export const hooks = question<'hooks', { readonly room: string }>('hooks', {
@@ -8,5 +8,5 @@ export const hooks = question<'hooks', { readonly room: string }>('hooks', {
   help: { besides: 'hook|#room|name|code' },
   terminal: { typed: '/hooks', line: 'hooks|ROOM', help: 'list the webhooks of this room', page: 'rooms' },
   answer: ({ views, account, reader }, { room }) =>
-    listed(views.hooks(account, room), room, (it) => hookLine(it, reader), 'webhook'),
+    listAnswer(views.hooks(account, room), room, (it) => hookLine(it, reader), 'webhook'),
 });

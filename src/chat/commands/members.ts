@@ -1,5 +1,5 @@
 import { memberLine } from '../views/lines.ts';
-import { listed, question } from '../views/question.ts';
+import { listAnswer, question } from '../views/question.ts';
 
 export const members = question<'members', { readonly room: string }>('members', {
   line: 'members|#room',
@@ -7,5 +7,5 @@ export const members = question<'members', { readonly room: string }>('members',
   help: 'list who is in a room; 3|#room|text says something there',
   terminal: { typed: '/members', line: 'members|ROOM', help: 'list the members of this room', page: 'rooms' },
   answer: ({ views, account, reader }, { room }) =>
-    listed(views.members(account, room), room, (it) => memberLine(it, reader), 'member'),
+    listAnswer(views.members(account, room), room, (it) => memberLine(it, reader), 'member'),
 });

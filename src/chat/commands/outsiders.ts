@@ -1,5 +1,5 @@
 import { fieldIf } from '../views/lines.ts';
-import { listed, question } from '../views/question.ts';
+import { listAnswer, question } from '../views/question.ts';
 
 /** Lists who is invited to a room but not in it yet, and, for its operators, who is banned. */
 export const outsiders = question<'outsiders', { readonly room: string }>('outsiders', {
@@ -13,7 +13,7 @@ export const outsiders = question<'outsiders', { readonly room: string }>('outsi
     page: 'rooms',
   },
   answer: ({ views, account, reader }, { room }) =>
-    listed(
+    listAnswer(
       views.outsiders(account, room),
       room,
       ({ name, is, invitedBy }) =>

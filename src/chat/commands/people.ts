@@ -1,5 +1,5 @@
 import { personLine } from '../views/lines.ts';
-import { counted, lazily, question } from '../views/question.ts';
+import { counted, formatLazily, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';
 import { folded } from '../text/search-terms.ts';
 
@@ -34,7 +34,7 @@ export const people = question<'people', PeopleQuery>('people', {
     const own = views.nameOf(account);
     const words = counted(people.length, 'person', 'people');
     return {
-      lines: lazily(people, (it) => personLine(it, reader, it.name === own ? views.privateProfile(account) : null)),
+      lines: formatLazily(people, (it) => personLine(it, reader, it.name === own ? views.privateProfile(account) : null)),
       end: next === 0 ? 'end' : `more|${next}`,
       words: next === 0 ? words : `${words}; more: people|${query.words}|${next}`,
     };

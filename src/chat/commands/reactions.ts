@@ -1,6 +1,6 @@
 import type { MessageReactions } from '../views/conversation-types.ts';
 import { reactionFields, reactionLine } from '../views/lines.ts';
-import { counted, lazily, question } from '../views/question.ts';
+import { counted, formatLazily, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
@@ -45,7 +45,7 @@ export const reactions = question('reactions', {
     }
     const count = counted(messages.length, 'message with reactions', 'messages with reactions');
     return {
-      lines: lazily(messages, (it) =>
+      lines: formatLazily(messages, (it) =>
         asker.reader === 'person' ? reactionLine(it) : `${it.id}|${reactionFields(it)}`,
       ),
       end: next === 0 ? 'end' : `more|${next}`,

@@ -1,5 +1,5 @@
 import { roomLine } from '../views/lines.ts';
-import { listed, question } from '../views/question.ts';
+import { listAnswer, question } from '../views/question.ts';
 
 export const rooms = question('rooms', {
   line: 'rooms',
@@ -7,6 +7,6 @@ export const rooms = question('rooms', {
   help: { besides: 'create|#room' },
   terminal: { typed: '/rooms', line: 'rooms', help: 'list the rooms that you can join', page: 'rooms' },
   *answer({ views, account, reader }) {
-    return listed(yield* views.roomsInSteps(account), '', (it) => roomLine(it, reader), 'room');
+    return listAnswer(yield* views.roomsInSteps(account), '', (it) => roomLine(it, reader), 'room');
   },
 });

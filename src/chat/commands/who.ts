@@ -1,4 +1,4 @@
-import { named, question } from '../views/question.ts';
+import { namesAnswer, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';
 
 /** Lists the users who are online. `watch` turns presence updates on or off instead. */
@@ -14,7 +14,7 @@ export const who = question<'who', { readonly watch: 'on' | 'off' | null }>('who
   help: 'list who is online',
   terminal: { typed: '/who', line: 'who', help: 'list who is online', page: 'people' },
   answer({ views, reader, watchPeople }, { watch }) {
-    if (watch === null) return named(views.online(), 'online', reader);
+    if (watch === null) return namesAnswer(views.online(), 'online', reader);
     watchPeople(watch);
     return {
       lines: [],

@@ -88,7 +88,7 @@ export const counted = (count: number, one: string, several = `${one}s`): string
   `${count} ${count === 1 ? one : several}`;
 
 /** Builds an answer with one line per item and their count, or passes on the refusal. */
-export const listed = <It>(
+export const listAnswer = <It>(
   found: readonly It[] | Refusal,
   subject: string,
   lineOf: (it: It) => string,
@@ -96,10 +96,10 @@ export const listed = <It>(
 ): Answer =>
   typeof found === 'string'
     ? { refused: found, subject }
-    : { lines: lazily(found, lineOf), words: counted(found.length, ...what) };
+    : { lines: formatLazily(found, lineOf), words: counted(found.length, ...what) };
 
 /** Builds an answer that lists names, in one line for people and one per line for programs. */
-export const named = (names: readonly string[], what: string, reader: QuestionContext['reader']): Answer =>
+export const namesAnswer = (names: readonly string[], what: string, reader: QuestionContext['reader']): Answer =>
   reader === 'person'
     ? { lines: [], words: `${what}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
     : { lines: names, words: counted(names.length, 'name') };
@@ -110,11 +110,11 @@ export const linesFor = (
   lines: readonly Line[],
   where: boolean,
 ): Iterable<string> =>
-  lazily(lines, (line) =>
+  formatLazily(lines, (line) =>
     reader === 'person' ? historyLine(readable(line), where) : fieldsOf(readable(line), wantsFlags),
   );
 
 /** Formats each line only when it is about to be written. */
-export function* lazily<It>(found: Iterable<It>, lineOf: (it: It) => string): Iterable<string> {
+export function* formatLazily<It>(found: Iterable<It>, lineOf: (it: It) => string): Iterable<string> {
   for (const it of found) yield lineOf(it);
 }
