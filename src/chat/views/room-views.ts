@@ -133,8 +133,8 @@ class WithParticipants {
   }
 }
 
-const inviterOf = ({ accounts }: ChatState, place: RoomRelation | undefined): string | undefined =>
-  place?.kind === 'invited' && place.by !== undefined ? accounts.get(place.by)?.name : undefined;
+const inviterOf = ({ accounts }: ChatState, relation: RoomRelation | undefined): string | undefined =>
+  relation?.kind === 'invited' && relation.by !== undefined ? accounts.get(relation.by)?.name : undefined;
 
 /** The other participants of a group conversation who still have an account. Null for an ordinary room. */
 export const participantsIn = (
@@ -199,15 +199,15 @@ export function memberByName(
 }
 
 function memberSummary(state: ChatState, room: Readonly<Room>, index: AccountIndex): MemberSummary | null {
-  const place = room.places.get(index);
-  const member = place?.kind === 'member' ? state.accounts.get(index) : undefined;
-  if (place?.kind !== 'member' || member === undefined) return null;
+  const relation = room.places.get(index);
+  const member = relation?.kind === 'member' ? state.accounts.get(index) : undefined;
+  if (relation?.kind !== 'member' || member === undefined) return null;
   const isOwner = room.owner === index;
   return {
     name: member.name,
     role: isOwner ? 'owner' : 'member',
-    isOperator: !isOwner && place.rank === 'operator',
-    speaks: place.speaks,
+    isOperator: !isOwner && relation.rank === 'operator',
+    speaks: relation.speaks,
     isOnline: state.presence.online.has(index),
     displayName: state.people.personOf(index).displayName,
     picture: state.pictures.get(index)?.file.id,
@@ -245,11 +245,11 @@ export function outsidersOf(
   if (room.kind !== 'room') return 'no-room';
   const isOperator = isOperatorOf(room, account);
   return [...room.places]
-    .flatMap(([index, place]): OutsiderSummary[] => {
-      const { kind } = place;
+    .flatMap(([index, relation]): OutsiderSummary[] => {
+      const { kind } = relation;
       const other = state.accounts.get(index);
       if (other === undefined || kind === 'member' || (kind !== 'invited' && !isOperator)) return [];
-      return [{ name: other.name, is: OUTSIDE[kind], invitedBy: inviterOf(state, place) }];
+      return [{ name: other.name, is: OUTSIDE[kind], invitedBy: inviterOf(state, relation) }];
     })
     .sort((a, b) => (a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1));
 }
@@ -260,9 +260,9 @@ function roleIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['role'
 }
 
 function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'] {
-  const place = room.places.get(account);
-  if (place?.kind === 'banned') return 'banned';
-  return place?.kind === 'member' && place.rank === 'operator' && room.owner !== account ? 'operator' : null;
+  const relation = room.places.get(account);
+  if (relation?.kind === 'banned') return 'banned';
+  return relation?.kind === 'member' && relation.rank === 'operator' && room.owner !== account ? 'operator' : null;
 }
 
 /** The most names listed for one emoji. A request for a single message lists them all. */
@@ -306,16 +306,16 @@ export function reactionsIn(
           .toReversed()
           .slice(0, scanBudget)
       : lines.after(Math.max(between.first, from) - 1, scanBudget).filter((id) => id <= between.last);
-  const mostNames = between?.first === between?.last ? Infinity : MAX_NAMES;
+  const maxNames = between?.first === between?.last ? Infinity : MAX_NAMES;
   const messages = ids.flatMap((id) => {
-    const found = state.messageMetadata.has(id) ? reactionsFor(viewer, id, mostNames) : null;
+    const found = state.messageMetadata.has(id) ? reactionsFor(viewer, id, maxNames) : null;
     return found === null || found.reactions.length === 0 ? [] : [found];
   });
   const next = ids.length === scanBudget ? (ids.at(-1) ?? 0) + 1 : 0;
   return { messages, next: next <= (between?.last ?? lines.last ?? 0) ? next : 0 };
 }
 
-function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): MessageReactions | null {
+function reactionsFor(viewer: Viewer, id: MessageId, maxNames: number): MessageReactions | null {
   const { state, account, conversation } = viewer;
   const head = state.messages.lineHead(id);
   if (head === undefined || !seesText(viewer, id, head)) return null;
@@ -324,9 +324,9 @@ function reactionsFor(viewer: Viewer, id: MessageId, mostNames: number): Message
   const summary = ({ emoji, by }: Reaction): ReactionSummary[] => {
     const shown = blocks.length === 0 ? by : by.filter(isShown);
     // The account's own name comes first, so that its own reaction is never cut off.
-    const named = new Set([...(shown.includes(account) ? [account] : []), ...shown.slice(0, mostNames)]);
+    const named = new Set([...(shown.includes(account) ? [account] : []), ...shown.slice(0, maxNames)]);
     named.delete(WITHOUT_ACCOUNT);
-    const names = [...named].slice(0, mostNames).map((it) => state.accounts.get(it)?.name ?? '');
+    const names = [...named].slice(0, maxNames).map((it) => state.accounts.get(it)?.name ?? '');
     return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
   const reactions = ofLivingAccounts(state, state.messageMetadata.get(id)?.reactions ?? []);

@@ -325,11 +325,11 @@ export class WholeViews {
     const access = { entry, writes, owner, members, invited };
     if (!this.takesUpdates) return access;
     const [invitedBy, operators, speakers]: [[number, number][], number[], number[]] = [[], [], []];
-    for (const [account, place] of places) {
-      const by = inviterOf(place);
+    for (const [account, relation] of places) {
+      const by = inviterOf(relation);
       if (by !== undefined) invitedBy.push([account, by]);
-      if (place.kind === 'member' && place.rank === 'operator') operators.push(account);
-      else if (place.kind === 'member' && place.speaks) speakers.push(account);
+      if (relation.kind === 'member' && relation.rank === 'operator') operators.push(account);
+      else if (relation.kind === 'member' && relation.speaks) speakers.push(account);
     }
     return { ...access, invitedBy, operators, speakers };
   }
