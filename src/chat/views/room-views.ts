@@ -329,7 +329,7 @@ function reactionsFor(viewer: Viewer, id: MessageId, maxNames: number): MessageR
     const names = [...named].slice(0, maxNames).map((it) => state.accounts.get(it)?.name ?? '');
     return shown.length === 0 ? [] : [{ emoji, count: shown.length, names }];
   };
-  const reactions = ofLivingAccounts(state, state.messageMetadata.get(id)?.reactions ?? []);
+  const reactions = withoutDeletedAccounts(state, state.messageMetadata.get(id)?.reactions ?? []);
   return { id, conversation: nameFor(state, account, conversation), reactions: reactions.flatMap(summary) };
 }
 
@@ -337,24 +337,24 @@ function reactionsFor(viewer: Viewer, id: MessageId, maxNames: number): MessageR
 const WITHOUT_ACCOUNT = 0 as AccountIndex;
 
 /** A cache keyed by a message's immutable array of reactions. `deleted` is the number of deleted accounts when the entry was computed. */
-const living = new WeakMap<
+const reactionCache = new WeakMap<
   readonly Reaction[],
   { readonly deleted: number; readonly reactions: readonly Reaction[] }
 >();
 
 /** Drops the reactions of deleted accounts. Cached, because each device in a room is sent the reactions whenever they change. */
-function ofLivingAccounts(
+function withoutDeletedAccounts(
   { accounts, nameList }: ChatState,
   stored: readonly Reaction[],
 ): readonly Reaction[] {
   const deleted = nameList.length - accounts.size;
-  const known = living.get(stored);
+  const known = reactionCache.get(stored);
   if (known?.deleted === deleted) return known.reactions;
   const reactions = mergeEncodings(stored).map(({ emoji, by }) => ({
     emoji,
     by: by.filter((it) => it === WITHOUT_ACCOUNT || accounts.get(it) !== undefined),
   }));
-  living.set(stored, { deleted, reactions });
+  reactionCache.set(stored, { deleted, reactions });
   return reactions;
 }
 
