@@ -23,7 +23,7 @@ interface Unread {
 }
 
 /** The inputs of an unread count. The cached count is valid while they are unchanged. */
-interface Basis {
+interface CountInputs {
   readonly lastLine: number;
   readonly lines: number;
   /** Counts edits and deletions, because their own lines may have been removed already. */
@@ -43,7 +43,7 @@ interface Basis {
 
 /** The cached count of one account in one conversation. */
 interface CachedCount {
-  readonly basis: Basis;
+  readonly inputs: CountInputs;
   readonly unread: Unread;
   /** Blocks hide lines permanently, so a change of blocks invalidates the count. */
   readonly blocks: readonly Block[];
@@ -63,12 +63,12 @@ interface CachedCount {
  */
 export class UnreadTexts {
   /** In least-recently-used order, with the most recent account last. */
-  readonly #known = new Map<AccountIndex, Map<ConversationIndex, CachedCount>>();
-  readonly #most: number;
-  #remembered = 0;
+  readonly #cache = new Map<AccountIndex, Map<ConversationIndex, CachedCount>>();
+  readonly #capacity: number;
+  #size = 0;
 
   constructor(most = MAX_CACHED) {
-    this.#most = most;
+    this.#capacity = most;
   }
 
   /**
@@ -78,42 +78,42 @@ export class UnreadTexts {
   count(viewer: Viewer, marks: Marks): Unread {
     const { state, account, conversation, blocks } = viewer;
     const ofAccount = this.#of(account);
-    const remembered = ofAccount.get(conversation.index);
-    const before = remembered !== undefined && isReusable(remembered, viewer) ? remembered : undefined;
-    const basis = basisOf(viewer, marks);
-    if (before !== undefined && isSame(before.basis, basis)) return before.unread;
+    const cached = ofAccount.get(conversation.index);
+    const before = cached !== undefined && isReusable(cached, viewer) ? cached : undefined;
+    const inputs = inputsOf(viewer, marks);
+    if (before !== undefined && isSame(before.inputs, inputs)) return before.unread;
     // A scan for another unread mark cannot be reused.
-    const known = before?.basis.unreadFrom === marks.unreadFrom ? before : undefined;
+    const known = before?.inputs.unreadFrom === marks.unreadFrom ? before : undefined;
     const { unread: texts, ...counted } = count(viewer, marks, known);
     const unread = {
       texts: texts.length,
-      mentions: basis.hasMentions ? countMentions(state, account, texts) : 0,
+      mentions: inputs.hasMentions ? countMentions(state, account, texts) : 0,
       last: lastSeen(viewer, before),
     };
-    ofAccount.set(conversation.index, { ...counted, basis, blocks, unread });
-    if (remembered === undefined) this.#remembered += 1;
+    ofAccount.set(conversation.index, { ...counted, inputs, blocks, unread });
+    if (cached === undefined) this.#size += 1;
     return unread;
   }
 
   /** Returns the account's cached counts and marks them as recently used. Evicts the least recently used accounts while the cache is full. */
   #of(account: AccountIndex): Map<ConversationIndex, CachedCount> {
-    const known = this.#known.get(account) ?? new Map<ConversationIndex, CachedCount>();
-    this.#known.delete(account);
-    this.#known.set(account, known);
-    for (const [oldest, its] of this.#known) {
-      if (this.#remembered < this.#most) break;
-      this.#remembered -= its.size;
+    const known = this.#cache.get(account) ?? new Map<ConversationIndex, CachedCount>();
+    this.#cache.delete(account);
+    this.#cache.set(account, known);
+    for (const [oldest, its] of this.#cache) {
+      if (this.#size < this.#capacity) break;
+      this.#size -= its.size;
       its.clear();
-      if (oldest !== account) this.#known.delete(oldest);
+      if (oldest !== account) this.#cache.delete(oldest);
     }
     return known;
   }
 }
 
-const basisOf = (
+const inputsOf = (
   { state, account, conversation, readsFrom }: Viewer,
   { readUpTo, unreadFrom }: Marks,
-): Basis => ({
+): CountInputs => ({
   lastLine: state.conversations.lines.lastId(conversation.index),
   lines: state.conversations.lines.size(conversation.index),
   rewrites: state.conversations.rewrites.get(conversation.index) ?? 0,
@@ -126,7 +126,7 @@ const basisOf = (
   muted: activityMarksOf(state, account).muted,
 });
 
-const isSame = (one: Basis, other: Basis): boolean =>
+const isSame = (one: CountInputs, other: CountInputs): boolean =>
   one.lastLine === other.lastLine &&
   one.lines === other.lines &&
   one.rewrites === other.rewrites &&
