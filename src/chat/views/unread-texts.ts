@@ -157,7 +157,7 @@ function count(
     if (seesText(viewer, id, head)) unread.push(id);
   };
   /** Collects the unread texts between two IDs, both exclusive. Returns whether older ones may exist. */
-  const look = (from: number, downTo: number): CachedCount['below'] => {
+  const scan = (from: number, downTo: number): CachedCount['below'] => {
     for (const id of linesBelow(viewer, from, Math.max(downTo, readUpTo))) {
       const head = state.messages.lineHead(id);
       if (head === undefined || !isWritten(head)) continue;
@@ -175,7 +175,7 @@ function count(
     return downTo > readUpTo ? 'more' : 'nothing';
   };
   // Scan the new lines first, then recheck the cached texts, and scan older lines only if the count is still incomplete.
-  let below = look(Infinity, before?.upTo ?? 0);
+  let below = scan(Infinity, before?.upTo ?? 0);
   if (before !== undefined && below === 'more' && unread.length < MAX_UNREAD_COUNT) {
     for (const id of before.texts) {
       const head = id > readUpTo ? state.messages.lineHead(id) : undefined;
@@ -185,7 +185,7 @@ function count(
     const lowest = before.texts.at(-1) ?? 0;
     if (unread.length < MAX_UNREAD_COUNT) {
       answer = before.answer;
-      below = before.below === 'more' ? look(lowest, 0) : 'nothing';
+      below = before.below === 'more' ? scan(lowest, 0) : 'nothing';
     }
   }
   const upTo = state.conversations.lines.lastId(conversation.index);
@@ -227,16 +227,16 @@ export function countMentions(state: ChatState, account: AccountIndex, texts: re
   const { accounts, people, messages } = state;
   const name = accounts.get(account)?.name;
   if (name === undefined || texts.length === 0) return 0;
-  const calls = mentionMatcher(name, people.personOf(account).isBot);
+  const isMentionedIn = mentionMatcher(name, people.personOf(account).isBot);
   const { muted } = activityMarksOf(state, account);
-  const callsIt = (id: MessageId): boolean => {
+  const countsAsMention = (id: MessageId): boolean => {
     const line = messages.line(id);
     if (line === undefined) return false;
-    const answered = line.about === 0 ? undefined : messages.lineHead(line.about);
+    const parentLine = line.about === 0 ? undefined : messages.lineHead(line.about);
     // Most replies are at most two steps from the start of their thread.
-    const isAnswer =
-      answered?.sender === account && !muted.some((it) => it === line.about || it === answered.about);
-    return isAnswer || calls(line.text);
+    const isReply =
+      parentLine?.sender === account && !muted.some((it) => it === line.about || it === parentLine.about);
+    return isReply || isMentionedIn(line.text);
   };
-  return texts.filter(callsIt).length;
+  return texts.filter(countsAsMention).length;
 }
