@@ -6,7 +6,7 @@ import type { MailboxEntry } from '../state/change-mail.ts';
 import { otherSide, sideOf } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 import { clearingText } from '../text/room-events.ts';
-import { isSaidBy, isText } from '../views/who-sees.ts';
+import { isAuthoredBy, isText } from '../views/who-sees.ts';
 import type { ConversationIndex, MessageId } from '../ids.ts';
 
 const cleared = group('cleared', {
@@ -77,7 +77,7 @@ function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly Messa
   let count = 0;
   for (const id of new Set(ids)) {
     const head = messages.lineHead(id);
-    if (head === undefined || !isSaidBy(head, by.index)) continue;
+    if (head === undefined || !isAuthoredBy(head, by.index)) continue;
     if (isText(head.kind)) count += 1;
     if (!messages.isWaiting(id)) {
       received.push(id);

@@ -10,7 +10,7 @@ import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.
 import type { ChatSummary, Line } from './conversation-types.ts';
 import { idsFrom, mergeSorted, type ViewCaches } from './history-views.ts';
 import { MAX_UNREAD_COUNT, countMentions } from './unread-texts.ts';
-import { seen, seesText, viewerIn, type LastEdits } from './who-sees.ts';
+import { visibleLine, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
 /** Lines checked in one turn of the event loop. Finding code and URLs in a long text takes a millisecond. */
 const LINES_PER_TURN = 50;
@@ -263,5 +263,5 @@ function textSeenBy(state: ChatState, edits: LastEdits, account: AccountIndex, i
   const head = state.messages.lineHead(id);
   if (head === undefined) return null;
   const viewer = viewerIn(state, edits, account, head.conversation);
-  return viewer !== null && seesText(viewer, id, head) ? seen(viewer, id) : null;
+  return viewer !== null && seesText(viewer, id, head) ? visibleLine(viewer, id) : null;
 }

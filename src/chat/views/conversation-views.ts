@@ -60,7 +60,7 @@ import {
   storedEmoji,
 } from './room-views.ts';
 import type { SearchTerms } from '../text/search-terms.ts';
-import { seen, sees, viewerIn } from './who-sees.ts';
+import { visibleLine, sees, viewerIn } from './who-sees.ts';
 import {
   type Line,
   type Page,
@@ -333,7 +333,7 @@ export class ConversationViews {
   line(account: AccountIndex, id: MessageId): Line | null {
     const index = this.#state.messages.lineHead(id)?.conversation;
     const viewer = index === undefined ? null : viewerIn(this.#state, this.#caches.edits, account, index);
-    return viewer === null ? null : seen(viewer, id);
+    return viewer === null ? null : visibleLine(viewer, id);
   }
 
   /** The file with this ID, as long as its message exists. Anyone who knows its address may open it. */

@@ -6,7 +6,7 @@ import type { Pause } from '../../base/cold-store.ts';
 import type { ChatSummary, Line, Page, PageQuery } from './conversation-types.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { LastEdits, isText, seen, viewerIn, viewerOf } from './who-sees.ts';
+import { LastEdits, isText, visibleLine, viewerIn, viewerOf } from './who-sees.ts';
 import { conversationFor, participantsIn } from './room-views.ts';
 import { ActivityIndexer } from './activity-index.ts';
 import { UnreadTexts } from './unread-texts.ts';
@@ -41,7 +41,7 @@ export function pageOf(
     if (scanned >= scanBudget) return { lines: [], more: true, hiddenTo: at };
     const ids = direction === 'before' ? lines.before(at, max + 1) : lines.after(at, max + 1);
     const readable = ids.filter((id) => id >= first);
-    const shown = readable.slice(0, max).flatMap((id) => seen(viewer, id) ?? []);
+    const shown = readable.slice(0, max).flatMap((id) => visibleLine(viewer, id) ?? []);
     const more = readable.length > max;
     if (shown.length > 0 || !more)
       return { lines: direction === 'before' ? shown.toReversed() : shown, more };
@@ -312,7 +312,7 @@ export function* threadOf(
   const index = state.messages.lineHead(message)?.conversation;
   const viewerNow = () => (index === undefined ? null : viewerIn(state, edits, account, index));
   let viewer = viewerNow();
-  const first = viewer === null ? null : seen(viewer, message);
+  const first = viewer === null ? null : visibleLine(viewer, message);
   if (index === undefined || first === null) return null;
   const lines: Line[] = after < message ? [first] : [];
   const belongs = new ThreadMembership(state, message);
@@ -328,7 +328,7 @@ export function* threadOf(
         viewer = viewerNow();
         if (viewer === null) return null;
       }
-      const line = belongs.has(id) && viewer !== null ? seen(viewer, id) : null;
+      const line = belongs.has(id) && viewer !== null ? visibleLine(viewer, id) : null;
       if (line !== null) lines.push(line);
       at = id;
       if (lines.length === MAX_LINES) return { lines, upTo: at };

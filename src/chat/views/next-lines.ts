@@ -3,7 +3,7 @@ import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Line } from './conversation-types.ts';
 import { idsAfter, readLegacyMessage } from './history-views.ts';
-import { seen, sees, viewerIn, type LastEdits, type Viewer } from './who-sees.ts';
+import { visibleLine, sees, viewerIn, type LastEdits, type Viewer } from './who-sees.ts';
 
 /** The limits of one read. */
 export interface LinesQuery {
@@ -81,7 +81,7 @@ export class AccountLines {
   read(id: MessageId): Line | null {
     if (id < this.#state.conversations.firstLine) return readLegacyMessage(this.#state, id);
     const viewer = this.#viewerOf(id);
-    return viewer === null ? null : seen(viewer, id);
+    return viewer === null ? null : visibleLine(viewer, id);
   }
 
   #idsAfter(after: number, of: LinesQuery['of'], max: number): readonly MessageId[] {

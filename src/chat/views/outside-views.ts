@@ -28,7 +28,7 @@ import { activityMarksOf, fileWithId } from '../state/personal.ts';
 import { safeLines } from '../text/visible-text.ts';
 import { NO_ACTIVITY_MATCH, type ActivityMatch } from './activity.ts';
 import { countMentions } from './unread-texts.ts';
-import { isText, seen, viewerOf } from './who-sees.ts';
+import { isText, visibleLine, viewerOf } from './who-sees.ts';
 import {
   UPLOAD_KEY,
   fileLimits,
@@ -146,7 +146,7 @@ function noticeOf(
   const person = state.accounts.get(account);
   if (conversation === undefined || person === undefined) return null;
   const viewer = viewerOf(state, null, account, conversation);
-  const line = viewer === null ? null : seen(viewer, id);
+  const line = viewer === null ? null : visibleLine(viewer, id);
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
   const level = levelForLine(state, conversation, account, line);
   const isMention = (): boolean => activityMatch.isEntry || countMentions(state, account, [id]) > 0;

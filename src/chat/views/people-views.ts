@@ -40,7 +40,7 @@ import type { HookSummary } from './conversation-types.ts';
 import { hookSummary } from './room-views.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { folded } from '../text/search-terms.ts';
-import { isSaidBy, isText } from './who-sees.ts';
+import { isAuthoredBy, isText } from './who-sees.ts';
 
 /** A webhook, for an operator. */
 export interface WebhookSummary extends HookSummary {
@@ -392,7 +392,7 @@ export function* writtenBy(
       yield* messages.cold.load(batch);
       for (const id of batch) {
         const head = messages.lineHead(id);
-        if (head === undefined || !isSaidBy(head, by)) continue;
+        if (head === undefined || !isAuthoredBy(head, by)) continue;
         if (sinceMs > 0 && (messages.line(id)?.wallTimeMs ?? 0) < sinceMs) continue;
         (messages.isWaiting(id) ? waiting : received).push(id);
         if (isText(head.kind)) texts += 1;

@@ -26,7 +26,7 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/message-metadata.ts';
 import { emojiOf } from '../text/letters.ts';
-import { seen, seesText, viewerIn, viewerOf, type LastEdits, type Viewer } from './who-sees.ts';
+import { visibleLine, seesText, viewerIn, viewerOf, type LastEdits, type Viewer } from './who-sees.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
 export function roomsFor(state: ChatState, account: AccountIndex): readonly RoomSummary[] {
@@ -409,4 +409,4 @@ export function pinnedIn(
 }
 
 const pinnedFor = (viewer: Viewer): readonly Line[] =>
-  pinsOf(viewer.state, viewer.conversation.index).flatMap((id) => seen(viewer, id) ?? []);
+  pinsOf(viewer.state, viewer.conversation.index).flatMap((id) => visibleLine(viewer, id) ?? []);

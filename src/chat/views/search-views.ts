@@ -11,7 +11,7 @@ import { folded, searchableText, type SearchTerms } from '../text/search-terms.t
 import type { Line } from './conversation-types.ts';
 import { mergeConversationIds, type ViewCaches, type Span, type Spans } from './history-views.ts';
 import { conversationFor } from './room-views.ts';
-import { seen, seesText, viewerIn, withFileStatus, type Viewer } from './who-sees.ts';
+import { visibleLine, seesText, viewerIn, withFileStatus, type Viewer } from './who-sees.ts';
 
 export interface SearchQuery {
   /** A conversation, or null for all of the account's. */
@@ -129,7 +129,7 @@ export function searchStep(
       // Stop at the first missing word. Only the words tried count as work.
       const missing = words.findIndex((word) => !text.includes(word));
       // Most lines lack a word, and for those only the text is decoded.
-      const line = missing === -1 ? seen(viewer, id) : null;
+      const line = missing === -1 ? visibleLine(viewer, id) : null;
       const isWanted =
         line !== null && (!hasFile || fileIn(line.text) !== null) && (!from || isFrom(from, line, text));
       if (isWanted) found.push(line);

@@ -1,7 +1,7 @@
 import type { Block, Marks } from '../state/conversation.ts';
 import type { LineHead } from '../state/message-codec.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
-import { isText, isWrittenFor, sees, seesText, type Viewer } from './who-sees.ts';
+import { isText, wasVisibleTo, sees, seesText, type Viewer } from './who-sees.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { mentionMatcher } from '../text/links.ts';
@@ -169,7 +169,7 @@ function count(
       }
       // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
       if (head.flags !== 0) continue;
-      if (head.kind !== 'deleted' && isWrittenFor(viewer, id, head.sender)) take(id, head);
+      if (head.kind !== 'deleted' && wasVisibleTo(viewer, id, head.sender)) take(id, head);
       if (unread.length === MAX_UNREAD_COUNT) return 'more';
     }
     return downTo > readUpTo ? 'more' : 'nothing';

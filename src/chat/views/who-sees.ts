@@ -54,10 +54,10 @@ export function viewerOf(
     return sideOf(conversation, account) === null
       ? null
       : { ...common, readsFrom: 0, shownFrom: conversation.shownFrom, blocks: NO_BLOCKS };
-  const place = memberOf(conversation, account);
-  if (place === null) return null;
-  const readsFrom = firstReadable(conversation, place);
-  const shownFrom = Math.max(place.since, conversation.shownFrom);
+  const membership = memberOf(conversation, account);
+  if (membership === null) return null;
+  const readsFrom = firstReadable(conversation, membership);
+  const shownFrom = Math.max(membership.since, conversation.shownFrom);
   return { ...common, readsFrom, shownFrom, blocks: blocksOf(state, account) };
 }
 
@@ -78,7 +78,7 @@ type Visibility = 'whole' | 'taken-back' | 'unseen';
 /** Returns how much the viewer sees of a message's current text. */
 function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex): Visibility {
   const { blocks } = viewer;
-  if (!isWrittenFor(viewer, message, sender)) return 'unseen';
+  if (!wasVisibleTo(viewer, message, sender)) return 'unseen';
   // Without blocks, the time of an edit does not matter. That is the usual case.
   if (blocksAgainst(blocks, sender).length === 0) return 'whole';
   const lastEdit = lastEditOf(viewer, message);
@@ -94,7 +94,7 @@ function lastEditOf({ state, edits, conversation }: Viewer, message: MessageId):
 }
 
 /** Whether the viewer was shown the message when it was written, or may look it up. This never changes while the viewer stays in the conversation. */
-export const isWrittenFor = (
+export const wasVisibleTo = (
   { readsFrom, blocks }: Viewer,
   message: MessageId,
   sender: AccountIndex,
@@ -105,7 +105,7 @@ export const isText = (kind: LineHead['kind']): boolean =>
   kind === 'text' || kind === 'edited' || kind === 'notice';
 
 /** The kinds of lines that hold their sender's words, or remnants of them. */
-const WORDS: ReadonlySet<LineHead['kind']> = new Set([
+const AUTHORED_KINDS: ReadonlySet<LineHead['kind']> = new Set([
   'text',
   'edited',
   'deleted',
@@ -116,8 +116,8 @@ const WORDS: ReadonlySet<LineHead['kind']> = new Set([
 ]);
 
 /** Whether a purge of this account's messages removes the line. */
-export const isSaidBy = (head: LineHead, by: AccountIndex): boolean =>
-  head.sender === by && WORDS.has(head.kind);
+export const isAuthoredBy = (head: LineHead, by: AccountIndex): boolean =>
+  head.sender === by && AUTHORED_KINDS.has(head.kind);
 
 /** Whether the viewer can see the current text of this message. */
 export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHead): boolean =>
@@ -126,18 +126,18 @@ export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHe
 /** Whether the viewer can see any of the line. */
 export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: LineHead): boolean {
   // A reply is a message of its own.
-  if (about === 0 || isText(kind) || kind === 'deleted') return isWrittenFor(viewer, id, sender);
+  if (about === 0 || isText(kind) || kind === 'deleted') return wasVisibleTo(viewer, id, sender);
   // An edit line shows the message's current text, and is hidden if the message was removed.
-  return isWrittenFor(viewer, about, sender) && (kind !== 'edit' || viewer.state.messages.has(about));
+  return wasVisibleTo(viewer, about, sender) && (kind !== 'edit' || viewer.state.messages.has(about));
 }
 
 /** Returns the line as the viewer sees it, or null if it is hidden. */
-export function seen(viewer: Viewer, id: MessageId): Line | null {
+export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
   const { state, account, conversation, blocks } = viewer;
   const line = state.messages.line(id);
   if (line === undefined || !sees(viewer, id, line)) return null;
   const { from, wallTimeMs, sender, about, flags } = line;
-  const as = (kind: Line['kind'], text: string): Line => {
+  const lineAs = (kind: Line['kind'], text: string): Line => {
     const shown = {
       id,
       conversation: nameFor(state, account, conversation),
@@ -154,16 +154,16 @@ export function seen(viewer: Viewer, id: MessageId): Line | null {
     case 'edited':
     case 'notice':
       return visibilityOf(viewer, id, sender) === 'whole'
-        ? as(line.kind, withFileStatus(state, line.text))
-        : as('deleted', '');
+        ? lineAs(line.kind, withFileStatus(state, line.text))
+        : lineAs('deleted', '');
     case 'edit': {
       if (about === 0) return null;
-      if (isHidden(blocks, sender, id)) return as('deletion', '');
+      if (isHidden(blocks, sender, id)) return lineAs('deletion', '');
       const now = visibilityOf(viewer, about, sender) === 'whole' ? state.messages.line(about)?.text : '';
-      return as('edit', now ?? '');
+      return lineAs('edit', now ?? '');
     }
     default:
-      return as(line.kind, line.text);
+      return lineAs(line.kind, line.text);
   }
 }
 

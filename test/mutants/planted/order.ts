@@ -113,7 +113,7 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that names messages by an old copy of the chat removes what others wrote.',
     file: 'src/chat/commands/purge-messages.ts',
-    find: 'if (head === undefined || !isSaidBy(head, by.index)) continue;',
+    find: "if (head === undefined || !isAuthoredBy(head, by.index)) continue;",
     replace: 'if (head === undefined) continue;',
     heldBy: UNSAYING,
   },

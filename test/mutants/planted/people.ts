@@ -137,8 +137,8 @@ export const peopleBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'An order to remove what one person said removes whatever a node names.',
     file: 'src/chat/views/who-sees.ts',
-    find: '  head.sender === by && WORDS.has(head.kind);',
-    replace: '  by > 0 && WORDS.has(head.kind);',
+    find: "  head.sender === by && AUTHORED_KINDS.has(head.kind);",
+    replace: "  by > 0 && AUTHORED_KINDS.has(head.kind);",
     heldBy: UNSAYING,
   },
   {
