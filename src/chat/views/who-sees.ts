@@ -184,7 +184,7 @@ const BATCH = 256;
 const MAX_CONVERSATIONS = 1_000;
 
 /** The edited messages that have been found in a conversation so far. */
-interface Known {
+interface CachedEdits {
   /** All lines up to this one were scanned. */
   upTo: number;
   /** For each message, the line that changed it last. */
@@ -196,34 +196,34 @@ interface Known {
  * different parts. From version 4 of the rules on, message metadata records edits, so only earlier ones are looked up here.
  */
 export class LastEdits {
-  readonly #known = new Map<ConversationIndex, Known>();
+  readonly #cache = new Map<ConversationIndex, CachedEdits>();
 
   /** Returns the line of the message's last edit, or 0 if it is unedited. */
   of(state: ChatState, conversation: ConversationIndex, message: MessageId): MessageId | 0 {
     return this.#scan(state, conversation).edits.get(message) ?? 0;
   }
 
-  #scan(state: ChatState, conversation: ConversationIndex): Known {
+  #scan(state: ChatState, conversation: ConversationIndex): CachedEdits {
     const lines = state.conversations.lines.of(conversation);
-    const known = this.#known.get(conversation) ?? this.#begin(conversation);
+    const cached = this.#cache.get(conversation) ?? this.#createEntry(conversation);
     const { marginsFrom } = state.conversations;
     const last = Math.min(lines.last ?? 0, marginsFrom === 0 ? Infinity : marginsFrom - 1);
-    while (known.upTo < last) {
-      for (const id of lines.after(known.upTo, BATCH)) {
+    while (cached.upTo < last) {
+      for (const id of lines.after(cached.upTo, BATCH)) {
         const head = state.messages.lineHead(id);
-        if (head?.kind === 'edit' && head.about !== 0) known.edits.set(head.about, id);
-        known.upTo = id;
+        if (head?.kind === 'edit' && head.about !== 0) cached.edits.set(head.about, id);
+        cached.upTo = id;
       }
     }
-    if (known.edits.size > lines.size)
-      for (const message of known.edits.keys()) if (!state.messages.has(message)) known.edits.delete(message);
-    return known;
+    if (cached.edits.size > lines.size)
+      for (const message of cached.edits.keys()) if (!state.messages.has(message)) cached.edits.delete(message);
+    return cached;
   }
 
-  #begin(conversation: ConversationIndex): Known {
-    if (this.#known.size >= MAX_CONVERSATIONS) this.#known.clear();
-    const known = { upTo: 0, edits: new Map<MessageId, MessageId>() };
-    this.#known.set(conversation, known);
-    return known;
+  #createEntry(conversation: ConversationIndex): CachedEdits {
+    if (this.#cache.size >= MAX_CONVERSATIONS) this.#cache.clear();
+    const cached = { upTo: 0, edits: new Map<MessageId, MessageId>() };
+    this.#cache.set(conversation, cached);
+    return cached;
   }
 }
