@@ -1,4 +1,4 @@
-import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/whole-views.ts';
+import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/export-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom } from './archive.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { mailKey } from '../chat/state/people.ts';
-import type { ImportFacts, ImportedLines } from '../chat/views/whole-views.ts';
+import type { ImportFacts, ImportedLines } from '../chat/views/export-views.ts';
 import { isLeaking, type AccessReview } from './access.ts';
 import type { Archive } from './archive.ts';
 import { hasNoLocalPosts, appendLateAfter, originOf } from './plan.ts';

@@ -1,5 +1,5 @@
 import { accountName } from '../chat/text/visible-text.ts';
-import type { ImportFacts, KnownRoom } from '../chat/views/whole-views.ts';
+import type { ImportFacts, KnownRoom } from '../chat/views/export-views.ts';
 import type { Archive, ArchiveFile, ArchiveRoom } from './archive.ts';
 import type { SortedLine, LineRange, Survey } from './survey.ts';
 import {

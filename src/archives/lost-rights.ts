@@ -1,6 +1,6 @@
 import { MAX_REVOKED } from '../chat/commands/revoke-imported.ts';
 import type { RoomEvent } from '../chat/text/room-events.ts';
-import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/whole-views.ts';
+import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/export-views.ts';
 import { reviewAccess } from './access.ts';
 import type { Archive } from './archive.ts';
 import type { ReadClusterLines } from './earlier-import.ts';

@@ -9,7 +9,7 @@ import { memberOf, type Pair, type Room } from '../chat/state/conversation.ts';
 import { FLAG } from '../chat/state/message-codec.ts';
 import { nameKey } from '../chat/state/people.ts';
 import { fileIn } from '../chat/text/file-address.ts';
-import type { WholeLine, WholePerson, WholeViews } from '../chat/views/whole-views.ts';
+import type { LineForExport, PersonForExport, ExportViews } from '../chat/views/export-views.ts';
 import { publishFile } from '../files/durable-files.ts';
 import { ArchiveError, splitText } from './archive.ts';
 import { emojiByName, nameOfEmoji } from './emoji-names.ts';
@@ -32,7 +32,7 @@ export interface ExportSummary {
 }
 
 export interface ExportSource {
-  readonly chat: WholeViews;
+  readonly chat: ExportViews;
   /** Hex digits that identify this chat. */
   readonly identity: string;
   readonly version: string;
@@ -133,7 +133,7 @@ function reserveName(wanted: string, taken: Set<string>): string {
 interface User {
   readonly username: string;
   readonly name: string;
-  readonly person: WholePerson | null;
+  readonly person: PersonForExport | null;
 }
 
 /** Imported authors without an account all have the account 0, and differ only by name. */
@@ -142,7 +142,7 @@ const userKey = (account: AccountIndex, name: string): number | string => (accou
 /** Converts the chat's state to the records of Mattermost's bulk format. What the format cannot express goes into `conclave` properties. */
 class RecordWriter {
   readonly #source: ExportSource;
-  readonly #chat: WholeViews;
+  readonly #chat: ExportViews;
   readonly #team: string;
   readonly #rooms: readonly Readonly<Room>[];
   /** The channel names, which Mattermost uses in URLs. */
@@ -189,7 +189,7 @@ class RecordWriter {
     };
   }
 
-  #addUser(account: AccountIndex, name: string, person: WholePerson | null = null): void {
+  #addUser(account: AccountIndex, name: string, person: PersonForExport | null = null): void {
     const key = userKey(account, name);
     if (this.#users.has(key)) return;
     const plain = name.replaceAll(/[^A-Za-z0-9_.-]/g, '') || `account-${account}`;
@@ -317,7 +317,7 @@ class RecordWriter {
     const threads = this.#chat.threadsIn(conversation);
     const answers = new Set([...threads.values()].flat());
     const moved = this.#movedTimes(conversation);
-    const postsOf = (line: WholeLine): readonly Post[] =>
+    const postsOf = (line: LineForExport): readonly Post[] =>
       this.#postsOf({ ...line, wallTimeMs: moved.get(line.id) ?? line.wallTimeMs });
     for (const line of this.#chat.textsIn(conversation)) {
       if (answers.has(line.id)) continue;
@@ -350,7 +350,7 @@ class RecordWriter {
   }
 
   /** One post, or several if the text is too long. The first has the file and the reactions. */
-  #postsOf(line: WholeLine): readonly Post[] {
+  #postsOf(line: LineForExport): readonly Post[] {
     this.#messages += 1;
     const { text, margin: metadata, wallTimeMs } = line;
     const hasFile = this.#source.existingFileIds.has(metadata?.file?.id ?? '');
@@ -374,7 +374,7 @@ class RecordWriter {
     margin: metadata,
     isPinned,
     flags,
-  }: WholeLine): Post {
+  }: LineForExport): Post {
     const file = metadata?.file ?? null;
     const isFilePresent = file !== null && this.#source.existingFileIds.has(file.id);
     const name = this.#nameOf(sender, from);

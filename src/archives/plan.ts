@@ -1,6 +1,6 @@
 import { accountName, displayNameFault } from '../chat/text/visible-text.ts';
 import { mailKey } from '../chat/state/people.ts';
-import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/whole-views.ts';
+import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/export-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom, Names } from './archive.ts';
 
 /** The operator's choices for name conflicts and guests. */

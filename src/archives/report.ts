@@ -1,7 +1,7 @@
 import { fileSizeText } from '../chat/text/file-address.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { Archive } from './archive.ts';
-import type { ImportFacts } from '../chat/views/whole-views.ts';
+import type { ImportFacts } from '../chat/views/export-views.ts';
 import { IMPORT_SHARE, MAX_EXEMPT_FACTOR } from '../chat/state/retention.ts';
 import { HISTORY_SHARE, otherLines } from './import-run.ts';
 import type { Plan } from './plan.ts';

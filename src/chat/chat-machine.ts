@@ -24,7 +24,7 @@ import { PeopleViews } from './views/people-views.ts';
 import { FileViews, OutsideViews } from './views/outside-views.ts';
 import { ConversationViews } from './views/conversation-views.ts';
 import { historyStats, type HistoryStats } from './views/history-figures.ts';
-import { WholeViews } from './views/whole-views.ts';
+import { ExportViews } from './views/export-views.ts';
 import { suspendIntegrations } from './state/settings-and-hooks.ts';
 import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
@@ -89,8 +89,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   }
 
   /** Views of everything that is currently stored. */
-  whole(): WholeViews {
-    return new WholeViews(this.#state);
+  whole(): ExportViews {
+    return new ExportViews(this.#state);
   }
 
   /** The newest version of the rules that this machine supports. A node announces this version to the others. */

@@ -9,7 +9,7 @@ import type { Batch, BatchResult, ImportTarget, UploadedFile } from '../../archi
 import type { Revocation, RightsTarget } from '../../archives/lost-rights.ts';
 import { originOf, type PlannedPerson } from '../../archives/plan.ts';
 import { profileFault, safeLine, visibleText } from '../../chat/text/visible-text.ts';
-import type { ImportFacts, ImportedLines } from '../../chat/views/whole-views.ts';
+import type { ImportFacts, ImportedLines } from '../../chat/views/export-views.ts';
 import type { Credentials } from '../../keys/cluster-keys.ts';
 import type { ImportAnswer } from '../../transport/http/import-routes.ts';
 import { oneTimeSecret } from '../../transport/http/people-routes.ts';

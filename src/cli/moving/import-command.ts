@@ -7,7 +7,7 @@ import { NOTHING_LOST, afterRevoking, findLostRights, revokeLostRights } from '.
 import { planFor, type Choices, type Plan } from '../../archives/plan.ts';
 import { counted, lossSections, reportOn, sameNameQuestion, type Commands } from '../../archives/report.ts';
 import { openArchive, survey, type Survey } from '../../archives/survey.ts';
-import type { ImportFacts } from '../../chat/views/whole-views.ts';
+import type { ImportFacts } from '../../chat/views/export-views.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { ClusterOptions } from '../ask-cluster.ts';
 import { RequestError } from '../ask-node.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { withEarlierOrigin, workspaceOf } from '../../archives/earlier-import.ts';
 import { counted, section, truncatedList, type Commands } from '../../archives/report.ts';
 import { openArchive } from '../../archives/survey.ts';
-import type { ImportFacts, KnownRoom } from '../../chat/views/whole-views.ts';
+import type { ImportFacts, KnownRoom } from '../../chat/views/export-views.ts';
 import type { ClusterOptions } from '../ask-cluster.ts';
 import { CliError, EXIT, say } from '../output.ts';
 import { ImportCluster } from './import-cluster.ts';

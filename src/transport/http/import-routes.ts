@@ -9,7 +9,7 @@ import { accountIndex, type AccountIndex } from '../../chat/ids.ts';
 import { TOPIC_SETTERS, WRITERS } from '../../chat/state/conversation.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import { displayNameFault, nameFault, profileFault } from '../../chat/text/visible-text.ts';
-import type { WholeViews } from '../../chat/views/whole-views.ts';
+import type { ExportViews } from '../../chat/views/export-views.ts';
 import type { TaskDone } from '../pipe/submissions.ts';
 import {
   ANSWER_WITHIN_MS,
@@ -31,7 +31,7 @@ type ImportCommand = Extract<
 /** What the import routes need from the node. */
 export interface ImportSource {
   /** Returns the views that read across the whole chat. */
-  whole(): WholeViews;
+  whole(): ExportViews;
   /** Whether this node applies, within the timeout, everything acknowledged anywhere before the call. */
   isCurrentWithin(ms: number): Promise<boolean>;
   /** Submits a part of an import. Calls back once. */
@@ -272,7 +272,7 @@ const PIECE = 250;
 const PIECE_CHARACTERS = 65_536;
 
 /** Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing users and rooms. */
-async function* factsInPieces(chat: WholeViews, page: string | null): AsyncGenerator<string> {
+async function* factsInPieces(chat: ExportViews, page: string | null): AsyncGenerator<string> {
   yield JSON.stringify({ ...chat.bounds(), page }).slice(0, -1);
   yield* listInPieces('people', chat.knownPeople());
   yield* listInPieces('rooms', chat.knownRooms());

@@ -3,7 +3,7 @@ import { hasNoLocalPosts, appendLateAfter, originOf, planFor, type Planned } fro
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import type { ImportFacts, KnownRoom } from '../../../src/chat/views/whole-views.ts';
+import type { ImportFacts, KnownRoom } from '../../../src/chat/views/export-views.ts';
 import type { OutsideCommand } from '../../../src/transport/pipe/submissions.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import { MADE } from './account-keeper.ts';

@@ -27,7 +27,7 @@ import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { isText } from './who-sees.ts';
 
 /** An account in an export. */
-export interface WholePerson {
+export interface PersonForExport {
   readonly account: AccountIndex;
   readonly name: string;
   readonly displayName: string;
@@ -39,7 +39,7 @@ export interface WholePerson {
 }
 
 /** A text with its metadata. */
-export interface WholeLine extends StoredLine {
+export interface LineForExport extends StoredLine {
   readonly margin: MessageMetadata | undefined;
   readonly isPinned: boolean;
 }
@@ -142,7 +142,7 @@ export interface KnownRoom {
 }
 
 /** Read-only access to everything that is stored, regardless of what an account may see. For exports and imports. */
-export class WholeViews {
+export class ExportViews {
   readonly #state: ChatState;
 
   constructor(state: ChatState) {
@@ -154,7 +154,7 @@ export class WholeViews {
     return this.#state.settings.get(UPLOAD_KEY)?.value ?? '';
   }
 
-  *people(): Generator<WholePerson> {
+  *people(): Generator<PersonForExport> {
     const { accounts, people, hooks } = this.#state;
     for (const { index, name } of accounts.values()) {
       const { displayName, isBot, ban, mail, isMailGiven } = people.personOf(index);
@@ -220,7 +220,7 @@ export class WholeViews {
   }
 
   /** Yields a conversation's messages, oldest first, without events and deleted messages. */
-  *textsIn(conversation: ConversationIndex): Generator<WholeLine> {
+  *textsIn(conversation: ConversationIndex): Generator<LineForExport> {
     for (const id of this.#state.conversations.lines.of(conversation)) {
       const line = this.text(id);
       if (line !== null) yield line;
@@ -228,7 +228,7 @@ export class WholeViews {
   }
 
   /** Returns null if the line is not a text. */
-  text(id: MessageId): WholeLine | null {
+  text(id: MessageId): LineForExport | null {
     const line = this.#state.messages.line(id);
     if (line === undefined || !isText(line.kind)) return null;
     const metadata = this.#state.messageMetadata.get(id);
