@@ -202,7 +202,7 @@ class RecordWriter {
       for (const side of [first, second]) this.#addUser(side.account, side.name);
     const reacting = new Set<AccountIndex>();
     for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
-      for (const { sender, from, margin: metadata } of this.#chat.textsIn(index)) {
+      for (const { sender, from, metadata } of this.#chat.textsIn(index)) {
         this.#addUser(sender, from);
         for (const account of metadata?.reactions.flatMap(({ by }) => by) ?? []) reacting.add(account);
       }
@@ -352,13 +352,13 @@ class RecordWriter {
   /** One post, or several if the text is too long. The first has the file and the reactions. */
   #postsOf(line: LineForExport): readonly Post[] {
     this.#messages += 1;
-    const { text, margin: metadata, wallTimeMs } = line;
+    const { text, metadata, wallTimeMs } = line;
     const hasFile = this.#source.existingFileIds.has(metadata?.file?.id ?? '');
     return messagesOf(hasFile ? (fileIn(text)?.caption ?? text) : text).map((part, at) =>
       this.#post(
         at === 0
           ? { ...line, text: part }
-          : { ...line, text: part, wallTimeMs: wallTimeMs + at, margin: undefined, isPinned: false },
+          : { ...line, text: part, wallTimeMs: wallTimeMs + at, metadata: undefined, isPinned: false },
       ),
     );
   }
@@ -371,7 +371,7 @@ class RecordWriter {
     wallTimeMs,
     about,
     text: message,
-    margin: metadata,
+    metadata,
     isPinned,
     flags,
   }: LineForExport): Post {
@@ -414,7 +414,7 @@ class RecordWriter {
   /** The files of all messages, with their paths in the export. */
   *files(): Generator<{ readonly id: string; readonly at: string }> {
     for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
-      for (const { margin: metadata } of this.#chat.textsIn(index)) {
+      for (const { metadata } of this.#chat.textsIn(index)) {
         const file = metadata?.file ?? null;
         if (file === null) continue;
         if (this.#source.existingFileIds.has(file.id)) {

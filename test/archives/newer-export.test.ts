@@ -240,7 +240,7 @@ it('counts the reactions of people who left, without their names', async () => {
   await imported(slack(['ann', 'ben'], { deactivated: ['cem'], messages: [said(13, 'one', { reactions })] }));
   const [line] = lines();
   talk.type('ann', `react|${line?.id}|🎉`);
-  expect(line?.margin?.reactions[1]?.by).toEqual([accountIndex(0)]);
+  expect(line?.metadata?.reactions[1]?.by).toEqual([accountIndex(0)]);
   expect(talk.views.reactionsTo(talk.account('ann'), line!.id)?.reactions).toEqual([
     { emoji: '👍', count: 3, names: ['ben'] },
     { emoji: '🎉', count: 2, names: ['ann'] },

@@ -25,7 +25,7 @@ function seen(machine: ChatMachine) {
   const whole = machine.whole();
   const nameOf = (account: AccountIndex): string => whole.nameOf(account) ?? 'nobody';
   const linesOf = (index: ConversationIndex) =>
-    Array.from(whole.textsIn(index), ({ about, from, kind, text, wallTimeMs, margin, isPinned, flags }) => ({
+    Array.from(whole.textsIn(index), ({ about, from, kind, text, wallTimeMs, metadata: margin, isPinned, flags }) => ({
       flags,
       from,
       kind,

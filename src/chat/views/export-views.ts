@@ -40,7 +40,7 @@ export interface PersonForExport {
 
 /** A text with its metadata. */
 export interface LineForExport extends StoredLine {
-  readonly margin: MessageMetadata | undefined;
+  readonly metadata: MessageMetadata | undefined;
   readonly isPinned: boolean;
 }
 
@@ -232,10 +232,10 @@ export class ExportViews {
     const line = this.#state.messages.line(id);
     if (line === undefined || !isText(line.kind)) return null;
     const metadata = this.#state.messageMetadata.get(id);
-    return { ...line, margin: metadata, isPinned: isPinned(this.#state, line.conversation, id) };
+    return { ...line, metadata, isPinned: isPinned(this.#state, line.conversation, id) };
   }
 
-  get takesImports(): boolean {
+  get supportsImports(): boolean {
     return this.#state.rules >= VERSION_WITH_IMPORTS;
   }
 
@@ -246,17 +246,17 @@ export class ExportViews {
   facts(): ImportFacts {
     const people = [...this.knownPeople()].filter((it) => it !== undefined);
     const rooms = [...this.knownRooms()].filter((it) => it !== undefined);
-    return { ...this.bounds(), people, rooms };
+    return { ...this.importLimits(), people, rooms };
   }
 
   /** Like `facts`, but without the accounts and rooms, of which there may be many. */
-  bounds(): Omit<ImportFacts, 'people' | 'rooms'> {
+  importLimits(): Omit<ImportFacts, 'people' | 'rooms'> {
     const { limits, conversations } = this.#state;
     const { historyLines, historyDays, rooms, roomMembers } = conversations.limits;
     const { storedMessages, stateBytes, accounts } = limits;
     const { file, inAll: files, ofSender: filesOfSender } = fileLimits(this.#state);
     return {
-      takes: this.takesImports,
+      takes: this.supportsImports,
       ...(this.#state.rules >= VERSION_WITH_HISTORY_ON_DISK && { isTextExempt: true }),
       ...(this.takesUpdates && { takesUpdates: true }),
       history: conversations.history.messages,

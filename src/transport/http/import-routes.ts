@@ -194,7 +194,7 @@ export function addImportRoutes(
   /** Returns the parsed body, or sends an error response and returns null. */
   const read = <Body>(request: FastifyRequest, reply: FastifyReply, schema: z.ZodType<Body>): Body | null => {
     const body = schema.safeParse(request.body);
-    if (!source.whole().takesImports) send(reply, NOT_YET);
+    if (!source.whole().supportsImports) send(reply, NOT_YET);
     else if (!body.success) send(reply, badRequest(body.error));
     else return body.data;
     return null;
@@ -273,7 +273,7 @@ const PIECE_CHARACTERS = 65_536;
 
 /** Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing users and rooms. */
 async function* factsInPieces(chat: ExportViews, page: string | null): AsyncGenerator<string> {
-  yield JSON.stringify({ ...chat.bounds(), page }).slice(0, -1);
+  yield JSON.stringify({ ...chat.importLimits(), page }).slice(0, -1);
   yield* listInPieces('people', chat.knownPeople());
   yield* listInPieces('rooms', chat.knownRooms());
   yield '}';
