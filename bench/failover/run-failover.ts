@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { administer } from '../../src/cli/admin-request.ts';
+import { sendAdminRequest } from '../../src/cli/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import type { NodeConfig } from '../../src/config/cluster-config.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
@@ -87,7 +87,7 @@ async function strike(system: ClusterSystem, { meter }: Prober, blow: Blow): Pro
 }
 
 async function handOver({ http }: NodeConfig): Promise<void> {
-  const { code, message } = await administer(formatAddress(http), {
+  const { code, message } = await sendAdminRequest(formatAddress(http), {
     method: 'POST',
     path: '/transfer',
     body: { to: null },

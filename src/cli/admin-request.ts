@@ -39,33 +39,33 @@ const RETRY_AFTER_MS = 100;
  * @param credentials the credentials to connect with; see `operatorCredentials`.
  * @throws {CliError} if a node cannot be reached. The message states whether the request may have taken effect.
  */
-export async function administer(
+export async function sendAdminRequest(
   http: string,
   request: AdminRequest,
   credentials: readonly Credentials[] = PLAIN,
 ): Promise<AdminReply> {
   const begunAtMs = performance.now();
   for (;;) {
-    const isLast = performance.now() - begunAtMs > ELECTION_WITHIN_MS;
-    const reply = await askLeader(http, request, credentials, isLast);
-    if (reply.code !== 'no-leader' || isLast) return reply;
+    const isLastAttempt = performance.now() - begunAtMs > ELECTION_WITHIN_MS;
+    const reply = await sendToLeader(http, request, credentials, isLastAttempt);
+    if (reply.code !== 'no-leader' || isLastAttempt) return reply;
     await sleep(RETRY_AFTER_MS);
   }
 }
 
 /** Sends the request and follows redirects. If the named leader is unreachable, returns `no-leader` so that the caller retries, unless `isLast` is set. */
-async function askLeader(
+async function sendToLeader(
   http: string,
   request: AdminRequest,
   credentials: readonly Credentials[],
-  isLast: boolean,
+  isLastAttempt: boolean,
 ): Promise<AdminReply> {
   let reply = await send(http, request, credentials);
   for (let hop = 1; reply.code === 'not-leader' && hop < MAX_HOPS; hop += 1) {
     try {
       reply = await send(reply.http, request, credentials);
     } catch (error) {
-      if (isLast || !(error instanceof CliError && isUnsent(error.cause))) throw error;
+      if (isLastAttempt || !(error instanceof CliError && isUnsent(error.cause))) throw error;
       // The leader has just died, and the other nodes have not noticed yet.
       return { code: 'no-leader', message: error.message };
     }
@@ -114,8 +114,8 @@ export async function runRequest(
   const credentials = operatorCredentials(options);
   const { answers, members } = await askCluster(options, credentials);
   const http = pickNodeAddress(answers, members);
-  if (http === null) throw new CliError(`nothing was done: ${whyNoNode(answers)}.`);
-  const { code, message } = await administer(http, request, credentials);
+  if (http === null) throw new CliError(`nothing was done: ${noNodeReason(answers)}.`);
+  const { code, message } = await sendAdminRequest(http, request, credentials);
   if (code === 'done') {
     say(message);
     return EXIT.ok;
@@ -125,9 +125,9 @@ export async function runRequest(
 }
 
 /** Returns a clause that explains why no node can take a request. */
-export function whyNoNode(answers: readonly NodeAnswer[]): string {
-  const why = answers.flatMap((answer) => (answer.kind === 'down' ? [`${answer.node}: ${answer.why}`] : []));
-  return why.length === answers.length
-    ? `no node responds (${why.join('; ')})`
+export function noNodeReason(answers: readonly NodeAnswer[]): string {
+  const reasons = answers.flatMap((answer) => (answer.kind === 'down' ? [`${answer.node}: ${answer.why}`] : []));
+  return reasons.length === answers.length
+    ? `no node responds (${reasons.join('; ')})`
     : 'the running nodes do not belong to a cluster yet';
 }

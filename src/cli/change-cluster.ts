@@ -24,7 +24,7 @@ import {
 } from './output.ts';
 import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
-import { administer, runRequest, pickNodeAddress, whyNoNode } from './admin-request.ts';
+import { sendAdminRequest, runRequest, pickNodeAddress, noNodeReason } from './admin-request.ts';
 import { historyReport, keepChanges } from './history.ts';
 import { checkedNodeId, howToStop, stillRunning } from './preflight.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
@@ -218,14 +218,14 @@ export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[]
 export async function snapshotCommand(ids: readonly string[], options: ClusterOptions): Promise<number> {
   const credentials = operatorCredentials(options);
   const { answers, members } = await askCluster(options, credentials);
-  if (members.length === 0) throw new CliError(`nothing was done: ${whyNoNode(answers)}.`);
+  if (members.length === 0) throw new CliError(`nothing was done: ${noNodeReason(answers)}.`);
   const unknown = ids.find((id) => members.every((member) => member.id !== id));
   if (unknown !== undefined)
     throw new CliError(`unknown node ${unknown} (nodes: ${members.map(({ id }) => id).join(', ')}).`);
   const up = answers.filter(({ kind }) => kind === 'up').map(({ node }): string => node);
   let exitCode: number = EXIT.ok;
   for (const { id, http } of members.filter(({ id }) => (ids.length === 0 ? up : ids).includes(id))) {
-    const { code, message } = await administer(http, { method: 'POST', path: '/snapshot' }, credentials);
+    const { code, message } = await sendAdminRequest(http, { method: 'POST', path: '/snapshot' }, credentials);
     (code === 'done' ? process.stdout : process.stderr).write(`${id}: ${message}\n`);
     if (code !== 'done') exitCode = EXIT.failed;
   }

@@ -10,7 +10,7 @@ import type { VersionRange } from '../raft/driver/peers.ts';
 import { formatRange } from '../raft/driver/payloads.ts';
 import type { MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
 import { CliError, NotYetError } from './output.ts';
-import { administer } from './admin-request.ts';
+import { sendAdminRequest } from './admin-request.ts';
 import { askAddress, askHttp, reasonOf } from './ask-node.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
 import { findFreePorts } from './preflight.ts';
@@ -174,7 +174,7 @@ async function requestMembership(
     http: formatAddress(http),
   };
   const path = replace === undefined ? '/members' : `/members/${encodeURIComponent(replace)}/replace`;
-  const reply = await administer(formatAddress(dialAddress(at)), { method: 'POST', path, body }, credentials);
+  const reply = await sendAdminRequest(formatAddress(dialAddress(at)), { method: 'POST', path, body }, credentials);
   switch (reply.code) {
     case 'done':
     case 'unknown':

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { CliError, EXIT, alignTable, complain, jsonLine, say } from './output.ts';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
-import { administer, pickNodeAddress, type AdminRequest } from './admin-request.ts';
+import { sendAdminRequest, pickNodeAddress, type AdminRequest } from './admin-request.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { WebhookSummary } from '../chat/views/people-views.ts';
 import type { AuditEntry } from '../chat/state/people.ts';
@@ -287,10 +287,10 @@ type PeopleAnswer = AdminReply & { readonly count?: number } & Partial<ExportPag
 export async function sendOrder(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
   const credentials = operatorCredentials(options);
   const [first = '', ...others] = await nodesToAsk(options, credentials);
-  let answer = await administer(first, request, credentials);
+  let answer = await sendAdminRequest(first, request, credentials);
   for (const http of others) {
     if (answer.code !== 'not-allowed' && !isUnknown(answer)) break;
-    answer = await administer(http, request, credentials);
+    answer = await sendAdminRequest(http, request, credentials);
   }
   return isUnknown(answer) ? { code: 'refused', message: EARLIER_PROGRAM } : answer;
 }

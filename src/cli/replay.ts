@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { askCluster, type ClusterOptions } from './ask-cluster.ts';
-import { whyNoNode } from './admin-request.ts';
+import { noNodeReason } from './admin-request.ts';
 import { operatorCredentials } from './credentials.ts';
 import { askHttp, reasonOf } from './ask-node.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
@@ -54,7 +54,7 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
 async function printLinks(options: ClusterOptions): Promise<number> {
   const credentials = operatorCredentials(options);
   const { answers, members } = await askCluster(options, credentials);
-  if (members.length === 0) throw new CliError(`${whyNoNode(answers)}.`);
+  if (members.length === 0) throw new CliError(`${noNodeReason(answers)}.`);
   const body = { token: randomBytes(16).toString('hex') };
   const register = async (http: string): Promise<{ readonly link: string } | { readonly why: string }> => {
     try {

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { operatorCredentials } from '../../src/cli/credentials.ts';
-import { administer } from '../../src/cli/admin-request.ts';
+import { sendAdminRequest } from '../../src/cli/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -48,7 +48,7 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
 
   /** Has an operator do something about people. @returns what he reads. */
   const operator = async (path: string, body: Readonly<Record<string, string>> = {}): Promise<string> => {
-    const { code, message } = await administer(
+    const { code, message } = await sendAdminRequest(
       formatAddress(cluster.node('n1').http),
       { method: 'POST', path, body },
       operatorCredentials({ config: cluster.config.file }),

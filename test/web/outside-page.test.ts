@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { operatorCredentials } from '../../src/cli/credentials.ts';
-import { administer } from '../../src/cli/admin-request.ts';
+import { sendAdminRequest } from '../../src/cli/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { Browser as Phone, PushService } from '../support/push-service.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
@@ -43,7 +43,7 @@ describe.skipIf(file === null)(
     const order = async (path: string, body: Readonly<Record<string, string>>): Promise<void> => {
       const credentials = operatorCredentials({ config: cluster.config.file });
       const http = formatAddress(cluster.node('n1').http);
-      const { code, message } = await administer(http, { method: 'POST', path, body }, credentials);
+      const { code, message } = await sendAdminRequest(http, { method: 'POST', path, body }, credentials);
       expect(code, message).toBe('done');
     };
 

@@ -6,7 +6,7 @@ import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/c
 import { ConfigError, readText } from '../../config/config-error.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
 import { adoptPath, makeFolder, replaceFile } from '../../files/durable-files.ts';
-import { administer, pickNodeAddress } from '../admin-request.ts';
+import { sendAdminRequest, pickNodeAddress } from '../admin-request.ts';
 import { askCluster, type ClusterAnswers } from '../ask-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { checkedHost } from '../init.ts';
@@ -127,7 +127,7 @@ async function addMember(node: NodeConfig, old: string | undefined, options: Joi
     if (members.some((member) => member.id === id)) return;
     if (attempt > MAX_ATTEMPTS) throw new CliError(`${id} has started, but was not added: ${why}\n${RESUME}`);
     const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
-    const reply = await administer(pickNodeAddress(answers, members) ?? '', request, credentials).catch(
+    const reply = await sendAdminRequest(pickNodeAddress(answers, members) ?? '', request, credentials).catch(
       ({ message }: Error) => ({ code: 'unknown', message }),
     );
     if (reply.code === 'done') return;

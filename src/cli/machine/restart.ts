@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DO_NOT_RESTART } from '../../node/start-check.ts';
-import { administer, pickNodeAddress, type AdminRequest } from '../admin-request.ts';
+import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../admin-request.ts';
 import { askCluster } from '../ask-cluster.ts';
 import { membersOf, type NodeAnswer } from '../ask-node.ts';
 import { operatorCredentials } from '../credentials.ts';
@@ -71,7 +71,7 @@ function clusterOf(options: RestartOptions): RestartCluster {
     tell: async (answers, request) => {
       const http = pickNodeAddress(answers, membersOf(answers));
       if (http === null) return { code: 'no-leader', message: 'No node responds.' };
-      return administer(http, request, credentials).catch(({ message }: Error) => ({
+      return sendAdminRequest(http, request, credentials).catch(({ message }: Error) => ({
         code: 'unknown',
         message,
       }));

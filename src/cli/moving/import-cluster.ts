@@ -16,7 +16,7 @@ import { oneTimeSecret } from '../../transport/http/people-routes.ts';
 import { hashed } from '../../transport/pipe/password-hasher.ts';
 import type { ClusterOptions } from '../ask-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
-import { administer } from '../admin-request.ts';
+import { sendAdminRequest } from '../admin-request.ts';
 import { ConnectionPool, RequestError, askHttp, type HttpReply } from '../ask-node.ts';
 import { CliError } from '../output.ts';
 import { nodesToAsk } from '../people.ts';
@@ -150,7 +150,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   async deleteAccount(name: string): Promise<void> {
-    const { code, message } = await administer(
+    const { code, message } = await sendAdminRequest(
       this.#node,
       { method: 'DELETE', path: `/people/${name}` },
       this.#credentials,

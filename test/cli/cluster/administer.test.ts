@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { administer, pickNodeAddress } from '../../../src/cli/admin-request.ts';
+import { sendAdminRequest, pickNodeAddress } from '../../../src/cli/admin-request.ts';
 import { IS_DEEP } from '../../support/random-runs.ts';
 import { memberOf } from '../members/some-members.ts';
 import { down, up } from '../status/answers.ts';
@@ -42,7 +42,7 @@ describe('a command that a node carries out', () => {
       leader: 'n2',
       http: leader,
     });
-    expect(await administer(follower, request)).toEqual({ code: 'done', message: 'n3 is gone' });
+    expect(await sendAdminRequest(follower, request)).toEqual({ code: 'done', message: 'n3 is gone' });
     expect(asked).toEqual(['DELETE /members/n3 {}']);
   });
 
@@ -50,7 +50,7 @@ describe('a command that a node carries out', () => {
     const body = { code: 'not-leader', message: 'n2 leads', leader: 'n2', http: '' };
     const one = await answering(307, body);
     body.http = one;
-    expect((await administer(one, request)).code).toBe('not-leader');
+    expect((await sendAdminRequest(one, request)).code).toBe('not-leader');
   });
 
   it('waits while the nodes elect a leader, also if they still name the one that died', async () => {
@@ -65,24 +65,24 @@ describe('a command that a node carries out', () => {
     servers.push(server);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
-    expect(await administer(at, request)).toEqual({ code: 'done', message: 'n3 is gone' });
+    expect(await sendAdminRequest(at, request)).toEqual({ code: 'done', message: 'n3 is gone' });
   });
 
   it.runIf(IS_DEEP)('says that nothing was done if the leader cannot be reached from here', async () => {
     const gone = await answering(200, {});
     servers.pop()?.close();
     const follower = await answering(307, { code: 'not-leader', message: '', leader: 'n1', http: gone });
-    await expect(administer(follower, request)).rejects.toThrow(
+    await expect(sendAdminRequest(follower, request)).rejects.toThrow(
       `${gone} refuses connections; nothing was done.`,
     );
   });
 
   it('says what listens at the address if it is no node, and that nothing was done if nobody does', async () => {
     const other = await answering(404, '<html>');
-    await expect(administer(other, request)).rejects.toThrow('(status 404)');
+    await expect(sendAdminRequest(other, request)).rejects.toThrow('(status 404)');
     const gone = await answering(200, {});
     servers.pop()?.close();
-    await expect(administer(gone, request)).rejects.toThrow(`${gone} refuses connections; nothing was done.`);
+    await expect(sendAdminRequest(gone, request)).rejects.toThrow(`${gone} refuses connections; nothing was done.`);
   });
 
   it('may still be done if the node breaks off when it has read it', async () => {
@@ -90,7 +90,7 @@ describe('a command that a node carries out', () => {
     servers.push(server);
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
-    await expect(administer(at, request)).rejects.toThrow(
+    await expect(sendAdminRequest(at, request)).rejects.toThrow(
       `${at} closed the connection; it may still take effect.`,
     );
   });
@@ -101,7 +101,7 @@ describe('a command that a node carries out', () => {
     );
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
     const at = `127.0.0.1:${(other.address() as { port: number }).port}`;
-    await expect(administer(at, request)).rejects.toThrow(
+    await expect(sendAdminRequest(at, request)).rejects.toThrow(
       `${at} does not speak HTTP; it may still take effect.`,
     );
     other.close();
