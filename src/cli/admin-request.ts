@@ -4,7 +4,7 @@ import { CliError, EXIT, complain, say } from './output.ts';
 import { RequestError, askHttp, reasonOf, type HttpReply, type NodeAnswer } from './ask-node.ts';
 import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import type { AdminReply } from '../transport/http/admin-answers.ts';
-import { type ClusterOptions, askCluster } from './ask-cluster.ts';
+import { type ClusterOptions, queryCluster } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 
 /** An HTTP request to a node's admin API. */
@@ -112,7 +112,7 @@ export async function runRequest(
   advice: (answers: readonly NodeAnswer[]) => readonly string[] = () => [],
 ): Promise<number> {
   const credentials = operatorCredentials(options);
-  const { answers, members } = await askCluster(options, credentials);
+  const { answers, members } = await queryCluster(options, credentials);
   const http = pickNodeAddress(answers, members);
   if (http === null) throw new CliError(`nothing was done: ${noNodeReason(answers)}.`);
   const { code, message } = await sendAdminRequest(http, request, credentials);

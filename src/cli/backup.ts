@@ -10,7 +10,7 @@ import { diskErrorCode, systemCode } from '../files/disk.ts';
 import type { StoredSnapshot } from '../raft/storage/stores.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import { CliError, EXIT, complain, describeChat, say, shellPath, formatSize } from './output.ts';
-import { askCluster, type ClusterOptions } from './ask-cluster.ts';
+import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 import { RequestError, askHttp } from './ask-node.ts';
 import { pathOf } from '../chat/text/file-address.ts';
@@ -121,7 +121,7 @@ async function backupSources(
   options: ClusterOptions,
   credentials: readonly Credentials[],
 ): Promise<readonly string[]> {
-  const { answers, members } = await askCluster(options, credentials);
+  const { answers, members } = await queryCluster(options, credentials);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const places = up
     .filter(({ standing }) => standing === 'voting')

@@ -2,7 +2,7 @@
 /*
  * To add a subcommand, follow `snapshotCommand`:
  * 1. Declare it in `buildProgram` (`commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its code lazily, so that others start quickly.
- * 2. Use `askCluster` for the nodes' status and `runRequest` for a route. Print with `say`, return an `EXIT` code, and throw a `CliError` with the fix.
+ * 2. Use `queryCluster` for the nodes' status and `runRequest` for a route. Print with `say`, return an `EXIT` code, and throw a `CliError` with the fix.
  * 3. Build its text in a pure function such as `renderStatus`, and document it in docs/running.md.
  */
 import { existsSync } from 'node:fs';
@@ -22,7 +22,7 @@ import {
   say,
   type Colours,
 } from './output.ts';
-import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
+import { queryCluster, type ClusterAnswers, type ClusterOptions } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 import { sendAdminRequest, runRequest, pickNodeAddress, noNodeReason } from './admin-request.ts';
 import { historyReport, keepChanges } from './history.ts';
@@ -39,7 +39,7 @@ interface NewNodeOptions extends ClusterOptions {
 
 /** `conclave members`: lists the members. @returns the exit code: 0 if a node could list them. */
 export async function listMembers(options: ClusterOptions & { readonly json?: boolean }): Promise<number> {
-  const { answers, members } = await askCluster(options);
+  const { answers, members } = await queryCluster(options);
   if (members.length === 0) {
     const why = answers.map(
       (answer) => `${answer.node}: ${answer.kind === 'down' ? answer.why : 'is not in a cluster yet'}`,
@@ -164,7 +164,7 @@ export async function upgradeCommand(options: ClusterOptions): Promise<number> {
   await refuseDifferentFiles(options);
   const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, beforeUpgrade);
   if (exitCode !== EXIT.ok) return exitCode;
-  const cluster = await askCluster(options);
+  const cluster = await queryCluster(options);
   await untilSettingsShared(cluster);
   for (const line of historyReport(cluster.answers, 'deletions')) say(line);
   return exitCode;
@@ -183,7 +183,7 @@ async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
 
 /** Throws if the nodes' shared settings differ. The upgrade copies the leader's values into the log, which must not change another node's behaviour. */
 async function refuseDifferentFiles(options: ClusterOptions): Promise<void> {
-  const different = differentSettings(await settingsOfNodes(await askCluster(options), null), [], isShared);
+  const different = differentSettings(await settingsOfNodes(await queryCluster(options), null), [], isShared);
   if (different.length > 0)
     throw new CliError(
       `nothing was done, because the cluster stores these settings after the upgrade, and the files disagree.\n${different.join('\n')}`,
@@ -217,7 +217,7 @@ export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[]
  */
 export async function snapshotCommand(ids: readonly string[], options: ClusterOptions): Promise<number> {
   const credentials = operatorCredentials(options);
-  const { answers, members } = await askCluster(options, credentials);
+  const { answers, members } = await queryCluster(options, credentials);
   if (members.length === 0) throw new CliError(`nothing was done: ${noNodeReason(answers)}.`);
   const unknown = ids.find((id) => members.every((member) => member.id !== id));
   if (unknown !== undefined)
@@ -258,7 +258,7 @@ async function showLimits(options: ClusterOptions): Promise<number> {
 }
 
 async function limitsInForce(options: ClusterOptions): Promise<Readonly<Record<string, unknown>>> {
-  const { answers, members, credentials } = await askCluster(options);
+  const { answers, members, credentials } = await queryCluster(options);
   const http = pickNodeAddress(answers, members);
   if (http === null)
     throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');

@@ -4,7 +4,7 @@ import type { ReplayOptions } from './replay.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
-import type { ClusterOptions } from './ask-cluster.ts';
+import type { ClusterOptions } from './query-cluster.ts';
 import type { BackupOptions } from './backup.ts';
 import type { BenchOptions } from './bench.ts';
 import type { DoctorOptions } from './doctor.ts';

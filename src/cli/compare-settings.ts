@@ -5,7 +5,7 @@ import { ADVERTISED } from '../config/load-config.ts';
 import type { IgnoredSetting } from '../config/shared-settings.ts';
 import { inWords } from '../node/in-words.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
-import type { ClusterAnswers } from './ask-cluster.ts';
+import type { ClusterAnswers } from './query-cluster.ts';
 import { askHttp, type NodeAnswer } from './ask-node.ts';
 
 export interface SettingsOf {

@@ -4,7 +4,7 @@ import type { ConfigError } from '../config/config-error.ts';
 import { loadLeniently } from '../config/last-valid.ts';
 import { comparedSettings, configFilePath } from '../config/load-config.ts';
 import { EXIT, coloursFor, commandToStart, say, formatSize, type Colours } from './output.ts';
-import { askCluster, type ClusterAnswers, type ClusterOptions } from './ask-cluster.ts';
+import { queryCluster, type ClusterAnswers, type ClusterOptions } from './query-cluster.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
 import {
   differentSettings,
@@ -60,7 +60,7 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   const faults: string[] = [];
   const config = configHere(options, (fault) => faults.push(fault.message));
   const quietly = { ...options, onFault: () => undefined };
-  const cluster = await askCluster(quietly);
+  const cluster = await queryCluster(quietly);
   const here =
     config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
   const settings = [...here, ...(await settingsOfNodes(cluster, config))];

@@ -11,7 +11,7 @@ import { IDENTITY_FILE } from '../files/disk.ts';
 import { adoptPath, makeFolder } from '../files/durable-files.ts';
 import { SECRET_FILE_NAME, writeSecretFile } from '../keys/secret-file.ts';
 import { newSecret } from '../keys/cluster-keys.ts';
-import { askCluster } from './ask-cluster.ts';
+import { queryCluster } from './query-cluster.ts';
 import { requireUnit, ssh } from './machine/system.ts';
 import { judgeCluster } from './status.ts';
 import { CliError, EXIT, complain, inFolder, say, shellPath, shellQuote, unitOfNodes } from './output.ts';
@@ -143,7 +143,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
       );
   }
   for (const givesUpAt = performance.now() + FOUNDED_WITHIN_MS; ; await sleep(POLL_EVERY_MS)) {
-    const { healthy, followers, line } = judgeCluster((await askCluster({ config: files[0] })).answers);
+    const { healthy, followers, line } = judgeCluster((await queryCluster({ config: files[0] })).answers);
     if (healthy && followers === nodes.length) {
       const page = nodes.slice(0, 1).map(pageOf).join('');
       say(

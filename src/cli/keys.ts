@@ -10,7 +10,7 @@ import { CliError, EXIT, alignTable, say, shellPath, shellQuote } from './output
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { decodeText } from '../config/config-error.ts';
-import { askCluster, askFrom } from './ask-cluster.ts';
+import { queryCluster, queryFromSeeds } from './query-cluster.ts';
 import { isSilent, type NodeAnswer } from './ask-node.ts';
 import { keysStatusOf } from '../node/node-keys.ts';
 import { isThisMachine } from './preflight.ts';
@@ -126,7 +126,7 @@ export async function makeSecret(options: SecretOptions): Promise<number> {
 /** Throws if the secret file is missing but nodes still use it. A new secret would cut this machine off from them. */
 async function refuseIfLost({ secretFile, nodes }: ClusterConfig): Promise<void> {
   if (!secretFile || existsSync(secretFile)) return;
-  const { answers } = await askFrom(nodes);
+  const { answers } = await queryFromSeeds(nodes);
   const holders = answers.filter((it) => it.kind === 'up' && it.status.keys).map(({ node }) => node);
   if (holders.length > 0)
     throw new CliError(
@@ -253,7 +253,7 @@ async function askWithRetries(
   without: readonly string[],
 ): Promise<readonly NodeAnswer[]> {
   for (let tried = 1; ; tried += 1) {
-    const { answers } = await askCluster({ config: file });
+    const { answers } = await queryCluster({ config: file });
     const silent = answers.filter((it) => isSilent(it) && !without.includes(it.node)).map(({ node }) => node);
     if (silent.length === 0) return answers;
     if (tried === TRIES)
@@ -315,7 +315,7 @@ type MemberAddresses = Pick<NodeConfig, 'peer' | 'http'>;
 
 /** Returns the members' addresses, from the cluster if it runs, because the file may list a replaced machine. Call it before the keys change. */
 async function memberAddresses(config: ClusterConfig): Promise<readonly MemberAddresses[]> {
-  const { members } = await askCluster({ config: config.file });
+  const { members } = await queryCluster({ config: config.file });
   if (members.length === 0) return config.nodes;
   return members.flatMap(({ id, ...member }) => {
     const configured = config.nodes.find((node) => node.id === id);

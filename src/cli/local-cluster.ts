@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { NodeAddresses, NodeMessage, ParentMessage } from './node.ts';
-import { askFrom, type ClusterAnswers } from './ask-cluster.ts';
+import { queryFromSeeds, type ClusterAnswers } from './query-cluster.ts';
 import { askReady } from './ask-node.ts';
 import { judgeCluster, type Verdict } from './status.ts';
 import { programFile } from '../config/folders.ts';
@@ -110,7 +110,7 @@ export class LocalCluster {
 
   /** Fetches the status of the configured nodes at their actual addresses, and of the cluster's other members. */
   #ask(): Promise<ClusterAnswers> {
-    return askFrom(
+    return queryFromSeeds(
       this.#options.config.nodes.map(({ id, http }) => ({
         id,
         http: this.#addresses.get(id)?.http ?? http,

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { Argument } from 'commander';
 import { NEWEST } from '../chat/newest-rules.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
-import type { ClusterOptions } from './ask-cluster.ts';
+import type { ClusterOptions } from './query-cluster.ts';
 import type { Typed } from './people.ts';
 
 /** Awaits the command that was run, and records its exit code. */

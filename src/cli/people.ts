@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { CliError, EXIT, alignTable, complain, jsonLine, say } from './output.ts';
-import { askCluster, type ClusterOptions } from './ask-cluster.ts';
+import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from './admin-request.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
@@ -268,7 +268,7 @@ export async function nodesToAsk(
   options: ClusterOptions,
   credentials: readonly Credentials[],
 ): Promise<readonly string[]> {
-  const { answers, members } = await askCluster(options, credentials);
+  const { answers, members } = await queryCluster(options, credentials);
   const first = pickNodeAddress(answers, members);
   const others = answers.flatMap(({ kind, node }) => {
     const http = members.find(({ id }) => id === node)?.http;

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { askCluster, type ClusterOptions } from './ask-cluster.ts';
+import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { noNodeReason } from './admin-request.ts';
 import { operatorCredentials } from './credentials.ts';
 import { askHttp, reasonOf } from './ask-node.ts';
@@ -53,7 +53,7 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
 /** Prints a link to the replay page of each node. All nodes get the same token, so that a link also works through a proxy that picks any node. */
 async function printLinks(options: ClusterOptions): Promise<number> {
   const credentials = operatorCredentials(options);
-  const { answers, members } = await askCluster(options, credentials);
+  const { answers, members } = await queryCluster(options, credentials);
   if (members.length === 0) throw new CliError(`${noNodeReason(answers)}.`);
   const body = { token: randomBytes(16).toString('hex') };
   const register = async (http: string): Promise<{ readonly link: string } | { readonly why: string }> => {

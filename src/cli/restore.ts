@@ -26,7 +26,7 @@ import {
   shellPath,
   formatTime,
 } from './output.ts';
-import { askFrom, type NodeAddress } from './ask-cluster.ts';
+import { queryFromSeeds, type NodeAddress } from './query-cluster.ts';
 import { readerCredentials } from './credentials.ts';
 import { isThisMachine, configToStart, type StartOptions } from './preflight.ts';
 import { backupFilesFolder, describeFiles } from './backup.ts';
@@ -83,7 +83,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     ...RIGHTS_OF_THE_BACKUP,
     nextSteps(config, founder),
   );
-  const { answers } = await askFrom(
+  const { answers } = await queryFromSeeds(
     config.nodes,
     readerCredentials(options.config === undefined ? {} : { config: options.config }),
   );
@@ -260,7 +260,7 @@ async function askOthers(
   places: readonly NodeAddress[],
   file: string | undefined,
 ): Promise<readonly NodeAnswer[]> {
-  const { answers } = await askFrom(places, readerCredentials(file === undefined ? {} : { config: file }));
+  const { answers } = await queryFromSeeds(places, readerCredentials(file === undefined ? {} : { config: file }));
   const leader = answers.find((answer) => answer.kind === 'up' && answer.status.role === 'leader');
   if (leader === undefined) return answers;
   throw new CliError(

@@ -1,5 +1,5 @@
 import { valueOfText, valueText, withDefaults, type SharedValues } from '../config/shared-settings.ts';
-import type { ClusterOptions } from './ask-cluster.ts';
+import type { ClusterOptions } from './query-cluster.ts';
 import { CliError, EXIT, say } from './output.ts';
 import { sendOrder, readAsOperator, printReply } from './people.ts';
 

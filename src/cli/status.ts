@@ -1,5 +1,5 @@
 import { EXIT, alignTable, coloursFor, complain, say, formatSize, type Colours } from './output.ts';
-import { askCluster, type ClusterOptions } from './ask-cluster.ts';
+import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { filesText, assessCopies, lackingText, type Copies } from '../transport/http/stream-message.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import { membersOf, type NodeAnswer } from './ask-node.ts';
@@ -21,7 +21,7 @@ export interface StatusOptions extends ClusterOptions {
  */
 export async function statusCommand(options: StatusOptions): Promise<number> {
   const faults: string[] = [];
-  const { answers } = await askCluster({ ...options, onFault: ({ message }) => faults.push(message) });
+  const { answers } = await queryCluster({ ...options, onFault: ({ message }) => faults.push(message) });
   const verdict = judgeCluster(answers);
   const text =
     options.json === true

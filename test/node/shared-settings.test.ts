@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { askCluster } from '../../src/cli/ask-cluster.ts';
+import { queryCluster } from '../../src/cli/query-cluster.ts';
 import { differentSettings, redundantSettings, settingsOfNodes } from '../../src/cli/compare-settings.ts';
 import { sendOrder } from '../../src/cli/people.ts';
 import { findFreePorts } from '../../src/cli/preflight.ts';
@@ -73,7 +73,7 @@ async function change(...changes: readonly string[]) {
 async function reports(isReady: (settings: Record<string, unknown>) => boolean) {
   let all: Awaited<ReturnType<typeof settingsOfNodes>> = [];
   await until('all nodes report it', async () => {
-    all = await settingsOfNodes(await askCluster({ config }), null);
+    all = await settingsOfNodes(await queryCluster({ config }), null);
     return all.length === IDS.length && all.every(({ settings }) => isReady(settings as never));
   });
   return all;
@@ -81,7 +81,7 @@ async function reports(isReady: (settings: Record<string, unknown>) => boolean) 
 
 /** The warnings of all nodes about shared settings. */
 const warningsInStatus = async (): Promise<readonly string[]> =>
-  (await askCluster({ config })).answers
+  (await queryCluster({ config })).answers
     .flatMap((answer) => (answer.kind === 'up' ? answer.status.alarms : []))
     .filter((alarm) => alarm.includes('has no effect'));
 

@@ -7,7 +7,7 @@ import { ConfigError, readText } from '../../config/config-error.ts';
 import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
 import { adoptPath, makeFolder, replaceFile } from '../../files/durable-files.ts';
 import { sendAdminRequest, pickNodeAddress } from '../admin-request.ts';
-import { askCluster, type ClusterAnswers } from '../ask-cluster.ts';
+import { queryCluster, type ClusterAnswers } from '../query-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { checkedHost } from '../init.ts';
 import { CliError, EXIT, complain, say, shellQuote } from '../output.ts';
@@ -111,7 +111,7 @@ async function startNode(host: string, template: string, options: JoinOptions, u
 async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
   const credentials = operatorCredentials(options);
   for (const givesUpAt = performance.now() + LEADER_WITHIN_MS; ; await sleep(POLL_EVERY_MS)) {
-    const cluster = await askCluster(options, credentials);
+    const cluster = await queryCluster(options, credentials);
     const { healthy, line } = judgeCluster(cluster.answers);
     if (healthy) return cluster;
     if (performance.now() > givesUpAt) throw new CliError(`the cluster cannot accept a node now (${line}).`);
@@ -217,7 +217,7 @@ async function untilVoter(
   const credentials = operatorCredentials(options);
   const givesUpAt = performance.now() + VOTES_WITHIN_MS;
   for (let told = ''; performance.now() < givesUpAt; await sleep(POLL_EVERY_MS)) {
-    const cluster = await askCluster(options, credentials);
+    const cluster = await queryCluster(options, credentials);
     const stage = stageOf(id, old, cluster);
     if (stage === null) return cluster;
     if (stage !== told) say(`${stage}…`);

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DO_NOT_RESTART } from '../../node/start-check.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../admin-request.ts';
-import { askCluster } from '../ask-cluster.ts';
+import { queryCluster } from '../query-cluster.ts';
 import { membersOf, type NodeAnswer } from '../ask-node.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { CliError, EXIT, complain, say } from '../output.ts';
@@ -67,7 +67,7 @@ function clusterOf(options: RestartOptions): RestartCluster {
   const credentials = operatorCredentials(options);
   return {
     // Ignore errors in the configuration here, because the node reports them as an alarm.
-    ask: async () => (await askCluster({ ...options, onFault: () => undefined }, credentials)).answers,
+    ask: async () => (await queryCluster({ ...options, onFault: () => undefined }, credentials)).answers,
     tell: async (answers, request) => {
       const http = pickNodeAddress(answers, membersOf(answers));
       if (http === null) return { code: 'no-leader', message: 'No node responds.' };

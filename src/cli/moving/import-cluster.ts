@@ -14,7 +14,7 @@ import type { Credentials } from '../../keys/cluster-keys.ts';
 import type { ImportAnswer } from '../../transport/http/import-routes.ts';
 import { oneTimeSecret } from '../../transport/http/people-routes.ts';
 import { hashed } from '../../transport/pipe/password-hasher.ts';
-import type { ClusterOptions } from '../ask-cluster.ts';
+import type { ClusterOptions } from '../query-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { sendAdminRequest } from '../admin-request.ts';
 import { ConnectionPool, RequestError, askHttp, type HttpReply } from '../ask-node.ts';

@@ -9,7 +9,7 @@ import { counted, lossSections, reportOn, sameNameQuestion, type Commands } from
 import { openArchive, survey, type Survey } from '../../archives/survey.ts';
 import type { ImportFacts } from '../../chat/views/export-views.ts';
 import { ConfigError } from '../../config/config-error.ts';
-import type { ClusterOptions } from '../ask-cluster.ts';
+import type { ClusterOptions } from '../query-cluster.ts';
 import { RequestError } from '../ask-node.ts';
 import { CliError, EXIT, complain, say, shellQuote } from '../output.ts';
 import { readAsOperator } from '../people.ts';

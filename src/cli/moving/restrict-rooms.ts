@@ -3,7 +3,7 @@ import type { Exposure } from '../../archives/access.ts';
 import { addMembers } from '../../archives/import-run.ts';
 import { createClient } from '../../client/create-client.ts';
 import { ClientError } from '../../client/requests.ts';
-import { askCluster, type ClusterOptions } from '../ask-cluster.ts';
+import { queryCluster, type ClusterOptions } from '../query-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { CliError, EXIT } from '../output.ts';
 import { onStopSignals } from '../process-end.ts';
@@ -23,7 +23,7 @@ export async function restrictRooms(
   rooms: readonly Exposure[],
   options: ClusterOptions,
 ): Promise<void> {
-  const { members } = await askCluster(options, operatorCredentials(options));
+  const { members } = await queryCluster(options, operatorCredentials(options));
   const nodes = members.map(({ client }) => client).filter((address) => address !== '');
   const client = createClient({ nodes, giveUpAfterMs: GIVE_UP_AFTER_MS, onMessage: () => undefined });
   const name = `import-${randomBytes(3).toString('hex')}`;

@@ -3,7 +3,7 @@ import { withEarlierOrigin, workspaceOf } from '../../archives/earlier-import.ts
 import { counted, section, truncatedList, type Commands } from '../../archives/report.ts';
 import { openArchive } from '../../archives/survey.ts';
 import type { ImportFacts, KnownRoom } from '../../chat/views/export-views.ts';
-import type { ClusterOptions } from '../ask-cluster.ts';
+import type { ClusterOptions } from '../query-cluster.ts';
 import { CliError, EXIT, say } from '../output.ts';
 import { ImportCluster } from './import-cluster.ts';
 

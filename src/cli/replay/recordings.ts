@@ -1,7 +1,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
-import { askCluster, type ClusterOptions } from '../ask-cluster.ts';
+import { queryCluster, type ClusterOptions } from '../query-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { askHttp, reasonOf, type NodeAnswer } from '../ask-node.ts';
 import { CliError } from '../output.ts';
@@ -44,7 +44,7 @@ function parsed(json: unknown): Recording | string {
 /** Fetches the recording of every node. A node that cannot provide one is listed in `missing`, and never fails the command. */
 export async function fetchRecordings(options: ClusterOptions): Promise<Recordings> {
   const credentials = operatorCredentials(options);
-  const { answers, members } = await askCluster(options, credentials);
+  const { answers, members } = await queryCluster(options, credentials);
   const ask = async ({ node, kind }: NodeAnswer): Promise<Recording | string> => {
     const at = members.find(({ id }) => id === node)?.http;
     if (at === undefined) return kind === 'down' ? 'it is down' : 'it is not a member';

@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { ClusterAnswers } from '../../../src/cli/ask-cluster.ts';
+import type { ClusterAnswers } from '../../../src/cli/query-cluster.ts';
 import { planNode, type JoinOptions } from '../../../src/cli/machine/join.ts';
 import { entryOf, nextId, nodeLike, withNode } from '../../../src/cli/machine/new-node.ts';
 import type { ClusterConfig, NodeConfig } from '../../../src/config/cluster-config.ts';

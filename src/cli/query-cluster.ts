@@ -40,13 +40,13 @@ export interface NodeAddress {
  * longer members are left out, unless they still run.
  * @throws {CliError} if `ask` is not an address, or no node responds there.
  */
-export async function askCluster(
+export async function queryCluster(
   options: ClusterOptions,
   credentials: readonly Credentials[] = readerCredentials(options),
 ): Promise<ClusterAnswers> {
-  if (options.ask === undefined) return askFrom(await seedNodes(options, credentials), credentials);
+  if (options.ask === undefined) return queryFromSeeds(await seedNodes(options, credentials), credentials);
   const found = await resolveAskOption(options.ask, credentials);
-  const { answers, members } = await askFrom([found.place], found.credentials);
+  const { answers, members } = await queryFromSeeds([found.place], found.credentials);
   // Use the order of the members in the log, because the order of discovery is arbitrary.
   return {
     answers: answers.toSorted((a, b) => memberIndex(a, members) - memberIndex(b, members)),
@@ -59,25 +59,25 @@ export async function askCluster(
  * Fetches the status of these nodes, and of every member that their responses list. A node that does not respond at its configured address is retried
  * at the address that the cluster has for it. Never fails.
  */
-export async function askFrom(
-  begin: readonly NodeAddress[],
+export async function queryFromSeeds(
+  seeds: readonly NodeAddress[],
   credentials: readonly Credentials[] = PLAIN,
 ): Promise<ClusterAnswers> {
   let answers: readonly NodeAnswer[] = await Promise.all(
-    begin.map(({ id, http }) => askNode(id, http, credentials)),
+    seeds.map(({ id, http }) => askNode(id, http, credentials)),
   );
-  const asked = new Set(begin.map(({ id, http }) => `${id} ${formatAddress(http)}`));
+  const queried = new Set(seeds.map(({ id, http }) => `${id} ${formatAddress(http)}`));
   for (;;) {
     const members = membersOf(answers);
     // Query each member that is not up and was not yet tried at this address. A member without an address is reported once.
     const more = members.filter(
       ({ id, http }) =>
-        !isUp(id, answers) && !asked.has(`${id} ${http}`) && !(http === '' && isAmong(id, answers)),
+        !isUp(id, answers) && !queried.has(`${id} ${http}`) && !(http === '' && isAmong(id, answers)),
     );
     if (more.length === 0)
       return { answers: answers.filter((answer) => belongs(answer, members)), members, credentials };
-    for (const { id, http } of more) asked.add(`${id} ${http}`);
-    answers = withAnswers(answers, await Promise.all(more.map((member) => askMember(member, credentials))));
+    for (const { id, http } of more) queried.add(`${id} ${http}`);
+    answers = withAnswers(answers, await Promise.all(more.map((member) => queryMember(member, credentials))));
   }
 }
 
@@ -95,7 +95,7 @@ function withAnswers(earlier: readonly NodeAnswer[], later: readonly NodeAnswer[
   return [...answers.values()];
 }
 
-async function askMember(
+async function queryMember(
   { id, http }: MemberStatus,
   credentials: readonly Credentials[],
 ): Promise<NodeAnswer> {
