@@ -46,7 +46,7 @@ export async function queryCluster(
 ): Promise<ClusterAnswers> {
   if (options.ask === undefined) return queryFromSeeds(await seedNodes(options, credentials), credentials);
   const found = await resolveAskOption(options.ask, credentials);
-  const { answers, members } = await queryFromSeeds([found.place], found.credentials);
+  const { answers, members } = await queryFromSeeds([found.target], found.credentials);
   // Use the order of the members in the log, because the order of discovery is arbitrary.
   return {
     answers: answers.toSorted((a, b) => memberIndex(a, members) - memberIndex(b, members)),
@@ -75,9 +75,9 @@ export async function queryFromSeeds(
         !isUp(id, answers) && !queried.has(`${id} ${http}`) && !(http === '' && isAmong(id, answers)),
     );
     if (more.length === 0)
-      return { answers: answers.filter((answer) => belongs(answer, members)), members, credentials };
+      return { answers: answers.filter((answer) => shouldReport(answer, members)), members, credentials };
     for (const { id, http } of more) queried.add(`${id} ${http}`);
-    answers = withAnswers(answers, await Promise.all(more.map((member) => queryMember(member, credentials))));
+    answers = mergeAnswers(answers, await Promise.all(more.map((member) => queryMember(member, credentials))));
   }
 }
 
@@ -90,7 +90,7 @@ const isUp = (id: string, answers: readonly NodeAnswer[]): boolean =>
   answers.some(({ node, kind }) => node === id && kind === 'up');
 
 /** Merges two lists of responses. A node's later response replaces its earlier one. */
-function withAnswers(earlier: readonly NodeAnswer[], later: readonly NodeAnswer[]): readonly NodeAnswer[] {
+function mergeAnswers(earlier: readonly NodeAnswer[], later: readonly NodeAnswer[]): readonly NodeAnswer[] {
   const answers = new Map([...earlier, ...later].map((answer) => [answer.node, answer]));
   return [...answers.values()];
 }
@@ -111,7 +111,7 @@ function memberIndex({ node }: NodeAnswer, members: readonly MemberStatus[]): nu
 }
 
 /** Whether to report a node. Nodes that are down and no longer members are left out. */
-function belongs(answer: NodeAnswer, members: readonly MemberStatus[]): boolean {
+function shouldReport(answer: NodeAnswer, members: readonly MemberStatus[]): boolean {
   return answer.kind === 'up' || members.length === 0 || members.some(({ id }) => id === answer.node);
 }
 
@@ -125,10 +125,10 @@ async function seedNodes(
   const answers = await Promise.all(
     nodes.map(async (text) => ({ text, place: await identifyNode(text, credentials) })),
   );
-  const places = answers.flatMap(({ place }) => ('http' in place ? [place] : []));
-  if (places.length > 0) return places;
+  const targets = answers.flatMap(({ place: target }) => ('http' in target ? [target] : []));
+  if (targets.length > 0) return targets;
   const why = answers
-    .flatMap(({ text, place }) => ('why' in place ? [`${text}: ${place.why}`] : []))
+    .flatMap(({ text, place: target }) => ('why' in target ? [`${text}: ${target.why}`] : []))
     .join('; ');
   throw new CliError(
     `none of the nodes listed in ${file} responds (${why}). Specify another with --ask ADDRESS.`,
@@ -139,13 +139,13 @@ async function seedNodes(
 async function resolveAskOption(
   text: string,
   credentials: readonly Credentials[],
-): Promise<{ readonly place: NodeAddress; readonly credentials: readonly Credentials[] }> {
+): Promise<{ readonly target: NodeAddress; readonly credentials: readonly Credentials[] }> {
   const found = await identifyNode(text, credentials);
-  if ('http' in found) return { place: found, credentials };
-  const place = found.isUnproved === true ? await identifyNode(text, PLAIN) : found;
-  if (!('http' in place)) throw new CliError(`--ask ${text}: ${found.why}.`);
+  if ('http' in found) return { target: found, credentials };
+  const target = found.isUnproved === true ? await identifyNode(text, PLAIN) : found;
+  if (!('http' in target)) throw new CliError(`--ask ${text}: ${found.why}.`);
   complain(`warning: the responses are not authenticated: ${found.why}`);
-  return { place, credentials: PLAIN };
+  return { target, credentials: PLAIN };
 }
 
 /** Identifies the node at this address, or returns why that failed. */
