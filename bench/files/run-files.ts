@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Latencies } from '../../src/cli/bench.ts';
 import { LoadSender } from '../../src/cli/chat-load.ts';
-import { askNode } from '../../src/cli/ask-node.ts';
+import { queryNode } from '../../src/cli/query-node.ts';
 import { levelName } from '../levels.ts';
 import { median } from '../load/summary.ts';
 import type { Level } from '../measure.ts';
@@ -133,6 +133,6 @@ class Load {
 }
 
 async function termOf({ config }: ClusterSystem): Promise<number> {
-  const answers = await Promise.all(config.nodes.map(({ id, http }) => askNode(id, http)));
+  const answers = await Promise.all(config.nodes.map(({ id, http }) => queryNode(id, http)));
   return Math.max(...answers.map((answer) => (answer.kind === 'up' ? answer.status.term : 0)));
 }

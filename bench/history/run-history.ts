@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { askNode, askReady } from '../../src/cli/ask-node.ts';
+import { queryNode, checkReady } from '../../src/cli/query-node.ts';
 import { LocalCluster } from '../../src/cli/local-cluster.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import type { NodeConfig } from '../../src/config/cluster-config.ts';
@@ -56,7 +56,7 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
   };
   const start = (node: NodeConfig): Promise<void> => {
     cluster.start(node);
-    return until(async () => (await askReady(node.http)) && (await statusOf(node))?.standing === 'voting');
+    return until(async () => (await checkReady(node.http)) && (await statusOf(node))?.standing === 'voting');
   };
   try {
     await makeChat(folder, lines, heapMB * MEGABYTE);
@@ -93,7 +93,7 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
 }
 
 async function statusOf({ id, http }: NodeConfig): Promise<NodeStatus | null> {
-  const answer = await askNode(id, http);
+  const answer = await queryNode(id, http);
   return answer.kind === 'up' ? answer.status : null;
 }
 

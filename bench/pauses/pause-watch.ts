@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { askNode } from '../../src/cli/ask-node.ts';
+import { queryNode } from '../../src/cli/query-node.ts';
 import type { ClusterSystem } from '../system/cluster-system.ts';
 import type { Pause, PauseNotes } from './pause-notes.ts';
 
@@ -96,7 +96,7 @@ export class PauseWatch {
 
   async #look(): Promise<void> {
     const stage = this.#stages.at(-1)?.name ?? '';
-    const answers = await Promise.all(this.#system.config.nodes.map(({ id, http }) => askNode(id, http)));
+    const answers = await Promise.all(this.#system.config.nodes.map(({ id, http }) => queryNode(id, http)));
     for (const answer of answers) {
       if (answer.kind !== 'up') continue;
       const { node, snapshot } = answer.status;

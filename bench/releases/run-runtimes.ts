@@ -1,7 +1,7 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { askReady } from '../../src/cli/ask-node.ts';
+import { checkReady } from '../../src/cli/query-node.ts';
 import { runClosedLoop } from '../../src/cli/bench.ts';
 import { ChatLoad } from '../../src/cli/chat-load.ts';
 import { NODE_VARIABLES, nodeFlags } from '../../src/cli/node-flags.ts';
@@ -87,7 +87,7 @@ async function start(
 async function loadFor({ name, folder: { config }, children }: Cluster, messages: number) {
   const endMs = performance.now() + READY_WITHIN_MS;
   for (const { http } of config.nodes)
-    for (; !(await askReady(http)); await sleep(200))
+    for (; !(await checkReady(http)); await sleep(200))
       if (performance.now() > endMs) throw new Error(`${name} did not come up`);
   const nodes = config.nodes.map(({ client }) => client);
   const load = new ChatLoad({ nodes, recipients: 'offline', mailboxes: 256, textLength: 100 });

@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { askNode } from '../../src/cli/ask-node.ts';
+import { queryNode } from '../../src/cli/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import type { NodeConfig } from '../../src/config/cluster-config.ts';
 import { sampleTexts } from '../history/make-chat.ts';
@@ -103,7 +103,7 @@ async function fill(node: NodeConfig, lines: number): Promise<void> {
 /** Releases with a history file prepare their searches in the background. */
 async function untilPrepared({ id, http }: NodeConfig): Promise<void> {
   for (const endMs = performance.now() + PREPARED_WITHIN_MS; performance.now() < endMs; await sleep(500)) {
-    const answer = await askNode(id, http);
+    const answer = await queryNode(id, http);
     if (answer.kind === 'up' && (answer.status.history?.unpreparedBytes ?? 0) === 0) return;
   }
   throw new Error('the searches were not prepared in time');

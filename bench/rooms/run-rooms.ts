@@ -1,5 +1,5 @@
 import { LineConnection } from '../../src/cli/chat-load.ts';
-import { askNode } from '../../src/cli/ask-node.ts';
+import { queryNode } from '../../src/cli/query-node.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { DeviceLine } from './device-line.ts';
 
@@ -162,7 +162,7 @@ async function expectAnswer(chat: LineConnection, line: string, answer: string):
 
 async function lastIndex(system: ClusterSystem): Promise<number> {
   const node = system.config.nodes[await system.leader()];
-  const answer = node === undefined ? null : await askNode(node.id, node.http);
+  const answer = node === undefined ? null : await queryNode(node.id, node.http);
   if (answer?.kind !== 'up') throw new Error('the leader does not answer');
   return answer.status.lastIndex;
 }

@@ -1,5 +1,5 @@
 import { ChatLoad } from '../../src/cli/chat-load.ts';
-import { askNode } from '../../src/cli/ask-node.ts';
+import { queryNode } from '../../src/cli/query-node.ts';
 import { LocalCluster } from '../../src/cli/local-cluster.ts';
 import type { Address } from '../../src/config/address.ts';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
@@ -98,7 +98,7 @@ export class ClusterSystem implements System {
   /** Asks all nodes, until all have applied as much; throws if they then hold different states. */
   async stored(): Promise<number> {
     for (;;) {
-      const answers = await Promise.all(this.config.nodes.map(({ id, http }) => askNode(id, http)));
+      const answers = await Promise.all(this.config.nodes.map(({ id, http }) => queryNode(id, http)));
       const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
       const [first] = up;
       if (

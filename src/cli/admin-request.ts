@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberStatus } from '../transport/http/node-status.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
-import { RequestError, askHttp, reasonOf, type HttpReply, type NodeAnswer } from './ask-node.ts';
+import { RequestError, requestHttp, reasonOf, type HttpReply, type NodeAnswer } from './query-node.ts';
 import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import type { AdminReply } from '../transport/http/admin-answers.ts';
 import { type ClusterOptions, queryCluster } from './query-cluster.ts';
@@ -83,7 +83,7 @@ async function send(
 ): Promise<AdminReply> {
   let reply: HttpReply;
   try {
-    reply = await askHttp(at, path, { method, body, timeoutMs: TIMEOUT_MS, credentials });
+    reply = await requestHttp(at, path, { method, body, timeoutMs: TIMEOUT_MS, credentials });
   } catch (error) {
     const done = isUnsent(error) ? 'nothing was done' : 'it may still take effect';
     throw new CliError(`${at} ${reasonOf(error)}; ${done}.`, { cause: error });

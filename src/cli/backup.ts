@@ -12,7 +12,7 @@ import type { NodeStatus } from '../transport/http/node-status.ts';
 import { CliError, EXIT, complain, describeChat, say, shellPath, formatSize } from './output.ts';
 import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
-import { RequestError, askHttp } from './ask-node.ts';
+import { RequestError, requestHttp } from './query-node.ts';
 import { pathOf } from '../chat/text/file-address.ts';
 import type { NamedFile } from '../file-store/upload.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
@@ -71,7 +71,7 @@ async function saveFrom(
     // Only the owner may read the file, because it holds everything that people wrote.
     const into = (): Writable =>
       createWriteStream(part, { mode: 0o600 }).on('error', (error) => problems.push(error));
-    const reply = await askHttp(at, '/backup', { timeoutMs: TIMEOUT_MS, credentials, into });
+    const reply = await requestHttp(at, '/backup', { timeoutMs: TIMEOUT_MS, credentials, into });
     if (reply.status !== 200) return `${at} refused the backup: ${messageIn(reply.json())}`;
     const stored = await verifyFile(part);
     if (typeof stored === 'string') return `${at} sent a damaged backup: ${stored}.`;
@@ -190,7 +190,7 @@ export async function backupFiles(
 async function listFrom(at: string, credentials: readonly Credentials[]): Promise<readonly NamedFile[]> {
   let why: string;
   try {
-    const reply = await askHttp(at, '/files', { timeoutMs: FILE_TIMEOUT_MS, credentials });
+    const reply = await requestHttp(at, '/files', { timeoutMs: FILE_TIMEOUT_MS, credentials });
     if (reply.status === 200) return reply.exactJson() as readonly NamedFile[];
     // Older versions have no file uploads.
     if (reply.status === 404) return [];
@@ -229,7 +229,7 @@ async function fetchFile(
   const part = `${to}.part`;
   try {
     const into = (): Writable => createWriteStream(part, { mode: 0o600 });
-    const { status } = await askHttp(at, pathOf(file), { timeoutMs: FILE_TIMEOUT_MS, credentials, into });
+    const { status } = await requestHttp(at, pathOf(file), { timeoutMs: FILE_TIMEOUT_MS, credentials, into });
     if (status !== 200 || (await checksumOf(part)) !== file.checksum) return false;
     publishFile(part, to);
     return true;

@@ -5,7 +5,7 @@ import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { dialAddress } from '../config/address.ts';
 import { CliError, EXIT } from './output.ts';
 import { readerCredentials } from './credentials.ts';
-import { askNode } from './ask-node.ts';
+import { queryNode } from './query-node.ts';
 import { judgeCluster } from './status.ts';
 
 export interface BenchOptions {
@@ -53,7 +53,7 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
 /** Returns the nodes to connect to: the leader, or with `--spread` all nodes, leader first. Throws a `CliError` if there is no leader. */
 async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promise<readonly NodeConfig[]> {
   const credentials = readerCredentials(options);
-  const answers = await Promise.all(config.nodes.map(({ id, http }) => askNode(id, http, credentials)));
+  const answers = await Promise.all(config.nodes.map(({ id, http }) => queryNode(id, http, credentials)));
   const { leader, line } = judgeCluster(answers);
   const place = config.nodes.findIndex(({ id }) => id === leader);
   if (place === -1)

@@ -13,8 +13,8 @@ import { nodeDataDir, type ClusterConfig } from '../config/cluster-config.ts';
 import { settingsOf } from '../config/load-config.ts';
 import { RECENT_LINES, isAboutNode, savedLog } from '../node/recent-log.ts';
 import { THIS_RELEASE } from '../node/release.ts';
-import type { NodeAnswer } from './ask-node.ts';
-import { askPath } from './compare-settings.ts';
+import type { NodeAnswer } from './query-node.ts';
+import { fetchJson } from './compare-settings.ts';
 import { diagnose, report, type Diagnosis, type DoctorOptions } from './doctor.ts';
 import { formatLogLine } from './node-log.ts';
 import { CliError, EXIT, explain, say, shellQuote, unitOfNodes, withoutColours } from './output.ts';
@@ -86,7 +86,7 @@ function localSettings(config: ClusterConfig): object {
 
 async function sectionsOf(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Contents['sections']> {
   const { node } = answer;
-  const ask = (path: string): Promise<unknown> => askPath(answer, path, diagnosis.cluster, diagnosis.config);
+  const ask = (path: string): Promise<unknown> => fetchJson(answer, path, diagnosis.cluster, diagnosis.config);
   const { lines } = ((await ask('/log')) ?? {}) as { readonly lines?: readonly string[] };
   const log = lines === undefined ? localLog(answer, diagnosis) : { from: 'the running node', lines };
   const ofLog = [`${node}: log, from ${log.from}`, log.lines.map(logLine).join('\n')] as const;

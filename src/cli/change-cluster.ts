@@ -28,7 +28,7 @@ import { sendAdminRequest, runRequest, pickNodeAddress, noNodeReason } from './a
 import { historyReport, keepChanges } from './history.ts';
 import { checkedNodeId, howToStop, stillRunning } from './preflight.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
-import { askHttp, type NodeAnswer } from './ask-node.ts';
+import { requestHttp, type NodeAnswer } from './query-node.ts';
 
 /** The addresses of a new node, each as `host:port`. Omitted ones come from the configuration, if it lists the node. */
 interface NewNodeOptions extends ClusterOptions {
@@ -262,7 +262,7 @@ async function limitsInForce(options: ClusterOptions): Promise<Readonly<Record<s
   const http = pickNodeAddress(answers, members);
   if (http === null)
     throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
-  const reply = await askHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
+  const reply = await requestHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
   const limits = reply.json() as Readonly<Record<string, unknown>>;
   if (reply.status !== 200) throw new CliError(String(limits['message']));
   return limits;

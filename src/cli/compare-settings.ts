@@ -6,7 +6,7 @@ import type { IgnoredSetting } from '../config/shared-settings.ts';
 import { inWords } from '../node/in-words.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import type { ClusterAnswers } from './query-cluster.ts';
-import { askHttp, type NodeAnswer } from './ask-node.ts';
+import { requestHttp, type NodeAnswer } from './query-node.ts';
 
 export interface SettingsOf {
   /** A node's ID, or the path of a configuration file. */
@@ -69,13 +69,13 @@ export async function settingsOfNodes(
 ): Promise<readonly SettingsOf[]> {
   const asked = cluster.answers.map(async (answer) => ({
     of: answer.node,
-    settings: await askPath(answer, '/settings', cluster, config),
+    settings: await fetchJson(answer, '/settings', cluster, config),
   }));
   return (await Promise.all(asked)).filter(({ settings }) => settings !== undefined);
 }
 
 /** Sends a GET request to a node, and returns the JSON; undefined if the node is down or refuses. */
-export async function askPath(
+export async function fetchJson(
   { kind, node }: NodeAnswer,
   path: string,
   { members, credentials }: ClusterAnswers,
@@ -85,7 +85,7 @@ export async function askPath(
   const http = parseAddress(member) ?? config?.nodes.find(({ id }) => id === node)?.http;
   if (kind === 'down' || http === undefined) return undefined;
   try {
-    const reply = await askHttp(formatAddress(dialAddress(http)), path, {
+    const reply = await requestHttp(formatAddress(dialAddress(http)), path, {
       timeoutMs: TIMEOUT_MS,
       credentials,
     });

@@ -14,7 +14,7 @@ import {
 } from './compare-settings.ts';
 import { historyFull, historyRetention, historySize } from './history.ts';
 import { readAsOperator } from './people.ts';
-import { askHttp, type NodeAnswer } from './ask-node.ts';
+import { requestHttp, type NodeAnswer } from './query-node.ts';
 import type { DiskStatus, MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
 import { durationText } from '../node/clocks.ts';
 import { connectionBounds } from '../node/process-and-disk.ts';
@@ -102,7 +102,7 @@ async function checkExternalServices(
     if (kind === 'down' || http === '') return [];
     try {
       const path = `/checks?mailTo=${encodeURIComponent(mailTo)}`;
-      const reply = await askHttp(http, path, { timeoutMs: EXTERNAL_TIMEOUT_MS, credentials });
+      const reply = await requestHttp(http, path, { timeoutMs: EXTERNAL_TIMEOUT_MS, credentials });
       const { wrong = [], notes = [] } = reply.json() as Partial<Checks>;
       const ofNode = (what: string): string => `${node}: ${what}`;
       return [{ wrong: wrong.map(ofNode), notes: notes.map(ofNode) }];

@@ -2,7 +2,7 @@
 
 import { KEEP_HISTORY } from '../config/limits-schema.ts';
 import type { HistoryStatus, NodeStatus } from '../transport/http/node-status.ts';
-import type { NodeAnswer } from './ask-node.ts';
+import type { NodeAnswer } from './query-node.ts';
 import { formatSize } from './output.ts';
 
 /** `doctor` warns this many days before the oldest lines are deleted for lack of space. */

@@ -11,7 +11,7 @@ import { formatRange } from '../raft/driver/payloads.ts';
 import type { MemberStatus, NodeStatus } from '../transport/http/node-status.ts';
 import { CliError, NotYetError } from './output.ts';
 import { sendAdminRequest } from './admin-request.ts';
-import { askAddress, askHttp, reasonOf } from './ask-node.ts';
+import { queryAddress, requestHttp, reasonOf } from './query-node.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
 import { findFreePorts } from './preflight.ts';
 
@@ -129,7 +129,7 @@ function unreadable(self: NodeId, writes: number, reads: VersionRange): string {
 
 async function askMember(at: Address, credentials: readonly Credentials[]): Promise<NodeStatus> {
   const where = formatAddress(at);
-  const answer = await askAddress(at, credentials);
+  const answer = await queryAddress(at, credentials);
   if (answer.kind === 'down' && answer.isUnproved === true)
     throw new CliError(`--join ${where}: ${answer.why}. Copy the file from a machine of the cluster.`);
   if (answer.kind === 'down')
@@ -147,7 +147,7 @@ async function askMember(at: Address, credentials: readonly Credentials[]): Prom
 async function askSettings(at: Address, credentials: readonly Credentials[]): Promise<NodeSettings> {
   const where = formatAddress(dialAddress(at));
   try {
-    const reply = await askHttp(where, '/settings', { timeoutMs: TIMEOUT_MS, credentials });
+    const reply = await requestHttp(where, '/settings', { timeoutMs: TIMEOUT_MS, credentials });
     return SettingsSchema.parse(reply.json());
   } catch (error) {
     const why =

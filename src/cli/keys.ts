@@ -11,7 +11,7 @@ import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { decodeText } from '../config/config-error.ts';
 import { queryCluster, queryFromSeeds } from './query-cluster.ts';
-import { isSilent, type NodeAnswer } from './ask-node.ts';
+import { isSilent, type NodeAnswer } from './query-node.ts';
 import { keysStatusOf } from '../node/node-keys.ts';
 import { isThisMachine } from './preflight.ts';
 import { programFile } from '../config/folders.ts';

@@ -6,7 +6,7 @@ import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { NodeAddresses, NodeMessage, ParentMessage } from './node.ts';
 import { queryFromSeeds, type ClusterAnswers } from './query-cluster.ts';
-import { askReady } from './ask-node.ts';
+import { checkReady } from './query-node.ts';
 import { judgeCluster, type Verdict } from './status.ts';
 import { programFile } from '../config/folders.ts';
 import { HANGUP_VARIABLE, isHangupIgnored } from './process-end.ts';
@@ -125,7 +125,7 @@ export class LocalCluster {
 
   async #isReady(node: NodeId): Promise<boolean> {
     const addresses = this.#addresses.get(node);
-    return addresses !== undefined && (await askReady(addresses.http));
+    return addresses !== undefined && (await checkReady(addresses.http));
   }
 }
 

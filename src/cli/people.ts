@@ -11,7 +11,7 @@ import { RESTORED, WEBHOOKS_OFF, botOf } from '../chat/state/settings-and-hooks.
 import type { OrderKind } from '../chat/orders/order.ts';
 import type { AdminReply } from '../transport/http/admin-answers.ts';
 import type { Credentials } from '../keys/cluster-keys.ts';
-import { askHttp } from './ask-node.ts';
+import { requestHttp } from './query-node.ts';
 
 /** Returns the HTTP path of an account. */
 const pathOf = (name: string): string => `/people/${encodeURIComponent(name)}`;
@@ -317,7 +317,7 @@ export async function readAsOperator<Answer>(
   const credentials = operatorCredentials(options);
   let refusal = '';
   for (const http of await nodesToAsk(options, credentials)) {
-    const reply = await askHttp(http, path, { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
+    const reply = await requestHttp(http, path, { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
     if (reply.status === 200) return (texts === 'exact' ? reply.exactJson() : reply.json()) as Answer;
     const { code = '', message } = reply.json() as { readonly code?: string; readonly message?: unknown };
     refusal = isUnknown({ code }) ? EARLIER_PROGRAM : String(message);

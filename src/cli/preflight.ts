@@ -21,7 +21,7 @@ import { formatAddress, isWildcardHost } from '../config/address.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
 import { ListenError } from '../transport/listen-error.ts';
-import { askNode } from './ask-node.ts';
+import { queryNode } from './query-node.ts';
 import { tryToListen } from '../node/start-check.ts';
 import { inWords } from '../node/in-words.ts';
 
@@ -242,7 +242,7 @@ export function isThisMachine(host: string): boolean {
 /** Returns those of the nodes that run on this machine, however they were started. Remote nodes are left out, because their PIDs are meaningless here. */
 export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readonly StillRunning[]> {
   const answers = await Promise.all(
-    nodes.map(async ({ id, peer, http }) => ((await canListenOn(peer.host)) ? askNode(id, http) : null)),
+    nodes.map(async ({ id, peer, http }) => ((await canListenOn(peer.host)) ? queryNode(id, http) : null)),
   );
   return answers.flatMap((answer) =>
     answer?.kind === 'up'

@@ -4,7 +4,7 @@ import { configFilePath } from '../config/load-config.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
 import { CliError, complain } from './output.ts';
-import { askAddress, askNode, membersOf, type NoAnswer, type NodeAnswer } from './ask-node.ts';
+import { queryAddress, queryNode, membersOf, type NoAnswer, type NodeAnswer } from './query-node.ts';
 import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import type { ConfigError } from '../config/config-error.ts';
 import { namedKey, readerCredentials } from './credentials.ts';
@@ -64,7 +64,7 @@ export async function queryFromSeeds(
   credentials: readonly Credentials[] = PLAIN,
 ): Promise<ClusterAnswers> {
   let answers: readonly NodeAnswer[] = await Promise.all(
-    seeds.map(({ id, http }) => askNode(id, http, credentials)),
+    seeds.map(({ id, http }) => queryNode(id, http, credentials)),
   );
   const queried = new Set(seeds.map(({ id, http }) => `${id} ${formatAddress(http)}`));
   for (;;) {
@@ -103,7 +103,7 @@ async function queryMember(
   const node = nodeId(id);
   return address === undefined
     ? { kind: 'down', node, why: 'its address is not known' }
-    : askNode(node, address, credentials);
+    : queryNode(node, address, credentials);
 }
 
 function memberIndex({ node }: NodeAnswer, members: readonly MemberStatus[]): number {
@@ -155,7 +155,7 @@ async function identifyNode(
 ): Promise<NodeAddress | NoAnswer> {
   const http = parseAddress(text);
   if (http === undefined) return { why: addressRule(text, 'such as 127.0.0.1:8001') };
-  const answer = await askAddress(http, credentials);
+  const answer = await queryAddress(http, credentials);
   if (answer.kind === 'down') return answer;
   if (answer.status === null) return { why: 'the program that answers there is not a Conclave node' };
   return { id: nodeId(answer.status.node), http };

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { noNodeReason } from './admin-request.ts';
 import { operatorCredentials } from './credentials.ts';
-import { askHttp, reasonOf } from './ask-node.ts';
+import { requestHttp, reasonOf } from './query-node.ts';
 import { CliError, EXIT, complain, say } from './output.ts';
 import { judge } from './replay/judge.ts';
 import { pageOf } from './replay/page.ts';
@@ -58,7 +58,7 @@ async function printLinks(options: ClusterOptions): Promise<number> {
   const body = { token: randomBytes(16).toString('hex') };
   const register = async (http: string): Promise<{ readonly link: string } | { readonly why: string }> => {
     try {
-      const reply = await askHttp(http, '/replay/links', {
+      const reply = await requestHttp(http, '/replay/links', {
         method: 'POST',
         body,
         timeoutMs: TIMEOUT_MS,

@@ -34,7 +34,7 @@ import { adoptTree, syncFolder } from '../files/durable-files.ts';
 import { filesFolder } from '../node/node-files.ts';
 import { parseAddress, type Address } from '../config/address.ts';
 import type { ClusterMember } from '../raft/driver/payloads.ts';
-import type { NodeAnswer } from './ask-node.ts';
+import type { NodeAnswer } from './query-node.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { DiskError } from '../files/disk.ts';
 import { lockFolder } from '../files/folder-lock.ts';

@@ -5,7 +5,7 @@ import { isLoopback } from '../transport/http/admin-guard.ts';
 import { DO_NOT_RESTART } from '../node/start-check.ts';
 import { inWords } from '../node/in-words.ts';
 import type { KeysStatus, NodeStatus, WaitingSetting } from '../transport/http/node-status.ts';
-import { membersOf, type NodeAnswer } from './ask-node.ts';
+import { membersOf, type NodeAnswer } from './query-node.ts';
 import { commandToRestart } from './output.ts';
 
 /** The result of comparing the nodes' secret files. A rotation that can be finished is a hint, and differing files are a warning. */

@@ -2,7 +2,7 @@ import { EXIT, alignTable, coloursFor, complain, say, formatSize, type Colours }
 import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { filesText, assessCopies, lackingText, type Copies } from '../transport/http/stream-message.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
-import { membersOf, type NodeAnswer } from './ask-node.ts';
+import { membersOf, type NodeAnswer } from './query-node.ts';
 import { historyReport } from './history.ts';
 import { quorumOf } from '../config/cluster-config.ts';
 import { ROOM_FOR_THE_LOG } from '../file-store/file-folder.ts';

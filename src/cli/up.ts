@@ -25,7 +25,7 @@ import {
 import { dialAddress, formatAddress, type Address } from '../config/address.ts';
 import type { NodeAddresses } from './node.ts';
 import { siteOfProgram } from '../transport/http/web-routes.ts';
-import { askNode } from './ask-node.ts';
+import { queryNode } from './query-node.ts';
 import type { ButtonsServer } from './buttons-server.ts';
 import { NodeControls, LinkTokens } from './node-controls.ts';
 
@@ -399,7 +399,7 @@ class Buttons {
     this.controls = new NodeControls({
       nodes: config.nodes,
       cluster,
-      isUp: async (node) => (await askNode(node.id, this.#httpOf(node))).kind === 'up',
+      isUp: async (node) => (await queryNode(node.id, this.#httpOf(node))).kind === 'up',
       tell,
     });
   }

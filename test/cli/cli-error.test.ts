@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createServer } from 'node:net';
 import { expect, it } from 'vitest';
 import { explain } from '../../src/cli/output.ts';
-import { askHttp } from '../../src/cli/ask-node.ts';
+import { requestHttp } from '../../src/cli/query-node.ts';
 import { holderKey, newSecret, credentialsFor } from '../../src/keys/cluster-keys.ts';
 import { BIN } from '../support/command.ts';
 
@@ -14,7 +14,7 @@ it('a node that does not take a key is one sentence, and no stack trace', async 
   await new Promise<void>((resolve) => node.listen(0, '127.0.0.1', resolve));
   const at = `127.0.0.1:${(node.address() as { port: number }).port}`;
   const credentials = credentialsFor([holderKey(newSecret(), 'root', 'oslo')], 'refused');
-  const error = await askHttp(at, '/people', { timeoutMs: 10_000, credentials }).catch(
+  const error = await requestHttp(at, '/people', { timeoutMs: 10_000, credentials }).catch(
     (failure: unknown) => failure,
   );
   node.close();

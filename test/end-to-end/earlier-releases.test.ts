@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import packageJson from '../../package.json' with { type: 'json' };
 import { createCommandClient, type CommandClient } from '../../src/client/create-client.ts';
 import type { PushedMessage } from '../../src/client/server-line.ts';
-import { askHttp } from '../../src/cli/ask-node.ts';
+import { requestHttp } from '../../src/cli/query-node.ts';
 import { VERSION_WITH_PEOPLE } from '../../src/chat/rules.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
@@ -72,7 +72,7 @@ describe.runIf(IS_DEEP).each(EARLIER)('nodes of version %s, with what they had s
       const leader = (await cluster.status(to))?.leader;
       if (leader === to) return true;
       if (leader !== null && leader !== undefined)
-        await askHttp(formatAddress(cluster.node(leader).http), '/transfer', {
+        await requestHttp(formatAddress(cluster.node(leader).http), '/transfer', {
           method: 'POST',
           body: { to },
           timeoutMs: 10_000,

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { COMMANDS, QUESTIONS } from '../../src/chat/commands/index.ts';
 import { commandWordOf } from '../../src/chat/declare/line.ts';
 import { RULES } from '../../src/chat/rules.ts';
-import { askHttp } from '../../src/cli/ask-node.ts';
+import { requestHttp } from '../../src/cli/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { unpackProgram } from '../releases/stored-release.ts';
 import { Command } from '../support/command.ts';
@@ -43,7 +43,7 @@ describe.runIf(IS_DEEP)('nodes of which one knows later rules', () => {
 
   const post = async (id: string, path: string, body: object) => {
     const at = formatAddress(cluster.node(id).http);
-    const reply = await askHttp(at, path, { method: 'POST', body: { ...body }, timeoutMs: 20_000 });
+    const reply = await requestHttp(at, path, { method: 'POST', body: { ...body }, timeoutMs: 20_000 });
     return { status: reply.status, message: String((reply.json() as { message?: unknown }).message) };
   };
 

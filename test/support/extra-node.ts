@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { askAddress, askReady } from '../../src/cli/ask-node.ts';
+import { queryAddress, checkReady } from '../../src/cli/query-node.ts';
 import { formatAddress, type Address } from '../../src/config/address.ts';
 import type { NodeStatus } from '../../src/transport/http/node-status.ts';
 import { Command } from './command.ts';
@@ -47,7 +47,7 @@ export class ExtraNode {
   }
 
   async status(): Promise<NodeStatus | undefined> {
-    const answer = await askAddress(this.http);
+    const answer = await queryAddress(this.http);
     return answer.kind === 'answered' ? (answer.status ?? undefined) : undefined;
   }
 
@@ -55,7 +55,7 @@ export class ExtraNode {
   async untilMember(role: 'voter' | 'learner'): Promise<void> {
     await until(`${this.id} is ready`, () => {
       if (this.#command?.isOver === true) throw new Error(`${this.id} has ended:\n${this.#command.stderr}`);
-      return askReady(this.http);
+      return checkReady(this.http);
     });
     await until(`${this.id} is a ${role}`, async () => {
       const status = await this.status();

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { askNode, askReady } from '../../src/cli/ask-node.ts';
+import { queryNode, checkReady } from '../../src/cli/query-node.ts';
 import { LocalCluster, type NodeExit, type NodeProcess } from '../../src/cli/local-cluster.ts';
 import type { ClientNode } from '../../src/client/client-types.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../src/config/cluster-config.ts';
@@ -134,7 +134,7 @@ export class RealCluster {
     const { http } = this.node(id);
     await until(`${id} is ready`, async () => {
       if (this.process(id).isOver) throw new Error(await this.#howItEnded(id));
-      return askReady(http);
+      return checkReady(http);
     });
   }
 
@@ -202,7 +202,7 @@ export class RealCluster {
   /** undefined of a node that does not answer. */
   async status(id: string): Promise<NodeStatus | undefined> {
     const node = this.node(id);
-    const answer = await askNode(node.id, node.http);
+    const answer = await queryNode(node.id, node.http);
     return answer.kind === 'up' ? answer.status : undefined;
   }
 

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DO_NOT_RESTART } from '../../node/start-check.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../admin-request.ts';
 import { queryCluster } from '../query-cluster.ts';
-import { membersOf, type NodeAnswer } from '../ask-node.ts';
+import { membersOf, type NodeAnswer } from '../query-node.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { CliError, EXIT, complain, say } from '../output.ts';
 import { checkedNodeId, configToRun, nodeOfThisMachine } from '../preflight.ts';

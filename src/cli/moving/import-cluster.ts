@@ -17,7 +17,7 @@ import { hashed } from '../../transport/pipe/password-hasher.ts';
 import type { ClusterOptions } from '../query-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { sendAdminRequest } from '../admin-request.ts';
-import { ConnectionPool, RequestError, askHttp, type HttpReply } from '../ask-node.ts';
+import { ConnectionPool, RequestError, requestHttp, type HttpReply } from '../query-node.ts';
 import { CliError } from '../output.ts';
 import { nodesToAsk } from '../people.ts';
 import { LinkedFiles } from './linked-files.ts';
@@ -249,7 +249,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const method = body === undefined ? 'GET' : 'POST';
     const credentials = this.#credentials;
     try {
-      return await askHttp(this.#node, path, {
+      return await requestHttp(this.#node, path, {
         method,
         timeoutMs: TIMEOUT_MS,
         credentials,

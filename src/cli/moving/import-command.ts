@@ -10,7 +10,7 @@ import { openArchive, survey, type Survey } from '../../archives/survey.ts';
 import type { ImportFacts } from '../../chat/views/export-views.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { ClusterOptions } from '../query-cluster.ts';
-import { RequestError } from '../ask-node.ts';
+import { RequestError } from '../query-node.ts';
 import { CliError, EXIT, complain, say, shellQuote } from '../output.ts';
 import { readAsOperator } from '../people.ts';
 import { ImportCluster, WELCOME_DAYS, WELCOME_FILE } from './import-cluster.ts';

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
 import { queryCluster, type ClusterOptions } from '../query-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
-import { askHttp, reasonOf, type NodeAnswer } from '../ask-node.ts';
+import { requestHttp, reasonOf, type NodeAnswer } from '../query-node.ts';
 import { CliError } from '../output.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -50,7 +50,7 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
     if (at === undefined) return kind === 'down' ? 'it is down' : 'it is not a member';
     try {
       // Try even if the status request timed out, because after a failover the node may only be busy.
-      const reply = await askHttp(at, '/recording', {
+      const reply = await requestHttp(at, '/recording', {
         timeoutMs: TIMEOUT_MS,
         credentials,
         mostBytes: MAX_BYTES,

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
-import type { NodeAnswer } from '../../../src/cli/ask-node.ts';
+import type { NodeAnswer } from '../../../src/cli/query-node.ts';
 import { takeTurn, type RestartCluster } from '../../../src/cli/machine/restart.ts';
 import { DO_NOT_RESTART } from '../../../src/node/start-check.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';

@@ -1,4 +1,4 @@
-import type { NodeAnswer } from '../../../src/cli/ask-node.ts';
+import type { NodeAnswer } from '../../../src/cli/query-node.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { NodeStatus } from '../../../src/transport/http/node-status.ts';
 import { statusWith } from '../../transport/http/statuses.ts';

@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { askHttp, askNode } from '../../../src/cli/ask-node.ts';
+import { requestHttp, queryNode } from '../../../src/cli/query-node.ts';
 import { findFreePorts } from '../../../src/cli/preflight.ts';
 import { judgeCluster } from '../../../src/cli/status.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
@@ -39,12 +39,12 @@ async function listenOnFirst(listener: Server, ports: readonly number[]): Promis
 describe('asking a node', () => {
   it('gives its status', async () => {
     const http = await answering(200, JSON.stringify(statusWith({})));
-    expect(await askNode(nodeId('n1'), http)).toEqual({ kind: 'up', node: 'n1', status: statusWith({}) });
+    expect(await queryNode(nodeId('n1'), http)).toEqual({ kind: 'up', node: 'n1', status: statusWith({}) });
   });
 
   it('understands one of version 0.1.0, which says less', async () => {
     const { folderGone, time: _, wrongClocks, unreached, ...early } = statusWith({});
-    const answer = await askNode(nodeId('n1'), await answering(200, JSON.stringify(early)));
+    const answer = await queryNode(nodeId('n1'), await answering(200, JSON.stringify(early)));
     expect(answer).toMatchObject({ kind: 'up', status: { folderGone, time: '', wrongClocks, unreached } });
     expect(judgeCluster([answer]).hints).toEqual([]);
   });
@@ -57,7 +57,7 @@ describe('asking a node', () => {
     ['a process that was halted', 200, null, 'does not answer'],
   ])('tells %s from a node that is up', async (_, code, body, why) => {
     const http = await answering(code, body);
-    expect(await askNode(nodeId('n1'), http)).toEqual({
+    expect(await queryNode(nodeId('n1'), http)).toEqual({
       kind: 'down',
       node: 'n1',
       why: `127.0.0.1:${http.port} ${why}`,
@@ -66,7 +66,7 @@ describe('asking a node', () => {
 
   it('lets nothing of an answer reach a terminal but as text: it may be forged', async () => {
     const alarms = ['\u001b]0;title\u0007\u009b2J\u202e', 'two\nlines'];
-    const answer = await askNode(nodeId('n1'), await answering(200, JSON.stringify(statusWith({ alarms }))));
+    const answer = await queryNode(nodeId('n1'), await answering(200, JSON.stringify(statusWith({ alarms }))));
     expect(answer).toMatchObject({
       status: { alarms: ['\\u{1b}]0;title\\u{7}\\u{9b}2J\\u{202e}', 'two\nlines'] },
     });
@@ -74,7 +74,7 @@ describe('asking a node', () => {
 
   it('is not led astray by an answer that is nested without end, nor by one that never ends', async () => {
     const deep = `{"node":"n1","a":${'['.repeat(200_000)}${']'.repeat(200_000)}}`;
-    expect((await askNode(nodeId('n1'), await answering(200, deep))).kind).toBe('down');
+    expect((await queryNode(nodeId('n1'), await answering(200, deep))).kind).toBe('down');
     let sent = 0;
     server?.close();
     server = createServer((_request, reply) => {
@@ -88,13 +88,13 @@ describe('asking a node', () => {
     });
     await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve));
     const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
-    await expect(askHttp(at, '/status', { timeoutMs: 60_000, mostBytes: 1e6 })).rejects.toThrow('too large');
+    await expect(requestHttp(at, '/status', { timeoutMs: 60_000, mostBytes: 1e6 })).rejects.toThrow('too large');
     expect(sent).toBeLessThan(100e6);
   });
 
   it('does not take its own standstill for silence', async () => {
     const http = await answering(200, JSON.stringify(statusWith({})));
-    const asked = askNode(nodeId('n1'), http);
+    const asked = queryNode(nodeId('n1'), http);
     // Longer than a node may be silent.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500);
     expect((await asked).kind).toBe('up');
@@ -104,7 +104,7 @@ describe('asking a node', () => {
     const listener = createServer((_request, reply) => reply.end(JSON.stringify(statusWith({}))));
     server = listener;
     const port = await listenOnFirst(listener, [10_080, 6_697, 6_679, 6_566, 5_061, 4_190]);
-    const answer = await askNode(nodeId('n1'), { host: '127.0.0.1', port });
+    const answer = await queryNode(nodeId('n1'), { host: '127.0.0.1', port });
     expect(answer.kind).toBe('up');
   });
 
@@ -114,21 +114,21 @@ describe('asking a node', () => {
     );
     await new Promise<void>((resolve) => chat.listen(0, '127.0.0.1', resolve));
     const { port } = chat.address() as { port: number };
-    const answer = await askNode(nodeId('n1'), { host: '127.0.0.1', port });
+    const answer = await queryNode(nodeId('n1'), { host: '127.0.0.1', port });
     expect(answer).toMatchObject({ why: `127.0.0.1:${port} does not speak HTTP` });
     chat.close();
   });
 
   it('tells that nobody listens', async () => {
     const [port = 0] = await findFreePorts(1);
-    expect(await askNode(nodeId('n1'), { host: '127.0.0.1', port })).toMatchObject({
+    expect(await queryNode(nodeId('n1'), { host: '127.0.0.1', port })).toMatchObject({
       kind: 'down',
       why: `127.0.0.1:${port} refuses connections`,
     });
   });
 
   it('cannot find a node whose port is any free one', async () => {
-    expect(await askNode(nodeId('n1'), { host: '127.0.0.1', port: 0 })).toMatchObject({
+    expect(await queryNode(nodeId('n1'), { host: '127.0.0.1', port: 0 })).toMatchObject({
       why: 'its HTTP port is unknown, because the configuration sets it to 0',
     });
   });

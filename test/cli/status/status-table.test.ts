@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { withoutColours } from '../../../src/cli/output.ts';
-import type { NodeAnswer } from '../../../src/cli/ask-node.ts';
+import type { NodeAnswer } from '../../../src/cli/query-node.ts';
 import { judgeCluster, renderStatus } from '../../../src/cli/status.ts';
 import { down, unproved, up } from './answers.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { NodeAnswer } from '../../../src/cli/ask-node.ts';
+import type { NodeAnswer } from '../../../src/cli/query-node.ts';
 import { judgeCluster } from '../../../src/cli/status.ts';
 import { memberOf } from '../members/some-members.ts';
 import { down, unproved, up } from './answers.ts';

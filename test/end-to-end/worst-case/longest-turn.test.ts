@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { PauseNotes } from '../../../bench/pauses/pause-notes.ts';
 import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
 import { NEWEST } from '../../../src/chat/newest-rules.ts';
-import { askHttp } from '../../../src/cli/ask-node.ts';
+import { requestHttp } from '../../../src/cli/query-node.ts';
 import { formatAddress } from '../../../src/config/address.ts';
 import { holderKey, newSecret, credentialsFor } from '../../../src/keys/cluster-keys.ts';
 import { buildHttpApp, routesOf, type HttpServerOptions } from '../../../src/transport/http/http-server.ts';
@@ -107,7 +107,7 @@ describe.runIf(IS_DEEP && process.platform === 'linux').each(['large', 'largest'
 
     async function http(method: string, path: string, body?: object): Promise<string> {
       const { http: address } = cluster.node('n1');
-      const reply = await askHttp(formatAddress(address), path, {
+      const reply = await requestHttp(formatAddress(address), path, {
         method: method as 'GET',
         ...(body && { body: { ...body } }),
         ...(method === 'GET' && { into: () => new Writable({ write: (_bytes, _encoding, done) => done() }) }),

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { operatorCredentials } from '../../../src/cli/credentials.ts';
-import { askHttp } from '../../../src/cli/ask-node.ts';
+import { requestHttp } from '../../../src/cli/query-node.ts';
 import { PLAIN, type Credentials } from '../../../src/keys/cluster-keys.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { until } from '../../support/until.ts';
@@ -76,7 +76,7 @@ export class OldCluster {
     body: Readonly<Record<string, unknown>>,
   ): Promise<Readonly<Record<string, unknown>> | null> {
     const asked = { method: 'POST', body, timeoutMs: TIMEOUT_MS, credentials: this.#ways() } as const;
-    const reply = await askHttp(this.#node('n1').http, path, asked);
+    const reply = await requestHttp(this.#node('n1').http, path, asked);
     if (reply.status === 404) return null;
     const answer = reply.json() as Readonly<Record<string, unknown>>;
     if (reply.status !== 200) throw new Error(`${path}: ${JSON.stringify(answer)}`);
@@ -164,7 +164,7 @@ export class OldCluster {
 
 async function statusOf({ http }: RecordedNode, credentials = PLAIN): Promise<Status | undefined> {
   try {
-    return (await askHttp(http, '/status', { timeoutMs: TIMEOUT_MS, credentials })).json() as Status;
+    return (await requestHttp(http, '/status', { timeoutMs: TIMEOUT_MS, credentials })).json() as Status;
   } catch {
     return undefined;
   }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import { askHttp } from '../../../src/cli/ask-node.ts';
+import { requestHttp } from '../../../src/cli/query-node.ts';
 import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/keys/cluster-keys.ts';
 import { startHttpServer } from '../../../src/transport/http/http-server.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
@@ -20,7 +20,7 @@ it('an import hears what the cluster has only from a node that has all of it', a
   });
   const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
   const ask = () =>
-    askHttp(`127.0.0.1:${server.address.port}`, '/import', { timeoutMs: 10_000, credentials });
+    requestHttp(`127.0.0.1:${server.address.port}`, '/import', { timeoutMs: 10_000, credentials });
   const behind = await ask();
   expect([behind.status, behind.json()]).toMatchObject([503, { code: 'no-leader' }]);
   isCurrent = true;
@@ -62,7 +62,7 @@ it.each([
     });
     const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
     const options = { method: 'POST', body, timeoutMs: 10_000, credentials } as const;
-    const answer = await askHttp(`127.0.0.1:${server.address.port}`, path, options);
+    const answer = await requestHttp(`127.0.0.1:${server.address.port}`, path, options);
     await server.close();
     // This node has no majority, so 503 means that it submitted the command.
     expect(answer.status).toBe(status);

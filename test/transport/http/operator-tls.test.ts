@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { askHttp } from '../../../src/cli/ask-node.ts';
+import { requestHttp } from '../../../src/cli/query-node.ts';
 import {
   holderKey,
   newSecret,
@@ -43,7 +43,7 @@ beforeEach(async () => {
 afterEach(() => server.close());
 
 const transfer = (key?: SharedKey) =>
-  askHttp(at, '/transfer', {
+  requestHttp(at, '/transfer', {
     method: 'POST',
     body: {},
     timeoutMs: 10_000,
@@ -61,7 +61,7 @@ describe('a node of a cluster with a secret', () => {
     const refused = await transfer();
     expect(refused.status).toBe(403);
     expect(JSON.stringify(refused.json())).toContain('CONCLAVE_KEY');
-    expect((await askHttp(at, '/healthz', { timeoutMs: 10_000 })).status).toBe(200);
+    expect((await requestHttp(at, '/healthz', { timeoutMs: 10_000 })).status).toBe(200);
     expect(noted).toEqual([]);
   });
 
@@ -115,7 +115,7 @@ describe('a server that does not hold the key', () => {
     await new Promise<void>((resolve) => impostor.listen(0, '127.0.0.1', resolve));
     const { port } = impostor.address() as { port: number };
     const key = operatorKey(secret, anna);
-    const asked = askHttp(`127.0.0.1:${port}`, '/transfer', {
+    const asked = requestHttp(`127.0.0.1:${port}`, '/transfer', {
       method: 'POST',
       timeoutMs: 10_000,
       credentials: credentialsFor([key], 'refused'),

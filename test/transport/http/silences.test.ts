@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { FileViews } from '../../../src/chat/views/outside-views.ts';
 import type { PeopleViews } from '../../../src/chat/views/people-views.ts';
-import { askHttp } from '../../../src/cli/ask-node.ts';
+import { requestHttp } from '../../../src/cli/query-node.ts';
 import type { FileStore } from '../../../src/file-store/file-store.ts';
 import type { SnapshotFile } from '../../../src/raft/storage/stores.ts';
 import { AdminGuard } from '../../../src/transport/http/admin-guard.ts';
@@ -154,9 +154,9 @@ describe('a connection is not silent for longer than it may be', () => {
         const saved = join(folder, 'saved');
         const [backup, picture, checks] = await Promise.all([
           // Less patient than the node is slow: it hears that the node is at work.
-          askHttp(at, '/backup', { timeoutMs: 8_000, into: () => createWriteStream(saved) }),
+          requestHttp(at, '/backup', { timeoutMs: 8_000, into: () => createWriteStream(saved) }),
           fetch(`http://${at}/files/${file.id}/a.txt`),
-          askHttp(at, '/checks', { timeoutMs: 30_000 }),
+          requestHttp(at, '/checks', { timeoutMs: 30_000 }),
         ]);
         expect([backup.status, readFileSync(saved, 'utf8')]).toEqual([200, 'the whole chat']);
         expect(checks.json()).toEqual({ wrong: ['no mail goes out'], notes: [] });

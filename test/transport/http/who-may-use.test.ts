@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { askHttp } from '../../../src/cli/ask-node.ts';
+import { requestHttp } from '../../../src/cli/query-node.ts';
 import type { FileStore } from '../../../src/file-store/file-store.ts';
 import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/keys/cluster-keys.ts';
 import type { Admits, Route } from '../../../src/transport/http/admin-guard.ts';
@@ -220,7 +220,7 @@ describe('a node that listens', () => {
     for (const route of routes.filter(({ admits }) => admits !== 'anyone')) {
       const method = route.method as 'GET';
       const at = `127.0.0.1:${server.address.port}`;
-      const { status } = await askHttp(at, urlOf(route), { method, timeoutMs: 10_000, credentials });
+      const { status } = await requestHttp(at, urlOf(route), { method, timeoutMs: 10_000, credentials });
       expect([route.url, status]).not.toEqual([route.url, 403]);
     }
     expect(proxied).toBe(0);
@@ -229,7 +229,7 @@ describe('a node that listens', () => {
   it.each(['.', '..'])('hears of somebody who is called %s', async (name) => {
     const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
     const at = `127.0.0.1:${server.address.port}`;
-    const { status } = await askHttp(at, `/people/${name}`, { timeoutMs: 10_000, credentials });
+    const { status } = await requestHttp(at, `/people/${name}`, { timeoutMs: 10_000, credentials });
     expect(status).toBe(409);
   });
 

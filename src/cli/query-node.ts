@@ -38,14 +38,14 @@ const STATUS_DEFAULTS: Partial<NodeStatus> = { time: '', wrongClocks: [], unreac
  * Fetches one node's status. Never fails, and reports a node that does not respond as down.
  * @param credentials the credentials to connect with; see `readerCredentials`.
  */
-export async function askNode(
+export async function queryNode(
   node: NodeId,
   http: Address,
   credentials: readonly Credentials[] = PLAIN,
 ): Promise<NodeAnswer> {
   const down = (why: string): NodeAnswer => ({ kind: 'down', node, why });
   if (http.port === 0) return down('its HTTP port is unknown, because the configuration sets it to 0');
-  const answer = await askAddress(http, credentialsTo(node, credentials));
+  const answer = await queryAddress(http, credentialsTo(node, credentials));
   if (answer.kind === 'down') return { ...answer, node };
   if (answer.status?.node !== node) return down(`${atOf(http)} is not node ${node}`);
   return { kind: 'up', node, status: answer.status };
@@ -60,13 +60,13 @@ type AddressAnswer =
   { readonly kind: 'answered'; readonly status: NodeStatus | null } | ({ readonly kind: 'down' } & NoAnswer);
 
 /** Fetches the status from this address. Never fails. */
-export async function askAddress(
+export async function queryAddress(
   http: Address,
   credentials: readonly Credentials[] = PLAIN,
 ): Promise<AddressAnswer> {
   const at = atOf(http);
   try {
-    const reply = await askHttp(at, '/status', { timeoutMs: TIMEOUT_MS, credentials });
+    const reply = await requestHttp(at, '/status', { timeoutMs: TIMEOUT_MS, credentials });
     if (reply.status !== OK) return { kind: 'down', why: `${at} answers with status ${reply.status}` };
     const status = reply.json() as Partial<NodeStatus> | null;
     return {
@@ -80,9 +80,9 @@ export async function askAddress(
 }
 
 /** Whether the node at this address reports that it is ready. */
-export async function askReady(http: Address): Promise<boolean> {
+export async function checkReady(http: Address): Promise<boolean> {
   try {
-    const { status } = await askHttp(atOf(http), '/readyz', { timeoutMs: TIMEOUT_MS });
+    const { status } = await requestHttp(atOf(http), '/readyz', { timeoutMs: TIMEOUT_MS });
     return status === OK;
   } catch {
     return false;
@@ -193,40 +193,40 @@ class UnprovedError extends RequestError {}
  * report whether a failed request was sent.
  * @throws {RequestError}
  */
-export async function askHttp(at: string, path: string, asked: HttpRequest): Promise<HttpReply> {
-  const credentials = asked.credentials ?? PLAIN;
+export async function requestHttp(at: string, path: string, requestOptions: HttpRequest): Promise<HttpReply> {
+  const credentials = requestOptions.credentials ?? PLAIN;
   const credential = credentials.find((one) => credentialName(one) === proved.get(at)) ??
     credentials[0] ?? { kind: 'plain' };
   const others = credentials.filter((one) => one !== credential);
   try {
-    const reply = await ask(at, path, asked, credential);
+    const reply = await sendOnce(at, path, requestOptions, credential);
     if (credential.kind === 'proved') proved.set(at, credentialName(credential));
     return reply;
   } catch (error) {
     if (error instanceof RequestError) error.at = at;
     if (!(error instanceof UnprovedError) || others.length === 0) throw error;
-    return askHttp(at, path, { ...asked, credentials: others });
+    return requestHttp(at, path, { ...requestOptions, credentials: others });
   }
 }
 
 /** Sends one request with one credential. On failure, the `RequestError` records whether the request may have reached the node. */
-function ask(at: string, path: string, asked: HttpRequest, credential: Credentials): Promise<HttpReply> {
-  const { method = 'GET', body, timeoutMs, mostBytes = MAX_BYTES } = asked;
+function sendOnce(at: string, path: string, requestOptions: HttpRequest, credential: Credentials): Promise<HttpReply> {
+  const { method = 'GET', body, timeoutMs, mostBytes = MAX_BYTES } = requestOptions;
   return new Promise((resolve, reject) => {
     let wasSent = false;
     let ticks = 0;
     const connecting =
-      asked.keep !== undefined
-        ? { agent: asked.keep.agentFor(credential, timeoutMs) }
+      requestOptions.keep !== undefined
+        ? { agent: requestOptions.keep.agentFor(credential, timeoutMs) }
         : credential.kind === 'plain'
           ? { agent: false }
           : { createConnection: connectWithKey(credential.key, timeoutMs) };
     // The path is passed separately, because a URL would resolve `..`, which can be an account's name here.
     const sent = request(`http://${at}`, { path, method, ...connecting }, (reply) => {
-      if (asked.into !== undefined && reply.statusCode === 200) {
+      if (requestOptions.into !== undefined && reply.statusCode === 200) {
         clearInterval(timer);
         reply.setTimeout(timeoutMs, () => reply.destroy(new Error('timed out')));
-        pipeline(reply, asked.into(), (error) => (error ? fail(error) : resolve(replyOf(200, ''))));
+        pipeline(reply, requestOptions.into(), (error) => (error ? fail(error) : resolve(replyOf(200, ''))));
         return;
       }
       const parts: Buffer[] = [];
