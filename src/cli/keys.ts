@@ -11,7 +11,7 @@ import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { decodeText } from '../config/config-error.ts';
 import { queryCluster, queryFromSeeds } from './query-cluster.ts';
-import { isSilent, type NodeAnswer } from './query-node.ts';
+import { isTimedOut, type NodeAnswer } from './query-node.ts';
 import { keysStatusOf } from '../node/node-keys.ts';
 import { isThisMachine } from './preflight.ts';
 import { programFile } from '../config/folders.ts';
@@ -254,7 +254,7 @@ async function askWithRetries(
 ): Promise<readonly NodeAnswer[]> {
   for (let tried = 1; ; tried += 1) {
     const { answers } = await queryCluster({ config: file });
-    const silent = answers.filter((it) => isSilent(it) && !without.includes(it.node)).map(({ node }) => node);
+    const silent = answers.filter((it) => isTimedOut(it) && !without.includes(it.node)).map(({ node }) => node);
     if (silent.length === 0) return answers;
     if (tried === TRIES)
       throw new CliError(

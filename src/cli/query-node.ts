@@ -28,7 +28,7 @@ export interface NoAnswer {
 }
 
 const TIMEOUT_MS = 1_000;
-const SILENT = 'does not answer';
+const TIMEOUT_REASON = 'does not answer';
 const OK = 200;
 
 /** Defaults for the status fields that version 0.1.0 lacks. Such nodes are still queried during a rolling upgrade. */
@@ -47,13 +47,13 @@ export async function queryNode(
   if (http.port === 0) return down('its HTTP port is unknown, because the configuration sets it to 0');
   const answer = await queryAddress(http, credentialsTo(node, credentials));
   if (answer.kind === 'down') return { ...answer, node };
-  if (answer.status?.node !== node) return down(`${atOf(http)} is not node ${node}`);
+  if (answer.status?.node !== node) return down(`${hostAndPort(http)} is not node ${node}`);
   return { kind: 'up', node, status: answer.status };
 }
 
 /** Whether the request timed out. Unlike a node whose port is closed, such a node may be running. */
-export const isSilent = (answer: NodeAnswer): boolean =>
-  answer.kind === 'down' && answer.why.endsWith(SILENT);
+export const isTimedOut = (answer: NodeAnswer): boolean =>
+  answer.kind === 'down' && answer.why.endsWith(TIMEOUT_REASON);
 
 /** The result of a status request to an address. `status` is null if the server is not a Conclave node. */
 type AddressAnswer =
@@ -64,7 +64,7 @@ export async function queryAddress(
   http: Address,
   credentials: readonly Credentials[] = PLAIN,
 ): Promise<AddressAnswer> {
-  const at = atOf(http);
+  const at = hostAndPort(http);
   try {
     const reply = await requestHttp(at, '/status', { timeoutMs: TIMEOUT_MS, credentials });
     if (reply.status !== OK) return { kind: 'down', why: `${at} answers with status ${reply.status}` };
@@ -75,21 +75,21 @@ export async function queryAddress(
     };
   } catch (error) {
     const why = `${at} ${reasonOf(error)}`;
-    return error instanceof UnprovedError ? { kind: 'down', why, isUnproved: true } : { kind: 'down', why };
+    return error instanceof NodeAuthError ? { kind: 'down', why, isUnproved: true } : { kind: 'down', why };
   }
 }
 
 /** Whether the node at this address reports that it is ready. */
 export async function checkReady(http: Address): Promise<boolean> {
   try {
-    const { status } = await requestHttp(atOf(http), '/readyz', { timeoutMs: TIMEOUT_MS });
+    const { status } = await requestHttp(hostAndPort(http), '/readyz', { timeoutMs: TIMEOUT_MS });
     return status === OK;
   } catch {
     return false;
   }
 }
 
-function atOf(http: Address): string {
+function hostAndPort(http: Address): string {
   return formatAddress(dialAddress(http));
 }
 
@@ -103,13 +103,13 @@ export function membersOf(answers: readonly NodeAnswer[]): readonly MemberStatus
   const best = answers
     .flatMap((answer) => (answer.kind === 'up' && answer.status.members.length > 0 ? [answer.status] : []))
     .reduce<NodeStatus | null>(
-      (best, status) => (best === null || knowsMore(status, best) ? status : best),
+      (best, status) => (best === null || isMoreUpToDate(status, best) ? status : best),
       null,
     );
   return best?.members ?? [];
 }
 
-function knowsMore(one: NodeStatus, other: NodeStatus): boolean {
+function isMoreUpToDate(one: NodeStatus, other: NodeStatus): boolean {
   if (one.term !== other.term) return one.term > other.term;
   if ((one.role === 'leader') !== (other.role === 'leader')) return one.role === 'leader';
   return one.commitIndex > other.commitIndex;
@@ -161,7 +161,7 @@ export interface HttpReply {
 }
 
 /** The key that last worked for each address. It is tried first. */
-const proved = new Map<string, string>();
+const lastWorkingKey = new Map<string, string>();
 
 /** The size limit for a response that is buffered in memory. The largest one is the list of all files. */
 const MAX_BYTES = 64 * 2 ** 20;
@@ -186,7 +186,7 @@ export class RequestError extends Error {
 }
 
 /** The node failed to prove that it holds the key, so the request was not sent. */
-class UnprovedError extends RequestError {}
+class NodeAuthError extends RequestError {}
 
 /**
  * Sends an HTTP request to the node at `host:port`. It avoids `fetch`, which refuses the ports that browsers block (such as 6669), and does not
@@ -195,16 +195,16 @@ class UnprovedError extends RequestError {}
  */
 export async function requestHttp(at: string, path: string, requestOptions: HttpRequest): Promise<HttpReply> {
   const credentials = requestOptions.credentials ?? PLAIN;
-  const credential = credentials.find((one) => credentialName(one) === proved.get(at)) ??
+  const credential = credentials.find((one) => credentialName(one) === lastWorkingKey.get(at)) ??
     credentials[0] ?? { kind: 'plain' };
   const others = credentials.filter((one) => one !== credential);
   try {
     const reply = await sendOnce(at, path, requestOptions, credential);
-    if (credential.kind === 'proved') proved.set(at, credentialName(credential));
+    if (credential.kind === 'proved') lastWorkingKey.set(at, credentialName(credential));
     return reply;
   } catch (error) {
     if (error instanceof RequestError) error.at = at;
-    if (!(error instanceof UnprovedError) || others.length === 0) throw error;
+    if (!(error instanceof NodeAuthError) || others.length === 0) throw error;
     return requestHttp(at, path, { ...requestOptions, credentials: others });
   }
 }
@@ -222,7 +222,7 @@ function sendOnce(at: string, path: string, requestOptions: HttpRequest, credent
           ? { agent: false }
           : { createConnection: connectWithKey(credential.key, timeoutMs) };
     // The path is passed separately, because a URL would resolve `..`, which can be an account's name here.
-    const sent = request(`http://${at}`, { path, method, ...connecting }, (reply) => {
+    const outgoing = request(`http://${at}`, { path, method, ...connecting }, (reply) => {
       if (requestOptions.into !== undefined && reply.statusCode === 200) {
         clearInterval(timer);
         reply.setTimeout(timeoutMs, () => reply.destroy(new Error('timed out')));
@@ -246,24 +246,24 @@ function sendOnce(at: string, path: string, requestOptions: HttpRequest, credent
     // Count ticks instead of using one timer, so that a pause of this process does not count against the node.
     const timer = setInterval(() => {
       ticks += 1;
-      if (ticks === TIMEOUT_TICKS) sent.destroy(new Error('timed out'));
+      if (ticks === TIMEOUT_TICKS) outgoing.destroy(new Error('timed out'));
     }, timeoutMs / TIMEOUT_TICKS);
     // A 1xx response means that the node is still working.
-    sent.on('information', () => (ticks = 0));
-    sent.on('error', fail).on('socket', (socket) => {
+    outgoing.on('information', () => (ticks = 0));
+    outgoing.on('error', fail).on('socket', (socket) => {
       // An authenticated socket is already connected.
       if (socket.connecting) socket.once('connect', () => (wasSent = true));
       else wasSent = true;
     });
     const text = body === undefined ? '' : JSON.stringify(body);
-    if (body !== undefined) sent.setHeader('content-type', 'application/json');
+    if (body !== undefined) outgoing.setHeader('content-type', 'application/json');
     // Set the length explicitly, because Node.js assumes that a DELETE has no body.
-    sent.setHeader('content-length', Buffer.byteLength(text)).end(text);
+    outgoing.setHeader('content-length', Buffer.byteLength(text)).end(text);
 
     function fail(error: Error): void {
       clearInterval(timer);
       if (error instanceof RequestError) return reject(error);
-      const why = ticks === TIMEOUT_TICKS ? SILENT : errorText(error);
+      const why = ticks === TIMEOUT_TICKS ? TIMEOUT_REASON : errorText(error);
       reject(new RequestError(why, wasSent, { cause: error }));
     }
   });
@@ -278,25 +278,25 @@ function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestO
       done(error, socket);
       socket.destroy();
     };
-    const timer = setTimeout(() => fail(new RequestError(SILENT, false)), timeoutMs);
+    const timer = setTimeout(() => fail(new RequestError(TIMEOUT_REASON, false)), timeoutMs);
     const refuse = (cause?: Error): void =>
       fail(
-        new UnprovedError(
+        new NodeAuthError(
           "rejected this command's key. The key was revoked, or the node has a different cluster.secret.json, or none",
           false,
           { cause },
         ),
       );
     socket.on('error', fail).once('connect', () => {
-      const proving = connectPsk(socket, key);
-      proving
+      const tlsSocket = connectPsk(socket, key);
+      tlsSocket
         .on('error', refuse)
         .on('close', refuse)
         .once('secureConnect', () => {
-          if (proving.destroyed) return;
+          if (tlsSocket.destroyed) return;
           clearTimeout(timer);
-          proving.off('error', refuse).off('close', refuse);
-          done(null, proving);
+          tlsSocket.off('error', refuse).off('close', refuse);
+          done(null, tlsSocket);
         });
     });
     return undefined;
