@@ -120,7 +120,7 @@ interface HttpRequest {
   readonly body?: Readonly<Record<string, unknown>>;
   readonly timeoutMs: number;
   /** A longer response is aborted. */
-  readonly mostBytes?: number;
+  readonly maxBytes?: number;
   /**
    * Opens the stream that receives the body of a reply with status 200. Only a silence of `timeoutMs` ends that transfer.
    * It is called when the reply arrives, because `pipeline` throws from Node 24 on if its destination has already failed.
@@ -129,7 +129,7 @@ interface HttpRequest {
   /** The credentials to try, in order; none by default. The next is tried only if the node fails to authenticate with the current one. */
   readonly credentials?: readonly Credentials[];
   /** A pool for reusing connections. By default, each request opens its own. */
-  readonly keep?: ConnectionPool;
+  readonly pool?: ConnectionPool;
 }
 
 /** A pool of keep-alive connections. It saves the authentication handshake, which costs both ends some milliseconds. */
@@ -211,13 +211,13 @@ export async function requestHttp(at: string, path: string, requestOptions: Http
 
 /** Sends one request with one credential. On failure, the `RequestError` records whether the request may have reached the node. */
 function sendOnce(at: string, path: string, requestOptions: HttpRequest, credential: Credentials): Promise<HttpReply> {
-  const { method = 'GET', body, timeoutMs, mostBytes = MAX_BYTES } = requestOptions;
+  const { method = 'GET', body, timeoutMs, maxBytes = MAX_BYTES } = requestOptions;
   return new Promise((resolve, reject) => {
     let wasSent = false;
     let ticks = 0;
     const connecting =
-      requestOptions.keep !== undefined
-        ? { agent: requestOptions.keep.agentFor(credential, timeoutMs) }
+      requestOptions.pool !== undefined
+        ? { agent: requestOptions.pool.agentFor(credential, timeoutMs) }
         : credential.kind === 'plain'
           ? { agent: false }
           : { createConnection: connectWithKey(credential.key, timeoutMs) };
@@ -235,7 +235,7 @@ function sendOnce(at: string, path: string, requestOptions: HttpRequest, credent
         .on('data', (part: Buffer) => {
           parts.push(part);
           bytes += part.byteLength;
-          if (bytes > mostBytes) reply.destroy(new RequestError('sent a response that is too large', true));
+          if (bytes > maxBytes) reply.destroy(new RequestError('sent a response that is too large', true));
         })
         .on('error', fail)
         .on('end', () => {

@@ -253,7 +253,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         method,
         timeoutMs: TIMEOUT_MS,
         credentials,
-        keep: this.#connections,
+        pool: this.#connections,
         ...(body !== undefined && { body }),
       });
     } catch (error) {

@@ -53,7 +53,7 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
       const reply = await requestHttp(at, '/recording', {
         timeoutMs: TIMEOUT_MS,
         credentials,
-        mostBytes: MAX_BYTES,
+        maxBytes: MAX_BYTES,
       });
       if (reply.status === 404) return 'its release does not record';
       if (reply.status === 200) return parsed(reply.exactJson());

@@ -88,7 +88,7 @@ describe('asking a node', () => {
     });
     await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve));
     const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
-    await expect(requestHttp(at, '/status', { timeoutMs: 60_000, mostBytes: 1e6 })).rejects.toThrow('too large');
+    await expect(requestHttp(at, '/status', { timeoutMs: 60_000, maxBytes: 1e6 })).rejects.toThrow('too large');
     expect(sent).toBeLessThan(100e6);
   });
 
