@@ -65,38 +65,38 @@ async function saveFrom(
   file: string,
   credentials: readonly Credentials[],
 ): Promise<StoredSnapshot | string> {
-  const part = `${file}.part`;
+  const partFile = `${file}.part`;
   const problems: NodeJS.ErrnoException[] = [];
   try {
     // Only the owner may read the file, because it holds everything that people wrote.
     const into = (): Writable =>
-      createWriteStream(part, { mode: 0o600 }).on('error', (error) => problems.push(error));
+      createWriteStream(partFile, { mode: 0o600 }).on('error', (error) => problems.push(error));
     const reply = await requestHttp(at, '/backup', { timeoutMs: TIMEOUT_MS, credentials, into });
     if (reply.status !== 200) return `${at} refused the backup: ${messageIn(reply.json())}`;
-    const stored = await verifyFile(part);
+    const stored = await verifyFile(partFile);
     if (typeof stored === 'string') return `${at} sent a damaged backup: ${stored}.`;
-    publishFile(part, file);
+    publishFile(partFile, file);
     return stored;
   } catch (error) {
     // A broken connection also destroys the stream, but only a failed write names a system call on the file.
     const problem = problems.find(({ syscall }) => /^(open|writev?|close)$/.test(syscall ?? ''));
-    if (problem !== undefined) throw new CliError(whyNotWritten(file, problem), { cause: problem });
+    if (problem !== undefined) throw new CliError(writeErrorText(file, problem), { cause: problem });
     if (error instanceof RequestError) return `${at} ${error.message}.`;
     throw error;
   } finally {
-    discard(part);
+    discard(partFile);
   }
 }
 
-function discard(part: string): void {
+function discard(partFile: string): void {
   try {
-    rmSync(part, { force: true });
+    rmSync(partFile, { force: true });
   } catch {
     // The path is not a file that this command wrote, so leave it.
   }
 }
 
-function whyNotWritten(file: string, problem: NodeJS.ErrnoException): string {
+function writeErrorText(file: string, problem: NodeJS.ErrnoException): string {
   return diskErrorCode(problem) === 'no-space'
     ? `nothing was saved: the disk that holds ${file} is full (${systemCode(problem)}). Free up space, or choose another disk.`
     : `nothing was saved: ${file} cannot be written (${systemCode(problem)}).`;
@@ -123,13 +123,13 @@ async function backupSources(
 ): Promise<readonly string[]> {
   const { answers, members } = await queryCluster(options, credentials);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
-  const places = up
+  const addresses = up
     .filter(({ standing }) => standing === 'voting')
     .toSorted((a, b) => sourcePenalty(a) - sourcePenalty(b))
     .map(({ node }) => members.find(({ id }) => id === node)?.http ?? '')
     .filter((http) => http !== '');
   const named = options.ask === undefined ? [] : [options.ask];
-  const all = [...new Set([...named, ...places])];
+  const all = [...new Set([...named, ...addresses])];
   if (all.length > 0) return all;
   throw new CliError(
     'nothing was saved: no member of a cluster responds. Start the nodes. If most are permanently lost, see "npx --no conclave recover --help".',
@@ -162,7 +162,7 @@ export async function backupFiles(
 ): Promise<RestoredFiles & { readonly bytes: number }> {
   const files = await listFrom(at, credentials);
   const folder = backupFilesFolder(backup);
-  const there = await readdir(folder).catch(() => []);
+  const existing = await readdir(folder).catch(() => []);
   if (files.length > 0) await mkdir(folder, { recursive: true, mode: 0o700 });
   const others = await siblings(folder);
   const missing: string[] = [];
@@ -172,14 +172,14 @@ export async function backupFiles(
     // Keep a file that is already complete. Otherwise reuse it from another backup, or download it.
     if (
       (await sizeOf(target)) === file.bytes ||
-      (await takeFrom(others, file, target)) ||
+      (await reuseFrom(others, file, target)) ||
       (await fetchFile(at, file, target, credentials))
     )
       bytes += file.bytes;
     else missing.push(file.name);
   }
   const wanted = new Set(files.map(({ id }) => id));
-  for (const name of there) if (!wanted.has(name)) await rm(join(folder, name), { force: true });
+  for (const name of existing) if (!wanted.has(name)) await rm(join(folder, name), { force: true });
   return { brought: files.length - missing.length, missing, problem: null, bytes };
 }
 
@@ -204,14 +204,14 @@ async function listFrom(at: string, credentials: readonly Credentials[]): Promis
 
 /** Returns the `.files` folders of the other backups in the same directory. */
 async function siblings(folder: string): Promise<readonly string[]> {
-  const place = dirname(folder);
-  const names = await readdir(place);
+  const parentFolder = dirname(folder);
+  const names = await readdir(parentFolder);
   return names
     .filter((name) => name.endsWith('.files') && name !== basename(folder))
-    .map((name) => join(place, name));
+    .map((name) => join(parentFolder, name));
 }
 
-async function takeFrom(others: readonly string[], { id, bytes }: NamedFile, to: string): Promise<boolean> {
+async function reuseFrom(others: readonly string[], { id, bytes }: NamedFile, to: string): Promise<boolean> {
   for (const other of others) {
     if ((await sizeOf(join(other, id))) !== bytes) continue;
     await linkOrCopy(join(other, id), to);
@@ -226,17 +226,17 @@ async function fetchFile(
   to: string,
   credentials: readonly Credentials[],
 ): Promise<boolean> {
-  const part = `${to}.part`;
+  const partFile = `${to}.part`;
   try {
-    const into = (): Writable => createWriteStream(part, { mode: 0o600 });
+    const into = (): Writable => createWriteStream(partFile, { mode: 0o600 });
     const { status } = await requestHttp(at, pathOf(file), { timeoutMs: FILE_TIMEOUT_MS, credentials, into });
-    if (status !== 200 || (await checksumOf(part)) !== file.checksum) return false;
-    publishFile(part, to);
+    if (status !== 200 || (await checksumOf(partFile)) !== file.checksum) return false;
+    publishFile(partFile, to);
     return true;
   } catch {
     return false;
   } finally {
-    discard(part);
+    discard(partFile);
   }
 }
 
