@@ -55,10 +55,10 @@ async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promis
   const credentials = readerCredentials(options);
   const answers = await Promise.all(config.nodes.map(({ id, http }) => queryNode(id, http, credentials)));
   const { leader, line } = judgeCluster(answers);
-  const place = config.nodes.findIndex(({ id }) => id === leader);
-  if (place === -1)
+  const index = config.nodes.findIndex(({ id }) => id === leader);
+  if (index === -1)
     throw new CliError(`the cluster in ${config.file} is not ready for a benchmark: ${line}.`);
-  const nodes = [...config.nodes.slice(place), ...config.nodes.slice(0, place)];
+  const nodes = [...config.nodes.slice(index), ...config.nodes.slice(0, index)];
   return options.spread === true ? nodes : nodes.slice(0, 1);
 }
 
@@ -88,7 +88,7 @@ interface LoadPlan {
   /** How long to wait at the end for outstanding messages; 10 s by default. */
   readonly settleMs?: number;
   /** Opens the connection with this index, counted from 0. */
-  readonly open: (place: number) => Promise<SenderConnection>;
+  readonly open: (index: number) => Promise<SenderConnection>;
   /** Called when the measurement begins. `onEnd` is called when it ends. */
   readonly onBegin?: () => void;
   readonly onEnd?: () => void;
@@ -131,10 +131,10 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
   const wait = plan.wait ?? sleep;
   const senders: LoadSender[] = [];
   try {
-    for (let place = 0; place < connections; place += 1)
-      senders.push(new LoadSender(await plan.open(place), Math.ceil(plan.inFlight / connections), loop));
-    const shares = senders.map((_, place) => Math.floor((plan.inFlight + place) / connections));
-    senders.forEach((sender, place) => sender.say(shares[place] ?? 0));
+    for (let index = 0; index < connections; index += 1)
+      senders.push(new LoadSender(await plan.open(index), Math.ceil(plan.inFlight / connections), loop));
+    const shares = senders.map((_, index) => Math.floor((plan.inFlight + index) / connections));
+    senders.forEach((sender, index) => sender.say(shares[index] ?? 0));
     await wait(plan.warmMs);
     loop.begin();
     plan.onBegin?.();
@@ -237,7 +237,7 @@ export class Latencies {
     if (this.#count === 0) return Number.NaN;
     if (!this.#sorted) this.#ms.subarray(0, this.#count).sort();
     this.#sorted = true;
-    const place = Math.min(this.#count - 1, Math.max(0, Math.ceil(q * this.#count) - 1));
-    return this.#ms[place] ?? Number.NaN;
+    const index = Math.min(this.#count - 1, Math.max(0, Math.ceil(q * this.#count) - 1));
+    return this.#ms[index] ?? Number.NaN;
   }
 }

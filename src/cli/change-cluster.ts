@@ -104,8 +104,8 @@ export function renderMembers(
     members.map((member) => cellsOf(member, answers)),
     NUMBERS,
   );
-  const isDown = (place: number): boolean => upOf(members[place]?.id, answers) === undefined;
-  return [paint('bold', head), ...body.map((line, place) => paint(isDown(place) ? 'red' : 'dim', line))].join(
+  const isDown = (index: number): boolean => upOf(members[index]?.id, answers) === undefined;
+  return [paint('bold', head), ...body.map((line, index) => paint(isDown(index) ? 'red' : 'dim', line))].join(
     '\n',
   );
 }

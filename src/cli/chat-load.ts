@@ -51,7 +51,7 @@ export class ChatLoad {
     const { mailboxes } = this.#options;
     if (maker >= mailboxes) return;
     const chat = await LineConnection.open(this.#addressOf(0));
-    for (let place = maker; place < mailboxes; place += MAKERS) await chat.create(this.#mailbox(place));
+    for (let index = maker; index < mailboxes; index += MAKERS) await chat.create(this.#mailbox(index));
     chat.close();
   }
 
@@ -81,21 +81,21 @@ export class ChatLoad {
     return { name, socket: chat.release(), judge: this.#judgePush };
   }
 
-  #mailbox(place: number): string {
-    return this.#nameOf(place, 'm');
+  #mailbox(index: number): string {
+    return this.#nameOf(index, 'm');
   }
 
   /**
    * Returns an account name. Its last letter is `t` for a sender, `l` for an online recipient, and `m` for an offline one. A last digit would not do,
    * because a name like `x1123` collides with the ID of the account `x1`.
    */
-  #nameOf(place: number, what: 't' | 'l' | 'm'): string {
-    return `${this.prefix}n${place}${what}`;
+  #nameOf(index: number, what: 't' | 'l' | 'm'): string {
+    return `${this.prefix}n${index}${what}`;
   }
 
-  #addressOf(place: number): Address {
+  #addressOf(index: number): Address {
     const { nodes } = this.#options;
-    const node = nodes[place % nodes.length];
+    const node = nodes[index % nodes.length];
     if (node === undefined) throw new CliError('there is no node to send to.');
     return node;
   }
@@ -178,7 +178,7 @@ export class LoadSender {
     if (!this.#running || this.#isOver || count === 0) return;
     const nowMs = performance.now();
     let text = '';
-    for (let place = 0; place < count; place += 1) {
+    for (let index = 0; index < count; index += 1) {
       text += this.#connection.nextLine();
       this.#sentAtMs[this.#sent & (this.#sentAtMs.length - 1)] = nowMs;
       this.#sent += 1;

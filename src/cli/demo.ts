@@ -150,7 +150,7 @@ async function createUsers(config: ClusterConfig): Promise<readonly Speaker[]> {
   await reader.join();
   await reader.close();
   const speakers = SPEAKERS.map(
-    (name, place) => new Speaker(name, READER, addressesFrom(config, config.nodes[place]?.id)),
+    (name, index) => new Speaker(name, READER, addressesFrom(config, config.nodes[index]?.id)),
   );
   for (const speaker of speakers) await speaker.join();
   return speakers;
@@ -213,11 +213,11 @@ function nodeNamed(config: ClusterConfig, id: string): NodeConfig {
 
 /** Returns all client addresses, rotated to start at the given node. */
 function addressesFrom(config: ClusterConfig, first?: string): readonly ClientNode[] {
-  const place = Math.max(
+  const index = Math.max(
     0,
     config.nodes.findIndex((node) => node.id === first),
   );
-  return [...config.nodes.slice(place), ...config.nodes.slice(0, place)].map(({ id, client }) => ({
+  return [...config.nodes.slice(index), ...config.nodes.slice(0, index)].map(({ id, client }) => ({
     id,
     ...client,
   }));
@@ -245,9 +245,9 @@ interface DemoFolder {
 
 async function makeDemoFolder(): Promise<DemoFolder> {
   const ports = await findFreePorts(NODES.length * PORTS_PER_NODE);
-  const addressOf = (place: number): string => `127.0.0.1:${ports[place] ?? 0}`;
-  const nodes = NODES.map((id, place) => {
-    const first = place * PORTS_PER_NODE;
+  const addressOf = (index: number): string => `127.0.0.1:${ports[index] ?? 0}`;
+  const nodes = NODES.map((id, index) => {
+    const first = index * PORTS_PER_NODE;
     return { id, peer: addressOf(first), client: addressOf(first + 1), http: addressOf(first + 2) };
   });
   const path = mkdtempSync(join(tmpdir(), 'conclave-demo-'));
@@ -307,7 +307,7 @@ export function isClean(report: DeliveryReport): boolean {
 export function longestGap(acknowledgedAt: readonly number[], from: number): number {
   const later = acknowledgedAt.filter((time) => time >= from).sort((a, b) => a - b);
   if (later.length === 0) return Infinity;
-  return later.reduce((gap, time, place) => Math.max(gap, time - (later[place - 1] ?? from)), 0);
+  return later.reduce((gap, time, index) => Math.max(gap, time - (later[index - 1] ?? from)), 0);
 }
 
 const MAX_MESSAGES = 20_000;

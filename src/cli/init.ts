@@ -218,7 +218,7 @@ export function configFor(
   if ((cert === undefined) !== (key === undefined))
     throw new CliError('--cert and --key must be used together.');
   const plain = hosts.map(checkedHost).map(formatHost);
-  const twice = plain.find((host, place) => plain.indexOf(host) !== place);
+  const twice = plain.find((host, index) => plain.indexOf(host) !== index);
   if (twice !== undefined)
     throw new CliError(
       `${twice} is named twice, but each machine runs one node. To try several nodes on one machine: npx --no conclave up`,
@@ -229,8 +229,8 @@ export function configFor(
       : (Object.keys(PORTS) as (keyof typeof PORTS)[]);
   return {
     dataDir: data,
-    nodes: plain.map((host, place) => ({
-      id: `n${place + 1}`,
+    nodes: plain.map((host, index) => ({
+      id: `n${index + 1}`,
       ...Object.fromEntries(endpoints.map((endpoint) => [endpoint, `${host}:${PORTS[endpoint]}`])),
       // Nodes on loopback addresses share one machine.
       irc: /^127(\.\d+){3}$|^\[::1\]$/.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
