@@ -102,13 +102,13 @@ class Load {
     const each = Math.ceil(inFlight / connections);
     for (let place = 0; place < connections; place += 1) {
       const talker = new LoadSender(await source.open(place), each, {
-        answered: (meaning, sentAtMs, atMs) => {
+        onReply: (meaning, sentAtMs, atMs) => {
           if (meaning === 'acknowledged') load.#seen.add(atMs - sentAtMs);
         },
-        heard: () => undefined,
+        onDelivery: () => undefined,
       });
       load.#talkers.push(talker);
-      talker.say(each);
+      talker.send(each);
     }
     return load;
   }

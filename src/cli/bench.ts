@@ -45,7 +45,7 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
     open: () => load.open(),
   });
   process.stdout.write(
-    `${options.json === true ? JSON.stringify(result) : sentences(result, load.prefix)}\n`,
+    `${options.json === true ? JSON.stringify(result) : formatResult(result, load.prefix)}\n`,
   );
   return result.refused + result.unanswered === 0 ? EXIT.ok : EXIT.failed;
 }
@@ -62,7 +62,7 @@ async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promis
   return options.spread === true ? nodes : nodes.slice(0, 1);
 }
 
-function sentences(result: LoadResult, prefix: string): string {
+function formatResult(result: LoadResult, prefix: string): string {
   const { inFlight, connections, rate, acknowledged, pushed, refused, unanswered } = result;
   const times = ({ p50, p99, p999 }: typeof acknowledged): string =>
     `p50 ${p50.toFixed(2)}, p99 ${p99.toFixed(2)}, p99.9 ${p999.toFixed(2)} ms`;
@@ -134,7 +134,7 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
     for (let index = 0; index < connections; index += 1)
       senders.push(new LoadSender(await plan.open(index), Math.ceil(plan.inFlight / connections), loop));
     const shares = senders.map((_, index) => Math.floor((plan.inFlight + index) / connections));
-    senders.forEach((sender, index) => sender.say(shares[index] ?? 0));
+    senders.forEach((sender, index) => sender.send(shares[index] ?? 0));
     await wait(plan.warmMs);
     loop.begin();
     plan.onBegin?.();
@@ -181,14 +181,14 @@ class ClosedLoop {
     return (performance.now() - this.#beganAtMs) / 1_000;
   }
 
-  answered(meaning: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void {
+  onReply(meaning: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void {
     if (meaning === 'acknowledged') this.acknowledgedInAll += 1;
     if (!this.#measuring) return;
     if (meaning === 'acknowledged') this.acknowledged.add(atMs - sentAtMs);
     else this.refused += 1;
   }
 
-  heard(sentAtMs: number, atMs: number): void {
+  onDelivery(sentAtMs: number, atMs: number): void {
     if (this.#measuring) this.pushed.add(atMs - sentAtMs);
   }
 }

@@ -126,8 +126,8 @@ export interface SenderConnection {
 
 /** Callbacks for each reply and each delivery. Times are from `performance.now`. */
 interface SenderEvents {
-  answered(meaning: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void;
-  heard(sentAtMs: number, atMs: number): void;
+  onReply(meaning: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void;
+  onDelivery(sentAtMs: number, atMs: number): void;
 }
 
 /** The delay before the next message after a refusal, so that a busy node is not made busier. */
@@ -174,7 +174,7 @@ export class LoadSender {
     return this.#isOver;
   }
 
-  say(count: number): void {
+  send(count: number): void {
     if (!this.#running || this.#isOver || count === 0) return;
     const nowMs = performance.now();
     let text = '';
@@ -203,18 +203,18 @@ export class LoadSender {
     replies.push(chunk, (meaning: LineMeaning) => {
       if (meaning === 'other') return;
       if (meaning === 'refused') refused += 1;
-      this.#events.answered(meaning, this.#timeOf(this.#answered), nowMs);
+      this.#events.onReply(meaning, this.#timeOf(this.#answered), nowMs);
       this.#answered += 1;
     });
-    this.say(this.#answered - before - refused);
-    if (refused > 0) setTimeout(() => this.say(refused), AFTER_REFUSAL_MS);
+    this.send(this.#answered - before - refused);
+    if (refused > 0) setTimeout(() => this.send(refused), AFTER_REFUSAL_MS);
   }
 
   #readPushes(pushes: ReplyLines, chunk: Buffer): void {
     const nowMs = performance.now();
     pushes.push(chunk, (meaning) => {
       if (meaning !== 'acknowledged') return;
-      this.#events.heard(this.#timeOf(this.#pushed), nowMs);
+      this.#events.onDelivery(this.#timeOf(this.#pushed), nowMs);
       this.#pushed += 1;
     });
   }
