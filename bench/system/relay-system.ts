@@ -88,7 +88,7 @@ export class RelaySystem implements System {
       const head = `3|b00000000m${serial % 256}|b00000000t${place} ${serial} `;
       return `${head}${PADDING.slice(head.length)}\n`;
     };
-    return { socket, judge, nextLine, listener: null };
+    return { socket, classify: judge, nextLine, listener: null };
   }
 }
 

@@ -17,7 +17,7 @@ interface ChatLoadOptions {
 }
 
 /** Classifies the replies to command `3`, which sends a direct message. Anything but an acknowledgement is a refusal. */
-const judgeReply = classifyByPrefix([
+const classifyReply = classifyByPrefix([
   ['message from ', 'acknowledged'],
   ['Sender ', 'acknowledged'],
   ['', 'refused'],
@@ -34,7 +34,7 @@ export class ChatLoad {
   readonly #options: ChatLoadOptions;
   /** The prefix of all its account names. */
   readonly prefix = `b${randomBytes(4).toString('hex')}`;
-  readonly #judgePush = classifyByPrefix([[this.prefix, 'acknowledged']]);
+  readonly #classifyPush = classifyByPrefix([[this.prefix, 'acknowledged']]);
   #lastSender = 0;
 
   constructor(options: ChatLoadOptions) {
@@ -71,14 +71,14 @@ export class ChatLoad {
       const head = `${name} ${serial} `;
       return `3|${to}|${head}${paddingOf(textLength - head.length)}\n`;
     };
-    return { socket: chat.release(), judge: judgeReply, nextLine, listener };
+    return { socket: chat.release(), classify: classifyReply, nextLine, listener };
   }
 
   async #listener(sender: number) {
     const name = this.#nameOf(sender, 'l');
     const chat = await LineConnection.open(this.#addressOf(sender));
     await chat.create(name);
-    return { name, socket: chat.release(), judge: this.#judgePush };
+    return { name, socket: chat.release(), classify: this.#classifyPush };
   }
 
   #mailbox(index: number): string {
@@ -117,11 +117,11 @@ function paddingOf(length: number): string {
 /** A sender's connection. Each message is one line, and gets one reply line, in order. */
 export interface SenderConnection {
   readonly socket: Socket;
-  readonly judge: LineClassifier;
+  readonly classify: LineClassifier;
   /** The next message, with its newline. No two are equal. */
   readonly nextLine: () => string;
   /** The recipient's connection, which receives the messages in order; null if the recipients are offline. */
-  readonly listener: { readonly socket: Socket; readonly judge: LineClassifier } | null;
+  readonly listener: { readonly socket: Socket; readonly classify: LineClassifier } | null;
 }
 
 /** Callbacks for each reply and each delivery. Times are from `performance.now`. */
@@ -154,10 +154,10 @@ export class LoadSender {
     this.#events = events;
     // Oversized, so that the recipient can lag without the buffer having to grow.
     this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, outstanding * 64))));
-    const replies = new ReplyLines(connection.judge);
+    const replies = new ReplyLines(connection.classify);
     connection.socket.on('data', (chunk: Buffer) => this.#read(replies, chunk));
     connection.socket.on('error', () => undefined).on('close', () => (this.#isOver = true));
-    const pushes = connection.listener === null ? null : new ReplyLines(connection.listener.judge);
+    const pushes = connection.listener === null ? null : new ReplyLines(connection.listener.classify);
     connection.listener?.socket.on('error', () => undefined);
     if (pushes !== null)
       connection.listener?.socket.on('data', (chunk: Buffer) => this.#readPushes(pushes, chunk));
@@ -235,17 +235,17 @@ const MAX_LINE_BYTES = 16 * 2 ** 20;
 
 /** Classifies the lines of a socket without decoding them, because the load generator must cost little. */
 export class ReplyLines {
-  readonly #judge: LineClassifier;
+  readonly #classify: LineClassifier;
   readonly #splitter = new LineSplitter(MAX_LINE_BYTES);
 
-  constructor(judge: LineClassifier) {
-    this.#judge = judge;
+  constructor(classify: LineClassifier) {
+    this.#classify = classify;
   }
 
   push(chunk: Uint8Array, onLine: (meaning: LineMeaning) => void): void {
     this.#splitter.push(chunk);
     for (let line = this.#splitter.next(); line !== null; line = this.#splitter.next())
-      onLine(this.#judge(line.bytes, 0, line.bytes.length));
+      onLine(this.#classify(line.bytes, 0, line.bytes.length));
   }
 }
 

@@ -43,7 +43,7 @@ export async function openFakeDoor(
       let serial = 0;
       return {
         socket,
-        judge: classifyByPrefix([
+        classify: classifyByPrefix([
           ['OK', 'acknowledged'],
           ['NO', 'refused'],
         ]),
