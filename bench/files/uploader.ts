@@ -55,11 +55,11 @@ export class Uploader {
 
   async #sendAll(): Promise<void> {
     while (this.#state !== 'gone') {
-      const told = await this.#chat.ask(`upload|${FILE_BYTES}`);
+      const told = await this.#chat.request(`upload|${FILE_BYTES}`);
       const address = /"(http[^"]+)"/.exec(told)?.[1];
       if (address === undefined) throw new Error(`nothing can be uploaded: ${told}`);
       const id = await this.#upload(address);
-      if (id !== null) await this.#chat.ask(`file|${SHELF}|${id}|`);
+      if (id !== null) await this.#chat.request(`file|${SHELF}|${id}|`);
     }
   }
 

@@ -34,7 +34,7 @@ export class Talker {
   async #talk(connection: LineConnection, name: string): Promise<void> {
     while (!this.#end.signal.aborted) {
       const beganMs = performance.now();
-      await connection.ask(`3|${name}-post|hello`);
+      await connection.request(`3|${name}-post|hello`);
       this.#tookMs.push(performance.now() - beganMs);
       await sleep(EVERY_MS);
     }

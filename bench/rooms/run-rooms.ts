@@ -101,11 +101,11 @@ async function comeBack(
   away.close();
   await inParallel(system, conversations - rooms, async (chat, place) => {
     await chat.create(`f${place}`);
-    await chat.ask('3|away|hello');
+    await chat.request('3|away|hello');
   });
   await inParallel(system, rooms, async (chat, place) => {
     await chat.create(`r${place}`);
-    await chat.ask(`join|#r${place}`);
+    await chat.request(`join|#r${place}`);
     for (let line = 0; line < missed / rooms; line += 1)
       await expectAnswer(chat, `3|#r${place}|line ${line}`, `[sent to #r${place}]`);
   });
@@ -156,7 +156,7 @@ async function inParallel(
 }
 
 async function expectAnswer(chat: LineConnection, line: string, answer: string): Promise<void> {
-  const got = await chat.ask(line);
+  const got = await chat.request(line);
   if (got !== answer) throw new Error(`${line} was answered: ${got}`);
 }
 

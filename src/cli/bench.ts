@@ -195,7 +195,7 @@ class ClosedLoop {
 
 async function settled(senders: readonly LoadSender[], withinMs: number): Promise<void> {
   const untilMs = performance.now() + withinMs;
-  const isOpen = (sender: LoadSender): boolean => !sender.isOver && sender.open > 0;
+  const isOpen = (sender: LoadSender): boolean => !sender.isClosed && sender.open > 0;
   while (senders.some(isOpen) && performance.now() < untilMs) await sleep(POLL_EVERY_MS);
 }
 

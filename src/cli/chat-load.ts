@@ -24,7 +24,7 @@ const classifyReply = classifyByPrefix([
 ]);
 
 /** The number of connections that create offline recipients in parallel. */
-const MAKERS = 16;
+const SETUP_WORKERS = 16;
 
 const FILLING =
   'the quick brown fox jumps over the lazy dog and then types one more line of chat to the other user ';
@@ -43,15 +43,15 @@ export class ChatLoad {
 
   /** Creates the offline recipients. Call it once before `open`, unless the recipients are online. */
   async prepare(): Promise<void> {
-    await Promise.all(Array.from({ length: MAKERS }, (_, maker) => this.#makeMailboxes(maker)));
+    await Promise.all(Array.from({ length: SETUP_WORKERS }, (_, worker) => this.#makeMailboxes(worker)));
   }
 
   /** Creates one worker's share of the offline recipients, in sequence on one connection. */
-  async #makeMailboxes(maker: number): Promise<void> {
+  async #makeMailboxes(worker: number): Promise<void> {
     const { mailboxes } = this.#options;
-    if (maker >= mailboxes) return;
+    if (worker >= mailboxes) return;
     const chat = await LineConnection.open(this.#addressOf(0));
-    for (let index = maker; index < mailboxes; index += MAKERS) await chat.create(this.#mailbox(index));
+    for (let index = worker; index < mailboxes; index += SETUP_WORKERS) await chat.create(this.#mailbox(index));
     chat.close();
   }
 
@@ -146,7 +146,7 @@ export class LoadSender {
   #answered = 0;
   #pushed = 0;
   #running = true;
-  #isOver = false;
+  #isClosed = false;
 
   /** `outstanding` is the maximum number of messages in flight. */
   constructor(connection: SenderConnection, outstanding: number, events: SenderEvents) {
@@ -156,7 +156,7 @@ export class LoadSender {
     this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, outstanding * 64))));
     const replies = new ReplyLines(connection.classify);
     connection.socket.on('data', (chunk: Buffer) => this.#read(replies, chunk));
-    connection.socket.on('error', () => undefined).on('close', () => (this.#isOver = true));
+    connection.socket.on('error', () => undefined).on('close', () => (this.#isClosed = true));
     const pushes = connection.listener === null ? null : new ReplyLines(connection.listener.classify);
     connection.listener?.socket.on('error', () => undefined);
     if (pushes !== null)
@@ -170,12 +170,12 @@ export class LoadSender {
   }
 
   /** Whether the connection is closed. Its outstanding messages will get no reply. */
-  get isOver(): boolean {
-    return this.#isOver;
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   send(count: number): void {
-    if (!this.#running || this.#isOver || count === 0) return;
+    if (!this.#running || this.#isClosed || count === 0) return;
     const nowMs = performance.now();
     let text = '';
     for (let index = 0; index < count; index += 1) {
@@ -270,7 +270,7 @@ export class LineConnection {
   readonly #waiting: { readonly resolve: (line: string) => void; readonly reject: (error: Error) => void }[] =
     [];
   readonly #splitter = new LineSplitter(MAX_LINE_BYTES);
-  #over: Error | null = null;
+  #closeError: Error | null = null;
 
   private constructor(socket: Socket, at: string) {
     this.#socket = socket;
@@ -295,7 +295,7 @@ export class LineConnection {
   }
 
   /** Sends a line and resolves with the line that answers it. */
-  ask(line: string): Promise<string> {
+  request(line: string): Promise<string> {
     const answer = this.#nextLine();
     this.#socket.write(`${line}\n`);
     return answer;
@@ -303,7 +303,7 @@ export class LineConnection {
 
   /** Creates an account and logs in to it. */
   async create(name: string): Promise<void> {
-    const answer = await this.ask(`1|${name}`);
+    const answer = await this.request(`1|${name}`);
     if (!answer.startsWith('Success ')) throw new CliError(`cannot create a test account: ${answer}`);
   }
 
@@ -324,12 +324,12 @@ export class LineConnection {
   };
 
   #nextLine(): Promise<string> {
-    if (this.#over !== null) return Promise.reject(this.#over);
+    if (this.#closeError !== null) return Promise.reject(this.#closeError);
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
   #end(error: Error): void {
-    this.#over ??= error;
-    for (const { reject } of this.#waiting.splice(0)) reject(this.#over);
+    this.#closeError ??= error;
+    for (const { reject } of this.#waiting.splice(0)) reject(this.#closeError);
   }
 }
