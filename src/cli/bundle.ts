@@ -59,14 +59,14 @@ async function collect(options: DoctorOptions): Promise<Contents> {
   const diagnosis = await diagnose(options, 'nodes-only');
   const { config, findings, cluster } = diagnosis;
   const { answers } = cluster;
-  const ofNodes = await Promise.all(answers.map((answer) => sectionsOf(answer, diagnosis)));
+  const nodeSections = await Promise.all(answers.map((answer) => sectionsOf(answer, diagnosis)));
   const recordings = await recordingsOf(options, diagnosis);
   return {
     sections: [
       ['status', renderStatus(answers, judgeCluster(answers), withoutColours)],
       ['doctor', report(findings, answers, withoutColours)],
       ...(config === null ? [] : [[`settings in ${config.file}`, json(localSettings(config))] as const]),
-      ...ofNodes.flat(),
+      ...nodeSections.flat(),
       ['replay', replayText(recordings)],
     ],
     attachment: recordings.recordings.length === 0 ? '' : `${recordingsElement(recordings.recordings)}\n`,
@@ -86,16 +86,16 @@ function localSettings(config: ClusterConfig): object {
 
 async function sectionsOf(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Contents['sections']> {
   const { node } = answer;
-  const ask = (path: string): Promise<unknown> => fetchJson(answer, path, diagnosis.cluster, diagnosis.config);
-  const { lines } = ((await ask('/log')) ?? {}) as { readonly lines?: readonly string[] };
+  const fetchPath = (path: string): Promise<unknown> => fetchJson(answer, path, diagnosis.cluster, diagnosis.config);
+  const { lines } = ((await fetchPath('/log')) ?? {}) as { readonly lines?: readonly string[] };
   const log = lines === undefined ? localLog(answer, diagnosis) : { from: 'the running node', lines };
-  const ofLog = [`${node}: log, from ${log.from}`, log.lines.map(logLine).join('\n')] as const;
-  if (answer.kind === 'down') return [ofLog];
+  const logSection = [`${node}: log, from ${log.from}`, log.lines.map(logLine).join('\n')] as const;
+  if (answer.kind === 'down') return [logSection];
   const settings = diagnosis.settings.find(({ of }) => of === node)?.settings;
   return [
     [`${node}: status`, json(answer.status)],
-    [`${node}: settings`, json({ settings, limits: await ask('/limits') })],
-    ofLog,
+    [`${node}: settings`, json({ settings, limits: await fetchPath('/limits') })],
+    logSection,
   ];
 }
 
@@ -105,27 +105,27 @@ function localLog(
   { config, cluster }: Diagnosis,
 ): { readonly from: string; readonly lines: readonly string[] } {
   const unit = unitOfNodes(cluster.answers.flatMap((it) => (it.kind === 'up' ? it.status : [])));
-  const journal = unit === null ? [] : orNone(() => journalOf(`${unit}${node}`));
+  const journal = unit === null ? [] : orEmpty(() => journalOf(`${unit}${node}`));
   if (journal.length > 0) return { from: 'the journal', lines: journal };
-  const saved = config === null ? [] : orNone(() => savedLog(nodeDataDir(config, node)));
+  const saved = config === null ? [] : orEmpty(() => savedLog(nodeDataDir(config, node)));
   return saved.length > 0
     ? { from: 'its last exit that was not a kill', lines: saved }
     : { from: 'nowhere', lines: [`Not available here. Also create a bundle on the machine of ${node}.`] };
 }
 
 /** Matches the journal's other useful lines: startup errors, fatal V8 errors, and systemd's own messages. */
-const OF_EXITS = /^(?:conclave: |FATAL ERROR: |\S+\.service: )/;
+const EXIT_LINE = /^(?:conclave: |FATAL ERROR: |\S+\.service: )/;
 
 function journalOf(unit: string): readonly string[] {
-  const words = ['--unit', unit, '--output=cat', '--no-pager', `--lines=${10 * RECENT_LINES}`];
-  return execFileSync('journalctl', words, { timeout: JOURNAL_TIMEOUT_MS, maxBuffer: 2 ** 26, stdio: 'pipe' })
+  const args = ['--unit', unit, '--output=cat', '--no-pager', `--lines=${10 * RECENT_LINES}`];
+  return execFileSync('journalctl', args, { timeout: JOURNAL_TIMEOUT_MS, maxBuffer: 2 ** 26, stdio: 'pipe' })
     .toString()
     .split('\n')
-    .filter((line) => isAboutNode(line) || OF_EXITS.test(line))
+    .filter((line) => isAboutNode(line) || EXIT_LINE.test(line))
     .slice(-RECENT_LINES);
 }
 
-function orNone<T>(read: () => readonly T[]): readonly T[] {
+function orEmpty<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();
   } catch {
@@ -167,7 +167,7 @@ async function recordingsOf(options: DoctorOptions, { config, cluster }: Diagnos
     const file = [3, 2, 1]
       .map((it) => join(nodeDataDir(config, node), `recording-${it}.json`))
       .find(existsSync);
-    return file === undefined ? [] : orNone(() => recordingsIn(readFileSync(file, 'utf8'), file));
+    return file === undefined ? [] : orEmpty(() => recordingsIn(readFileSync(file, 'utf8'), file));
   });
   return { recordings: [...recordings, ...saved], missing };
 }
