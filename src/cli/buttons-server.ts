@@ -22,7 +22,7 @@ interface ButtonsServerOptions {
   readonly replay: () => Promise<string>;
   readonly findSite: () => Promise<Site>;
   /** Called when a one-time link has been used. */
-  readonly opened: () => void;
+  readonly onLinkUsed: () => void;
 }
 
 export interface ButtonsServer {
@@ -50,12 +50,12 @@ export function buildButtonsApp({
   streams,
   replay,
   findSite,
-  opened,
+  onLinkUsed,
 }: ButtonsServerOptions): FastifyInstance {
   const app = fastify({ logger: false, bodyLimit: MAX_BODY_BYTES, forceCloseConnections: true });
   app.addHook('onRequest', async (request, reply) => {
     reply.headers({ 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' });
-    const why = whyRefused(request);
+    const why = rejectionReason(request);
     if (why !== null) await reply.code(403).send({ code: 'not-allowed', message: why });
   });
   // Only operators may see recordings. A link cannot carry a header and must not expose the session, so the path has its own secret.
@@ -72,7 +72,7 @@ export function buildButtonsApp({
     const session = body.success ? tokens.redeem(body.data.token) : null;
     if (session === null)
       return reply.code(403).send({ code: 'not-allowed', message: 'This link has already been used.' });
-    opened();
+    onLinkUsed();
     return { session, replay: replayPath };
   });
   app.get(replayPath, async (_request, reply) => {
@@ -141,7 +141,7 @@ function openSockets(app: FastifyInstance, relay: (output: RelayOutput) => () =>
 }
 
 function refusalOf({ headers, method = '' }: IncomingMessage): Refusal | null {
-  const why = whyRefused({ headers, method });
+  const why = rejectionReason({ headers, method });
   return why === null ? null : [403, why];
 }
 
@@ -151,12 +151,12 @@ function relayStreams(
   output: RelayOutput,
 ): () => void {
   const relay = new StreamRelay(output);
-  const tell = (): void => relay.say({ kind: 'controls', nodes: controls.nodes });
-  tell();
+  const sendControls = (): void => relay.send({ kind: 'controls', nodes: controls.nodes });
+  sendControls();
   for (const { id, http } of streams()) relay.follow(id, http);
-  const stopTelling = controls.onChange(tell);
+  const unsubscribe = controls.onChange(sendControls);
   return () => {
-    stopTelling();
+    unsubscribe();
     relay.close();
   };
 }
@@ -165,7 +165,7 @@ function relayStreams(
  * Returns why a request is rejected, or null. The Host header must name this machine, which prevents DNS rebinding. The Origin header must be this
  * server's own, which keeps out other pages.
  */
-export function whyRefused({ headers, method }: Pick<FastifyRequest, 'headers' | 'method'>): string | null {
+export function rejectionReason({ headers, method }: Pick<FastifyRequest, 'headers' | 'method'>): string | null {
   if (!isAllowedHost(headers.host, [])) return 'This server accepts requests only for localhost.';
   const own = `http://${headers.host ?? ''}`;
   const { origin } = headers;
@@ -202,15 +202,15 @@ class StreamRelay {
     if (address === undefined || this.#sources.has(node) || this.#state === 'closed') return;
     const { host, port } = dialAddress(address);
     const source = new Source(host.replace(/^\[|\]$/g, ''), port, {
-      event: (text) => this.#pass(text, source),
-      link: (state) => this.say({ kind: 'link', node, state }),
+      event: (text) => this.#forward(text, source),
+      link: (state) => this.send({ kind: 'link', node, state }),
     });
     this.#sources.set(node, source);
     source.open();
   }
 
   /** Writes a message that comes from this server and not from a node. */
-  say(message: ControlsMessage): void {
+  send(message: ControlsMessage): void {
     this.#output.write(JSON.stringify(message));
   }
 
@@ -219,18 +219,18 @@ class StreamRelay {
     for (const source of this.#sources.values()) source.close();
   }
 
-  #pass(event: string, source: Source): void {
+  #forward(event: string, source: Source): void {
     const json = event.slice('data: '.length);
     // An `about` event lists the cluster's members, which may include new nodes.
     if (json.startsWith('{"kind":"about"'))
       for (const { id, http } of (JSON.parse(json) as About).members) this.follow(id, http);
     if (this.#output.write(json)) return;
-    if (this.#waiting.size === 0) this.#output.onceReady(() => this.#goOn());
+    if (this.#waiting.size === 0) this.#output.onceReady(() => this.#resumeSources());
     this.#waiting.add(source);
     source.pause();
   }
 
-  #goOn(): void {
+  #resumeSources(): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const source of waiting) source.resume();
@@ -263,7 +263,7 @@ class Source {
     const splitter = new EventSplitter();
     this.#request = get({ host: this.#host, port: this.#port, path: '/events', agent: false }, (response) => {
       this.#response = response.setEncoding('utf8');
-      if (response.statusCode === 200) this.#tell('open');
+      if (response.statusCode === 200) this.#setLinkState('open');
       response.on('data', (text: string) => {
         for (const event of splitter.push(text)) this.#events.event(event);
       });
@@ -289,11 +289,11 @@ class Source {
   #ended(): void {
     if (this.#state === 'closed') return;
     this.#response = null;
-    this.#tell('closed');
+    this.#setLinkState('closed');
     this.#timer = setTimeout(() => this.open(), RETRY_MS);
   }
 
-  #tell(state: 'open' | 'closed'): void {
+  #setLinkState(state: 'open' | 'closed'): void {
     if (this.#link === state) return;
     this.#link = state;
     this.#events.link(state);

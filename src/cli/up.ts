@@ -426,7 +426,7 @@ class Buttons {
         return (await import('./replay.ts')).replayPage({ config: file, data: dataDir });
       },
       findSite: siteOfProgram(),
-      opened: () => this.#options.tellLink(this.#link(server)),
+      onLinkUsed: () => this.#options.tellLink(this.#link(server)),
     });
     return server;
   }

@@ -21,7 +21,7 @@ function server(answer: ControlAnswer = { kind: 'done' }) {
     streams: () => [],
     replay: async () => '<p>the election</p>',
     findSite: async () => ({ pages: new Map([['/cluster', '<p>the page</p>']]), files: new Map() }),
-    opened: () => done.push('opened'),
+    onLinkUsed: () => done.push('opened'),
   });
   const session = async (
     token: string,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { whyRefused } from '../../../../src/cli/buttons-server.ts';
+import { rejectionReason } from '../../../../src/cli/buttons-server.ts';
 
 const own = 'http://localhost:4000';
 
@@ -10,7 +10,7 @@ describe('who may ask the server of the buttons', () => {
     ['GET', { host: 'localhost:4000', origin: own }],
     ['POST', { host: 'localhost:4000', origin: own }],
   ])('%s with %j is answered', (method, headers) => {
-    expect(whyRefused({ method, headers })).toBeNull();
+    expect(rejectionReason({ method, headers })).toBeNull();
   });
 
   it.each([
@@ -23,6 +23,6 @@ describe('who may ask the server of the buttons', () => {
     ['a form of another page', 'POST', { host: 'localhost:4000' }],
     ['nobody', 'GET', {}],
   ])('%s is refused', (_who, method, headers) => {
-    expect(whyRefused({ method, headers })).toMatch(/\.$/);
+    expect(rejectionReason({ method, headers })).toMatch(/\.$/);
   });
 });
