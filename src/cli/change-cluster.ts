@@ -104,7 +104,7 @@ export function renderMembers(
     members.map((member) => cellsOf(member, answers)),
     NUMBERS,
   );
-  const isDown = (index: number): boolean => upOf(members[index]?.id, answers) === undefined;
+  const isDown = (index: number): boolean => statusIfUp(members[index]?.id, answers) === undefined;
   return [paint('bold', head), ...body.map((line, index) => paint(isDown(index) ? 'red' : 'dim', line))].join(
     '\n',
   );
@@ -115,7 +115,7 @@ function cellsOf(member: MemberStatus, answers: readonly NodeAnswer[]): readonly
   return [
     member.id,
     member.role,
-    upOf(member.id, answers)?.standing ?? 'down',
+    statusIfUp(member.id, answers)?.standing ?? 'down',
     matchOf(member.id, answers),
     orDash(member.folderId.slice(0, FOLDER_LETTERS)),
     orDash(member.peer),
@@ -150,7 +150,7 @@ function leaderOf(answers: readonly NodeAnswer[]) {
   )[0];
 }
 
-function upOf(id: string | undefined, answers: readonly NodeAnswer[]) {
+function statusIfUp(id: string | undefined, answers: readonly NodeAnswer[]) {
   return answers.flatMap((answer) => (answer.kind === 'up' && answer.node === id ? [answer.status] : []))[0];
 }
 
@@ -162,7 +162,7 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
 /** `conclave upgrade`: switches the cluster to the newest version that all its nodes can read. This cannot be undone. */
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
   await refuseDifferentFiles(options);
-  const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, beforeUpgrade);
+  const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, stepsBeforeUpgrade);
   if (exitCode !== EXIT.ok) return exitCode;
   const cluster = await queryCluster(options);
   await untilSettingsShared(cluster);
@@ -191,7 +191,7 @@ async function refuseDifferentFiles(options: ClusterOptions): Promise<void> {
 }
 
 /** Returns the steps needed before an upgrade: start or remove nodes that are down, and update nodes with older versions. Pure. */
-export function beforeUpgrade(answers: readonly NodeAnswer[]): readonly string[] {
+export function stepsBeforeUpgrade(answers: readonly NodeAnswer[]): readonly string[] {
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const readable = Math.max(...up.map(({ versions }) => versions.highestReadable));
   return answers.flatMap((answer) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { beforeUpgrade } from '../../../src/cli/change-cluster.ts';
+import { stepsBeforeUpgrade } from '../../../src/cli/change-cluster.ts';
 import { judgeCluster } from '../../../src/cli/status.ts';
 import { memberOf } from '../members/some-members.ts';
 import { down, unproved, up } from './answers.ts';
@@ -54,12 +54,12 @@ describe('an upgrade, node by node', () => {
       versions: { writes: 1, behaviour: 1, highestReadable },
     });
     const unit = 'conclave@n1.service';
-    expect(beforeUpgrade([up('n1', { ...reads(2), unit }), up('n2', reads(1)), down('n3')])).toEqual([
+    expect(stepsBeforeUpgrade([up('n1', { ...reads(2), unit }), up('n2', reads(1)), down('n3')])).toEqual([
       'Install the new version on the machine of n2, then restart the node: systemctl restart conclave@n2',
       'To keep n3, start it on its machine: systemctl start conclave@n3',
       'If it is permanently lost, remove it: npx --no conclave members remove n3',
     ]);
-    expect(beforeUpgrade([up('n1', reads(2)), up('n2', reads(2)), unproved('n3')])).toEqual([
+    expect(stepsBeforeUpgrade([up('n1', reads(2)), up('n2', reads(2)), unproved('n3')])).toEqual([
       "n3: 127.0.0.1:8003 rejected this command's key",
     ]);
   });
