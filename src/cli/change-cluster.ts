@@ -11,7 +11,7 @@ import { formatAddress } from '../config/address.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { isShared } from '../config/shared-settings.ts';
-import { differentSettings, settingsOfNodes, type SettingsOf } from './compare-settings.ts';
+import { differentSettings, settingsOfNodes, type SettingsReport } from './compare-settings.ts';
 import {
   CliError,
   EXIT,
@@ -175,7 +175,7 @@ const SHARE_WITHIN_MS = 5_000;
 
 /** Waits until the leader has copied its shared settings into the log, so that `conclave settings` works as the next command. */
 async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
-  const hasShared = ({ settings }: SettingsOf): boolean => Object.hasOwn(Object(settings), 'shared');
+  const hasShared = ({ settings }: SettingsReport): boolean => Object.hasOwn(Object(settings), 'shared');
   const endMs = performance.now() + SHARE_WITHIN_MS;
   while (performance.now() < endMs && !(await settingsOfNodes(cluster, null)).every(hasShared))
     await sleep(SHARE_POLL_MS);

@@ -8,7 +8,7 @@ import type { NodeStatus } from '../transport/http/node-status.ts';
 import type { ClusterAnswers } from './query-cluster.ts';
 import { requestHttp, type NodeAnswer } from './query-node.ts';
 
-export interface SettingsOf {
+export interface SettingsReport {
   /** A node's ID, or the path of a configuration file. */
   readonly of: string;
   readonly settings: unknown;
@@ -25,12 +25,12 @@ const NOT_SET = 'not set';
  * for a restart are skipped too, because they are reported elsewhere. Pure.
  */
 export function differentSettings(
-  all: readonly SettingsOf[],
+  all: readonly SettingsReport[],
   up: readonly NodeStatus[],
-  counts: (key: string) => boolean = () => true,
+  isCompared: (key: string) => boolean = () => true,
 ): readonly string[] {
   const waiting = new Set(up.flatMap(({ waitingSettings = [] }) => waitingSettings.map(({ key }) => key)));
-  const reports = all.map(({ of, settings }) => ({ of, values: new Map(leavesOf(settings, '')) }));
+  const reports = all.map(({ of, settings }) => ({ of, values: new Map(flatten(settings, '')) }));
   return [...new Set(reports.flatMap(({ values }) => [...values.keys()]))].flatMap((path) => {
     const byValue = new Map<string, string[]>();
     for (const { of, values } of reports) {
@@ -39,14 +39,14 @@ export function differentSettings(
     }
     const [group = '', node] = path.split('.');
     const key = isAdvertised(group) ? `${node}.${group}` : path;
-    if (byValue.size < 2 || waiting.has(key) || CHANGED_DEFAULTS.has(key) || !counts(key)) return [];
+    if (byValue.size < 2 || waiting.has(key) || CHANGED_DEFAULTS.has(key) || !isCompared(key)) return [];
     const who = [...byValue].map(([value, names]) => `${value} (${names.join(', ')})`);
     return `${key} differs between nodes: ${who.join(', ')}. Set the same value in all files`;
   });
 }
 
 /** Names the shared settings that files still have with the value in force. Each node warns about those that differ. Pure. */
-export function redundantSettings(all: readonly SettingsOf[]): readonly string[] {
+export function redundantSettings(all: readonly SettingsReport[]): readonly string[] {
   const found = all.flatMap(({ of, settings }) =>
     ((settings as { readonly ignored?: readonly IgnoredSetting[] }).ignored ?? [])
       .filter(({ inFile, inForce }) => inFile === inForce)
@@ -66,12 +66,12 @@ const TIMEOUT_MS = 5_000;
 export async function settingsOfNodes(
   cluster: ClusterAnswers,
   config: ClusterConfig | null,
-): Promise<readonly SettingsOf[]> {
-  const asked = cluster.answers.map(async (answer) => ({
+): Promise<readonly SettingsReport[]> {
+  const requests = cluster.answers.map(async (answer) => ({
     of: answer.node,
     settings: await fetchJson(answer, '/settings', cluster, config),
   }));
-  return (await Promise.all(asked)).filter(({ settings }) => settings !== undefined);
+  return (await Promise.all(requests)).filter(({ settings }) => settings !== undefined);
 }
 
 /** Sends a GET request to a node, and returns the JSON; undefined if the node is down or refuses. */
@@ -105,7 +105,7 @@ function wouldReport(values: ReadonlyMap<string, string>, path: string): boolean
 }
 
 /** Flattens settings into pairs of a dotted path and a printable value. */
-function leavesOf(value: unknown, key: string): readonly (readonly [string, string])[] {
+function flatten(value: unknown, key: string): readonly (readonly [string, string])[] {
   if (value === null) return [[key, NOT_SET]];
   // The order of proxies has no effect.
   if (Array.isArray(value))
@@ -113,5 +113,5 @@ function leavesOf(value: unknown, key: string): readonly (readonly [string, stri
   if (typeof value !== 'object') return [[key, JSON.stringify(value)]];
   return Object.entries(value)
     .filter(([name]) => !NOT_COMPARED.has(name))
-    .flatMap(([name, inner]) => leavesOf(inner, key === '' ? name : `${key}.${name}`));
+    .flatMap(([name, inner]) => flatten(inner, key === '' ? name : `${key}.${name}`));
 }

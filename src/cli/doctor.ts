@@ -10,7 +10,7 @@ import {
   differentSettings,
   redundantSettings,
   settingsOfNodes,
-  type SettingsOf,
+  type SettingsReport,
 } from './compare-settings.ts';
 import { historyFull, historyRetention, historySize } from './history.ts';
 import { readAsOperator } from './people.ts';
@@ -48,7 +48,7 @@ export async function doctorCommand(options: DoctorOptions): Promise<number> {
 export interface Diagnosis {
   readonly config: ClusterConfig | null;
   readonly cluster: ClusterAnswers;
-  readonly settings: readonly SettingsOf[];
+  readonly settings: readonly SettingsReport[];
   readonly findings: Findings;
 }
 
@@ -143,7 +143,7 @@ export interface Examination {
   /** The local configuration; null if the command uses none. */
   readonly config: ClusterConfig | null;
   /** Each node's response to `/settings`. */
-  readonly settings: readonly SettingsOf[];
+  readonly settings: readonly SettingsReport[];
   /** All webhooks; missing if the command is not allowed to list them. */
   readonly webhooks?: readonly WebhookSummary[];
   /** Problems with the external services that nodes call, one sentence each. */
