@@ -28,13 +28,13 @@ const KeyFile = z.object({
   nodes: z.array(z.string()).max(20).default([]),
 });
 
-interface NamedKey extends z.output<typeof KeyFile> {
+interface OperatorKeyFile extends z.output<typeof KeyFile> {
   /** The path as given in `CONCLAVE_KEY`. */
   readonly file: string;
 }
 
 /** Reads the operator key file that `CONCLAVE_KEY` points to; null if the variable is not set. */
-export function namedKey(): NamedKey | null {
+export function keyFromEnvironment(): OperatorKeyFile | null {
   const file = process.env['CONCLAVE_KEY'] ?? '';
   if (file === '') return null;
   let written: unknown;
@@ -62,7 +62,7 @@ export function namedKey(): NamedKey | null {
  * @throws {CliError} or {ConfigError} if a named file cannot be used.
  */
 export function operatorCredentials(options: StartOptions): readonly Credentials[] {
-  const named = namedKey();
+  const named = keyFromEnvironment();
   return named === null
     ? credentialsForSecret(secretFileOf(options.config), options)
     : credentialsForKey(named, 'refused');
@@ -79,7 +79,7 @@ export function readerCredentials({
   ...options
 }: StartOptions & { readonly ask?: string }): readonly Credentials[] {
   const { config } = options;
-  const named = namedKey();
+  const named = keyFromEnvironment();
   try {
     // A configuration given together with a key may belong to another cluster that has no secret.
     if (named !== null)
@@ -99,7 +99,7 @@ export function readerCredentials({
 }
 
 /** `plain` is `taken` if the command may fall back to an unauthenticated connection. */
-const credentialsForKey = ({ identity, key }: NamedKey, plain: 'taken' | 'refused'): readonly Credentials[] =>
+const credentialsForKey = ({ identity, key }: OperatorKeyFile, plain: 'taken' | 'refused'): readonly Credentials[] =>
   credentialsFor([{ identity, key: Buffer.from(key, 'base64url') }], plain);
 
 function secretFileOf(config: string | undefined): string | null {

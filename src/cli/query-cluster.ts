@@ -7,7 +7,7 @@ import { CliError, complain } from './output.ts';
 import { queryAddress, queryNode, membersOf, type NoAnswer, type NodeAnswer } from './query-node.ts';
 import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import type { ConfigError } from '../config/config-error.ts';
-import { namedKey, readerCredentials } from './credentials.ts';
+import { keyFromEnvironment, readerCredentials } from './credentials.ts';
 
 /** How a command finds its cluster: by a configuration, or by the HTTP address of any one node. */
 export interface ClusterOptions {
@@ -120,7 +120,7 @@ async function seedNodes(
   { config, onFault = warnOf }: ClusterOptions,
   credentials: readonly Credentials[],
 ): Promise<readonly NodeAddress[]> {
-  const { file = '', nodes = [] } = config === undefined ? (namedKey() ?? {}) : {};
+  const { file = '', nodes = [] } = config === undefined ? (keyFromEnvironment() ?? {}) : {};
   if (nodes.length === 0) return loadLeniently(configFilePath(config, process.cwd()), onFault).nodes;
   const answers = await Promise.all(
     nodes.map(async (text) => ({ text, place: await identifyNode(text, credentials) })),
