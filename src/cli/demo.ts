@@ -88,7 +88,7 @@ function reasonOf(error: unknown, signal: AbortSignal): string {
 }
 
 const READER = 'dora';
-const SPEAKERS = ['ann', 'ben', 'cat'];
+const SENDERS = ['ann', 'ben', 'cat'];
 const TALK_BEFORE_MS = 2_000;
 const TALK_AFTER_MS = 3_000;
 
@@ -111,27 +111,27 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
   const pids = cluster.processes.map((process) => `${process.node} is process ${process.pid}`).join(', ');
   say(`Three nodes are up: ${pids}. ${leader.node} is the leader.`);
 
-  const speakers = await createUsers(config);
+  const senders = await createUsers(config);
   say(
-    `${SPEAKERS.join(', ')} each connect to a different node and send messages to ${READER}, who is offline.`,
+    `${SENDERS.join(', ')} each connect to a different node and send messages to ${READER}, who is offline.`,
   );
-  for (const speaker of speakers) speaker.startTalking();
+  for (const sender of senders) sender.startSending();
   await sleep(TALK_BEFORE_MS, undefined, { signal });
 
-  const before = acknowledgements(speakers);
+  const before = acknowledgements(senders);
   say(`${before} messages acknowledged so far. Killing the leader: kill -9 ${leader.pid}.`);
   const killedAt = performance.now();
   leader.signal('SIGKILL');
   await leader.exited;
   await sleep(TALK_AFTER_MS, undefined, { signal });
-  await Promise.all(speakers.map((speaker) => speaker.stopTalking()));
+  await Promise.all(senders.map((sender) => sender.stopSending()));
   const gap = longestGap(
-    speakers.flatMap((speaker) => speaker.acknowledgedAt),
+    senders.flatMap((sender) => sender.acknowledgedAt),
     killedAt,
   );
   const successor = (await cluster.verdict()).leader ?? 'no node';
   say(
-    `The chat paused for ${Math.round(gap)} ms. Then ${successor} took over, and ${acknowledgements(speakers) - before} more messages were acknowledged.`,
+    `The chat paused for ${Math.round(gap)} ms. Then ${successor} took over, and ${acknowledgements(senders) - before} more messages were acknowledged.`,
   );
 
   cluster.start(nodeNamed(config, leader.node));
@@ -139,51 +139,51 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
   say(
     `${leader.node} has restarted and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
   );
-  const report = await verifyDelivery(speakers, addressesFrom(config, leader.node));
-  for (const speaker of speakers) await speaker.close();
-  return printReport(report, speakers, say);
+  const report = await verifyDelivery(senders, addressesFrom(config, leader.node));
+  for (const speaker of senders) await speaker.close();
+  return printReport(report, senders, say);
 }
 
 /** Creates the recipient, who then goes offline, and one sender for each node. */
-async function createUsers(config: ClusterConfig): Promise<readonly Speaker[]> {
+async function createUsers(config: ClusterConfig): Promise<readonly DemoSender[]> {
   const reader = new Reader(READER, addressesFrom(config));
   await reader.join();
   await reader.close();
-  const speakers = SPEAKERS.map(
-    (name, index) => new Speaker(name, READER, addressesFrom(config, config.nodes[index]?.id)),
+  const senders = SENDERS.map(
+    (name, index) => new DemoSender(name, READER, addressesFrom(config, config.nodes[index]?.id)),
   );
-  for (const speaker of speakers) await speaker.join();
-  return speakers;
+  for (const sender of senders) await sender.join();
+  return senders;
 }
 
 /** Sends a final marker message, reads the recipient's mailbox up to it, and compares the result with what was sent. */
 async function verifyDelivery(
-  speakers: readonly Speaker[],
+  senders: readonly DemoSender[],
   nodes: readonly ClientNode[],
 ): Promise<DeliveryReport> {
-  const closing = new Speaker('the-end', READER, nodes);
+  const closing = new DemoSender('the-end', READER, nodes);
   await closing.join();
-  const last = await closing.sayOnce('that was all');
+  const last = await closing.sendOnce('that was all');
   await closing.close();
   const reader = new Reader(READER, nodes);
   await reader.readUntil(last);
   await reader.close();
-  const all = (pick: (speaker: Speaker) => ReadonlySet<string>): ReadonlySet<string> =>
-    new Set([last, ...speakers.flatMap((speaker) => [...pick(speaker)])]);
+  const all = (pick: (sender: DemoSender) => ReadonlySet<string>): ReadonlySet<string> =>
+    new Set([last, ...senders.flatMap((sender) => [...pick(sender)])]);
   return compareMessages(
-    all((speaker) => speaker.sent),
-    all((speaker) => speaker.acknowledged),
+    all((sender) => sender.sent),
+    all((sender) => sender.acknowledged),
     reader.received,
   );
 }
 
 function printReport(
   report: DeliveryReport,
-  speakers: readonly Speaker[],
+  senders: readonly DemoSender[],
   say: (sentence: string) => void,
 ): boolean {
-  const acknowledged = acknowledgements(speakers);
-  const surprises = speakers.flatMap((speaker) => speaker.surprises);
+  const acknowledged = acknowledgements(senders);
+  const surprises = senders.flatMap((sender) => sender.surprises);
   say(
     `${acknowledged} messages were acknowledged: ${report.lost.length} lost, ${report.doubled.length} duplicated.`,
   );
@@ -194,8 +194,8 @@ function printReport(
   return isClean(report) && surprises.length === 0;
 }
 
-function acknowledgements(speakers: readonly Speaker[]): number {
-  return speakers.reduce((sum, speaker) => sum + speaker.acknowledged.size, 0);
+function acknowledgements(senders: readonly DemoSender[]): number {
+  return senders.reduce((sum, sender) => sum + sender.acknowledged.size, 0);
 }
 
 async function leaderOf(config: ClusterConfig, cluster: LocalCluster): Promise<NodeProcess> {
@@ -313,7 +313,7 @@ export function longestGap(acknowledgedAt: readonly number[], from: number): num
 const MAX_MESSAGES = 20_000;
 
 /** A user who sends one message after the other, each as soon as the one before is acknowledged. */
-export class Speaker {
+export class DemoSender {
   readonly name: string;
   readonly sent = new Set<string>();
   readonly acknowledged = new Set<string>();
@@ -323,7 +323,7 @@ export class Speaker {
   readonly surprises: string[] = [];
   readonly #client: CommandClient;
   readonly #recipient: string;
-  #talking: Promise<void> | null = null;
+  #sending: Promise<void> | null = null;
   #enough = false;
 
   constructor(name: string, recipient: string, nodes: readonly ClientNode[]) {
@@ -339,20 +339,20 @@ export class Speaker {
   }
 
   /** Sends one message and resolves with its text once it is acknowledged. */
-  async sayOnce(text: string): Promise<string> {
+  async sendOnce(text: string): Promise<string> {
     const answer = await this.#client.send(`3|${this.#recipient}|${text}`);
     if (answer.code !== 'ok') throw new Error(`${this.name} cannot send: ${answer.text}`);
     return text;
   }
 
-  startTalking(): void {
-    this.#talking = this.#talk();
+  startSending(): void {
+    this.#sending = this.#sendLoop();
   }
 
   /** Stops sending. Resolves once the message in flight is acknowledged. */
-  async stopTalking(): Promise<void> {
+  async stopSending(): Promise<void> {
     this.#enough = true;
-    await this.#talking;
+    await this.#sending;
   }
 
   async close(): Promise<void> {
@@ -360,7 +360,7 @@ export class Speaker {
     await this.#client.close();
   }
 
-  async #talk(): Promise<void> {
+  async #sendLoop(): Promise<void> {
     for (let count = 1; count <= MAX_MESSAGES && !this.#enough; count += 1) {
       const text = `message ${count} of ${this.name}`;
       this.sent.add(text);
