@@ -13,7 +13,7 @@ import { createCommandClient, type CommandClient } from '../client/create-client
 import { loadConfig } from '../config/load-config.ts';
 import { findFreePorts } from './preflight.ts';
 
-const LONGEST_MS = 180_000;
+const TIMEOUT_MS = 180_000;
 /** How many recent log lines of the nodes are kept, to be printed if the demo fails. */
 const KEPT_LINES = 40;
 
@@ -39,8 +39,8 @@ export async function demoCommand(): Promise<number> {
     stopNow: () => cluster.kill(),
   });
   const timer = setTimeout(
-    () => ending.abort(new Error(`timed out after ${LONGEST_MS / 1_000} s`)),
-    LONGEST_MS,
+    () => ending.abort(new Error(`timed out after ${TIMEOUT_MS / 1_000} s`)),
+    TIMEOUT_MS,
   );
   try {
     say(`Starting a three-node cluster in ${folder.path}.`);
@@ -183,15 +183,15 @@ function printReport(
   say: (sentence: string) => void,
 ): boolean {
   const acknowledged = acknowledgements(senders);
-  const surprises = senders.flatMap((sender) => sender.surprises);
+  const unexpectedReplies = senders.flatMap((sender) => sender.unexpectedReplies);
   say(
     `${acknowledged} messages were acknowledged: ${report.lost.length} lost, ${report.doubled.length} duplicated.`,
   );
   for (const text of report.lost.slice(0, 5)) say(`lost: ${text}`);
   for (const text of report.doubled.slice(0, 5)) say(`doubled: ${text}`);
   for (const text of report.invented.slice(0, 5)) say(`received, but never sent: ${text}`);
-  for (const answer of surprises.slice(0, 5)) say(`unexpected reply: ${answer}`);
-  return isClean(report) && surprises.length === 0;
+  for (const answer of unexpectedReplies.slice(0, 5)) say(`unexpected reply: ${answer}`);
+  return isClean(report) && unexpectedReplies.length === 0;
 }
 
 function acknowledgements(senders: readonly DemoSender[]): number {
@@ -320,11 +320,11 @@ export class DemoSender {
   /** When each acknowledgement came, in milliseconds of the monotonic clock. */
   readonly acknowledgedAt: number[] = [];
   /** Replies that were not acknowledgements. Must be empty. */
-  readonly surprises: string[] = [];
+  readonly unexpectedReplies: string[] = [];
   readonly #client: CommandClient;
   readonly #recipient: string;
   #sending: Promise<void> | null = null;
-  #enough = false;
+  #isStopping = false;
 
   constructor(name: string, recipient: string, nodes: readonly ClientNode[]) {
     this.name = name;
@@ -351,24 +351,24 @@ export class DemoSender {
 
   /** Stops sending. Resolves once the message in flight is acknowledged. */
   async stopSending(): Promise<void> {
-    this.#enough = true;
+    this.#isStopping = true;
     await this.#sending;
   }
 
   async close(): Promise<void> {
-    this.#enough = true;
+    this.#isStopping = true;
     await this.#client.close();
   }
 
   async #sendLoop(): Promise<void> {
-    for (let count = 1; count <= MAX_MESSAGES && !this.#enough; count += 1) {
+    for (let count = 1; count <= MAX_MESSAGES && !this.#isStopping; count += 1) {
       const text = `message ${count} of ${this.name}`;
       this.sent.add(text);
       const answer = await this.#client.send(`3|${this.#recipient}|${text}`);
       if (answer.code === 'ok') {
         this.acknowledged.add(text);
         this.acknowledgedAt.push(performance.now());
-      } else this.surprises.push(`${answer.code}: ${answer.text}`);
+      } else this.unexpectedReplies.push(`${answer.code}: ${answer.text}`);
     }
   }
 }
@@ -378,7 +378,7 @@ export class Reader {
   readonly received: ReceivedMessage[] = [];
   readonly #name: string;
   readonly #client: CommandClient;
-  #onNews: () => void = () => undefined;
+  #onReceived: () => void = () => undefined;
 
   constructor(name: string, nodes: readonly ClientNode[]) {
     this.#name = name;
@@ -387,25 +387,25 @@ export class Reader {
       begin: 'with-the-first',
       onMessage: ({ id, text }) => {
         this.received.push({ id, text });
-        this.#onNews();
+        this.#onReceived();
       },
     });
   }
 
   /** Creates the account. @throws if the cluster refuses. */
   async join(): Promise<void> {
-    await this.#must(`1|${this.#name}`);
+    await this.#sendOrThrow(`1|${this.#name}`);
   }
 
   /** Logs in, and resolves once the last sent message, which has this text, is received. */
   async readUntil(lastText: string): Promise<void> {
     // The login takes an account's ID, which is its name followed by `123`.
-    await this.#must(`0|${this.#name}123`);
+    await this.#sendOrThrow(`0|${this.#name}123`);
     await new Promise<void>((resolve) => {
-      this.#onNews = () => {
+      this.#onReceived = () => {
         if (this.received.some(({ text }) => text === lastText)) resolve();
       };
-      this.#onNews();
+      this.#onReceived();
     });
   }
 
@@ -413,7 +413,7 @@ export class Reader {
     await this.#client.close();
   }
 
-  async #must(command: string): Promise<void> {
+  async #sendOrThrow(command: string): Promise<void> {
     const { code, text } = await this.#client.send(command);
     if (code !== 'ok')
       throw new Error(`${this.#name} cannot ${command.startsWith('1') ? 'join' : 'log in'}: ${text}`);
