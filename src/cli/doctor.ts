@@ -97,7 +97,7 @@ async function checkExternalServices(
   { answers, members, credentials }: ClusterAnswers,
   mailTo: string,
 ): Promise<Checks> {
-  const asked = answers.map(async ({ kind, node }) => {
+  const requests = answers.map(async ({ kind, node }) => {
     const http = members.find(({ id }) => id === node)?.http ?? '';
     if (kind === 'down' || http === '') return [];
     try {
@@ -110,7 +110,7 @@ async function checkExternalServices(
       return [];
     }
   });
-  const all = (await Promise.all(asked)).flat();
+  const all = (await Promise.all(requests)).flat();
   return { wrong: all.flatMap((it) => it.wrong), notes: all.flatMap((it) => it.notes) };
 }
 
@@ -256,11 +256,11 @@ function outdatedFile(examination: Examination): readonly string[] {
   const named = new Set<string>(config.nodes.map(({ id }) => id));
   const missing = members.filter(({ id }) => !named.has(id)).map(({ id }) => id);
   const gone = [...named].filter((id) => members.every((member) => member.id !== id));
-  const cures = [
+  const fixes = [
     ...(missing.length === 0 ? [] : [`add ${inWords(missing)}`]),
     ...(gone.length === 0 ? [] : [`remove ${inWords(gone)}`]),
   ];
-  return cures.length === 0 ? [] : [`${config.file} is out of date: ${cures.join(', ')}`];
+  return fixes.length === 0 ? [] : [`${config.file} is out of date: ${fixes.join(', ')}`];
 }
 
 function evenVoters({ members }: Examination): readonly string[] {
@@ -294,8 +294,8 @@ function lowOpenFileLimit({
   readonly clients: number;
 }): readonly string[] {
   // The configuration allows fewer clients than the limit on open files would.
-  const isWanted = limit !== null && clients < connectionBounds(Infinity, limit).clients;
-  return limit === null || clients >= FEW_CLIENTS || isWanted
+  const isConfiguredLower = limit !== null && clients < connectionBounds(Infinity, limit).clients;
+  return limit === null || clients >= FEW_CLIENTS || isConfiguredLower
     ? []
     : [
         `the limit of ${limit} open files allows only ${clients} clients. Raise it (ulimit -n, or LimitNOFILE in a systemd unit) and restart the node`,
@@ -307,7 +307,7 @@ const HOUR_MS = 3_600_000;
 const MIN_TREND_MS = HOUR_MS;
 const SOON_MS = 28 * 24 * HOUR_MS;
 /** The free space needed for the log and whatever else is on that disk. */
-const LEAST_BYTES = 1e9;
+const MIN_FREE_BYTES = 1e9;
 
 /** Checks each node's free disk space, and estimates when it will run out. Pure. */
 function disks(up: readonly NodeStatus[]): Findings {
@@ -332,7 +332,7 @@ function lowDiskSpace(
       `${free}, ${formatSize(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(leftMs)}. Free up space, or use a larger disk`,
     ];
   // The previous snapshot is kept while a new one is written, and the old history while a snapshot is loaded.
-  const needed = LEAST_BYTES + 2 * (snapshot?.bytes ?? 0) + (history?.fileBytes ?? 0);
+  const needed = MIN_FREE_BYTES + 2 * (snapshot?.bytes ?? 0) + (history?.fileBytes ?? 0);
   return freeBytes < needed ? [`${free}, but needs ${formatSize(needed)}. Free up space`] : [];
 }
 
@@ -347,12 +347,12 @@ const MEGABYTE = 2 ** 20;
 
 /** Checks that all nodes have all uploaded files, and reports their size and the remaining allowance. Pure. */
 function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): Findings {
-  const known = up.flatMap(({ files: held }) => (held === undefined ? [] : [held]));
+  const known = up.flatMap(({ files: fileStatus }) => (fileStatus === undefined ? [] : [fileStatus]));
   const [first] = known;
   if (first === undefined || known.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
   const most = known.reduce((one, other) => (other.count > one.count ? other : one), first);
   const left = (most.mostBytes ?? most.bytes) - most.bytes;
-  const room =
+  const allowanceText =
     left <= 0
       ? 'The limit is reached, so new files replace the oldest'
       : `The limit allows ${formatSize(left)} more`;
@@ -367,23 +367,23 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
       ...(healthy ? groupByMessage(up, diskTooSmall) : []),
     ],
     unknown: [],
-    known: [`Each node stores ${filesText(most.count)} (${formatSize(most.bytes)}). ${room}`],
+    known: [`Each node stores ${filesText(most.count)} (${formatSize(most.bytes)}). ${allowanceText}`],
   };
 }
 
 /** Warns if the disk will be full before the limit for files is reached. */
-function diskTooSmall({ files: held, disk }: NodeStatus): readonly string[] {
-  if (held?.mostBytes === undefined || !disk) return [];
-  const toCome = held.mostBytes * (1 + OVERSHOOT) - held.bytes;
+function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[] {
+  if (fileStatus?.mostBytes === undefined || !disk) return [];
+  const toCome = fileStatus.mostBytes * (1 + OVERSHOOT) - fileStatus.bytes;
   if (disk.freeBytes >= toCome) return [];
   const fitsMB =
-    100 * Math.floor((held.bytes + disk.freeBytes - LEAST_BYTES) / (1 + OVERSHOOT) / MEGABYTE / 100);
-  const cure =
-    fitsMB * MEGABYTE > held.bytes
+    100 * Math.floor((fileStatus.bytes + disk.freeBytes - MIN_FREE_BYTES) / (1 + OVERSHOOT) / MEGABYTE / 100);
+  const fix =
+    fitsMB * MEGABYTE > fileStatus.bytes
       ? `, or lower the limit: npx --no conclave limits filesMB=${fitsMB}`
       : ' or free up space. A limit that fits this disk would delete the oldest files';
   return [
-    `the disk has ${formatSize(disk.freeBytes)} free, but the file limit allows ${formatSize(toCome)} more. Use a larger disk${cure}`,
+    `the disk has ${formatSize(disk.freeBytes)} free, but the file limit allows ${formatSize(toCome)} more. Use a larger disk${fix}`,
   ];
 }
 
@@ -436,10 +436,10 @@ function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
 const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string[] =>
   webhooks
     .filter(({ madeBy }) => madeBy === 'nobody-there')
-    .map(({ room, name, by }) => {
-      const which = `${room.slice(1)} ${name}`;
+    .map(({ room: allowanceText, name, by }) => {
+      const which = `${allowanceText.slice(1)} ${name}`;
       return (
-        `The webhook ${name} in ${room} has no owner: ${by} created it, knows its URL, and has left the room. ` +
+        `The webhook ${name} in ${allowanceText} has no owner: ${by} created it, knows its URL, and has left the room. ` +
         `To change its URL: npx --no conclave people hook ${which}. To delete it: npx --no conclave people unhook ${which}`
       );
     });
@@ -450,10 +450,10 @@ export function report(
   answers: readonly NodeAnswer[],
   paint: Colours,
 ): string {
-  const well = `Nothing to do: ${answers.length === 1 ? 'the node is' : `all ${answers.length} nodes are`} healthy (${judgeCluster(answers).line}).`;
+  const healthyText = `Nothing to do: ${answers.length === 1 ? 'the node is' : `all ${answers.length} nodes are`} healthy (${judgeCluster(answers).line}).`;
   return [
     ...toDo.map((sentence) => paint('yellow', sentence)),
-    ...(toDo.length === 0 ? [paint('green', well)] : []),
+    ...(toDo.length === 0 ? [paint('green', healthyText)] : []),
     ...unknown.map((what) => paint('dim', `Not known yet: ${what}.`)),
     ...known.map((sentence) => paint('dim', `${sentence}.`)),
   ].join('\n');

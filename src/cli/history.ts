@@ -51,11 +51,11 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
   ];
   if (rules.length === 0) return [];
   const rate = deletedPerDay === 0 ? 'none at present' : `about ${about(deletedPerDay)} a day`;
-  const cure =
+  const fix =
     limitsLines || historyDays < KEEP_HISTORY.historyDays
       ? KEEP
       : `npx --no conclave limits historyLines=${Math.min(2 * historyLines, KEEP_HISTORY.storedMessages)}`;
-  return [`Messages are deleted ${rules.join(' and ')}: ${rate}. To keep them: ${cure}`];
+  return [`Messages are deleted ${rules.join(' and ')}: ${rate}. To keep them: ${fix}`];
 }
 
 /** A warning if the oldest lines are deleted for lack of space, or will be within `days`. */
@@ -63,18 +63,18 @@ export function historyFull(up: readonly NodeStatus[], days = WARN_DAYS): readon
   const status = newest(up);
   if (status === undefined || status.history.lines === 0) return [];
   const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
-  const cure =
+  const fix =
     limitedBy === 'storedMessages'
       ? `Raise the limit: ${KEEP}`
       : `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${Math.ceil((2 * status.room.limitBytes) / 2 ** 20)}`;
   if (linesLeft === 0)
     return [
-      `History has reached ${limitedBy}, so the oldest messages are deleted: about ${about(deletedPerDay)} a day. ${cure}`,
+      `History has reached ${limitedBy}, so the oldest messages are deleted: about ${about(deletedPerDay)} a day. ${fix}`,
     ];
   const daysLeft = linesLeft / Math.max(0, (addedPerDay ?? 0) - deletedPerDay);
   if (daysLeft >= days) return [];
   return [
-    `History will reach ${limitedBy} in about ${count(Math.ceil(daysLeft))} ${daysLeft <= 1 ? 'day' : 'days'}, and the oldest messages will then be deleted. ${cure}`,
+    `History will reach ${limitedBy} in about ${count(Math.ceil(daysLeft))} ${daysLeft <= 1 ? 'day' : 'days'}, and the oldest messages will then be deleted. ${fix}`,
   ];
 }
 
