@@ -65,20 +65,20 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
     config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
   const settings = [...here, ...(await settingsOfNodes(cluster, config))];
   const webhooks = scope === 'all' ? await webhooksOf(quietly) : [];
-  const { wrong: outside, notes } =
+  const { wrong: externalProblems, notes } =
     scope === 'all' ? await checkExternalServices(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
   const found = examine({
     ...cluster,
     config: faults.length > 0 ? null : config,
     settings,
     webhooks,
-    outside,
+    externalProblems,
     nowMs: Date.now(),
   });
   const findings = {
     ...found,
     toDo: [...unreported(faults, cluster.answers), ...found.toDo],
-    known: [...(found.known ?? []), ...notes, ...(outside.length === 0 ? testEmailNote(options.mailTo) : [])],
+    known: [...(found.known ?? []), ...notes, ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : [])],
   };
   return { config, cluster, settings, findings };
 }
@@ -147,7 +147,7 @@ export interface Examination {
   /** All webhooks; missing if the command is not allowed to list them. */
   readonly webhooks?: readonly WebhookSummary[];
   /** Problems with the external services that nodes call, one sentence each. */
-  readonly outside?: readonly string[];
+  readonly externalProblems?: readonly string[];
   readonly nowMs: number;
 }
 
@@ -174,7 +174,7 @@ export function examine(examination: Examination): Findings {
   const { answers, settings } = examination;
   const up = upIn(examination);
   const verdict = judgeCluster(answers);
-  const parts = [disks(up), files(up, verdict), backups(up, examination.nowMs)];
+  const parts = [checkDisks(up), files(up, verdict), checkBackups(up, examination.nowMs)];
   const known = [
     ...parts.flatMap((part) => part.known ?? []),
     ...redundantSettings(settings),
@@ -188,7 +188,7 @@ export function examine(examination: Examination): Findings {
   ];
   return {
     toDo: [
-      ...silentNodes(examination),
+      ...unreachableNodes(examination),
       ...(verdict.healthy || answers.some(isUnproved)
         ? []
         : [
@@ -207,14 +207,14 @@ export function examine(examination: Examination): Findings {
       ...evenVoters(examination),
       ...missingIrcPorts(examination.config),
       ...groupByMessage(up, ({ certificateEndsAt = null }) =>
-        certificateEndsAt === null ? [] : certificate(Date.parse(certificateEndsAt) - examination.nowMs),
+        certificateEndsAt === null ? [] : checkCertificate(Date.parse(certificateEndsAt) - examination.nowMs),
       ),
       ...groupByMessage(up, ({ slowSyncMs = null }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
       ...groupByMessage(up, ({ openFiles }) => (openFiles === undefined ? [] : lowOpenFileLimit(openFiles))),
       ...parts.flatMap(({ toDo }) => toDo),
       ...historyFull(up),
       ...abandonedWebhooks(examination.webhooks ?? []),
-      ...(examination.outside ?? []),
+      ...(examination.externalProblems ?? []),
     ],
     unknown: [
       ...parts.flatMap(({ unknown }) => unknown),
@@ -228,7 +228,7 @@ export function examine(examination: Examination): Findings {
 
 const isUnproved = (answer: NodeAnswer): boolean => answer.kind === 'down' && answer.isUnproved === true;
 
-function silentNodes(examination: Examination): readonly string[] {
+function unreachableNodes(examination: Examination): readonly string[] {
   const { answers } = examination;
   const up = upIn(examination);
   return answers.flatMap((answer) => {
@@ -271,7 +271,7 @@ function evenVoters({ members }: Examination): readonly string[] {
   ];
 }
 
-function certificate(leftMs: number): readonly string[] {
+function checkCertificate(leftMs: number): readonly string[] {
   const days = leftMs / DAY_MS;
   return days > CERTIFICATE_DAYS.alarm && days <= CERTIFICATE_DAYS.doctor
     ? [`the TLS certificate expires in ${durationText(leftMs)}. Renew it`]
@@ -310,7 +310,7 @@ const SOON_MS = 28 * 24 * HOUR_MS;
 const MIN_FREE_BYTES = 1e9;
 
 /** Checks each node's free disk space, and estimates when it will run out. Pure. */
-function disks(up: readonly NodeStatus[]): Findings {
+function checkDisks(up: readonly NodeStatus[]): Findings {
   const young = up.filter(({ disk }) => disk && disk.shrunk.inMs < MIN_TREND_MS).map(({ node }) => node);
   return {
     toDo: groupByMessage(up, (status) => (status.disk ? lowDiskSpace(status.disk, status) : [])),
@@ -392,7 +392,7 @@ const RECENT_MS = 2 * 24 * 3_600_000;
 const BACKUP_FIX = 'Create one, and store it on another machine: npx --no conclave backup FILE';
 
 /** Checks for a recent backup. Each node records when it last served one. Pure. */
-function backups(up: readonly NodeStatus[], nowMs: number): Findings {
+function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings {
   // Older versions do not report backups.
   const reporting = up.filter(({ backupAt }) => backupAt !== undefined);
   if (reporting.length === 0) return { toDo: [], unknown: [] };
