@@ -9,8 +9,8 @@ import { formatSize } from './output.ts';
 const WARN_DAYS = 56;
 const KEEP = 'npx --no conclave limits history=keep';
 
-const count = (value: number): string => value.toLocaleString('en');
-const about = (value: number): string => count(Number(value.toPrecision(2)));
+const formatCount = (value: number): string => value.toLocaleString('en');
+const approximate = (value: number): string => formatCount(Number(value.toPrecision(2)));
 
 /** Returns the status with the highest applied index. Undefined if all nodes run a release that does not report history. */
 function newest(up: readonly NodeStatus[]): (NodeStatus & { readonly history: HistoryStatus }) | undefined {
@@ -27,7 +27,7 @@ export function historySize(up: readonly NodeStatus[]): readonly string[] {
   const fileBytes = Math.max(...up.map((it) => it.history?.fileBytes ?? 0));
   return [
     [
-      `History: ${count(history.lines)} ${history.lines === 1 ? 'line' : 'lines'}, space for ${history.linesLeft === 0 ? 'no' : `about ${about(history.linesLeft)}`} more`,
+      `History: ${formatCount(history.lines)} ${history.lines === 1 ? 'line' : 'lines'}, space for ${history.linesLeft === 0 ? 'no' : `about ${approximate(history.linesLeft)}`} more`,
       `memory limit ${Math.floor((100 * room.usedBytes) / room.limitBytes)} % used`,
       ...(fileBytes === 0 ? [] : [`history file ${formatSize(fileBytes)} (not shown by du)`]),
     ].join('; '),
@@ -39,18 +39,18 @@ export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
   const history = newest(up)?.history;
   if (history === undefined) return [];
   const { historyDays, historyLines, fullConversations, deletedPerDay } = history;
-  const reached = fullConversations === 0 ? '' : ` (reached by ${count(fullConversations)})`;
+  const reached = fullConversations === 0 ? '' : ` (reached by ${formatCount(fullConversations)})`;
   const limitsLines = historyLines < KEEP_HISTORY.historyLines;
   const rules = [
     ...(historyDays < KEEP_HISTORY.historyDays
-      ? [`after ${count(historyDays)} ${historyDays === 1 ? 'day' : 'days'}`]
+      ? [`after ${formatCount(historyDays)} ${historyDays === 1 ? 'day' : 'days'}`]
       : []),
     ...(limitsLines || fullConversations > 0
-      ? [`beyond ${count(historyLines)} lines in a conversation${reached}`]
+      ? [`beyond ${formatCount(historyLines)} lines in a conversation${reached}`]
       : []),
   ];
   if (rules.length === 0) return [];
-  const rate = deletedPerDay === 0 ? 'none at present' : `about ${about(deletedPerDay)} a day`;
+  const rate = deletedPerDay === 0 ? 'none at present' : `about ${approximate(deletedPerDay)} a day`;
   const fix =
     limitsLines || historyDays < KEEP_HISTORY.historyDays
       ? KEEP
@@ -69,12 +69,12 @@ export function historyFull(up: readonly NodeStatus[], days = WARN_DAYS): readon
       : `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${Math.ceil((2 * status.room.limitBytes) / 2 ** 20)}`;
   if (linesLeft === 0)
     return [
-      `History has reached ${limitedBy}, so the oldest messages are deleted: about ${about(deletedPerDay)} a day. ${fix}`,
+      `History has reached ${limitedBy}, so the oldest messages are deleted: about ${approximate(deletedPerDay)} a day. ${fix}`,
     ];
   const daysLeft = linesLeft / Math.max(0, (addedPerDay ?? 0) - deletedPerDay);
   if (daysLeft >= days) return [];
   return [
-    `History will reach ${limitedBy} in about ${count(Math.ceil(daysLeft))} ${daysLeft <= 1 ? 'day' : 'days'}, and the oldest messages will then be deleted. ${fix}`,
+    `History will reach ${limitedBy} in about ${formatCount(Math.ceil(daysLeft))} ${daysLeft <= 1 ? 'day' : 'days'}, and the oldest messages will then be deleted. ${fix}`,
   ];
 }
 
