@@ -61,9 +61,9 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   adoptPath(configFile);
   if (options.start === true) return startAll(nodes, [configFile, secretFile]);
   // A new shell on another machine opens in another folder.
-  const there = (command: string): string => (unit === null ? inFolder(folder, command) : command);
+  const inClusterFolder = (command: string): string => (unit === null ? inFolder(folder, command) : command);
   const start = (id: string): string =>
-    unit === null ? there(`npx --no conclave node ${id}`) : `systemctl enable --now ${unit}${id}`;
+    unit === null ? inClusterFolder(`npx --no conclave node ${id}`) : `systemctl enable --now ${unit}${id}`;
   const clients = nodes.map(({ client, clientTls }) =>
     clientTls === undefined ? formatAddress(client) : `tls://${formatAddress(clientTls)}`,
   );
@@ -81,8 +81,8 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
         ? []
         : [certificateStep(options.cert, options.key)]),
       ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
-      ['Check the cluster from any of the machines:', [there('npx --no conclave status')]],
-      [PUSH_STEP, [there(PUSH_ON)]],
+      ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
+      [PUSH_STEP, [inClusterFolder(PUSH_ON)]],
     ]),
     '',
     ...evenCountAdvice(nodes.length),
@@ -112,9 +112,9 @@ function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
 
 /** Checks that the other machines are reachable, have Conclave, and have no cluster files that copying would overwrite. @throws {CliError} */
 function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): void {
-  const look = `command -v conclave; ls ${files.map(shellQuote).join(' ')} 2> /dev/null; true`;
+  const probeCommand = `command -v conclave; ls ${files.map(shellQuote).join(' ')} 2> /dev/null; true`;
   for (const host of nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host))) {
-    const found = ssh(host, look)?.split('\n');
+    const found = ssh(host, probeCommand)?.split('\n');
     if (found === undefined)
       throw new CliError(`cannot log in to ${host} with ssh. Fix that, or run init without --start.`);
     const taken = files.find((file) => found.includes(file));
@@ -125,7 +125,7 @@ function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): 
   }
 }
 
-const FOUNDED_WITHIN_MS = 60_000;
+const STARTUP_TIMEOUT_MS = 60_000;
 const POLL_EVERY_MS = 200;
 
 /** Runs the commands that `init` would print, and waits until all nodes follow a leader. */
@@ -142,7 +142,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
         `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(at).join('\n')}`,
       );
   }
-  for (const givesUpAt = performance.now() + FOUNDED_WITHIN_MS; ; await sleep(POLL_EVERY_MS)) {
+  for (const givesUpAt = performance.now() + STARTUP_TIMEOUT_MS; ; await sleep(POLL_EVERY_MS)) {
     const { healthy, followers, line } = judgeCluster((await queryCluster({ config: files[0] })).answers);
     if (healthy && followers === nodes.length) {
       const page = nodes.slice(0, 1).map(pageOf).join('');
@@ -218,10 +218,10 @@ export function configFor(
   if ((cert === undefined) !== (key === undefined))
     throw new CliError('--cert and --key must be used together.');
   const plain = hosts.map(checkedHost).map(formatHost);
-  const twice = plain.find((host, index) => plain.indexOf(host) !== index);
-  if (twice !== undefined)
+  const duplicate = plain.find((host, index) => plain.indexOf(host) !== index);
+  if (duplicate !== undefined)
     throw new CliError(
-      `${twice} is named twice, but each machine runs one node. To try several nodes on one machine: npx --no conclave up`,
+      `${duplicate} is named twice, but each machine runs one node. To try several nodes on one machine: npx --no conclave up`,
     );
   const endpoints =
     cert === undefined
