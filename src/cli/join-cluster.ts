@@ -29,7 +29,7 @@ export interface Joined {
 }
 
 /** What a join needs from the local machine. */
-interface LocalFacts {
+interface LocalEnvironment {
   readonly dataDir: string;
   /** The node's entry in the configuration, if there is one. */
   readonly configured: NodeConfig | undefined;
@@ -42,7 +42,7 @@ interface LocalFacts {
   /** The credentials for changing the cluster; see `operatorCredentials`. */
   readonly credentials?: readonly Credentials[];
   /** Throws if this node cannot start on this machine. */
-  mayStart(own: NodeConfig): Promise<void>;
+  checkCanStart(own: NodeConfig): Promise<void>;
 }
 
 const TIMEOUT_MS = 3_000;
@@ -52,37 +52,37 @@ const TIMEOUT_MS = 3_000;
  * node's folder, so that the next start needs no `--join`. Idempotent.
  * @throws {CliError} if the cluster is unreachable, is not formed yet, uses an unsupported data format, or refuses the node.
  */
-export async function joinCluster(self: NodeId, options: JoinOptions, local: LocalFacts): Promise<Joined> {
+export async function joinCluster(self: NodeId, options: JoinOptions, local: LocalEnvironment): Promise<Joined> {
   const at = parseAddress(options.join);
   if (at === undefined)
     throw new CliError(
       `--join ${options.join}: the HTTP address of a member ${addressRule(options.join, 'such as 127.0.0.1:8001')}.`,
     );
   const { credentials = PLAIN } = local;
-  const status = await askMember(at, credentials);
+  const status = await fetchMemberStatus(at, credentials);
   const { members, versions } = status;
   if (versions.writes < local.reads.lowest || versions.writes > local.reads.highest)
-    throw new CliError(unreadable(self, versions.writes, local.reads));
+    throw new CliError(unsupportedFormatText(self, versions.writes, local.reads));
   if ((status.keys ?? null) !== null && (local.keys?.secretFile ?? null) === null)
     throw new CliError(
       `--join ${options.join}: this machine does not have the cluster secret. Copy cluster.config.json and cluster.secret.json from another node into this folder, then try again.`,
     );
-  const settings = await askSettings(at, credentials);
-  const tooSmall = tooSmallFor(self, status, settings, local.heapBytes ?? Infinity);
+  const settings = await fetchSettings(at, credentials);
+  const tooSmall = heapTooSmallText(self, status, settings, local.heapBytes ?? Infinity);
   if (tooSmall !== null) throw new CliError(tooSmall);
-  const { earlier, spoiled } = earlierJoin(local.dataDir, self);
+  const { earlier, warnings } = earlierJoin(local.dataDir, self);
   const member = members.find(({ id }) => id === self);
   const known = earlier ?? pendingAddresses(member) ?? local.configured;
   // The node's public addresses are not in the log, so they can only come from a configuration.
-  const mine = { ...local.configured, ...(await ownAddresses(self, options, known, at)) };
+  const ownConfig = { ...local.configured, ...(await ownAddresses(self, options, known, at)) };
   // Check before joining. A member that cannot start still counts, and would have to be removed.
-  await local.mayStart(mine);
+  await local.checkCanStart(ownConfig);
   const sentences =
     member === undefined
-      ? await requestMembership(at, status, mine, options.replace, credentials)
-      : [alreadyMemberText(member, mine, earlier)];
+      ? await requestMembership(at, status, ownConfig, options.replace, credentials)
+      : [alreadyMemberText(member, ownConfig, earlier)];
   const others = members.filter(({ id }) => id !== self).flatMap(nodeOf);
-  const nodes = [...others, mine];
+  const nodes = [...others, ownConfig];
   return {
     config: saveJoined({
       dataDir: local.dataDir,
@@ -91,12 +91,12 @@ export async function joinCluster(self: NodeId, options: JoinOptions, local: Loc
       settings,
       ...(local.keys === undefined ? {} : { keys: local.keys }),
     }),
-    sentences: [...spoiled, ...sentences],
+    sentences: [...warnings, ...sentences],
   };
 }
 
 /** Returns an error message if this process's heap is too small for the chat's current memory limit; else null. */
-function tooSmallFor(
+function heapTooSmallText(
   self: NodeId,
   { room, versions }: NodeStatus,
   { limits }: NodeSettings,
@@ -114,20 +114,20 @@ function tooSmallFor(
 function earlierJoin(
   dataDir: string,
   self: NodeId,
-): { readonly earlier: NodeConfig | undefined; readonly spoiled: readonly string[] } {
+): { readonly earlier: NodeConfig | undefined; readonly warnings: readonly string[] } {
   try {
-    return { earlier: loadJoined(dataDir, self)?.nodes.find(({ id }) => id === self), spoiled: [] };
+    return { earlier: loadJoined(dataDir, self)?.nodes.find(({ id }) => id === self), warnings: [] };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    return { earlier: undefined, spoiled: [`${error.file} was unreadable and has been rewritten.`] };
+    return { earlier: undefined, warnings: [`${error.file} was unreadable and has been rewritten.`] };
   }
 }
 
-function unreadable(self: NodeId, writes: number, reads: VersionRange): string {
+function unsupportedFormatText(self: NodeId, writes: number, reads: VersionRange): string {
   return `${self} cannot join: the cluster uses data format ${writes}, but this version supports ${formatRange(reads)}. Install the version that the other nodes run.`;
 }
 
-async function askMember(at: Address, credentials: readonly Credentials[]): Promise<NodeStatus> {
+async function fetchMemberStatus(at: Address, credentials: readonly Credentials[]): Promise<NodeStatus> {
   const where = formatAddress(at);
   const answer = await queryAddress(at, credentials);
   if (answer.kind === 'down' && answer.isUnproved === true)
@@ -144,7 +144,7 @@ async function askMember(at: Address, credentials: readonly Credentials[]): Prom
   return answer.status;
 }
 
-async function askSettings(at: Address, credentials: readonly Credentials[]): Promise<NodeSettings> {
+async function fetchSettings(at: Address, credentials: readonly Credentials[]): Promise<NodeSettings> {
   const where = formatAddress(dialAddress(at));
   try {
     const reply = await requestHttp(where, '/settings', { timeoutMs: TIMEOUT_MS, credentials });
@@ -162,13 +162,13 @@ async function askSettings(at: Address, credentials: readonly Credentials[]): Pr
 async function requestMembership(
   at: Address,
   status: NodeStatus,
-  mine: NodeConfig,
+  ownConfig: NodeConfig,
   replace: string | undefined,
   credentials: readonly Credentials[],
 ): Promise<readonly string[]> {
-  const { peer, client, http } = mine;
+  const { peer, client, http } = ownConfig;
   const body = {
-    id: mine.id,
+    id: ownConfig.id,
     peer: formatAddress(peer),
     client: formatAddress(client),
     http: formatAddress(http),
@@ -180,14 +180,14 @@ async function requestMembership(
     case 'unknown':
       return [reply.message];
     case 'not-allowed': {
-      const verb = replace === undefined ? `add ${mine.id}` : `replace ${replace} ${mine.id}`;
+      const verb = replace === undefined ? `add ${ownConfig.id}` : `replace ${replace} ${ownConfig.id}`;
       const leader = status.members.find(({ id }) => id === status.leader);
       const whose = leader === undefined ? '' : ` (${leader.id})`;
       // The HTTP address of a node that listens on any free port is not known.
       const ask = leader === undefined || leader.http === '' ? formatAddress(at) : leader.http;
       return [
         `Nodes can be added only from the leader's machine${whose}. Run this there, in the node's folder: npx --no conclave members ${verb} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
-        `${mine.id} is waiting, and will join as soon as it has been added.`,
+        `${ownConfig.id} is waiting, and will join as soon as it has been added.`,
       ];
     }
     case 'no-leader':
@@ -206,8 +206,8 @@ function pendingAddresses(member: MemberStatus | undefined): NodeConfig | undefi
   return member?.folderId === '' ? nodeOf(member)[0] : undefined;
 }
 
-function alreadyMemberText(member: MemberStatus, mine: NodeConfig, earlier: NodeConfig | undefined): string {
-  const peer = formatAddress(mine.peer);
+function alreadyMemberText(member: MemberStatus, ownConfig: NodeConfig, earlier: NodeConfig | undefined): string {
+  const peer = formatAddress(ownConfig.peer);
   if (member.peer === peer) return `${member.id} is already a member.`;
   // The node joined earlier with this data folder.
   if (earlier !== undefined)

@@ -103,7 +103,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
       heapBytes,
       keys,
       credentials,
-      mayStart,
+      checkCanStart: mayStart,
     };
     const joined = await joinCluster(nodeId(checkedNodeId(id)), joining, local);
     return setupFrom({ ...joined.config, dataDirBy }, id, [...notices, ...joined.sentences]);
