@@ -17,7 +17,7 @@ import type { NodeAnswer } from './query-node.ts';
 import { fetchJson } from './compare-settings.ts';
 import { diagnose, report, type Diagnosis, type DoctorOptions } from './doctor.ts';
 import { formatLogLine } from './node-log.ts';
-import { CliError, EXIT, explain, say, shellQuote, unitOfNodes, withoutColours } from './output.ts';
+import { CliError, EXIT, explain, say, shellQuote, systemdTemplate, withoutColours } from './output.ts';
 import { replay } from './replay.ts';
 import { fetchRecordings, recordingsElement, recordingsIn, type Recordings } from './replay/recordings.ts';
 import { judgeCluster, renderStatus } from './status.ts';
@@ -104,7 +104,7 @@ function localLog(
   { node }: NodeAnswer,
   { config, cluster }: Diagnosis,
 ): { readonly from: string; readonly lines: readonly string[] } {
-  const unit = unitOfNodes(cluster.answers.flatMap((it) => (it.kind === 'up' ? it.status : [])));
+  const unit = systemdTemplate(cluster.answers.flatMap((it) => (it.kind === 'up' ? it.status : [])));
   const journal = unit === null ? [] : orEmpty(() => journalOf(`${unit}${node}`));
   if (journal.length > 0) return { from: 'the journal', lines: journal };
   const saved = config === null ? [] : orEmpty(() => savedLog(nodeDataDir(config, node)));

@@ -13,7 +13,7 @@ import type { SecretOptions } from './keys.ts';
 import { addMachineCommands } from './machine/commands.ts';
 import type { ImportOptions } from './moving/import-command.ts';
 import type { NodeOptions } from './node.ts';
-import { asTypedHere } from './output.ts';
+import { rewriteCommands } from './output.ts';
 import type { StartOptions } from './preflight.ts';
 import type { RecoverOptions } from './restore.ts';
 import type { StatusOptions } from './status.ts';
@@ -45,7 +45,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .exitOverride()
     .configureHelp({ sortSubcommands: false })
     // Suggest `help`, because npx consumes a --help that directly follows the program's name.
-    .showHelpAfterError(asTypedHere('(for usage, run npx --no conclave help)'));
+    .showHelpAfterError(rewriteCommands('(for usage, run npx --no conclave help)'));
   // Subcommands inherit exitOverride when they are created, so it must be set first.
   program
     .command('up')

@@ -14,7 +14,7 @@ import { newSecret } from '../keys/cluster-keys.ts';
 import { queryCluster } from './query-cluster.ts';
 import { requireUnit, ssh } from './machine/system.ts';
 import { judgeCluster } from './status.ts';
-import { CliError, EXIT, complain, inFolder, say, shellPath, shellQuote, unitOfNodes } from './output.ts';
+import { CliError, EXIT, complain, inFolder, say, shellPath, shellQuote, systemdTemplate } from './output.ts';
 import { copyCommands, steps } from './keys.ts';
 import { isThisMachine } from './preflight.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
@@ -37,7 +37,7 @@ const PUSH_ON = 'npx --no conclave people push on --contact you@example.com';
 
 /** `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next steps. */
 export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
-  const unit = unitOfNodes();
+  const unit = systemdTemplate();
   if (options.start === true) requireUnit('--start', 'Run init without --start.');
   const folder = folderFor(options);
   const isHere = folder === process.cwd();
@@ -132,7 +132,7 @@ const POLL_EVERY_MS = 200;
 async function startAll(nodes: readonly NodeConfig[], files: readonly [string, string]): Promise<number> {
   const starts = nodes.map(
     ({ id, peer: { host } }) =>
-      `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${unitOfNodes()}${id}`,
+      `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${systemdTemplate()}${id}`,
   );
   const commands = [...copyCommands(nodes, files), ...starts];
   for (const [at, command] of commands.entries()) {

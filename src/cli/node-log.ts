@@ -4,7 +4,7 @@ import pino from 'pino';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { RecentLog } from '../node/recent-log.ts';
-import { asTypedHere, coloursFor, visibleJson, type Colours, type Style } from './output.ts';
+import { rewriteCommands, coloursFor, visibleJson, type Colours, type Style } from './output.ts';
 import { journalPrefix } from './systemd.ts';
 
 /** How much log output is buffered for a slow reader. Further lines are dropped. */
@@ -25,7 +25,7 @@ export function openNodeLog(
   const shown =
     form === 'json'
       ? forPrograms
-      : (line: string) => `${formatLogLine(asTypedHere(line.trimEnd()), paint)}\n`;
+      : (line: string) => `${formatLogLine(rewriteCommands(line.trimEnd()), paint)}\n`;
   return pino(options, {
     write(line) {
       recent?.add(line);
@@ -36,7 +36,7 @@ export function openNodeLog(
 
 /** Formats a JSON log line. Control characters are escaped, because `journalctl` omits lines that contain them. */
 const forPrograms = (line: string): string =>
-  journalPrefix(Number(/^\{"level":(\d+)/.exec(line)?.[1]), 1) + visibleJson(asTypedHere(line));
+  journalPrefix(Number(/^\{"level":(\d+)/.exec(line)?.[1]), 1) + visibleJson(rewriteCommands(line));
 
 /** Writes the text, unless the stream is closed or its own buffer would exceed the limit. */
 export function writeIfRoom(stream: Writable, text: string): void {

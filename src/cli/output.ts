@@ -61,10 +61,10 @@ export function shellQuote(word: string): string {
 
 /** Formats a path for a shell in this folder: relative if it is inside the folder, else absolute. */
 export function shellPath(path: string, folder: string): string {
-  const credential = relative(folder, path);
+  const relativePath = relative(folder, path);
   return shellQuote(
-    credential !== '' && credential !== '..' && !credential.startsWith(`..${sep}`)
-      ? `.${sep}${credential}`
+    relativePath !== '' && relativePath !== '..' && !relativePath.startsWith(`..${sep}`)
+      ? `.${sep}${relativePath}`
       : path,
   );
 }
@@ -86,7 +86,7 @@ export function configArgument(config: ClusterConfig, folder: string): string {
 /** The command as messages write it. Without `--no`, npx downloads an unrelated package wherever Conclave is not installed. */
 const NPX_COMMAND = 'npx --no conclave';
 /** Matches the command in messages. Nodes of earlier releases write it without `--no`. */
-const IN_TEXTS = /npx (?:--no )?conclave\b/g;
+const NPX_PATTERN = /npx (?:--no )?conclave\b/g;
 /** Matches text that is safe inside a JSON string, such as a log line. */
 const PLAIN_TEXT = /^[^"\\\p{C}]+$/u;
 
@@ -121,7 +121,7 @@ export function ownCommand(
  * Returns the systemd template that runs the nodes, such as `conclave@`; null if none is known. All nodes are assumed to use the same one, so it is
  * taken from any node's status. Failing that, a wrapper script may set `CONCLAVE_UNIT`.
  */
-export function unitOfNodes(up: readonly Pick<NodeStatus, 'node' | 'unit'>[] = []): string | null {
+export function systemdTemplate(up: readonly Pick<NodeStatus, 'node' | 'unit'>[] = []): string | null {
   const [template = process.env['CONCLAVE_UNIT'] ?? ''] = up.flatMap(({ node, unit = '' }) =>
     unit.endsWith(`@${node}.service`) ? [unit.slice(0, -`${node}.service`.length)] : [],
   );
@@ -130,13 +130,13 @@ export function unitOfNodes(up: readonly Pick<NodeStatus, 'node' | 'unit'>[] = [
 
 /** Returns the command that starts a node on its machine. */
 export function commandToStart(node: string, up?: readonly Pick<NodeStatus, 'node' | 'unit'>[]): string {
-  const unit = unitOfNodes(up);
+  const unit = systemdTemplate(up);
   return unit === null ? `npx --no conclave node ${node}` : `systemctl start ${unit}${node}`;
 }
 
 /** Returns the command or instruction that restarts a node on its machine. */
 export function commandToRestart(node: string, up?: readonly Pick<NodeStatus, 'node' | 'unit'>[]): string {
-  const unit = unitOfNodes(up);
+  const unit = systemdTemplate(up);
   return unit === null ? `stop it, then npx --no conclave node ${node}` : `systemctl restart ${unit}${node}`;
 }
 
@@ -150,13 +150,13 @@ export function configVariable(argv: readonly string[], folder: string): string 
 }
 
 /** Rewrites the commands in a text, so that they work as printed in the current folder, and reach the same cluster. */
-export function asTypedHere(text: string): string {
+export function rewriteCommands(text: string): string {
   if (!text.includes('npx ')) return text;
   const folder = currentFolder();
   const command = ownCommand(process.argv[1] ?? '', folder, process.env);
   const variable = configVariable(process.argv, folder);
   return text.replace(/^.*$/gm, (line) =>
-    line.replace(IN_TEXTS, () => (line.includes(' --config ') ? command : `${variable}${command}`)),
+    line.replace(NPX_PATTERN, () => (line.includes(' --config ') ? command : `${variable}${command}`)),
   );
 }
 
@@ -171,17 +171,17 @@ function currentFolder(): string {
 
 /** Prints lines to standard output. Commands in them are rewritten to work in the current folder. */
 export const say = (...lines: readonly string[]): void =>
-  void process.stdout.write(`${asTypedHere(lines.join('\n'))}\n`);
+  void process.stdout.write(`${rewriteCommands(lines.join('\n'))}\n`);
 
 /** Prints an error or warning to standard error. Commands in it are rewritten to work in the current folder. */
 export const complain = (...lines: readonly string[]): void =>
-  void process.stderr.write(`${asTypedHere(lines.join('\n'))}\n`);
+  void process.stderr.write(`${rewriteCommands(lines.join('\n'))}\n`);
 
-const UNSEEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
 
 /** Escapes control and invisible characters in one line of JSON, without changing its value. A trailing newline is kept. */
 export const visibleJson = (json: string): string =>
-  json.replace(UNSEEN, (character) =>
+  json.replace(INVISIBLE, (character) =>
     character === '\n'
       ? character
       : Array.from(

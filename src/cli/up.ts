@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import {
   CliError,
   EXIT,
-  asTypedHere,
+  rewriteCommands,
   coloursFor,
   configArgument,
   inFolder,
@@ -48,7 +48,7 @@ export async function upCommand(options: StartOptions): Promise<number> {
     config,
     folder: process.cwd(),
     paint: coloursFor(process.stdout),
-    write: (text) => writeIfRoom(process.stdout, asTypedHere(text)),
+    write: (text) => writeIfRoom(process.stdout, rewriteCommands(text)),
     startupLog,
   });
   onStopSignals({ stop: () => launched.stop(), stopNow: () => launched.kill() });

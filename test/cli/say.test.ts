@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { asTypedHere, configVariable, jsonLine, ownCommand, visibleJson } from '../../src/cli/output.ts';
+import { rewriteCommands, configVariable, jsonLine, ownCommand, visibleJson } from '../../src/cli/output.ts';
 
 const INSTALLED = '/srv/node_modules/conclave';
 const LINK = '/srv/node_modules/.bin/conclave';
@@ -54,7 +54,7 @@ it.each<[string, string, string, string, NodeJS.ProcessEnv, string]>([
 );
 
 it('commands from nodes of earlier releases download nothing either', () => {
-  expect(asTypedHere('run npx conclave upgrade')).toBe(`run ${NPX} upgrade`);
+  expect(rewriteCommands('run npx conclave upgrade')).toBe(`run ${NPX} upgrade`);
 });
 
 it('printed commands use the configuration that --config named', () => {

@@ -4,11 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import { CliError, say, unitOfNodes } from '../output.ts';
+import { CliError, say, systemdTemplate } from '../output.ts';
 
 /** The systemd template of the nodes, such as `conclave@`. @throws {CliError} with `instead` if Conclave was installed without one. */
 export function requireUnit(command: string, instead: string): string {
-  const unit = unitOfNodes();
+  const unit = systemdTemplate();
   if (unit === null) throw new CliError(`${command} needs the Conclave systemd unit. ${instead}`);
   return unit;
 }
