@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberStatus } from '../transport/http/node-status.ts';
-import { CliError, EXIT, complain, say } from './output.ts';
+import { CliError, EXIT, printError, printLines } from './output.ts';
 import { RequestError, requestHttp, reasonOf, type HttpReply, type NodeAnswer } from './query-node.ts';
 import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import type { AdminReply } from '../transport/http/admin-answers.ts';
@@ -117,10 +117,10 @@ export async function runRequest(
   if (http === null) throw new CliError(`nothing was done: ${noNodeReason(answers)}.`);
   const { code, message } = await sendAdminRequest(http, request, credentials);
   if (code === 'done') {
-    say(message);
+    printLines(message);
     return EXIT.ok;
   }
-  complain(`conclave: ${message}`, ...advice(answers));
+  printError(`conclave: ${message}`, ...advice(answers));
   return EXIT.failed;
 }
 

@@ -9,7 +9,7 @@ import type { Credentials } from '../keys/cluster-keys.ts';
 import { diskErrorCode, systemCode } from '../files/disk.ts';
 import type { StoredSnapshot } from '../raft/storage/stores.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
-import { CliError, EXIT, complain, describeChat, say, shellPath, formatSize } from './output.ts';
+import { CliError, EXIT, printError, describeChat, printLines, shellPath, formatSize } from './output.ts';
 import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 import { RequestError, requestHttp } from './query-node.ts';
@@ -36,19 +36,19 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
   for (const at of await backupSources(options, credentials)) {
     const saved = await saveFrom(at, resolve(file), credentials);
     if (typeof saved !== 'string') {
-      for (const failure of failures) complain(`warning: ${failure}`);
+      for (const failure of failures) printError(`warning: ${failure}`);
       const shown = shellPath(resolve(file), process.cwd());
       const files = await backupFiles(at, resolve(file), credentials);
-      say(
+      printLines(
         `Saved the whole chat to ${shown} (${formatSize(saved.bytes)}).`,
         `To verify it:   npx --no conclave backup --verify ${shown}`,
         `To restore it:  npx --no conclave restore ${shown}`,
       );
       if (files.brought > 0)
-        say(
+        printLines(
           `Saved ${files.brought} files to ${backupFilesFolder(shown)} (${formatSize(files.bytes)}). Keep that folder next to the backup.`,
         );
-      for (const sentence of describeFiles({ ...files, brought: 0 })) complain(`warning: ${sentence}`);
+      for (const sentence of describeFiles({ ...files, brought: 0 })) printError(`warning: ${sentence}`);
       return EXIT.ok;
     }
     failures.push(saved);
@@ -104,7 +104,7 @@ function writeErrorText(file: string, problem: NodeJS.ErrnoException): string {
 
 async function verify(file: string): Promise<number> {
   const chat = await readBackup(file);
-  say(`${file} is complete. It contains ${describeChat(chat)}.`);
+  printLines(`${file} is complete. It contains ${describeChat(chat)}.`);
   return EXIT.ok;
 }
 

@@ -17,7 +17,7 @@ import type { NodeAnswer } from './query-node.ts';
 import { fetchJson } from './compare-settings.ts';
 import { diagnose, report, type Diagnosis, type DoctorOptions } from './doctor.ts';
 import { formatLogLine } from './node-log.ts';
-import { CliError, EXIT, explain, say, shellQuote, systemdTemplate, withoutColours } from './output.ts';
+import { CliError, EXIT, explainError, printLines, shellQuote, systemdTemplate, withoutColours } from './output.ts';
 import { replay } from './replay.ts';
 import { fetchRecordings, recordingsElement, recordingsIn, type Recordings } from './replay/recordings.ts';
 import { judgeCluster, renderStatus } from './status.ts';
@@ -28,7 +28,7 @@ const JOURNAL_TIMEOUT_MS = 10_000;
 export async function bundleCommand(file: string, options: DoctorOptions): Promise<number> {
   const versions = `Conclave ${THIS_RELEASE.version}, Node.js ${process.version}, ${process.platform} ${release()} ${process.arch}, ${Math.round(totalmem() / 2 ** 20)} MB of memory`;
   const { sections, attachment } = await collect({ ...options, onFault: () => undefined }).catch(
-    (error: unknown): Contents => ({ sections: [['doctor', explain(error).sentence]], attachment: '' }),
+    (error: unknown): Contents => ({ sections: [['doctor', explainError(error).sentence]], attachment: '' }),
   );
   const text = [['this machine', `${new Date().toISOString()}\n${versions}`], ...sections]
     .map(([title, body]) => `== ${title} ==\n${body}\n\n`)
@@ -40,7 +40,7 @@ export async function bundleCommand(file: string, options: DoctorOptions): Promi
   } catch (cause) {
     throw new CliError(`cannot write ${file} (${(cause as NodeJS.ErrnoException).code}).`);
   }
-  say(
+  printLines(
     `Wrote ${shellQuote(file)}, with ${sections.length + 1} sections of plain text.`,
     'It has no messages, passwords or secrets. It does name hosts, addresses, paths and operators, so read it before you share it.',
   );
@@ -160,7 +160,7 @@ function logLine(line: string): string {
 async function recordingsOf(options: DoctorOptions, { config, cluster }: Diagnosis): Promise<Recordings> {
   const { recordings, missing } = await fetchRecordings(options).catch((error: unknown): Recordings => ({
     recordings: [],
-    missing: [explain(error).sentence],
+    missing: [explainError(error).sentence],
   }));
   const saved = cluster.answers.flatMap(({ node }) => {
     if (config === null || recordings.some(({ server }) => server === node)) return [];
@@ -179,7 +179,7 @@ function replayText(recordings: Recordings): string {
       '\n',
     );
   } catch (error) {
-    return explain(error).sentence;
+    return explainError(error).sentence;
   }
 }
 

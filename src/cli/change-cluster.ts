@@ -19,7 +19,7 @@ import {
   coloursFor,
   commandToRestart,
   commandToStart,
-  say,
+  printLines,
   type Colours,
 } from './output.ts';
 import { queryCluster, type ClusterAnswers, type ClusterOptions } from './query-cluster.ts';
@@ -50,7 +50,7 @@ export async function listMembers(options: ClusterOptions & { readonly json?: bo
     options.json === true
       ? JSON.stringify(members, null, 2)
       : renderMembers(members, answers, coloursFor(process.stdout));
-  say(text);
+  printLines(text);
   return EXIT.ok;
 }
 
@@ -166,7 +166,7 @@ export async function upgradeCommand(options: ClusterOptions): Promise<number> {
   if (exitCode !== EXIT.ok) return exitCode;
   const cluster = await queryCluster(options);
   await untilSettingsShared(cluster);
-  for (const line of historyReport(cluster.answers, 'deletions')) say(line);
+  for (const line of historyReport(cluster.answers, 'deletions')) printLines(line);
   return exitCode;
 }
 

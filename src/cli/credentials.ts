@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { loadLeniently } from '../config/last-valid.ts';
 import { configFilePath } from '../config/load-config.ts';
-import { CliError, complain } from './output.ts';
+import { CliError, printError } from './output.ts';
 import {
   FOLDER_HOST,
   PLAIN,
@@ -93,7 +93,7 @@ export function readerCredentials({
     const isNeeded =
       ask === undefined && (error as ConfigError).file === configFilePath(config, process.cwd());
     if (!(error instanceof ConfigError) || isNeeded) throw error;
-    complain(`warning: the responses are not authenticated, because no key is available: ${error.message}`);
+    printError(`warning: the responses are not authenticated, because no key is available: ${error.message}`);
     return PLAIN;
   }
 }
@@ -132,7 +132,7 @@ function folderKeys(options: StartOptions): readonly SharedKey[] {
 
 function warnOfPermissions(file: string): void {
   const sentence = permissionWarning(file);
-  if (sentence !== null) complain(`warning: ${sentence}`);
+  if (sentence !== null) printError(`warning: ${sentence}`);
 }
 
 function userName(): string {

@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { ConfigError } from '../config/config-error.ts';
 import { loadLeniently } from '../config/last-valid.ts';
 import { comparedSettings, configFilePath } from '../config/load-config.ts';
-import { EXIT, coloursFor, commandToStart, say, formatSize, type Colours } from './output.ts';
+import { EXIT, coloursFor, commandToStart, printLines, formatSize, type Colours } from './output.ts';
 import { queryCluster, type ClusterAnswers, type ClusterOptions } from './query-cluster.ts';
 import { nodeJsAdvice } from './node-js-support.ts';
 import {
@@ -41,7 +41,7 @@ const EXTERNAL_TIMEOUT_MS = 30_000;
  */
 export async function doctorCommand(options: DoctorOptions): Promise<number> {
   const { findings, cluster } = await diagnose(options, 'all');
-  say(report(findings, cluster.answers, coloursFor(process.stdout)));
+  printLines(report(findings, cluster.answers, coloursFor(process.stdout)));
   return findings.toDo.length === 0 ? EXIT.ok : EXIT.failed;
 }
 

@@ -14,7 +14,7 @@ import { newSecret } from '../keys/cluster-keys.ts';
 import { queryCluster } from './query-cluster.ts';
 import { requireUnit, ssh } from './machine/system.ts';
 import { judgeCluster } from './status.ts';
-import { CliError, EXIT, complain, inFolder, say, shellPath, shellQuote, systemdTemplate } from './output.ts';
+import { CliError, EXIT, printError, inFolder, printLines, shellPath, shellQuote, systemdTemplate } from './output.ts';
 import { copyCommands, steps } from './keys.ts';
 import { isThisMachine } from './preflight.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
@@ -69,7 +69,7 @@ export async function initCommand(hosts: readonly string[], options: InitOptions
   );
   const shown = (file: string): string => shellPath(file, process.cwd());
   const installed = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
-  say(
+  printLines(
     `Created ${shown(configFile)} and ${shown(secretFile)}, which only you can read. Next:`,
     '',
     ...steps([
@@ -136,7 +136,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
   );
   const commands = [...copyCommands(nodes, files), ...starts];
   for (const [at, command] of commands.entries()) {
-    say(command);
+    printLines(command);
     if (spawnSync('sh', ['-c', command], { stdio: 'inherit' }).status !== 0)
       throw new CliError(
         `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(at).join('\n')}`,
@@ -146,7 +146,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
     const { healthy, followers, line } = judgeCluster((await queryCluster({ config: files[0] })).answers);
     if (healthy && followers === nodes.length) {
       const page = nodes.slice(0, 1).map(pageOf).join('');
-      say(
+      printLines(
         '',
         `The cluster is running: ${line}`,
         ...evenCountAdvice(nodes.length),
@@ -156,7 +156,7 @@ async function startAll(nodes: readonly NodeConfig[], files: readonly [string, s
       return EXIT.ok;
     }
     if (performance.now() > givesUpAt) {
-      complain(
+      printError(
         `conclave: the nodes have started, but the cluster is incomplete (${line}).`,
         `Check that ports ${PORTS.peer} and ${PORTS.http} are open between the machines, then run: npx --no conclave status`,
       );

@@ -6,7 +6,7 @@ import { formatAddress, formatHost, parseAddress } from '../config/address.ts';
 import { adoptPath, replaceFile } from '../files/durable-files.ts';
 import { newSecret, operatorKey, secretId, type ClusterKeys, type Operator } from '../keys/cluster-keys.ts';
 import { OPERATOR_NAME, SECRET_FILE_NAME, readSecretFile, writeSecretFile } from '../keys/secret-file.ts';
-import { CliError, EXIT, alignTable, say, shellPath, shellQuote } from './output.ts';
+import { CliError, EXIT, alignTable, printLines, shellPath, shellQuote } from './output.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { decodeText } from '../config/config-error.ts';
@@ -29,7 +29,7 @@ export function listKeys({ config }: SecretOptions): number {
     rows.length === 0
       ? ['There are no keys yet. To create one: npx --no conclave keys add NAME']
       : alignTable(['NAME', 'SINCE'], rows, new Set());
-  say(...lines);
+  printLines(...lines);
   return EXIT.ok;
 }
 
@@ -87,7 +87,7 @@ function saveOperators(
   const sentence =
     'Copy the updated secret file to the other machines. Running nodes reload it within seconds:';
   const lines = [what, '', ...steps([[sentence, copies], ...next])];
-  say(lines.join('\n').trimEnd());
+  printLines(lines.join('\n').trimEnd());
 }
 
 export interface SecretOptions {
@@ -97,7 +97,7 @@ export interface SecretOptions {
 }
 
 const answer = (...lines: readonly string[]): number => {
-  say(...lines);
+  printLines(...lines);
   return EXIT.ok;
 };
 

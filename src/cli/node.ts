@@ -12,7 +12,7 @@ import { abandonedFolder, lastValidConfig, savedConfig } from '../config/last-va
 import { movedKeyFileError } from '../node/start-check.ts';
 import { loadJoined } from '../config/load-config.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
-import { CliError, EXIT, NotYetError, complain, explain } from './output.ts';
+import { CliError, EXIT, NotYetError, printError, explainError } from './output.ts';
 import { STOP_WITHIN_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from './process-end.ts';
 import { operatorCredentials } from './credentials.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
@@ -205,7 +205,7 @@ async function startWithKey({ config, node, logger, recent, release }: Run): Pro
 }
 
 async function report(error: unknown, parent: ParentChannel | null): Promise<number> {
-  const { sentence, exitCode } = explain(error);
+  const { sentence, exitCode } = explainError(error);
   // Under `conclave up`, a person reads the error, so it needs no exit code that triggers a restart.
   const code = parent === null && isTransient(error) ? EXIT.failed : exitCode;
   await reportFailure(sentence, code, parent);
@@ -218,7 +218,7 @@ async function reportFailure(
   exitCode: number,
   parent: ParentChannel | null,
 ): Promise<void> {
-  if (parent === null) complain(`${journalPrefix(50, 2)}conclave: ${sentence}`);
+  if (parent === null) printError(`${journalPrefix(50, 2)}conclave: ${sentence}`);
   else await parent.tell({ kind: 'failed', sentence, exitCode });
 }
 

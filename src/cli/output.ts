@@ -29,7 +29,7 @@ export interface Explanation {
  * Returns the message and exit code for an error. An error with one of our `code` values is expected, and only its message is shown. Any other error
  * is a bug, and is shown with its stack.
  */
-export function explain(error: unknown): Explanation {
+export function explainError(error: unknown): Explanation {
   if (
     error instanceof Error &&
     typeof (error as { code?: unknown }).code === 'string' &&
@@ -170,11 +170,11 @@ function currentFolder(): string {
 }
 
 /** Prints lines to standard output. Commands in them are rewritten to work in the current folder. */
-export const say = (...lines: readonly string[]): void =>
+export const printLines = (...lines: readonly string[]): void =>
   void process.stdout.write(`${rewriteCommands(lines.join('\n'))}\n`);
 
 /** Prints an error or warning to standard error. Commands in it are rewritten to work in the current folder. */
-export const complain = (...lines: readonly string[]): void =>
+export const printError = (...lines: readonly string[]): void =>
   void process.stderr.write(`${rewriteCommands(lines.join('\n'))}\n`);
 
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { CliError, EXIT, alignTable, complain, jsonLine, say } from './output.ts';
+import { CliError, EXIT, alignTable, printError, jsonLine, printLines } from './output.ts';
 import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
 import { sendAdminRequest, pickNodeAddress, type AdminRequest } from './admin-request.ts';
@@ -171,9 +171,9 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
   const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isTurnedOffWithAll(webhook));
   const taking = webhooks.length - banned.length;
   if (state === 'off')
-    say('All webhooks are off. They keep their URLs. To turn them on: npx --no conclave people hooks on');
+    printLines('All webhooks are off. They keep their URLs. To turn them on: npx --no conclave people hooks on');
   else
-    say(
+    printLines(
       taking === 1 ? '1 webhook is on.' : `${taking} webhooks are on.`,
       ...banned.map(({ name }) => {
         const bot = botOf(name);
@@ -303,8 +303,8 @@ const isUnknown = ({ code }: { readonly code: string }): boolean => code === 'no
 
 /** Prints a reply's message. @returns the exit code: 0 on success, else 1. */
 export function printReply({ code, message }: PeopleAnswer): number {
-  if (code === 'done') say(message);
-  else complain(`conclave: ${message}`);
+  if (code === 'done') printLines(message);
+  else printError(`conclave: ${message}`);
   return code === 'done' ? EXIT.ok : EXIT.failed;
 }
 

@@ -3,7 +3,7 @@ import { loadLeniently } from '../config/last-valid.ts';
 import { configFilePath } from '../config/load-config.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
-import { CliError, complain } from './output.ts';
+import { CliError, printError } from './output.ts';
 import { queryAddress, queryNode, membersOf, type NoAnswer, type NodeAnswer } from './query-node.ts';
 import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
 import type { ConfigError } from '../config/config-error.ts';
@@ -81,7 +81,7 @@ export async function queryFromSeeds(
   }
 }
 
-const warnOf = ({ message }: ConfigError): void => complain(`warning: ${message}`);
+const warnOf = ({ message }: ConfigError): void => printError(`warning: ${message}`);
 
 const isAmong = (id: string, answers: readonly NodeAnswer[]): boolean =>
   answers.some(({ node }) => node === id);
@@ -144,7 +144,7 @@ async function resolveAskOption(
   if ('http' in found) return { target: found, credentials };
   const target = found.isUnproved === true ? await identifyNode(text, PLAIN) : found;
   if (!('http' in target)) throw new CliError(`--ask ${text}: ${found.why}.`);
-  complain(`warning: the responses are not authenticated: ${found.why}`);
+  printError(`warning: the responses are not authenticated: ${found.why}`);
   return { target, credentials: PLAIN };
 }
 

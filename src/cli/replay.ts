@@ -4,7 +4,7 @@ import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { noNodeReason } from './admin-request.ts';
 import { operatorCredentials } from './credentials.ts';
 import { requestHttp, reasonOf } from './query-node.ts';
-import { CliError, EXIT, complain, say } from './output.ts';
+import { CliError, EXIT, printError, printLines } from './output.ts';
 import { judge } from './replay/judge.ts';
 import { pageOf } from './replay/page.ts';
 import { fetchRecordings, recordingsIn, type Recordings } from './replay/recordings.ts';
@@ -45,8 +45,8 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
   );
   if (file === '-') await new Promise((written) => process.stdout.write(page, written));
   else onFile('write', file, () => writeFileSync(file, page));
-  for (const line of [...warnings, ...violations]) complain(printable(line));
-  if (file !== '-') say(printable(`${title} Open ${file} in a browser.`));
+  for (const line of [...warnings, ...violations]) printError(printable(line));
+  if (file !== '-') printLines(printable(`${title} Open ${file} in a browser.`));
   return violations.length === 0 ? EXIT.ok : EXIT.failed;
 }
 
@@ -73,8 +73,8 @@ async function printLinks(options: ClusterOptions): Promise<number> {
   };
   const results = await Promise.all(members.map(async ({ id, http }) => ({ id, ...(await register(http)) })));
   for (const result of results)
-    if ('link' in result) say(printable(`${result.id}  ${result.link}`));
-    else complain(printable(`No link for ${result.id}: ${result.why}.`));
+    if ('link' in result) printLines(printable(`${result.id}  ${result.link}`));
+    else printError(printable(`No link for ${result.id}: ${result.why}.`));
   return results.some((result) => 'link' in result) ? EXIT.ok : EXIT.failed;
 }
 

@@ -19,10 +19,10 @@ import { NodeDisk } from '../files/node-disk.ts';
 import {
   CliError,
   EXIT,
-  complain,
+  printError,
   configArgument,
   describeChat,
-  say,
+  printLines,
   shellPath,
   formatTime,
 } from './output.ts';
@@ -71,7 +71,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   await createClusterFrom(chat, config, founder);
   const saved = backupFilesFolder(resolve(file));
   const files = await restoreFiles(chat, saved, nodeDataDir(config, founder), 'copied');
-  say(
+  printLines(
     `A new cluster is ready to start. It has ${words}.`,
     ...describeFiles(files),
     ...(undecided === null ? [] : [`It ${undecided}.`]),
@@ -89,7 +89,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   );
   const running = answers.filter((answer) => answer.kind === 'up' && answer.status.clusterId !== null);
   if (running.length > 0)
-    complain(
+    printError(
       `warning: the old cluster is still running (${inWords(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one.`,
     );
   return EXIT.ok;
@@ -144,10 +144,10 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const chat = await readNodeFolder(path);
   if (chat === null) throw new CliError(`${shellPath(path, folder)} contains no messages.`);
   const words = describeChat(chat);
-  say(`${node} has ${words}.`, ...describeLoss(chat, config));
+  printLines(`${node} has ${words}.`, ...describeLoss(chat, config));
   for (const other of found) {
     if (other.node !== node)
-      say(
+      printLines(
         `The data of ${other.node}, also on this machine, is ${isBefore(other.end, chat.applier.reached) ? 'older' : 'just as recent'}.`,
       );
   }
@@ -156,9 +156,9 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     [...configured, ...(await askOthers(unqueriedMembers(configured, chat.members), options.config))],
     here.map((other) => other.node),
   );
-  for (const rival of rivals) say(`${rival.node} ${rival.what}.`);
+  for (const rival of rivals) printLines(`${rival.node} ${rival.what}.`);
   if (options.yes !== true || !areGivenUp(rivals, options.without)) {
-    say(
+    printLines(
       '',
       `Nothing was changed. If a majority of the nodes has permanently lost its data, create a new cluster from the data of ${node}:`,
       `  ${commandFor(node, rivals, config, options)}`,
@@ -172,7 +172,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const old = aside.find((it) => it.path === path)?.now ?? path;
   const files = await restoreFiles(chat, filesFolder(old), path, 'linked');
   if (old !== path) adoptTree(path, old);
-  say(
+  printLines(
     '',
     `A new cluster is ready to start with the data of ${node}. The old data is in ${aside.map(({ now }) => shellPath(now, folder)).join(', ')}.`,
     ...describeFiles(files),

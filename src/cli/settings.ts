@@ -1,6 +1,6 @@
 import { valueOfText, valueText, withDefaults, type SharedValues } from '../config/shared-settings.ts';
 import type { ClusterOptions } from './query-cluster.ts';
-import { CliError, EXIT, say } from './output.ts';
+import { CliError, EXIT, printLines } from './output.ts';
 import { sendOrder, readAsOperator, printReply } from './people.ts';
 
 /** `conclave settings`: prints the settings that all nodes share, or changes them. */
@@ -14,7 +14,7 @@ export async function settingsCommand(changes: readonly string[], options: Clust
     throw new CliError(
       'the nodes still take these settings from their files. Once all nodes run this version, run npx --no conclave upgrade.',
     );
-  say(...Object.entries(withDefaults(shared)).map(([name, value]) => `${name}=${valueText(value)}`));
+  printLines(...Object.entries(withDefaults(shared)).map(([name, value]) => `${name}=${valueText(value)}`));
   return EXIT.ok;
 }
 

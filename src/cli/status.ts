@@ -1,4 +1,4 @@
-import { EXIT, alignTable, coloursFor, complain, say, formatSize, type Colours } from './output.ts';
+import { EXIT, alignTable, coloursFor, printError, printLines, formatSize, type Colours } from './output.ts';
 import { queryCluster, type ClusterOptions } from './query-cluster.ts';
 import { filesText, assessCopies, lackingText, type Copies } from '../transport/http/stream-message.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
@@ -27,8 +27,8 @@ export async function statusCommand(options: StatusOptions): Promise<number> {
     options.json === true
       ? JSON.stringify({ verdict, nodes: answers }, null, 2)
       : renderStatus(answers, verdict, coloursFor(process.stdout));
-  say(text);
-  for (const fault of unreported(faults, answers)) complain(`warning: ${fault}`);
+  printLines(text);
+  for (const fault of unreported(faults, answers)) printError(`warning: ${fault}`);
   return verdict.healthy ? EXIT.ok : EXIT.failed;
 }
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer } from 'node:net';
 import { expect, it } from 'vitest';
-import { explain } from '../../src/cli/output.ts';
+import { explainError } from '../../src/cli/output.ts';
 import { requestHttp } from '../../src/cli/query-node.ts';
 import { holderKey, newSecret, credentialsFor } from '../../src/keys/cluster-keys.ts';
 import { BIN } from '../support/command.ts';
@@ -18,7 +18,7 @@ it('a node that does not take a key is one sentence, and no stack trace', async 
     (failure: unknown) => failure,
   );
   node.close();
-  expect(explain(error)).toEqual({
+  expect(explainError(error)).toEqual({
     sentence: expect.stringMatching(`^${at} rejected this command's key\\. The key was revoked, .*\\.$`),
     exitCode: 1,
   });

@@ -10,7 +10,7 @@ import { sendAdminRequest, pickNodeAddress } from '../admin-request.ts';
 import { queryCluster, type ClusterAnswers } from '../query-cluster.ts';
 import { operatorCredentials } from '../credentials.ts';
 import { checkedHost } from '../init.ts';
-import { CliError, EXIT, complain, say, shellQuote } from '../output.ts';
+import { CliError, EXIT, printError, printLines, shellQuote } from '../output.ts';
 import { canListenOn, checkedNodeId, nodeOfThisMachine, preflight } from '../preflight.ts';
 import { judgeCluster } from '../status.ts';
 import { OwnCertificate, entryOf, nextId, nodeLike, tlsHostsOf, withNode, withTlsName } from './new-node.ts';
@@ -49,14 +49,14 @@ export async function joinCommand(given: string, options: JoinOptions): Promise<
   await addMember(node, old, options);
   const cluster = await untilVoter(node.id, old, options);
   if (cluster === null) {
-    complain(`conclave: ${node.id} does not vote yet, and keeps trying. ${RESUME}`);
+    printError(`conclave: ${node.id} does not vote yet, and keeps trying. ${RESUME}`);
     return EXIT.failed;
   }
   const others = cluster.members.flatMap(({ id, peer }) =>
     id === node.id ? [] : (parseAddress(peer)?.host ?? []),
   );
   const outdated = others.filter((other) => !updateFile(other, file, node, old));
-  say(
+  printLines(
     '',
     `${node.id} is a voter${old === undefined ? '' : `, and ${old} has been removed`}: ${judgeCluster(cluster.answers).line}`,
     ...outdated.map((other) => `The configuration on ${other} could not be updated. Copy ${file} there.`),
@@ -95,7 +95,7 @@ async function startNode(host: string, template: string, options: JoinOptions, u
     undo.push(() => rmSync(folder, { recursive: true, force: true }));
     undo.push(() => abandon(unit));
   }
-  say(
+  printLines(
     `This machine is ${node.id}:`,
     ...Object.entries(entryOf(node))
       .slice(1)
@@ -220,7 +220,7 @@ async function untilVoter(
     const cluster = await queryCluster(options, credentials);
     const stage = stageOf(id, old, cluster);
     if (stage === null) return cluster;
-    if (stage !== told) say(`${stage}…`);
+    if (stage !== told) printLines(`${stage}…`);
     told = stage;
   }
   return null;

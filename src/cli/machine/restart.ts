@@ -4,7 +4,7 @@ import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../admin-r
 import { queryCluster } from '../query-cluster.ts';
 import { membersOf, type NodeAnswer } from '../query-node.ts';
 import { operatorCredentials } from '../credentials.ts';
-import { CliError, EXIT, complain, say } from '../output.ts';
+import { CliError, EXIT, printError, printLines } from '../output.ts';
 import { checkedNodeId, configToRun, nodeOfThisMachine } from '../preflight.ts';
 import { judgeCluster } from '../status.ts';
 import { failureOf, requireUnit, systemctl } from './system.ts';
@@ -41,18 +41,18 @@ export async function restartCommand(given: string | undefined, options: Restart
     if (obstacle === null) break;
     if (obstacle !== NOT_ITS_TURN) unhinderedSince = performance.now();
     if (performance.now() - startedAt > options.wait * 1_000) {
-      complain(
+      printError(
         `conclave: ${id} was not restarted. ${obstacle}`,
         `To restart it anyway: systemctl restart ${unit}`,
       );
       return EXIT.failed;
     }
-    if (obstacle !== told) say(`Waiting to restart ${id}. ${obstacle}`);
+    if (obstacle !== told) printLines(`Waiting to restart ${id}. ${obstacle}`);
     told = obstacle;
   }
   const hasStarted = systemctl('restart', unit);
   await cluster.tell(await cluster.ask(), { method: 'DELETE', path: `/members/${id}/restart` });
-  if (!hasStarted) complain(`conclave: ${id} did not restart. ${failureOf(unit)}`);
+  if (!hasStarted) printError(`conclave: ${id} did not restart. ${failureOf(unit)}`);
   return hasStarted ? EXIT.ok : EXIT.failed;
 }
 

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import { CliError, say, systemdTemplate } from '../output.ts';
+import { CliError, printLines, systemdTemplate } from '../output.ts';
 
 /** The systemd template of the nodes, such as `conclave@`. @throws {CliError} with `instead` if Conclave was installed without one. */
 export function requireUnit(command: string, instead: string): string {
@@ -15,7 +15,7 @@ export function requireUnit(command: string, instead: string): string {
 
 /** Prints and runs `systemctl`. Its errors go to the terminal. @returns whether it succeeded. */
 export function systemctl(...args: readonly string[]): boolean {
-  say(`systemctl ${args.join(' ')}`);
+  printLines(`systemctl ${args.join(' ')}`);
   return spawnSync('systemctl', args, { stdio: 'inherit' }).status === 0;
 }
 

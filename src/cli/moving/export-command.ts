@@ -7,7 +7,7 @@ import { counted, truncatedList } from '../../archives/report.ts';
 import { readBackup } from '../../node/backups.ts';
 import { THIS_RELEASE } from '../../node/release.ts';
 import { backupFilesFolder } from '../backup.ts';
-import { CliError, EXIT, complain, say, shellPath } from '../output.ts';
+import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';
 
 /**
  * `conclave export BACKUP FILE`: converts a backup to Mattermost's bulk import format. It contacts no node.
@@ -33,12 +33,12 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
   );
   const { people, rooms, messages, files, missing } = exported;
   const shown = shellPath(path, process.cwd());
-  say(
+  printLines(
     `${shown}: ${counted(people, 'person', 'people')}, ${counted(rooms, 'room')}, ${counted(messages, 'message')}, ${counted(files, 'file')}, in Mattermost's bulk import format.`,
     'The file includes private messages. Protect it like a backup.',
   );
   if (missing > 0)
-    complain(
+    printError(
       `warning: ${counted(missing, 'file is', 'files are')} missing from ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
     );
   const rights = [
@@ -47,6 +47,6 @@ export async function exportCommand(backup: string, file: string): Promise<numbe
     [exported.moderated, 'in Mattermost, every member can post until you moderate the channel'],
   ] as const;
   for (const [names, effect] of rights)
-    if (names.length > 0) complain(`warning: ${truncatedList(names)}: ${effect}.`);
+    if (names.length > 0) printError(`warning: ${truncatedList(names)}: ${effect}.`);
   return EXIT.ok;
 }

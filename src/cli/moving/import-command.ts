@@ -11,7 +11,7 @@ import type { ImportFacts } from '../../chat/views/export-views.ts';
 import { ConfigError } from '../../config/config-error.ts';
 import type { ClusterOptions } from '../query-cluster.ts';
 import { RequestError } from '../query-node.ts';
-import { CliError, EXIT, complain, say, shellQuote } from '../output.ts';
+import { CliError, EXIT, printError, printLines, shellQuote } from '../output.ts';
 import { readAsOperator } from '../people.ts';
 import { ImportCluster, WELCOME_DAYS, WELCOME_FILE } from './import-cluster.ts';
 import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
@@ -61,9 +61,9 @@ export async function importCommand(file: string, options: ImportOptions): Promi
     const job = { archive, plan, options, commands: commandsFor(file, options) };
     if (facts === null) {
       await withSurvey(job, async (found) =>
-        say(...dryRun(job, found, null, null), '', 'This was a dry run.'),
+        printLines(...dryRun(job, found, null, null), '', 'This was a dry run.'),
       );
-      complain(`warning: names, limits and access were not compared with a cluster: ${reason}`);
+      printError(`warning: names, limits and access were not compared with a cluster: ${reason}`);
       return EXIT.ok;
     }
     cluster = await ImportCluster.of(archive, options);
@@ -171,13 +171,13 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       const next = facts.takes
         ? `To import${isUndecided ? ' them as different people' : ''}: ${commands.again(`${isUndecided ? '--same nobody ' : ''}--yes`)}`
         : `Note that ${NOT_YET}`;
-      say(...dryRun(job, found, facts, differences), '', `Nothing was changed. ${next}`);
+      printLines(...dryRun(job, found, facts, differences), '', `Nothing was changed. ${next}`);
       return;
     }
-    say(...summaryOf(await runImport(job, found, cluster), gaps, cluster.welcomed));
+    printLines(...summaryOf(await runImport(job, found, cluster), gaps, cluster.welcomed));
     const notes = [...lossSections(archive, found, plan), ...accessReport(archive, plan, differences, commands)];
-    if (notes.length > 0) say('', ...notes, '');
-    say('The export may include private messages. Delete it when you no longer need it.');
+    if (notes.length > 0) printLines('', ...notes, '');
+    printLines('The export may include private messages. Delete it when you no longer need it.');
   });
 }
 
@@ -275,23 +275,23 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
     return [...exposures, ...vanished].filter(({ room }) => names.includes(room.name.toLowerCase()));
   };
   const before = exposedIn(facts);
-  if (before.length === 0) say('These rooms already allow no more than the export does.');
+  if (before.length === 0) printLines('These rooms already allow no more than the export does.');
   else await restrictRooms(cluster, before, options);
   const after = new Map(exposedIn(await cluster.facts()).map((it) => [it.room.origin, it]));
   for (const { room, isOpen, isWritable, outsiders } of before) {
     const left = after.get(room.origin);
     const removed = outsiders.filter(({ name }) => left?.outsiders.some((it) => it.name === name) !== true);
-    if (isOpen && left?.isOpen !== true) say(`${room.name} is by invitation now.`);
-    if (removed.length > 0) say(`Removed ${removed.map(({ name }) => name).join(', ')} from ${room.name}.`);
-    if (isWritable && left?.isWritable !== true) say(`Archived ${room.name}.`);
+    if (isOpen && left?.isOpen !== true) printLines(`${room.name} is by invitation now.`);
+    if (removed.length > 0) printLines(`Removed ${removed.map(({ name }) => name).join(', ')} from ${room.name}.`);
+    if (isWritable && left?.isWritable !== true) printLines(`Archived ${room.name}.`);
   }
   for (const { room, access, isOpen, isWritable, outsiders } of after.values()) {
     if (isOpen || isWritable)
-      complain(`warning: ${room.name} could not be changed. Its owner can change it in the room's menu.`);
+      printError(`warning: ${room.name} could not be changed. Its owner can change it in the room's menu.`);
     for (const { name, account } of outsiders) {
       const fix =
         account === access.owner ? `${name} owns it and must leave it` : 'Its owner can remove them';
-      complain(
+      printError(
         `warning: ${name} is still in ${room.name}. ${fix}. To lock the account instead: ${commands.cluster('people ban', name)}`,
       );
     }

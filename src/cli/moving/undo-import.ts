@@ -4,7 +4,7 @@ import { counted, section, truncatedList, type Commands } from '../../archives/r
 import { openArchive } from '../../archives/survey.ts';
 import type { ImportFacts, KnownRoom } from '../../chat/views/export-views.ts';
 import type { ClusterOptions } from '../query-cluster.ts';
-import { CliError, EXIT, say } from '../output.ts';
+import { CliError, EXIT, printLines } from '../output.ts';
 import { ImportCluster } from './import-cluster.ts';
 
 /** The most conversations that one request removes. */
@@ -36,10 +36,10 @@ export async function undoImport(
         : [`${inWords(staying)}, because somebody has posted there since the import.`];
     if (options.yes === true) {
       const count = await removeAll(cluster, from, ending);
-      say(`Removed ${counted(count, 'imported conversation')}.`, ...kept.map((it) => `Kept ${it}`));
+      printLines(`Removed ${counted(count, 'imported conversation')}.`, ...kept.map((it) => `Kept ${it}`));
       return EXIT.ok;
     }
-    say(
+    printLines(
       `${from} was imported here.`,
       '',
       ...section('removes', [
