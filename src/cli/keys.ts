@@ -23,7 +23,7 @@ const ABOUT =
 
 /** `conclave keys`: lists the operators who have a key. */
 export function listKeys({ config }: SecretOptions): number {
-  const { operators } = ownKeys(config).keys;
+  const { operators } = loadLocalKeys(config).keys;
   const rows = operators.map(({ name, since }) => [name, since]);
   const lines =
     rows.length === 0
@@ -39,7 +39,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
     throw new CliError(
       `${name}: a name must be 1 to 32 of the characters a-z, 0-9, ".", "_" and "-", and start with a letter or digit.`,
     );
-  const own = ownKeys(options.config);
+  const own = loadLocalKeys(options.config);
   const { config, keys } = own;
   if (keys.operators.some((operator) => operator.name === name))
     throw new CliError(
@@ -53,11 +53,11 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   const { identity, key } = operatorKey(keys.secrets[0] ?? '', operator);
   const file = resolve(`${name}.key.json`);
   if (existsSync(file)) throw new CliError(`${file} already exists. Move it away and try again.`);
-  const places = await memberAddresses(config);
-  const nodes = places.filter(({ http }) => http.port !== 0).map(({ http }) => formatAddress(http));
+  const addresses = await memberAddresses(config);
+  const nodes = addresses.filter(({ http }) => http.port !== 0).map(({ http }) => formatAddress(http));
   const contents = { about: ABOUT, identity, key: key.toString('base64url'), nodes };
   replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`);
-  saveOperators(own, places, [...keys.operators, operator], `Created ${name}'s key in ${file}.`, [
+  saveOperators(own, addresses, [...keys.operators, operator], `Created ${name}'s key in ${file}.`, [
     `Send the key to ${name} over a secure channel. To use it:`,
     [`CONCLAVE_KEY=${shellPath(file, process.cwd())} npx --no conclave members`],
   ]);
@@ -66,17 +66,17 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
 
 /** `conclave keys revoke NAME`: removes the operator's key from the secret file. */
 export async function revokeKey(name: string, options: SecretOptions): Promise<number> {
-  const own = ownKeys(options.config);
+  const own = loadLocalKeys(options.config);
   const others = own.keys.operators.filter((operator) => operator.name !== name);
   if (others.length === own.keys.operators.length)
     throw new CliError(`${name} has no key. To list the keys: npx --no conclave keys`);
-  const places = await memberAddresses(own.config);
-  saveOperators(own, places, others, `Revoked ${name}'s key on this machine.`);
+  const addresses = await memberAddresses(own.config);
+  saveOperators(own, addresses, others, `Revoked ${name}'s key on this machine.`);
   return EXIT.ok;
 }
 
 function saveOperators(
-  { file, keys }: OwnKeys,
+  { file, keys }: LocalKeys,
   nodes: readonly MemberAddresses[],
   operators: readonly Operator[],
   what: string,
@@ -103,7 +103,7 @@ const answer = (...lines: readonly string[]): number => {
 
 /** `conclave secret`: prints the IDs of the secrets in use, but never the secrets. */
 export function showSecret({ config }: SecretOptions): number {
-  const { file, keys } = ownKeys(config);
+  const { file, keys } = loadLocalKeys(config);
   const [newest = '', ...older] = keys.secrets.map(secretId);
   return answer(
     `${file} contains the secret ${newest}${older.length === 0 ? '' : `, and still accepts ${inWords(older)}`}.`,
@@ -115,8 +115,8 @@ export function showSecret({ config }: SecretOptions): number {
 
 /** `conclave secret new`: creates the cluster's first secret, or rotates it. Nodes accept the previous credentials until `finish`. */
 export async function makeSecret(options: SecretOptions): Promise<number> {
-  const config = ownConfig(options.config);
-  await refuseIfLost(config);
+  const config = loadLocalConfig(options.config);
+  await refuseIfSecretLost(config);
   const nodes = await memberAddresses(config);
   return config.secretFile === null || config.secretFile === undefined
     ? createFirstSecret(config, nodes)
@@ -124,7 +124,7 @@ export async function makeSecret(options: SecretOptions): Promise<number> {
 }
 
 /** Throws if the secret file is missing but nodes still use it. A new secret would cut this machine off from them. */
-async function refuseIfLost({ secretFile, nodes }: ClusterConfig): Promise<void> {
+async function refuseIfSecretLost({ secretFile, nodes }: ClusterConfig): Promise<void> {
   if (!secretFile || existsSync(secretFile)) return;
   const { answers } = await queryFromSeeds(nodes);
   const holders = answers.filter((it) => it.kind === 'up' && it.status.keys).map(({ node }) => node);
@@ -143,7 +143,7 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
     // The node must be able to read the file, so give it the data folder's owner.
     if (existsSync(config.dataDir)) adoptPath(file, statSync(config.dataDir));
   }
-  nameInConfig(config.file);
+  addSecretFileToConfig(config.file);
   return answer(
     `Created ${file} and added it to ${config.file}. The running nodes do not use it yet. Next:`,
     '',
@@ -162,7 +162,7 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
 }
 
 /** Adds `secretFile` to the configuration, and preserves the rest of the hand-written file. */
-function nameInConfig(file: string): void {
+function addSecretFileToConfig(file: string): void {
   const text = decodeText(readFileSync(file));
   const formattingOptions = { insertSpaces: true, tabSize: 2 };
   const edits = modify(text, ['secretFile'], `./${SECRET_FILE_NAME}`, { formattingOptions });
@@ -214,12 +214,12 @@ function changeSecret(config: ClusterConfig, file: string, nodes: readonly Membe
  * @throws {CliError} if a running node would be cut off.
  */
 export async function finishSecret(options: SecretOptions): Promise<number> {
-  const { config, file, keys } = ownKeys(options.config);
+  const { config, file, keys } = loadLocalKeys(options.config);
   const [newest = '', ...older] = keys.secrets;
   if (older.length === 0 && keys.plainPeers === 'refused')
     return answer(`Nothing to do: ${file} contains one secret, and nodes without it cannot connect.`);
   const nodes = await memberAddresses(config);
-  const answers = await askWithRetries(config, options.without?.split(',') ?? []);
+  const answers = await queryWithRetries(config, options.without?.split(',') ?? []);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
   const behind = up.filter((status) => status.keys?.file !== keysStatusOf(keys).file).map(({ node }) => node);
   if (up.length === 0) throw new CliError('no node responds. Start the nodes first.');
@@ -248,7 +248,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
 const TRIES = 10;
 
 /** Fetches the nodes' status, and retries while a node times out, because it may be running with the old secret. */
-async function askWithRetries(
+async function queryWithRetries(
   { file }: ClusterConfig,
   without: readonly string[],
 ): Promise<readonly NodeAnswer[]> {
@@ -268,8 +268,8 @@ export function steps(all: readonly (readonly [string, readonly string[]])[]): r
   const left = all.filter(([, commands]) => commands.length > 0);
   const isOne = left.length === 1;
   return left
-    .flatMap(([sentence, commands], place) => [
-      isOne ? sentence : `${place + 1}. ${sentence}`,
+    .flatMap(([sentence, commands], index) => [
+      isOne ? sentence : `${index + 1}. ${sentence}`,
       '',
       ...commands.map((command) => `       ${command}`),
       '',
@@ -278,7 +278,7 @@ export function steps(all: readonly (readonly [string, readonly string[]])[]): r
 }
 
 /** This machine's copy of the secret file, and the configuration that names it. */
-interface OwnKeys {
+interface LocalKeys {
   readonly config: ClusterConfig;
   readonly file: string;
   readonly keys: ClusterKeys;
@@ -288,7 +288,7 @@ interface OwnKeys {
  * Loads the operator's own configuration, and not the built-in one.
  * @throws {CliError} if there is none here.
  */
-function ownConfig(option: string | undefined): ClusterConfig {
+function loadLocalConfig(option: string | undefined): ClusterConfig {
   const file = configFilePath(option, process.cwd());
   if (option === undefined && file === programFile('cluster.config.json') && !isIn(process.cwd(), file))
     throw new CliError(
@@ -300,8 +300,8 @@ function ownConfig(option: string | undefined): ClusterConfig {
 const isIn = (folder: string, file: string): boolean => existsSync(file) && dirname(file) === folder;
 
 /** @throws {CliError} if the cluster has no secret, {ConfigError} if its file cannot be used. */
-function ownKeys(option: string | undefined): OwnKeys {
-  const config = ownConfig(option);
+function loadLocalKeys(option: string | undefined): LocalKeys {
+  const config = loadLocalConfig(option);
   const { secretFile = null } = config;
   if (secretFile === null)
     throw new CliError(
@@ -336,8 +336,8 @@ export function copyCommands(nodes: readonly MemberAddresses[], files: readonly 
         `scp ${files.some(isFolder) ? '-rp' : '-p'} ${paths} ${formatHost(host)}:${shellQuote(`${folder}/`)}`,
     );
   const names = files.map((file) => shellQuote(basename(file))).join(' ');
-  const there = shellQuote(folder);
-  return [...hosts].map((host) => `tar -C ${there} -c ${names} | ssh ${host} tar -C ${there} -x`);
+  const quotedFolder = shellQuote(folder);
+  return [...hosts].map((host) => `tar -C ${quotedFolder} -c ${names} | ssh ${host} tar -C ${quotedFolder} -x`);
 }
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
