@@ -72,12 +72,12 @@ export class LocalCluster {
 
   /** Returns the cluster's health, as `conclave status` computes it. */
   async verdict(): Promise<Verdict> {
-    return judgeCluster((await this.#ask()).answers);
+    return judgeCluster((await this.#queryNodes()).answers);
   }
 
   /** Returns the started nodes that are not members according to the log; empty while the members are unknown. */
-  async outsiders(): Promise<readonly UnlistedNode[]> {
-    return unlistedAmong([...this.#processes.keys()], await this.#ask());
+  async unlistedNodes(): Promise<readonly UnlistedNode[]> {
+    return unlistedAmong([...this.#processes.keys()], await this.#queryNodes());
   }
 
   /**
@@ -86,12 +86,12 @@ export class LocalCluster {
    */
   async untilReady(signal: AbortSignal): Promise<Verdict> {
     for (;;) {
-      const haveBegun = this.#running.every(({ node }) => this.#addresses.has(node));
-      const asked = await this.#ask();
-      const verdict = judgeCluster(asked.answers);
-      const awaited = this.#running.filter(({ node }) => belongs(node, asked));
-      const follow = awaited.every(({ node }) => follows(asked, node, verdict));
-      if (haveBegun && verdict.healthy && follow && (await this.#areReady(awaited))) return verdict;
+      const haveStarted = this.#running.every(({ node }) => this.#addresses.has(node));
+      const clusterStatus = await this.#queryNodes();
+      const verdict = judgeCluster(clusterStatus.answers);
+      const awaited = this.#running.filter(({ node }) => isMember(node, clusterStatus));
+      const areFollowing = awaited.every(({ node }) => follows(clusterStatus, node, verdict));
+      if (haveStarted && verdict.healthy && areFollowing && (await this.#areReady(awaited))) return verdict;
       await sleep(POLL_EVERY_MS, undefined, { signal });
     }
   }
@@ -109,7 +109,7 @@ export class LocalCluster {
   }
 
   /** Fetches the status of the configured nodes at their actual addresses, and of the cluster's other members. */
-  #ask(): Promise<ClusterAnswers> {
+  #queryNodes(): Promise<ClusterAnswers> {
     return queryFromSeeds(
       this.#options.config.nodes.map(({ id, http }) => ({
         id,
@@ -188,9 +188,9 @@ export class NodeProcess {
     readLines(child.stderr, options.onLine);
     this.started = new Promise((resolve) => {
       child.on('message', (message) => {
-        const news = message as NodeMessage;
-        if (news.kind === 'started') resolve(news.addresses);
-        else this.#failure = news;
+        const nodeMessage = message as NodeMessage;
+        if (nodeMessage.kind === 'started') resolve(nodeMessage.addresses);
+        else this.#failure = nodeMessage;
       });
     });
     this.exited = new Promise((resolve) => {
@@ -259,18 +259,18 @@ export interface UnlistedNode {
 }
 
 /** Whether a node is a member. While the members are unknown, every node counts as one. */
-function belongs(node: NodeId, { members }: Pick<ClusterAnswers, 'members'>): boolean {
+function isMember(node: NodeId, { members }: Pick<ClusterAnswers, 'members'>): boolean {
   return members.length === 0 || members.some(({ id }) => id === node);
 }
 
 /** Returns those of the nodes that are not members. Pure. */
-function unlistedAmong(nodes: readonly NodeId[], asked: ClusterAnswers): readonly UnlistedNode[] {
+function unlistedAmong(nodes: readonly NodeId[], clusterStatus: ClusterAnswers): readonly UnlistedNode[] {
   return nodes
-    .filter((node) => !belongs(node, asked))
+    .filter((node) => !isMember(node, clusterStatus))
     .map((id) => {
-      const answer = asked.answers.find(({ node }) => node === id);
-      const knows = answer?.kind === 'up' && answer.status.clusterId !== null;
-      return { id, past: knows ? 'removed' : 'unknown' };
+      const answer = clusterStatus.answers.find(({ node }) => node === id);
+      const hasClusterId = answer?.kind === 'up' && answer.status.clusterId !== null;
+      return { id, past: hasClusterId ? 'removed' : 'unknown' };
     });
 }
 

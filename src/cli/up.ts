@@ -177,7 +177,7 @@ class TerminalCluster implements LaunchedCluster {
     const timer = setTimeout(() => void this.#printNotReady(), STILL_WAITING_AFTER_MS);
     try {
       const verdict = await this.#cluster.untilReady(this.#over.signal);
-      const [outsiders, page] = await Promise.all([this.#cluster.outsiders(), this.#buttons.open()]);
+      const [outsiders, page] = await Promise.all([this.#cluster.unlistedNodes(), this.#buttons.open()]);
       this.#output.block(this.#banner(verdict.line, outsiders, page));
       this.#output.release(this.#options.startupLog);
     } catch {
@@ -220,7 +220,7 @@ class TerminalCluster implements LaunchedCluster {
 
   /** Prints how to restart a node that has exited, or that it need not be restarted because it is not a member. */
   async #adviseAbout(node: NodeId): Promise<void> {
-    const outsiders = await this.#cluster.outsiders();
+    const outsiders = await this.#cluster.unlistedNodes();
     if (this.#ending !== null) return;
     const { config, folder, paint } = this.#options;
     this.#output.aboutNode(
