@@ -51,7 +51,7 @@ export async function runHistory(lines: number, say: (line: string) => void): Pr
   };
   const until = async (isSo: () => Promise<boolean>): Promise<void> => {
     for (const end = performance.now() + WITHIN_MS; !(await isSo()); await sleep(100))
-      if (performance.now() > end || cluster.processes.some(({ isOver }) => isOver))
+      if (performance.now() > end || cluster.processes.some(({ hasExited: isOver }) => isOver))
         throw new Error(`a node ended or hangs:\n${said.slice(-30).join('\n')}`);
   };
   const start = (node: NodeConfig): Promise<void> => {

@@ -71,7 +71,7 @@ export class ClusterSystem implements System {
   }
 
   get pids(): readonly number[] {
-    return this.cluster.processes.filter((process) => !process.isOver).map(({ pid }) => pid);
+    return this.cluster.processes.filter((process) => !process.hasExited).map(({ pid }) => pid);
   }
 
   /** The leader's place among the nodes. Waits until there is one. */

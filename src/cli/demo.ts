@@ -225,7 +225,7 @@ function addressesFrom(config: ClusterConfig, first?: string): readonly ClientNo
 
 /** Awaits a promise, but rejects if a node exits first. */
 async function failIfAnyEnds<T>(cluster: LocalCluster, wait: Promise<T>): Promise<T> {
-  const living = cluster.processes.filter((process) => !process.isOver);
+  const living = cluster.processes.filter((process) => !process.hasExited);
   const ended = living.map(async (process) => {
     await process.exited;
     throw new Error(`${process.node} exited: ${process.failure?.sentence ?? 'no reason given'}`);

@@ -105,7 +105,7 @@ export class LocalCluster {
   }
 
   get #running(): readonly NodeProcess[] {
-    return this.processes.filter((process) => !process.isOver);
+    return this.processes.filter((process) => !process.hasExited);
   }
 
   /** Fetches the status of the configured nodes at their actual addresses, and of the cluster's other members. */
@@ -166,7 +166,7 @@ export class NodeProcess {
   readonly started: Promise<NodeAddresses>;
   readonly #child: ChildProcess;
   #failure: { readonly sentence: string; readonly exitCode: number } | null = null;
-  #over = false;
+  #hasExited = false;
 
   constructor(options: NodeProcessOptions) {
     this.node = options.node;
@@ -196,11 +196,11 @@ export class NodeProcess {
     this.exited = new Promise((resolve) => {
       child.once('error', (error) => {
         this.#failure ??= { sentence: `cannot be started: ${error.message}`, exitCode: 1 };
-        this.#over = true;
+        this.#hasExited = true;
         resolve({ code: null, signal: null });
       });
       child.once('close', (code, signal) => {
-        this.#over = true;
+        this.#hasExited = true;
         resolve({ code, signal });
       });
     });
@@ -211,8 +211,8 @@ export class NodeProcess {
     return this.#child.pid ?? 0;
   }
 
-  get isOver(): boolean {
-    return this.#over;
+  get hasExited(): boolean {
+    return this.#hasExited;
   }
 
   /** The failure that the node reported before it exited, if any. */
@@ -221,10 +221,10 @@ export class NodeProcess {
   }
 
   signal(signal: NodeJS.Signals): void {
-    if (!this.#over) this.#child.kill(signal);
+    if (!this.#hasExited) this.#child.kill(signal);
   }
 
-  tell(message: ParentMessage): void {
+  send(message: ParentMessage): void {
     // Ignore errors, because the child may be exiting right now.
     if (this.#child.connected) this.#child.send(message, () => undefined);
   }

@@ -57,7 +57,7 @@ export class NodeControls {
   letGo(): void {
     for (const [process, how] of this.#faults)
       if (how === 'paused') process.signal('SIGCONT');
-      else process.tell({ kind: 'network', state: 'on' });
+      else process.send({ kind: 'network', state: 'on' });
     this.#faults.clear();
   }
 
@@ -96,7 +96,7 @@ export class NodeControls {
         if (state !== 'running') return refused(`${node.id} is already ${state}.`);
         this.#faults.set(process, 'cut-off');
         this.#options.tell(node.id, 'cut off from the network by the cluster page');
-        process.tell({ kind: 'network', state: 'off' });
+        process.send({ kind: 'network', state: 'off' });
         return DONE;
       default:
         return action satisfies never;
@@ -115,7 +115,7 @@ export class NodeControls {
       case 'cut-off':
         this.#faults.delete(process);
         this.#options.tell(node.id, 'reconnected to the network');
-        process.tell({ kind: 'network', state: 'on' });
+        process.send({ kind: 'network', state: 'on' });
         return DONE;
       case 'ended':
         return this.#startAgain(node);
@@ -139,7 +139,7 @@ export class NodeControls {
   }
 
   #stateOf(process: NodeProcess): ProcessState {
-    return process.isOver ? 'ended' : (this.#faults.get(process) ?? 'running');
+    return process.hasExited ? 'ended' : (this.#faults.get(process) ?? 'running');
   }
 }
 

@@ -177,7 +177,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     running = await startWithKey(run);
     const { http } = running.addresses;
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.pullOut(http.port) : cable?.putBack()));
-    await parent?.tell({ kind: 'started', addresses: running.addresses });
+    await parent?.send({ kind: 'started', addresses: running.addresses });
     void notifyReady(running, logger);
     const failure = await running.failed;
     logger.fatal({ err: failure }, 'the node stopped because of an error');
@@ -219,7 +219,7 @@ async function reportFailure(
   parent: ParentChannel | null,
 ): Promise<void> {
   if (parent === null) printError(`${journalPrefix(50, 2)}conclave: ${sentence}`);
-  else await parent.tell({ kind: 'failed', sentence, exitCode });
+  else await parent.send({ kind: 'failed', sentence, exitCode });
 }
 
 /**
@@ -260,7 +260,7 @@ export interface ParentMessage {
 /** The channel to the process that started this node; there is none if it was started by hand. */
 interface ParentChannel {
   /** Resolves once the message is sent, or if the parent is gone. */
-  tell(message: NodeMessage): Promise<void>;
+  send(message: NodeMessage): Promise<void>;
   /** Registers a callback for the parent's messages. */
   onParentMessage(callback: (message: ParentMessage) => void): void;
   /** Registers a callback for when the parent exits, for any reason. */
@@ -271,7 +271,7 @@ interface ParentChannel {
 function openParentChannel(): ParentChannel | null {
   if (process.send === undefined) return null;
   return {
-    tell: (message) =>
+    send: (message) =>
       new Promise((resolve) => {
         if (process.send === undefined || !process.connected) resolve();
         else process.send(message, undefined, {}, () => resolve());

@@ -197,7 +197,7 @@ class TerminalCluster implements LaunchedCluster {
     const { config, folder, paint } = this.#options;
     const nodes = this.#cluster.processes.flatMap((process) => {
       const addresses = this.#cluster.addresses(process.node);
-      return addresses === undefined || process.isOver || outsiders.some(({ id }) => id === process.node)
+      return addresses === undefined || process.hasExited || outsiders.some(({ id }) => id === process.node)
         ? []
         : [{ id: process.node, pid: process.pid, addresses }];
     });
@@ -214,7 +214,7 @@ class TerminalCluster implements LaunchedCluster {
     const why = failure === null ? '' : `: ${failure.sentence}`;
     this.#output.aboutNode(ended.node, `process ${ended.pid} ${how}${why}`);
     void this.#adviseAbout(ended.node).then(() => {
-      if (this.#cluster.processes.every((process) => process.isOver)) this.#end({ kind: 'none-left' });
+      if (this.#cluster.processes.every((process) => process.hasExited)) this.#end({ kind: 'none-left' });
     });
   }
 
@@ -234,7 +234,7 @@ class TerminalCluster implements LaunchedCluster {
   /** Reports a node that cannot start. The others are stopped only if they lack a majority, so one damaged folder does not keep the cluster down. */
   #cannotStart(ended: NodeProcess, sentence: string): void {
     const { nodes } = this.#options.config;
-    const left = this.#cluster.processes.filter((process) => !process.isOver).length;
+    const left = this.#cluster.processes.filter((process) => !process.hasExited).length;
     if (left < quorumOf(nodes.length)) return this.#end({ kind: 'cannot-start', sentence });
     this.#output.aboutNode(ended.node, `cannot start; the others continue: ${sentence}`);
   }

@@ -80,7 +80,7 @@ describe('the commands against a cluster that loses its nodes', () => {
   it('conclave status says how many nodes are missing when there is no majority, with exit code 1', async () => {
     const victim = await cluster.leader();
     await cluster.kill(victim);
-    const [survivor = ''] = cluster.ids.filter((id) => !cluster.process(id).isOver);
+    const [survivor = ''] = cluster.ids.filter((id) => !cluster.process(id).hasExited);
     await until('the last one follows nobody', async () => (await cluster.status(survivor))?.leader === null);
     const result = await run(['status']);
     expect(result.code).toBe(1);

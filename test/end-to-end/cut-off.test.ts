@@ -39,7 +39,7 @@ describe('a leader that is cut off', () => {
       const pipe = await cluster.connect(old);
       const web = await webClient(old);
 
-      cluster.process(old).tell({ kind: 'network', state: 'off' });
+      cluster.process(old).send({ kind: 'network', state: 'off' });
       const next = await until('another node leads', async () => {
         const statuses = await Promise.all(cluster.others(old).map((id) => cluster.status(id)));
         return statuses.find((status) => status?.role === 'leader' && status.term > term)?.node;
@@ -62,7 +62,7 @@ describe('a leader that is cut off', () => {
       });
       late.on('error', () => undefined);
 
-      cluster.process(old).tell({ kind: 'network', state: 'on' });
+      cluster.process(old).send({ kind: 'network', state: 'on' });
       await asked;
       await until(`${old} follows ${next}`, async () => (await cluster.status(old))?.leader === next);
       await until('the browsers are heard again', () => web.heard.length > 0 && lateHeard !== '');

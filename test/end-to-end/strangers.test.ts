@@ -67,7 +67,7 @@ afterEach(async () => {
     term: before.term,
   });
   expect(after.memoryMb - before.memoryMb, 'megabytes more than before').toBeLessThan(MAX_GROWTH_MB);
-  for (const id of raised.ids) expect(raised.process(id).isOver, `${id} has ended`).toBe(false);
+  for (const id of raised.ids) expect(raised.process(id).hasExited, `${id} has ended`).toBe(false);
 });
 
 async function standing() {

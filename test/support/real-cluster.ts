@@ -133,7 +133,7 @@ export class RealCluster {
   async untilNodeReady(id: string): Promise<void> {
     const { http } = this.node(id);
     await until(`${id} is ready`, async () => {
-      if (this.process(id).isOver) throw new Error(await this.#howItEnded(id));
+      if (this.process(id).hasExited) throw new Error(await this.#howItEnded(id));
       return checkReady(http);
     });
   }
@@ -190,7 +190,7 @@ export class RealCluster {
   /** Waits for a line of a node's log that holds this text; throws if the node ends without it. `since`: passes so many lines over. */
   untilSaid(id: string, text: string, since = 0): Promise<string> {
     return until(`${id} says: ${text}`, async () => {
-      const { isOver } = this.process(id);
+      const { hasExited: isOver } = this.process(id);
       const line = this.linesOf(id)
         .slice(since)
         .find((candidate) => candidate.includes(text));
@@ -267,7 +267,7 @@ export class RealCluster {
 
   #living(): readonly { readonly id: string; readonly child: NodeProcess }[] {
     return this.#processes.processes
-      .filter((child) => !child.isOver)
+      .filter((child) => !child.hasExited)
       .map((child) => ({ id: child.node, child }));
   }
 
