@@ -55,7 +55,7 @@ export async function joinCommand(given: string, options: JoinOptions): Promise<
   const others = cluster.members.flatMap(({ id, peer }) =>
     id === node.id ? [] : (parseAddress(peer)?.host ?? []),
   );
-  const outdated = others.filter((other) => !updateFile(other, file, node, old));
+  const outdated = others.filter((other) => !updateRemoteConfig(other, file, node, old));
   printLines(
     '',
     `${node.id} is a voter${old === undefined ? '' : `, and ${old} has been removed`}: ${judgeCluster(cluster.answers).line}`,
@@ -122,16 +122,16 @@ async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
 async function addMember(node: NodeConfig, old: string | undefined, options: JoinOptions): Promise<void> {
   const { id, peer, client, http } = entryOf(node);
   const path = old === undefined ? '/members' : `/members/${old}/replace`;
-  for (let attempt = 1, why = ''; ; attempt += 1) {
+  for (let attempt = 1, lastError = ''; ; attempt += 1) {
     const { answers, members, credentials } = await healthyCluster(options);
     if (members.some((member) => member.id === id)) return;
-    if (attempt > MAX_ATTEMPTS) throw new CliError(`${id} has started, but was not added: ${why}\n${RESUME}`);
+    if (attempt > MAX_ATTEMPTS) throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME}`);
     const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
     const reply = await sendAdminRequest(pickNodeAddress(answers, members) ?? '', request, credentials).catch(
       ({ message }: Error) => ({ code: 'unknown', message }),
     );
     if (reply.code === 'done') return;
-    why = reply.message;
+    lastError = reply.message;
   }
 }
 
@@ -216,12 +216,12 @@ async function untilVoter(
 ): Promise<ClusterAnswers | null> {
   const credentials = operatorCredentials(options);
   const givesUpAt = performance.now() + VOTES_WITHIN_MS;
-  for (let told = ''; performance.now() < givesUpAt; await sleep(POLL_EVERY_MS)) {
+  for (let lastPrinted = ''; performance.now() < givesUpAt; await sleep(POLL_EVERY_MS)) {
     const cluster = await queryCluster(options, credentials);
     const stage = stageOf(id, old, cluster);
     if (stage === null) return cluster;
-    if (stage !== told) printLines(`${stage}…`);
-    told = stage;
+    if (stage !== lastPrinted) printLines(`${stage}…`);
+    lastPrinted = stage;
   }
   return null;
 }
@@ -240,8 +240,8 @@ function stageOf(id: string, old: string | undefined, { answers, members }: Clus
 }
 
 /** Adds the node to another machine's configuration, and preserves its other settings. @returns whether that file lists the node now. */
-function updateFile(host: string, file: string, node: NodeConfig, old: string | undefined): boolean {
-  const [path, aside] = [file, `${file}.new`].map(shellQuote);
+function updateRemoteConfig(host: string, file: string, node: NodeConfig, old: string | undefined): boolean {
+  const [path, tempPath] = [file, `${file}.new`].map(shellQuote);
   const before = ssh(host, `cat ${path}`);
   if (before === null) return false;
   try {
@@ -252,7 +252,7 @@ function updateFile(host: string, file: string, node: NodeConfig, old: string | 
       text === before ||
       ssh(
         host,
-        `cp -p --remove-destination ${path} ${aside} && cat > ${aside} && mv ${aside} ${path}`,
+        `cp -p --remove-destination ${path} ${tempPath} && cat > ${tempPath} && mv ${tempPath} ${path}`,
         text,
       ) !== null
     );

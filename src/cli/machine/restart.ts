@@ -36,7 +36,7 @@ export async function restartCommand(given: string | undefined, options: Restart
   const cluster = clusterOf(options);
   const startedAt = performance.now();
   let unhinderedSince = startedAt;
-  for (let told = ''; ; await sleep(POLL_EVERY_MS)) {
+  for (let lastPrinted = ''; ; await sleep(POLL_EVERY_MS)) {
     const obstacle = await takeTurn(id, cluster, performance.now() - unhinderedSince);
     if (obstacle === null) break;
     if (obstacle !== NOT_ITS_TURN) unhinderedSince = performance.now();
@@ -47,8 +47,8 @@ export async function restartCommand(given: string | undefined, options: Restart
       );
       return EXIT.failed;
     }
-    if (obstacle !== told) printLines(`Waiting to restart ${id}. ${obstacle}`);
-    told = obstacle;
+    if (obstacle !== lastPrinted) printLines(`Waiting to restart ${id}. ${obstacle}`);
+    lastPrinted = obstacle;
   }
   const hasStarted = systemctl('restart', unit);
   await cluster.tell(await cluster.ask(), { method: 'DELETE', path: `/members/${id}/restart` });
