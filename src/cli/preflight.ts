@@ -138,10 +138,10 @@ export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeC
     return address !== undefined && formatAddress(address) === error.address;
   });
   if (endpoint === undefined) return error;
-  const place = config.nodes.indexOf(node);
+  const index = config.nodes.indexOf(node);
   // A joining node's addresses come from the command line.
-  if (place === -1) return new CliError(`--${endpoint} ${error.message}`, { cause: error });
-  const key = `nodes[${place}].${endpoint}`;
+  if (index === -1) return new CliError(`--${endpoint} ${error.message}`, { cause: error });
+  const key = `nodes[${index}].${endpoint}`;
   if (isBelowNodeModules(config.file)) {
     const copy = `cp ${shellPath(config.file, process.cwd())} .`;
     return new CliError(

@@ -139,18 +139,18 @@ export const entryOf = (node: NodeConfig): Readonly<Record<string, string>> => (
 /** Edits the text of a valid configuration to add `node` and remove `replaced`. All other text is preserved, including comments. */
 export function withNode(text: string, node: NodeConfig, replaced: string | undefined): string {
   const nodesIn = (json: string) => (parse(json) as { nodes: readonly { id: string }[] }).nodes;
-  const placeIn = (json: string, id: string | undefined): number =>
+  const indexIn = (json: string, id: string | undefined): number =>
     nodesIn(json).findIndex((it) => it.id === id);
-  const set = (json: string, place: number, value: unknown): string =>
+  const set = (json: string, index: number, value: unknown): string =>
     applyEdits(
       json,
-      modify(json, ['nodes', place], value, { formattingOptions: { insertSpaces: true, tabSize: 2 } }),
+      modify(json, ['nodes', index], value, { formattingOptions: { insertSpaces: true, tabSize: 2 } }),
     );
-  const [own, entry] = [placeIn(text, node.id), entryOf(node)];
+  const [own, entry] = [indexIn(text, node.id), entryOf(node)];
   // Overwrite the node's own entry, or else the replaced node's. If neither exists, the index is -1, which appends.
   const added = isDeepStrictEqual(nodesIn(text)[own], entry)
     ? text
-    : set(text, own === -1 ? placeIn(text, replaced) : own, entry);
-  const old = replaced === node.id ? -1 : placeIn(added, replaced);
+    : set(text, own === -1 ? indexIn(text, replaced) : own, entry);
+  const old = replaced === node.id ? -1 : indexIn(added, replaced);
   return old === -1 ? added : set(added, old, undefined);
 }

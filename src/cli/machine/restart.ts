@@ -107,8 +107,8 @@ export async function takeTurn(
 
   const permit = await cluster.tell(before, { method: 'POST', path: `/members/${id}/restart` });
   if (permit.code === 'not-found') {
-    const place = members.findIndex((member) => member.id === id);
-    return waitedMs >= place * STAGGER_MS ? null : NOT_ITS_TURN;
+    const index = members.findIndex((member) => member.id === id);
+    return waitedMs >= index * STAGGER_MS ? null : NOT_ITS_TURN;
   }
   if (permit.code !== 'done') return permit.message;
 
