@@ -14,7 +14,7 @@ import { CliError, EXIT, printError, printLines, shellQuote } from '../output.ts
 import { canListenOn, checkedNodeId, nodeOfThisMachine, preflight } from '../preflight.ts';
 import { judgeCluster } from '../status.ts';
 import { OwnCertificate, entryOf, nextId, nodeLike, tlsHostsOf, withNode, withTlsName } from './new-node.ts';
-import { abandon, addressTowards, failureOf, isActive, requireUnit, ssh, systemctl } from './system.ts';
+import { disableUnit, addressTowards, failureOf, isActive, requireUnit, ssh, systemctl } from './system.ts';
 
 export interface JoinOptions {
   readonly config?: string;
@@ -93,7 +93,7 @@ async function startNode(host: string, template: string, options: JoinOptions, u
       next.nodes.filter(({ id }) => id === node.id),
     );
     undo.push(() => rmSync(folder, { recursive: true, force: true }));
-    undo.push(() => abandon(unit));
+    undo.push(() => disableUnit(unit));
   }
   printLines(
     `This machine is ${node.id}:`,

@@ -18,7 +18,7 @@ export interface RestartOptions {
 /** The cluster operations that a restart uses. */
 export interface RestartCluster {
   /** Fetches the status of all nodes. */
-  ask(): Promise<readonly NodeAnswer[]>;
+  queryNodes(): Promise<readonly NodeAnswer[]>;
   /** Sends a request to the leader among these nodes. Never rejects. */
   tell(answers: readonly NodeAnswer[], request: AdminRequest): Promise<{ code: string; message: string }>;
 }
@@ -37,7 +37,7 @@ export async function restartCommand(given: string | undefined, options: Restart
   const startedAt = performance.now();
   let unhinderedSince = startedAt;
   for (let lastPrinted = ''; ; await sleep(POLL_EVERY_MS)) {
-    const obstacle = await takeTurn(id, cluster, performance.now() - unhinderedSince);
+    const obstacle = await tryGetRestartPermit(id, cluster, performance.now() - unhinderedSince);
     if (obstacle === null) break;
     if (obstacle !== NOT_ITS_TURN) unhinderedSince = performance.now();
     if (performance.now() - startedAt > options.wait * 1_000) {
@@ -51,7 +51,7 @@ export async function restartCommand(given: string | undefined, options: Restart
     lastPrinted = obstacle;
   }
   const hasStarted = systemctl('restart', unit);
-  await cluster.tell(await cluster.ask(), { method: 'DELETE', path: `/members/${id}/restart` });
+  await cluster.tell(await cluster.queryNodes(), { method: 'DELETE', path: `/members/${id}/restart` });
   if (!hasStarted) printError(`conclave: ${id} did not restart. ${failureOf(unit)}`);
   return hasStarted ? EXIT.ok : EXIT.failed;
 }
@@ -67,7 +67,7 @@ function clusterOf(options: RestartOptions): RestartCluster {
   const credentials = operatorCredentials(options);
   return {
     // Ignore errors in the configuration here, because the node reports them as an alarm.
-    ask: async () => (await queryCluster({ ...options, onFault: () => undefined }, credentials)).answers,
+    queryNodes: async () => (await queryCluster({ ...options, onFault: () => undefined }, credentials)).answers,
     tell: async (answers, request) => {
       const http = pickNodeAddress(answers, membersOf(answers));
       if (http === null) return { code: 'no-leader', message: 'No node responds.' };
@@ -87,12 +87,12 @@ function clusterOf(options: RestartOptions): RestartCluster {
  * @returns null if the node may restart now, or else a sentence about what it waits for.
  * @throws {CliError} if the node is unknown, or would not start again.
  */
-export async function takeTurn(
+export async function tryGetRestartPermit(
   id: string,
   cluster: RestartCluster,
   waitedMs: number,
 ): Promise<string | null> {
-  const before = await cluster.ask();
+  const before = await cluster.queryNodes();
   const own = before.find(({ node }) => node === id);
   if (own === undefined)
     throw new CliError(`unknown node ${id} (nodes: ${before.map(({ node }) => node).join(', ')}).`);
@@ -102,7 +102,7 @@ export async function takeTurn(
   // One or two voters can never spare one, and a cluster that has not started has nothing to interrupt.
   const voters = members.filter(({ role }) => role === 'voter').length;
   if (voters < 3 && before.some(({ kind }) => kind === 'up')) return null;
-  const obstacle = whyNeeded(id, before);
+  const obstacle = neededReason(id, before);
   if (obstacle !== null) return obstacle;
 
   const permit = await cluster.tell(before, { method: 'POST', path: `/members/${id}/restart` });
@@ -113,17 +113,17 @@ export async function takeTurn(
   if (permit.code !== 'done') return permit.message;
 
   // Check again, because the permit's previous holder may have failed to start in the meantime.
-  const after = await cluster.ask();
+  const after = await cluster.queryNodes();
   const { leader, term } = judgeCluster(after);
-  const late =
-    whyNeeded(id, after) ?? (term === judgeCluster(before).term ? null : 'The leader has changed.');
-  if (late !== null || leader !== id) return late;
+  const newObstacle =
+    neededReason(id, after) ?? (term === judgeCluster(before).term ? null : 'The leader has changed.');
+  if (newObstacle !== null || leader !== id) return newObstacle;
   const transfer = await cluster.tell(after, { method: 'POST', path: '/transfer' });
   return transfer.code === 'done' ? 'It has transferred leadership.' : transfer.message;
 }
 
 /** Returns why the chat would stop without this node, or null if it would not. */
-function whyNeeded(id: string, answers: readonly NodeAnswer[]): string | null {
+function neededReason(id: string, answers: readonly NodeAnswer[]): string | null {
   const { spare, line } = judgeCluster(answers);
   const others = answers.map((it): NodeAnswer =>
     it.node === id ? { kind: 'down', node: it.node, why: '' } : it,

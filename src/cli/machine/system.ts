@@ -22,7 +22,7 @@ export function systemctl(...args: readonly string[]): boolean {
 export const isActive = (unit: string): boolean => spawnSync('systemctl', ['is-active', unit]).status === 0;
 
 /** Stops and disables a unit that did not start, so that systemd neither retries it nor lists it as failed. */
-export function abandon(unit: string): void {
+export function disableUnit(unit: string): void {
   spawnSync('systemctl', ['disable', '--now', unit]);
   spawnSync('systemctl', ['reset-failed', unit]);
 }

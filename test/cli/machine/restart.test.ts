@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { NodeAnswer } from '../../../src/cli/query-node.ts';
-import { takeTurn, type RestartCluster } from '../../../src/cli/machine/restart.ts';
+import { tryGetRestartPermit, type RestartCluster } from '../../../src/cli/machine/restart.ts';
 import { DO_NOT_RESTART } from '../../../src/node/start-check.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { NodeStatus } from '../../../src/transport/http/node-status.ts';
@@ -33,7 +33,7 @@ class Cluster implements RestartCluster {
     this.#ids = Array.from({ length: size }, (_, place) => `n${place + 1}`);
   }
 
-  ask = async (): Promise<readonly NodeAnswer[]> =>
+  queryNodes = async (): Promise<readonly NodeAnswer[]> =>
     this.#ids.map((id) =>
       this.down.has(id)
         ? { kind: 'down', node: nodeId(id), why: '' }
@@ -46,7 +46,7 @@ class Cluster implements RestartCluster {
     return reply.json();
   };
 
-  turnOf = (id: string, waitedMs = 0): Promise<string | null> => takeTurn(id, this, waitedMs);
+  turnOf = (id: string, waitedMs = 0): Promise<string | null> => tryGetRestartPermit(id, this, waitedMs);
 
   release = (id: string) => this.tell([], { method: 'DELETE', path: `/members/${id}/restart` });
 
