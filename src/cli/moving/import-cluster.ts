@@ -52,7 +52,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   #page: string | null = null;
   #mostBytes = Infinity;
   /** The number of accounts created. */
-  welcomed = 0;
+  accountsCreated = 0;
 
   private constructor(
     from: Archive | string,
@@ -87,7 +87,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
 
   /** Fetches the cluster's limits, accounts and rooms. Caches the page's URL and the size limit for files. */
   async facts(): Promise<ImportFacts> {
-    const facts = (await this.#ask('/import')) as ImportFacts;
+    const facts = (await this.#request('/import')) as ImportFacts;
     this.#page = facts.page ?? null;
     this.#mostBytes = facts.limits.file;
     return facts;
@@ -97,16 +97,16 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   async createAccounts(
     people: readonly PlannedPerson[],
     from: string,
-    tell: (people: number) => void,
+    onProgress: (people: number) => void,
   ): Promise<void> {
     const facts = await this.facts();
     const accounts = new Map(facts.people.map(({ name, account }) => [name, account]));
     for (let at = 0; at < people.length; at += BATCH_SIZE) {
-      const coming: object[] = [];
+      const batch: object[] = [];
       const rows: string[] = [];
       for (const { what, name, is, hasSharedMail } of people.slice(at, at + BATCH_SIZE)) {
         const secret = oneTimeSecret();
-        coming.push({
+        batch.push({
           origin: originOf(this.#archive ?? { origin: this.#from }, what),
           account: is === 'same' ? (accounts.get(name) ?? 0) : 0,
           name,
@@ -118,11 +118,11 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         });
         if (is === 'same') continue;
         rows.push([what.mail, what.displayName, name, secret, this.#page ?? ''].map(csvField).join(','));
-        this.welcomed += 1;
-        tell(this.welcomed);
+        this.accountsCreated += 1;
+        onProgress(this.accountsCreated);
       }
       if (rows.length > 0) await writeWelcome(rows);
-      await this.#ask('/import/people', { from, people: coming });
+      await this.#request('/import/people', { from, people: batch });
     }
   }
 
@@ -140,7 +140,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       mail: '',
       passwordHash: await hashed(password),
     };
-    await this.#ask('/import/people', { from: this.#from, people: [{ ...person, forMs: DAY_MS / 24 }] });
+    await this.#request('/import/people', { from: this.#from, people: [{ ...person, forMs: DAY_MS / 24 }] });
     const { account } = (await this.facts()).people.find((it) => it.origin === origin) ?? {};
     if (account === undefined)
       throw new CliError(
@@ -163,7 +163,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const pages: ImportedLines[] = [];
     for (let after: number | null = 0; after !== null; after = pages.at(-1)?.next ?? null) {
       const query = new URLSearchParams({ origin, after: `${after}` });
-      pages.push((await this.#ask(`/import/lines?${query.toString()}`)) as ImportedLines);
+      pages.push((await this.#request(`/import/lines?${query.toString()}`)) as ImportedLines);
     }
     return {
       times: pages.flatMap(({ times }) => times),
@@ -173,23 +173,23 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   async importBatch(batch: Batch): Promise<BatchResult> {
-    const answer = (await this.#ask('/import', { ...batch })) as ImportAnswer;
+    const answer = (await this.#request('/import', { ...batch })) as ImportAnswer;
     if (answer.code === 'done') return { kind: 'done', lastMs: answer.lastMs };
     if (answer.why === 'taken' || answer.why === 'full') return { kind: answer.why };
     throw new CliError(`the cluster rejected a part of the import: ${answer.message}`);
   }
 
   async revoke(revocation: Revocation): Promise<void> {
-    await this.#ask('/import/revoke', { ...revocation });
+    await this.#request('/import/revoke', { ...revocation });
   }
 
   async ban(name: string, reason: string): Promise<void> {
-    await this.#ask(`/people/${encodeURIComponent(name)}/ban`, { reason });
+    await this.#request(`/people/${encodeURIComponent(name)}/ban`, { reason });
   }
 
   /** Removes these imported conversations, unless they have been posted to since. Returns how many were removed. */
   async undo(from: string, origins: readonly string[]): Promise<number> {
-    const { count } = (await this.#ask('/import/undo', { from, origins })) as { readonly count: number };
+    const { count } = (await this.#request('/import/undo', { from, origins })) as { readonly count: number };
     return count;
   }
 
@@ -199,7 +199,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const id = createHash('sha256').update(`${this.#from} ${file.id}`).digest('hex').slice(0, 32);
     const untilMs = performance.now() + RETRY_FOR_MS;
     for (let breaks = 0; breaks < MAX_BREAKS;) {
-      const { ticket } = (await this.#ask('/import/ticket', { id, account })) as { readonly ticket: string };
+      const { ticket } = (await this.#request('/import/ticket', { id, account })) as { readonly ticket: string };
       const body = await this.#open(file);
       if (body === null) return null;
       const path = `/files?ticket=${ticket}&name=${encodeURIComponent(file.name)}`;
@@ -225,27 +225,27 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   /** Sends a request, and retries on other nodes until one serves it. Requests are idempotent, so retries are safe. */
-  async #ask(path: string, body?: Readonly<Record<string, unknown>>): Promise<unknown> {
+  async #request(path: string, body?: Readonly<Record<string, unknown>>): Promise<unknown> {
     const untilMs = performance.now() + RETRY_FOR_MS;
     for (;;) {
-      const why = await this.#askOnce(path, body);
+      const outcome = await this.#requestOnce(path, body);
       // A string is a network error. Return a success or a refusal that has a reason code, retry 403 and 5xx, and throw for the rest.
-      if (typeof why !== 'string') {
-        if (why.status === 200 || (why.exactJson() as { why?: unknown }).why !== undefined)
-          return why.exactJson();
-        if (why.status < 500 && why.status !== 403)
-          throw new CliError(String((why.json() as { message?: unknown }).message));
+      if (typeof outcome !== 'string') {
+        if (outcome.status === 200 || (outcome.exactJson() as { why?: unknown }).why !== undefined)
+          return outcome.exactJson();
+        if (outcome.status < 500 && outcome.status !== 403)
+          throw new CliError(String((outcome.json() as { message?: unknown }).message));
       }
       if (performance.now() > untilMs)
         throw new CliError(
-          `the cluster has accepted nothing for two minutes${typeof why === 'string' ? ` (${why})` : ''}. ${RESUME}`,
+          `the cluster has accepted nothing for two minutes${typeof outcome === 'string' ? ` (${outcome})` : ''}. ${RESUME}`,
         );
       this.#next += 1;
       await sleep(RETRY_DELAY_MS);
     }
   }
 
-  async #askOnce(path: string, body?: Readonly<Record<string, unknown>>): Promise<HttpReply | string> {
+  async #requestOnce(path: string, body?: Readonly<Record<string, unknown>>): Promise<HttpReply | string> {
     const method = body === undefined ? 'GET' : 'POST';
     const credentials = this.#credentials;
     try {

@@ -174,7 +174,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       printLines(...dryRun(job, found, facts, differences), '', `Nothing was changed. ${next}`);
       return;
     }
-    printLines(...summaryOf(await runImport(job, found, cluster), gaps, cluster.welcomed));
+    printLines(...summaryOf(await runImport(job, found, cluster), gaps, cluster.accountsCreated));
     const notes = [...lossSections(archive, found, plan), ...accessReport(archive, plan, differences, commands)];
     if (notes.length > 0) printLines('', ...notes, '');
     printLines('The export may include private messages. Delete it when you no longer need it.');
