@@ -36,7 +36,7 @@ const RESUME =
 const RETRY_DELAY_MS = 250;
 const MAX_MAIL = 254;
 /** How often reading a file may fail before it is skipped. */
-const MAX_BREAKS = 3;
+const MAX_READ_FAILURES = 3;
 /** The number of accounts imported per request. */
 const BATCH_SIZE = 100;
 
@@ -50,7 +50,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   readonly #connections = new ConnectionPool();
   #next = 0;
   #page: string | null = null;
-  #mostBytes = Infinity;
+  #maxFileBytes = Infinity;
   /** The number of accounts created. */
   accountsCreated = 0;
 
@@ -89,7 +89,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   async facts(): Promise<ImportFacts> {
     const facts = (await this.#request('/import')) as ImportFacts;
     this.#page = facts.page ?? null;
-    this.#mostBytes = facts.limits.file;
+    this.#maxFileBytes = facts.limits.file;
     return facts;
   }
 
@@ -195,18 +195,18 @@ export class ImportCluster implements ImportTarget, RightsTarget {
 
   /** Uploads a file; null if it is skipped. Its ID is derived from the export, so a retried upload is the same file. */
   async upload(file: ArchiveFile, account: number): Promise<UploadedFile | null> {
-    if (file.bytes > this.#mostBytes || (this.#links === null && file.from === 'web')) return null;
+    if (file.bytes > this.#maxFileBytes || (this.#links === null && file.from === 'web')) return null;
     const id = createHash('sha256').update(`${this.#from} ${file.id}`).digest('hex').slice(0, 32);
     const untilMs = performance.now() + RETRY_FOR_MS;
-    for (let breaks = 0; breaks < MAX_BREAKS;) {
+    for (let readFailures = 0; readFailures < MAX_READ_FAILURES;) {
       const { ticket } = (await this.#request('/import/ticket', { id, account })) as { readonly ticket: string };
       const body = await this.#open(file);
       if (body === null) return null;
       const path = `/files?ticket=${ticket}&name=${encodeURIComponent(file.name)}`;
-      const sent = await send(this.#node, path, body).catch(() => null);
+      const sent = await postFile(this.#node, path, body).catch(() => null);
       if (sent !== null && sent.status !== UNAVAILABLE) return sent.file;
       // Either reading the file failed, or the node did.
-      if (body.errored !== null) breaks += 1;
+      if (body.errored !== null) readFailures += 1;
       else if (performance.now() > untilMs)
         throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME}`);
       this.#next += 1;
@@ -216,7 +216,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   }
 
   async #open(file: ArchiveFile): Promise<Readable | null> {
-    if (file.from === 'web') return (await this.#links?.open(file.at, this.#mostBytes)) ?? null;
+    if (file.from === 'web') return (await this.#links?.open(file.at, this.#maxFileBytes)) ?? null;
     return (await this.#archive?.openFile(file)) as Readable;
   }
 
@@ -272,14 +272,14 @@ function displayNameOf({ displayName }: ArchivePerson): string {
 /** The status of a node that cannot accept files at the moment. */
 const UNAVAILABLE = 503;
 
-interface Sent {
+interface UploadResult {
   readonly status: number;
   /** Null if the node rejected the file. */
   readonly file: UploadedFile | null;
 }
 
 /** Uploads a file. */
-function send(at: string, path: string, body: Readable): Promise<Sent> {
+function postFile(at: string, path: string, body: Readable): Promise<UploadResult> {
   return new Promise((resolve, reject) => {
     const sent = request(
       `http://${at}${path}`,
