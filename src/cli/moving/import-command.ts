@@ -34,9 +34,9 @@ export interface ImportOptions extends ClusterOptions {
 }
 
 const MEGABYTE = 2 ** 20;
-const USUAL_READ_MB = 100;
+const DEFAULT_READ_MB = 100;
 const NO_FACTS = { people: [], rooms: [] };
-const NOT_YET =
+const IMPORTS_UNSUPPORTED =
   'this cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.';
 
 /**
@@ -48,9 +48,9 @@ export async function importCommand(file: string, options: ImportOptions): Promi
     throw new CliError('--undo and --restrict cannot be combined. Pass one of them.');
   if (options.undo === true)
     return undoImport(file, options, options.readMb * MEGABYTE, commandsFor(file, options));
-  const answer = await askFacts(options);
+  const answer = await fetchImportFacts(options);
   const facts = typeof answer === 'string' ? null : answer;
-  const reason = typeof answer === 'string' ? answer.replace(/^nothing was done: /, '') : NOT_YET;
+  const reason = typeof answer === 'string' ? answer.replace(/^nothing was done: /, '') : IMPORTS_UNSUPPORTED;
   if ((options.yes === true || options.restrict !== undefined) && facts?.takes !== true)
     throw new CliError(`nothing was imported: ${reason}`);
   const opened = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
@@ -113,7 +113,7 @@ function commandsFor(file: string, options: ImportOptions): Commands {
     options.takeNames === true ? ' --take-names' : '',
     options.keepAccess === true ? ' --keep-access' : '',
     options.files === false ? ' --no-files' : '',
-    options.readMb === USUAL_READ_MB ? '' : ` --read-mb ${options.readMb}`,
+    options.readMb === DEFAULT_READ_MB ? '' : ` --read-mb ${options.readMb}`,
   ].join('');
   const path = shellQuote(file.startsWith('-') ? `./${file}` : file);
   return {
@@ -170,7 +170,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
     if (options.yes !== true) {
       const next = facts.takes
         ? `To import${isUndecided ? ' them as different people' : ''}: ${commands.again(`${isUndecided ? '--same nobody ' : ''}--yes`)}`
-        : `Note that ${NOT_YET}`;
+        : `Note that ${IMPORTS_UNSUPPORTED}`;
       printLines(...dryRun(job, found, facts, differences), '', `Nothing was changed. ${next}`);
       return;
     }
@@ -300,7 +300,7 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
 }
 
 /** Fetches the cluster's limits, accounts and rooms. On failure, returns the reason as the end of a sentence. */
-export async function askFacts(options: ClusterOptions): Promise<ImportFacts | string> {
+export async function fetchImportFacts(options: ClusterOptions): Promise<ImportFacts | string> {
   try {
     return await readAsOperator<ImportFacts>(options, '/import', 'exact');
   } catch (error) {

@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
-import { askFacts } from '../../../src/cli/moving/import-command.ts';
+import { fetchImportFacts } from '../../../src/cli/moving/import-command.ts';
 
 const servers: Server[] = [];
 afterEach(() => {
@@ -38,10 +38,10 @@ async function nodesWith(facts: readonly (object | null)[]): Promise<string> {
 
 it('an import says what to do where all nodes run an earlier program', async () => {
   const ask = await nodesWith([null, null]);
-  expect(await askFacts({ ask })).toMatch(/an older version.*conclave upgrade/);
+  expect(await fetchImportFacts({ ask })).toMatch(/an older version.*conclave upgrade/);
 });
 
 it('an import asks a node that knows imports, whoever leads', async () => {
   const ask = await nodesWith([null, { takes: false }]);
-  expect(await askFacts({ ask })).toEqual({ takes: false });
+  expect(await fetchImportFacts({ ask })).toEqual({ takes: false });
 });
