@@ -17,15 +17,15 @@ export interface LinkedFilesOptions {
   /** Whether this URL may be fetched. */
   readonly isTrusted: (url: URL) => boolean;
   /** The delay before a retry. It doubles each time, unless the server sends Retry-After. */
-  readonly restMs: number;
+  readonly retryDelayMs: number;
   /** The idle timeout of a download. */
-  readonly silenceMs: number;
+  readonly idleTimeoutMs: number;
 }
 
 const AT_SLACK: LinkedFilesOptions = {
   isTrusted: isAtSlack,
-  restMs: 1_000,
-  silenceMs: 60_000,
+  retryDelayMs: 1_000,
+  idleTimeoutMs: 60_000,
 };
 
 /** Downloads the files that an export only links to. */
@@ -40,36 +40,36 @@ export class LinkedFiles {
    * Starts a download. Returns null if the file is gone, or is larger than `mostBytes`. The stream fails if the download is cut short.
    * @throws {CliError} if the server stays unavailable, which does not mean that the file is missing.
    */
-  async open(link: string, mostBytes: number): Promise<Readable | null> {
+  async open(link: string, maxBytes: number): Promise<Readable | null> {
     for (let tries = 1; ; tries += 1) {
-      const answer = await this.#follow(link).catch((error: Error) => error);
-      if (answer === null) return null;
+      const download = await this.#follow(link).catch((error: Error) => error);
+      if (download === null) return null;
       const isBusy =
-        answer instanceof Error || answer.response.status === 429 || answer.response.status >= 500;
-      if (!isBusy) return bodyStream(answer, mostBytes);
-      if (!(answer instanceof Error)) answer.end();
+        download instanceof Error || download.response.status === 429 || download.response.status >= 500;
+      if (!isBusy) return bodyStream(download, maxBytes);
+      if (!(download instanceof Error)) download.abort();
       if (tries === MAX_TRIES) {
         const why =
-          answer instanceof Error ? errorText(answer) : `answers with status ${answer.response.status}`;
+          download instanceof Error ? errorText(download) : `answers with status ${download.response.status}`;
         throw new CliError(
           `${new URL(link).host} ${why}, so the files of the export cannot be downloaded. Nothing imported so far is lost. Run the same command later to resume, or add --no-files to import only the names of the files.`,
         );
       }
       const wantedMs =
-        answer instanceof Error ? 0 : 1_000 * Number(answer.response.headers.get('retry-after'));
-      await sleep(Math.min(MAX_RETRY_DELAY_MS, wantedMs || this.#options.restMs * 2 ** (tries - 1)));
+        download instanceof Error ? 0 : 1_000 * Number(download.response.headers.get('retry-after'));
+      await sleep(Math.min(MAX_RETRY_DELAY_MS, wantedMs || this.#options.retryDelayMs * 2 ** (tries - 1)));
     }
   }
 
   /** Fetches a link, following redirects. Returns null for an invalid or untrusted URL, or too many redirects. */
-  async #follow(link: string): Promise<Answer | null> {
+  async #follow(link: string): Promise<Download | null> {
     let at = addressOf(link);
     for (let hops = 0; hops <= MAX_REDIRECTS; hops += 1) {
       if (at === null || !this.#options.isTrusted(at)) return null;
-      const answer = await ask(at, this.#options.silenceMs);
-      const to = answer.response.headers.get('location');
-      if (answer.response.status < 300 || answer.response.status >= 400 || to === null) return answer;
-      answer.end();
+      const download = await startDownload(at, this.#options.idleTimeoutMs);
+      const to = download.response.headers.get('location');
+      if (download.response.status < 300 || download.response.status >= 400 || to === null) return download;
+      download.abort();
       at = addressOf(to, at);
     }
     return null;
@@ -79,18 +79,18 @@ export class LinkedFiles {
 const addressOf = (link: string, from?: URL): URL | null =>
   URL.canParse(link, from) ? new URL(link, from) : null;
 
-interface Answer {
+interface Download {
   readonly response: Response;
   /** Resets the idle timeout. */
-  heard(): void;
+  resetIdleTimer(): void;
   /** Aborts the request. */
-  end(): void;
+  abort(): void;
 }
 
 /** Fetches a URL, and aborts if the server is idle for too long. */
-async function ask(url: URL, silenceMs: number): Promise<Answer> {
+async function startDownload(url: URL, idleTimeoutMs: number): Promise<Download> {
   const control = new AbortController();
-  const timer = setTimeout(() => control.abort(new Error('timed out')), silenceMs);
+  const timer = setTimeout(() => control.abort(new Error('timed out')), idleTimeoutMs);
   try {
     const response = await fetch(url, {
       redirect: 'manual',
@@ -99,8 +99,8 @@ async function ask(url: URL, silenceMs: number): Promise<Answer> {
     });
     return {
       response,
-      heard: () => void timer.refresh(),
-      end: () => {
+      resetIdleTimer: () => void timer.refresh(),
+      abort: () => {
         clearTimeout(timer);
         control.abort();
       },
@@ -111,46 +111,46 @@ async function ask(url: URL, silenceMs: number): Promise<Answer> {
   }
 }
 
-function bodyStream(answer: Answer, mostBytes: number): Readable | null {
-  const { response } = answer;
+function bodyStream(download: Download, maxBytes: number): Readable | null {
+  const { response } = download;
   const contentLength = response.headers.get('content-length');
   if (
     response.status !== 200 ||
     response.body === null ||
-    isPage(response) ||
-    Number(contentLength) > mostBytes
+    isSignInPage(response) ||
+    Number(contentLength) > maxBytes
   ) {
-    answer.end();
+    download.abort();
     return null;
   }
-  return Readable.from(bytesOf(answer, contentLength === null ? null : Number(contentLength), mostBytes), {
+  return Readable.from(bytesOf(download, contentLength === null ? null : Number(contentLength), maxBytes), {
     objectMode: false,
   });
 }
 
 /** Yields the body. Fails if its size differs from Content-Length or exceeds the limit. */
 async function* bytesOf(
-  answer: Answer,
+  download: Download,
   contentLength: number | null,
-  mostBytes: number,
+  maxBytes: number,
 ): AsyncGenerator<Uint8Array> {
   let bytes = 0;
   try {
-    for await (const part of answer.response.body ?? []) {
-      answer.heard();
+    for await (const part of download.response.body ?? []) {
+      download.resetIdleTimer();
       bytes += part.byteLength;
-      if (bytes > mostBytes) throw new Error(`the file has more than ${mostBytes} bytes`);
+      if (bytes > maxBytes) throw new Error(`the file has more than ${maxBytes} bytes`);
       yield part;
     }
     if (contentLength !== null && bytes !== contentLength)
       throw new Error(`the file broke off after ${bytes} of ${contentLength} bytes`);
   } finally {
-    answer.end();
+    download.abort();
   }
 }
 
 /** Detects the sign-in page that Slack serves for an expired link. */
-const isPage = ({ headers }: Response): boolean =>
+const isSignInPage = ({ headers }: Response): boolean =>
   headers.get('content-type')?.startsWith('text/html') === true && !headers.has('content-disposition');
 
 function errorText(error: Error): string {

@@ -23,7 +23,7 @@ beforeEach(async () => {
   const { port } = server.address() as AddressInfo;
   at = `http://127.0.0.1:${port}`;
   const isTrusted = ({ pathname }: URL): boolean => !pathname.startsWith('/elsewhere');
-  files = new LinkedFiles({ isTrusted, restMs: 1, silenceMs: 200 });
+  files = new LinkedFiles({ isTrusted, retryDelayMs: 1, idleTimeoutMs: 200 });
 });
 afterEach(() => {
   server.closeAllConnections();
