@@ -27,15 +27,15 @@ export async function undoImport(
   try {
     const facts = await cluster.facts();
     const from = archive === null ? file : withEarlierOrigin(archive, facts).origin;
-    const { ending, staying } = importedFrom(from, facts);
-    if (ending.length + staying.length === 0) throw nothingFrom(file, facts);
-    const lines = ending.reduce((sum, room) => sum + room.lines, 0);
+    const { toRemove, toKeep } = importedFrom(from, facts);
+    if (toRemove.length + toKeep.length === 0) throw nothingFrom(file, facts);
+    const lines = toRemove.reduce((sum, room) => sum + room.lines, 0);
     const kept =
-      staying.length === 0
+      toKeep.length === 0
         ? []
-        : [`${inWords(staying)}, because somebody has posted there since the import.`];
+        : [`${inWords(toKeep)}, because somebody has posted there since the import.`];
     if (options.yes === true) {
-      const count = await removeAll(cluster, from, ending);
+      const count = await removeAll(cluster, from, toRemove);
       printLines(`Removed ${counted(count, 'imported conversation')}.`, ...kept.map((it) => `Kept ${it}`));
       return EXIT.ok;
     }
@@ -43,14 +43,14 @@ export async function undoImport(
       `${from} was imported here.`,
       '',
       ...section('removes', [
-        ending.length === 0 ? 'nothing' : `${inWords(ending)}, with ${counted(lines, 'message')}`,
+        toRemove.length === 0 ? 'nothing' : `${inWords(toRemove)}, with ${counted(lines, 'message')}`,
       ]),
       ...section('keeps', [
         ...kept,
         `All accounts. To delete one: ${commands.cluster('people delete NAME')}`,
       ]),
       '',
-      `Nothing was changed.${ending.length === 0 ? '' : ` To remove them: ${commands.again('--undo --yes')}`}`,
+      `Nothing was changed.${toRemove.length === 0 ? '' : ` To remove them: ${commands.again('--undo --yes')}`}`,
     );
     return EXIT.ok;
   } finally {
@@ -62,17 +62,17 @@ export async function undoImport(
 async function removeAll(
   cluster: ImportCluster,
   from: string,
-  ending: readonly KnownRoom[],
+  toRemove: readonly KnownRoom[],
 ): Promise<number> {
   let count = 0;
-  let left = ending;
+  let left = toRemove;
   for (let lines = Infinity; left.length > 0;) {
     for (let at = 0; at < left.length; at += BATCH_SIZE)
       count += await cluster.undo(
         from,
         left.slice(at, at + BATCH_SIZE).map(({ origin }) => origin),
       );
-    left = importedFrom(from, await cluster.facts()).ending;
+    left = importedFrom(from, await cluster.facts()).toRemove;
     const now = left.reduce((sum, room) => sum + room.lines, 0);
     if (now >= lines) break;
     lines = now;
@@ -82,14 +82,14 @@ async function removeAll(
 
 interface ImportedRooms {
   /** Conversations without posts since the import. An undo removes only these. */
-  readonly ending: readonly KnownRoom[];
-  readonly staying: readonly KnownRoom[];
+  readonly toRemove: readonly KnownRoom[];
+  readonly toKeep: readonly KnownRoom[];
 }
 
 function importedFrom(from: string, { rooms }: ImportFacts): ImportedRooms {
-  const brought = rooms.filter(({ origin }) => origin.startsWith(`${from} `));
-  const isQuiet = ({ lastMs, broughtMs }: KnownRoom): boolean => lastMs === broughtMs;
-  return { ending: brought.filter(isQuiet), staying: brought.filter((room) => !isQuiet(room)) };
+  const imported = rooms.filter(({ origin }) => origin.startsWith(`${from} `));
+  const isUnchanged = ({ lastMs, broughtMs }: KnownRoom): boolean => lastMs === broughtMs;
+  return { toRemove: imported.filter(isUnchanged), toKeep: imported.filter((room) => !isUnchanged(room)) };
 }
 
 function nothingFrom(file: string, { rooms }: ImportFacts): CliError {
