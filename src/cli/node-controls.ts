@@ -10,7 +10,7 @@ interface NodeControlsOptions {
   /** Whether any process responds as this node, however it was started. */
   readonly isUp: (node: NodeConfig) => Promise<boolean>;
   /** Reports each action. `what` is worded to follow the node's name in a sentence. */
-  readonly tell: (node: NodeId, what: string) => void;
+  readonly report: (node: NodeId, what: string) => void;
 }
 
 export type ControlAnswer =
@@ -54,7 +54,7 @@ export class NodeControls {
   }
 
   /** Resumes and reconnects all nodes, so that they can shut down cleanly. */
-  letGo(): void {
+  clearFaults(): void {
     for (const [process, how] of this.#faults)
       if (how === 'paused') process.signal('SIGCONT');
       else process.send({ kind: 'network', state: 'on' });
@@ -62,7 +62,7 @@ export class NodeControls {
   }
 
   /** Notifies the listeners. The owner must also call it when a process starts or exits. */
-  changed(): void {
+  notifyChange(): void {
     for (const listener of this.#listeners) listener();
   }
 
@@ -72,7 +72,7 @@ export class NodeControls {
     if (node === undefined || process === undefined)
       return refused(`conclave up has not started a node named ${id}.`);
     const answer = await this.#actOn(node, process, action);
-    if (answer.kind === 'done') this.changed();
+    if (answer.kind === 'done') this.notifyChange();
     return answer;
   }
 
@@ -83,19 +83,19 @@ export class NodeControls {
     switch (action) {
       case 'kill':
         this.#killed.add(process);
-        this.#options.tell(node.id, `killed from the cluster page: kill -9 ${process.pid}`);
+        this.#options.report(node.id, `killed from the cluster page: kill -9 ${process.pid}`);
         process.signal('SIGKILL');
         return DONE;
       case 'pause':
         if (state !== 'running') return refused(`${node.id} is already ${state}.`);
         this.#faults.set(process, 'paused');
-        this.#options.tell(node.id, `paused from the cluster page: kill -STOP ${process.pid}`);
+        this.#options.report(node.id, `paused from the cluster page: kill -STOP ${process.pid}`);
         process.signal('SIGSTOP');
         return DONE;
       case 'cut-off':
         if (state !== 'running') return refused(`${node.id} is already ${state}.`);
         this.#faults.set(process, 'cut-off');
-        this.#options.tell(node.id, 'cut off from the network by the cluster page');
+        this.#options.report(node.id, 'cut off from the network by the cluster page');
         process.send({ kind: 'network', state: 'off' });
         return DONE;
       default:
@@ -109,12 +109,12 @@ export class NodeControls {
         return refused(`${node.id} is already running.`);
       case 'paused':
         this.#faults.delete(process);
-        this.#options.tell(node.id, `resumed: kill -CONT ${process.pid}`);
+        this.#options.report(node.id, `resumed: kill -CONT ${process.pid}`);
         process.signal('SIGCONT');
         return DONE;
       case 'cut-off':
         this.#faults.delete(process);
-        this.#options.tell(node.id, 'reconnected to the network');
+        this.#options.report(node.id, 'reconnected to the network');
         process.send({ kind: 'network', state: 'on' });
         return DONE;
       case 'ended':
@@ -131,7 +131,7 @@ export class NodeControls {
       if (await this.#options.isUp(node))
         return refused(`${node.id} is already running in another terminal.`);
       const { pid } = this.#options.cluster.start(node);
-      this.#options.tell(node.id, `restarted from the cluster page as process ${pid}`);
+      this.#options.report(node.id, `restarted from the cluster page as process ${pid}`);
       return DONE;
     } finally {
       this.#starting.delete(node.id);

@@ -159,7 +159,7 @@ class TerminalCluster implements LaunchedCluster {
   }
 
   async #stopAll({ kind }: Outcome): Promise<void> {
-    this.#buttons.controls.letGo();
+    this.#buttons.controls.clearFaults();
     await this.#cluster.stop();
     await this.#buttons.close();
     if (kind !== 'stopped') return;
@@ -205,7 +205,7 @@ class TerminalCluster implements LaunchedCluster {
   }
 
   #exited(ended: NodeProcess, { code, signal }: NodeExit): void {
-    this.#buttons.controls.changed();
+    this.#buttons.controls.notifyChange();
     // A node that was killed from the cluster page can be restarted there, so keep running even if it was the last one.
     if (this.#ending !== null || this.#buttons.controls.hasKilled(ended)) return;
     const { failure } = ended;
@@ -400,7 +400,7 @@ class Buttons {
       nodes: config.nodes,
       cluster,
       isUp: async (node) => (await queryNode(node.id, this.#httpOf(node))).kind === 'up',
-      tell,
+      report: tell,
     });
   }
 

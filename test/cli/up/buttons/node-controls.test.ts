@@ -43,7 +43,7 @@ beforeEach(() => {
       },
     },
     isUp: async () => elsewhere === 'up',
-    tell: () => undefined,
+    report: () => undefined,
   });
 });
 
@@ -97,7 +97,7 @@ describe('what can be done to a node', () => {
 
   it('lets a paused and a cut off node go when all are to stop', async () => {
     await controls.act('n1', 'pause');
-    controls.letGo();
+    controls.clearFaults();
     expect(process.done).toEqual(['SIGSTOP', 'SIGCONT']);
   });
 });
