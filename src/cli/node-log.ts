@@ -22,20 +22,20 @@ export function openNodeLog(
 ): Logger {
   const options = { level: config.log.level, base: { node } };
   const paint = coloursFor(process.stdout);
-  const shown =
+  const formatLine =
     form === 'json'
-      ? forPrograms
+      ? jsonLogLine
       : (line: string) => `${formatLogLine(rewriteCommands(line.trimEnd()), paint)}\n`;
   return pino(options, {
     write(line) {
       recent?.add(line);
-      writeIfRoom(process.stdout, shown(line));
+      writeIfRoom(process.stdout, formatLine(line));
     },
   });
 }
 
 /** Formats a JSON log line. Control characters are escaped, because `journalctl` omits lines that contain them. */
-const forPrograms = (line: string): string =>
+const jsonLogLine = (line: string): string =>
   journalPrefix(Number(/^\{"level":(\d+)/.exec(line)?.[1]), 1) + visibleJson(rewriteCommands(line));
 
 /** Writes the text, unless the stream is closed or its own buffer would exceed the limit. */
@@ -52,9 +52,9 @@ export function formatLogLine(line: string, paint: Colours): string {
   if (record === null) return sanitized(line);
   const { word, style } = levelOf(record['level']);
   const message = typeof record['msg'] === 'string' ? sanitized(record['msg']) : '';
-  const said = new Set(message.split(/[\s,.:;()]+/));
+  const messageWords = new Set(message.split(/[\s,.:;()]+/));
   const fields = Object.entries(record)
-    .filter(([key, value]) => !HIDDEN.has(key) && !said.has(String(value)))
+    .filter(([key, value]) => !HIDDEN.has(key) && !messageWords.has(String(value)))
     .map(([key, value]) => paint('gray', `${sanitized(key)}=`) + fieldText(value))
     .join(' ');
   const head = `${paint('dim', clock(record['time']))} ${paint(style, word.padEnd(5))}`;
