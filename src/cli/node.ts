@@ -91,7 +91,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
   const configured = nodeIn(config, id);
   if (options.join !== undefined) {
     const joining = { ...options, join: options.join };
-    const mayStart = (own: NodeConfig): Promise<void> => preflight(config, [own]);
+    const checkCanStart = (own: NodeConfig): Promise<void> => preflight(config, [own]);
     const { dataDir, secretFile = null, tls = null } = config;
     const keys = { secretFile, tls };
     const credentials = operatorCredentials(options);
@@ -103,7 +103,7 @@ async function configFor(id: string, options: NodeOptions, release: Release): Pr
       heapBytes,
       keys,
       credentials,
-      checkCanStart: mayStart,
+      checkCanStart,
     };
     const joined = await joinCluster(nodeId(checkedNodeId(id)), joining, local);
     return setupFrom({ ...joined.config, dataDirBy }, id, [...notices, ...joined.sentences]);
@@ -160,7 +160,7 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
   const { logger } = run;
   let running: RunningNode | null = null;
   const stopKeepAlives = feedWatchdog(logger);
-  const stopInOrder = async (reason: string): Promise<number> => {
+  const stopCleanly = async (reason: string): Promise<number> => {
     stopKeepAlives();
     logger.info({ reason }, 'stopping');
     // Abandoning a half-finished start is safe, because a node tolerates a crash at any moment.
@@ -173,10 +173,10 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
   };
   // Only a parent process can request a simulated network outage.
   const cable = parent === null ? null : new NetworkCable();
-  const live = async (): Promise<number> => {
-    running = await startWithKey(run);
+  const startAndRun = async (): Promise<number> => {
+    running = await startConfiguredNode(run);
     const { http } = running.addresses;
-    parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.pullOut(http.port) : cable?.putBack()));
+    parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.unplug(http.port) : cable?.plugIn()));
     await parent?.send({ kind: 'started', addresses: running.addresses });
     void notifyReady(running, logger);
     const failure = await running.failed;
@@ -184,18 +184,18 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     await reportFailure(failure.message, EXIT.failed, parent);
     return EXIT.failed;
   };
-  const asked = new Promise<number>((resolve, reject) => {
-    const stop = (reason: string): void => void stopInOrder(reason).then(resolve, reject);
+  const stopped = new Promise<number>((resolve, reject) => {
+    const stop = (reason: string): void => void stopCleanly(reason).then(resolve, reject);
     onStopSignals({ stop, stopNow: () => resolve(EXIT.failed) });
     parent?.onParentGone(() => stop('the parent process exited'));
   });
-  const code = await Promise.race([asked, live()]);
+  const code = await Promise.race([stopped, startAndRun()]);
   if (running !== null) run.recent.save(nodeDataDir(run.config, run.node.id));
   return code;
 }
 
 /** Starts the node. If it cannot listen on an address, the error names that address's key in the configuration. */
-async function startWithKey({ config, node, logger, recent, release }: Run): Promise<RunningNode> {
+async function startConfiguredNode({ config, node, logger, recent, release }: Run): Promise<RunningNode> {
   const { startNode } = await import('../node/start-node.ts');
   try {
     return await startNode({ config, nodeId: node.id, logger, release, recentLog: recent.lines });
@@ -296,7 +296,7 @@ const POLL_EVERY_MS = 50;
 
 type State =
   | { readonly kind: 'in' }
-  | { readonly kind: 'out'; readonly sparedPort: number; readonly looking: NodeJS.Timeout };
+  | { readonly kind: 'out'; readonly sparedPort: number; readonly pollTimer: NodeJS.Timeout };
 
 /**
  * Simulates unplugging this process from the network, without the privileges that a firewall needs. While it is unplugged, no connection reads or
@@ -315,15 +315,15 @@ class NetworkCable {
   }
 
   /** @param sparedPort the local port on which HTTP keeps working. */
-  pullOut(sparedPort: number): void {
+  unplug(sparedPort: number): void {
     if (this.#state.kind === 'out') return;
-    this.#state = { kind: 'out', sparedPort, looking: setInterval(() => this.#silenceAll(), POLL_EVERY_MS) };
+    this.#state = { kind: 'out', sparedPort, pollTimer: setInterval(() => this.#silenceAll(), POLL_EVERY_MS) };
     this.#silenceAll();
   }
 
-  putBack(): void {
+  plugIn(): void {
     if (this.#state.kind === 'in') return;
-    clearInterval(this.#state.looking);
+    clearInterval(this.#state.pollTimer);
     this.#state = { kind: 'in' };
     const silenced = [...this.#silenced];
     this.#silenced.clear();
