@@ -8,7 +8,7 @@ import type { Typed } from './people.ts';
 /** Awaits the command that was run, and records its exit code. */
 export type Finish = (command: Promise<number>) => Promise<void>;
 
-const show = () => import('./people.ts');
+const loadPeopleModule = () => import('./people.ts');
 
 /**
  * Adds `conclave people` and its subcommands. `orders` are the operator commands, which are loaded only for this group. `withCluster` adds the
@@ -29,13 +29,13 @@ export function addPeople(
   add('list', 'list accounts')
     .argument('[text]', 'list only names that contain this text', '')
     .option('--json', 'print one JSON object per line')
-    .action(async (text: string, options) => finish((await show()).listPeople(text, options)));
+    .action(async (text: string, options) => finish((await loadPeopleModule()).listPeople(text, options)));
   add('show', 'show the details of an account')
     .argument('<name>')
-    .action(async (name: string, options) => finish((await show()).showPerson(name, options)));
+    .action(async (name: string, options) => finish((await loadPeopleModule()).showPerson(name, options)));
   for (const order of orders) if (order.since <= NEWEST && order.words !== '') addOrder(order, add, finish);
   add('invitations', 'list valid invitations').action(async (options) =>
-    finish((await show()).showInvitations(options)),
+    finish((await loadPeopleModule()).showInvitations(options)),
   );
   add('hooks', 'list webhooks, or turn them all on or off')
     .addArgument(
@@ -45,13 +45,13 @@ export function addPeople(
     .action(async (state: 'on' | 'off' | undefined, options) =>
       finish(
         state === undefined
-          ? (await show()).showHooks(options)
+          ? (await loadPeopleModule()).showHooks(options)
           : (await import('./people.ts')).turnHooks(state, options),
       ),
     );
   add('journal', 'show the audit log of operator actions')
     .option('--json', 'print one JSON object per line')
-    .action(async (options) => finish((await show()).showJournal(options)));
+    .action(async (options) => finish((await loadPeopleModule()).showJournal(options)));
 }
 
 /** Adds the subcommand for an order. Placeholders such as `<name>` or `[reason]` become arguments, and its other fields become options. */
@@ -60,11 +60,11 @@ function addOrder(
   add: (name: string, description: string) => Command,
   finish: Finish,
 ): void {
-  const [name = '', ...places] = order.words.split(' ');
+  const [name = '', ...placeholders] = order.words.split(' ');
   const { parameters: given = {} } = order;
   const command = add(name, order.help);
-  const names = places.map((place) => place.slice(1, -1));
-  for (const [i, place] of places.entries()) {
+  const names = placeholders.map((placeholder) => placeholder.slice(1, -1));
+  for (const [i, place] of placeholders.entries()) {
     const name = names[i] ?? '';
     const it = given[name];
     command.argument(place.replace(name, it?.displayName ?? name), it?.description ?? '', it?.defaultValue);
@@ -74,13 +74,13 @@ function addOrder(
     if (!names.includes(option)) command.option(`--${option}${typed}`, about);
   }
   // A trailing reason needs no quotes, as in `ban spammer too loud`.
-  const isSaid = places.at(-1)?.startsWith('[') === true && given[names.at(-1) ?? '']?.type === 'note';
-  command.allowExcessArguments(isSaid).action(async (...all: readonly unknown[]) => {
+  const endsWithFreeText = placeholders.at(-1)?.startsWith('[') === true && given[names.at(-1) ?? '']?.type === 'note';
+  command.allowExcessArguments(endsWithFreeText).action(async (...all: readonly unknown[]) => {
     const options = all.at(-2) as ClusterOptions & Typed;
     const typed = {
       ...options,
       ...Object.fromEntries(names.map((it, i) => [it, all[i] as string | undefined])),
-      ...(isSaid &&
+      ...(endsWithFreeText &&
         command.args.length > names.length && {
           [names.at(-1) ?? '']: command.args.slice(names.length - 1).join(' '),
         }),
