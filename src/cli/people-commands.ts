@@ -3,7 +3,7 @@ import { Argument } from 'commander';
 import { NEWEST } from '../chat/newest-rules.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import type { ClusterOptions } from './query-cluster.ts';
-import type { Typed } from './people.ts';
+import type { CommandArguments } from './people.ts';
 
 /** Awaits the command that was run, and records its exit code. */
 export type Finish = (command: Promise<number>) => Promise<void>;
@@ -76,7 +76,7 @@ function addOrder(
   // A trailing reason needs no quotes, as in `ban spammer too loud`.
   const endsWithFreeText = placeholders.at(-1)?.startsWith('[') === true && given[names.at(-1) ?? '']?.type === 'note';
   command.allowExcessArguments(endsWithFreeText).action(async (...all: readonly unknown[]) => {
-    const options = all.at(-2) as ClusterOptions & Typed;
+    const options = all.at(-2) as ClusterOptions & CommandArguments;
     const typed = {
       ...options,
       ...Object.fromEntries(names.map((it, i) => [it, all[i] as string | undefined])),

@@ -169,12 +169,12 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
     if (answer.code !== 'done') return printReply(answer);
   }
   const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isTurnedOffWithAll(webhook));
-  const taking = webhooks.length - banned.length;
+  const enabledCount = webhooks.length - banned.length;
   if (state === 'off')
     printLines('All webhooks are off. They keep their URLs. To turn them on: npx --no conclave people hooks on');
   else
     printLines(
-      taking === 1 ? '1 webhook is on.' : `${taking} webhooks are on.`,
+      enabledCount === 1 ? '1 webhook is on.' : `${enabledCount} webhooks are on.`,
       ...banned.map(({ name }) => {
         const bot = botOf(name);
         return `${bot} is still banned. To lift the ban: npx --no conclave people unban ${bot}`;
@@ -184,15 +184,15 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
 }
 
 /** The values of a command's arguments and options, by name. */
-export type Typed = Readonly<Record<string, string | undefined>>;
+export type CommandArguments = Readonly<Record<string, string | undefined>>;
 
 /** Sends an order (an operator's command) to the cluster, and prints the result. @returns the exit code. */
-export async function runOrder(order: OrderKind, typed: Typed, options: ClusterOptions): Promise<number> {
+export async function runOrder(order: OrderKind, typed: CommandArguments, options: ClusterOptions): Promise<number> {
   if (order.kind === 'export') return saveExport(typed['name'] ?? '', options);
   if (order.kind === 'registration' && typed['registration'] === undefined) return showRegistration(options);
   const request = requestOf(order, typed);
   return order.kind === 'clear'
-    ? clearMail(request, typed, options)
+    ? clearMailbox(request, typed, options)
     : printReply(await sendOrder(options, request));
 }
 
@@ -206,7 +206,7 @@ function secretIn(file: string): string {
 }
 
 /** Builds an order's HTTP request. The typed values fill the path's parameters and the body. */
-function requestOf({ method, path, parameters: given = {} }: OrderKind, typed: Typed): AdminRequest {
+function requestOf({ method, path, parameters: given = {} }: OrderKind, typed: CommandArguments): AdminRequest {
   const body = Object.entries(given).map(([name, { type }]) => {
     const value = typed[type === 'secret' ? `${name}File` : name];
     if (value === undefined) return [name, value];
@@ -220,9 +220,9 @@ function requestOf({ method, path, parameters: given = {} }: OrderKind, typed: T
 }
 
 /** Repeats the order until no messages are left, because each one removes only a limited number. */
-async function clearMail(
+async function clearMailbox(
   request: AdminRequest,
-  { name, mail }: Typed,
+  { name, mail }: CommandArguments,
   options: ClusterOptions,
 ): Promise<number> {
   let removed = 0;
@@ -264,7 +264,7 @@ async function saveExport(name: string, options: ClusterOptions): Promise<number
 const TIMEOUT_MS = 10_000;
 
 /** Returns the HTTP addresses of all nodes that respond, the leader's first. */
-export async function nodesToAsk(
+export async function reachableNodes(
   options: ClusterOptions,
   credentials: readonly Credentials[],
 ): Promise<readonly string[]> {
@@ -286,20 +286,20 @@ type PeopleAnswer = AdminReply & { readonly count?: number } & Partial<ExportPag
 /** Sends an order, which any node can run. Tries the nodes in turn, because a node may not trust this machine, or may run an older version. */
 export async function sendOrder(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
   const credentials = operatorCredentials(options);
-  const [first = '', ...others] = await nodesToAsk(options, credentials);
+  const [first = '', ...others] = await reachableNodes(options, credentials);
   let answer = await sendAdminRequest(first, request, credentials);
   for (const http of others) {
-    if (answer.code !== 'not-allowed' && !isUnknown(answer)) break;
+    if (answer.code !== 'not-allowed' && !isRouteMissing(answer)) break;
     answer = await sendAdminRequest(http, request, credentials);
   }
-  return isUnknown(answer) ? { code: 'refused', message: EARLIER_PROGRAM } : answer;
+  return isRouteMissing(answer) ? { code: 'refused', message: OLDER_VERSION } : answer;
 }
 
-const EARLIER_PROGRAM =
+const OLDER_VERSION =
   'The nodes run an older version that does not support this. Install this version on all machines, then run npx --no conclave upgrade.';
 
 /** Whether the route is missing, which means that the node runs an older version. */
-const isUnknown = ({ code }: { readonly code: string }): boolean => code === 'not-found';
+const isRouteMissing = ({ code }: { readonly code: string }): boolean => code === 'not-found';
 
 /** Prints a reply's message. @returns the exit code: 0 on success, else 1. */
 export function printReply({ code, message }: PeopleAnswer): number {
@@ -316,12 +316,12 @@ export async function readAsOperator<Answer>(
 ): Promise<Answer> {
   const credentials = operatorCredentials(options);
   let refusal = '';
-  for (const http of await nodesToAsk(options, credentials)) {
+  for (const http of await reachableNodes(options, credentials)) {
     const reply = await requestHttp(http, path, { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
     if (reply.status === 200) return (texts === 'exact' ? reply.exactJson() : reply.json()) as Answer;
     const { code = '', message } = reply.json() as { readonly code?: string; readonly message?: unknown };
-    refusal = isUnknown({ code }) ? EARLIER_PROGRAM : String(message);
-    if (reply.status !== 403 && !isUnknown({ code })) break;
+    refusal = isRouteMissing({ code }) ? OLDER_VERSION : String(message);
+    if (reply.status !== 403 && !isRouteMissing({ code })) break;
   }
   throw new CliError(refusal);
 }

@@ -19,7 +19,7 @@ import { operatorCredentials } from '../credentials.ts';
 import { sendAdminRequest } from '../admin-request.ts';
 import { ConnectionPool, RequestError, requestHttp, type HttpReply } from '../query-node.ts';
 import { CliError } from '../output.ts';
-import { nodesToAsk } from '../people.ts';
+import { reachableNodes } from '../people.ts';
 import { LinkedFiles } from './linked-files.ts';
 import { readFile, writeFile } from 'node:fs/promises';
 import { publishFile } from '../../files/durable-files.ts';
@@ -75,7 +75,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const credentials = operatorCredentials(options);
     return new ImportCluster(
       from,
-      await nodesToAsk(options, credentials),
+      await reachableNodes(options, credentials),
       credentials,
       options.files !== false,
     );
