@@ -47,9 +47,9 @@ export function configToStart(
   const config = loadConfig(file);
   if (options.data !== undefined) return { ...config, ...dataIn(options.data, folder) };
   const isNamed = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
-  const isOwn = !isNamed && file === programFile('cluster.config.json');
+  const isBuiltIn = !isNamed && file === programFile('cluster.config.json');
   // Keep the configured folder when running inside a clone, or if the clone's file was edited to point elsewhere.
-  if (!isOwn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER)) return config;
+  if (!isBuiltIn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER)) return config;
   const here = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
   return withLegacyDataFolder(config, here, folder, nodes ?? config.nodes.map(({ id }) => id));
 }
@@ -84,16 +84,16 @@ function withLegacyDataFolder(
   folder: string,
   nodes: readonly string[],
 ): ClusterConfig {
-  const earlier = config.dataDir;
+  const legacyFolder = config.dataDir;
   const isIn = (dataDir: string): boolean => nodes.some((node) => existsSync(join(dataDir, node)));
   const moved: ClusterConfig = { ...config, dataDir: here, dataDirBy: 'folder' };
-  if (!isIn(earlier)) return moved;
-  if (!isBelowNodeModules(earlier)) return isIn(here) ? moved : config;
-  const found = `An earlier release stored messages in ${earlier}, where the next install will delete them.`;
+  if (!isIn(legacyFolder)) return moved;
+  if (!isBelowNodeModules(legacyFolder)) return isIn(here) ? moved : config;
+  const found = `An earlier release stored messages in ${legacyFolder}, where the next install will delete them.`;
   if (isIn(here)) return { ...moved, notices: [`${found} Move that folder to a safe place, or delete it.`] };
   const target = shellPath(here, folder);
   throw new CliError(
-    `${found} Stop any nodes that use them, then run: mkdir -p ${target} && mv ${shellQuote(earlier)}/* ${target}/ (or start without them: --data ${target})`,
+    `${found} Stop any nodes that use them, then run: mkdir -p ${target} && mv ${shellQuote(legacyFolder)}/* ${target}/ (or start without them: --data ${target})`,
   );
 }
 
@@ -202,12 +202,12 @@ function checkDataFolder(config: ClusterConfig, folder: string): void {
 
 function nearestExisting(path: string): string {
   let candidate = path;
-  while (!isThere(candidate) && dirname(candidate) !== candidate) candidate = dirname(candidate);
+  while (!pathExists(candidate) && dirname(candidate) !== candidate) candidate = dirname(candidate);
   return candidate;
 }
 
 /** Whether the path exists. Returns false if it is inaccessible, and the check of its parent then reports the reason. */
-function isThere(path: string): boolean {
+function pathExists(path: string): boolean {
   try {
     statSync(path);
     return true;
@@ -228,14 +228,14 @@ interface StillRunning {
 export function isThisMachine(host: string): boolean {
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   const name = hostname().toLowerCase();
-  const asked = host.toLowerCase();
+  const lowerHost = host.toLowerCase();
   return (
     isWildcardHost(host) ||
     own.includes(host) ||
     isLoopback(host) ||
-    asked === 'localhost' ||
-    asked === name ||
-    asked.split('.')[0] === name
+    lowerHost === 'localhost' ||
+    lowerHost === name ||
+    lowerHost.split('.')[0] === name
   );
 }
 
