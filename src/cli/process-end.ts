@@ -121,10 +121,10 @@ const WRITE_ONLY = 0o1;
  * terminal on standard input.
  */
 export function isHangupIgnored(env: NodeJS.ProcessEnv = process.env): boolean {
-  return env[HANGUP_VARIABLE] === '1' || /(^|\/)nohup$/.test(env['_'] ?? '') || isInputOfNohup();
+  return env[HANGUP_VARIABLE] === '1' || /(^|\/)nohup$/.test(env['_'] ?? '') || isStdinFromNohup();
 }
 
-function isInputOfNohup(): boolean {
+function isStdinFromNohup(): boolean {
   try {
     const flags = /^flags:\s*([0-7]+)/m.exec(readFileSync('/proc/self/fdinfo/0', 'utf8'))?.[1] ?? '0';
     const mode = Number.parseInt(flags, 8) & ACCESS_MODE;
@@ -134,7 +134,7 @@ function isInputOfNohup(): boolean {
   }
 }
 
-const PARENT_LOOK_EVERY_MS = 500;
+const PARENT_POLL_MS = 500;
 const SHELL = /(^|\/)(ba|da|a|z|k)?sh$/;
 const PACKAGE_MANAGER = /(^|\/)(npm|npx|pnpm|yarn)([ .-]|$)/;
 /** A single `&` that sends a command to the background; not that of `&&`, `2>&1` or `&>`. */
@@ -147,18 +147,18 @@ const BACKGROUND = /(^|[^&>])&([^&>]|$)/;
  */
 function onNpmGone(callback: () => void): () => void {
   const parent = process.ppid;
-  if (process.env['npm_lifecycle_event'] === undefined || !isOfNpm(commandLineOf(parent)))
+  if (process.env['npm_lifecycle_event'] === undefined || !isNpmCommandLine(commandLineOf(parent)))
     return () => undefined;
   const timer = setInterval(() => {
     if (process.ppid === parent) return;
     clearInterval(timer);
     callback();
-  }, PARENT_LOOK_EVERY_MS).unref();
+  }, PARENT_POLL_MS).unref();
   return () => clearInterval(timer);
 }
 
 /** Whether this command line is that of npm, or of a shell that waits for its command. Pure. */
-export function isOfNpm([program = '', first = '', text = '']: readonly string[]): boolean {
+export function isNpmCommandLine([program = '', first = '', text = '']: readonly string[]): boolean {
   if (SHELL.test(program)) return first === '-c' && !BACKGROUND.test(text);
   return PACKAGE_MANAGER.test(program) || PACKAGE_MANAGER.test(first);
 }
@@ -188,13 +188,13 @@ export async function stopInTime(
   stop: Promise<void>,
   withinMs: number = STOP_WITHIN_MS,
 ): Promise<'in-order' | 'out-of-time'> {
-  const enough = new AbortController();
+  const cancelTimeout = new AbortController();
   try {
     return await Promise.race([
       stop.then(() => 'in-order' as const),
-      sleep(withinMs, 'out-of-time' as const, { signal: enough.signal }),
+      sleep(withinMs, 'out-of-time' as const, { signal: cancelTimeout.signal }),
     ]);
   } finally {
-    enough.abort();
+    cancelTimeout.abort();
   }
 }

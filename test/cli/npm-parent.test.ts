@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isOfNpm } from '../../src/cli/process-end.ts';
+import { isNpmCommandLine } from '../../src/cli/process-end.ts';
 
 describe('a process that ends with the npm that started it', () => {
   it.each([
@@ -8,7 +8,7 @@ describe('a process that ends with the npm that started it', () => {
     [['npm start', '', '']],
     [['node', '/usr/lib/node_modules/npm/bin/npx-cli.js', 'conclave']],
   ])('was started by %j', (words) => {
-    expect(isOfNpm(words)).toBe(true);
+    expect(isNpmCommandLine(words)).toBe(true);
   });
 
   it.each([
@@ -19,6 +19,6 @@ describe('a process that ends with the npm that started it', () => {
     [['/sbin/init']],
     [[]],
   ])('was not started by %j, which may end as it likes', (words) => {
-    expect(isOfNpm(words)).toBe(false);
+    expect(isNpmCommandLine(words)).toBe(false);
   });
 });
