@@ -36,7 +36,7 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
   if (options.link === true) return printLinks(options);
   const recordings = options.from?.flatMap((path) =>
     recordingsIn(
-      onFile('read', path, () => readFileSync(path, 'utf8')),
+      withFileErrors('read', path, () => readFileSync(path, 'utf8')),
       path,
     ),
   );
@@ -44,7 +44,7 @@ export async function replayCommand(file: string, options: ReplayOptions): Promi
     recordings === undefined ? await fetchRecordings(options) : { recordings, missing: [] },
   );
   if (file === '-') await new Promise((written) => process.stdout.write(page, written));
-  else onFile('write', file, () => writeFileSync(file, page));
+  else withFileErrors('write', file, () => writeFileSync(file, page));
   for (const line of [...warnings, ...violations]) printError(printable(line));
   if (file !== '-') printLines(printable(`${title} Open ${file} in a browser.`));
   return violations.length === 0 ? EXIT.ok : EXIT.failed;
@@ -104,9 +104,9 @@ export function replay({ recordings, missing }: Recordings): Replay {
     .flatMap(({ stretches }) => stretches)
     .reduce((sum, { steps }) => sum + steps.length, 0);
   const segments = replays.reduce((sum, { segments }) => sum + segments, 0);
-  const same = segments - replays.flatMap(({ disagreements }) => disagreements).length;
+  const reproduced = segments - replays.flatMap(({ disagreements }) => disagreements).length;
   const notes = [
-    `The Raft core ran again on ${steps} recorded inputs of ${replays.map(({ node }) => node).join(', ')}. It reached the recorded state at ${same} of ${segments} checkpoints.`,
+    `The Raft core ran again on ${steps} recorded inputs of ${replays.map(({ node }) => node).join(', ')}. It reached the recorded state at ${reproduced} of ${segments} checkpoints.`,
     `${judgement.legal.size} of ${steps} steps passed the rules of the Raft paper for elections, replication, reads, snapshots and membership.`,
     ...story.notes,
     ...warnings,
@@ -118,9 +118,9 @@ export function replay({ recordings, missing }: Recordings): Replay {
 const printable = (text: string): string => text.replaceAll(/\p{C}/gu, '?');
 
 /** Runs a file operation, and turns its failure into a `CliError`. */
-function onFile<T>(verb: string, path: string, act: () => T): T {
+function withFileErrors<T>(verb: string, path: string, operation: () => T): T {
   try {
-    return act();
+    return operation();
   } catch (cause) {
     throw new CliError(`cannot ${verb} ${path} (${(cause as NodeJS.ErrnoException).code}).`);
   }
