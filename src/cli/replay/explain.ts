@@ -38,17 +38,17 @@ const row = (phase: Phase, section: string, what: string, why: string): Explaine
 });
 
 /** Explains a step of an election; null for any other step. `noop` is the index of the new leader's first entry. */
-export function explain(step: Step, noop: number): Explained | null {
+export function explain(step: Step, noopIndex: number): Explained | null {
   const { input, before, after } = step;
   const change = roleChangeOf(step);
   const explained =
-    (change === undefined ? null : changesRole(step, change)) ??
-    (input.kind === 'persisted' ? persisted(step, noop) : null) ??
-    (input.kind === 'receive' ? receives(step, nameOf(input.from), input.message) : null);
-  return explained ?? (before.commit < noop && after.commit >= noop ? commits(step, noop) : null);
+    (change === undefined ? null : explainRoleChange(step, change)) ??
+    (input.kind === 'persisted' ? explainPersist(step, noopIndex) : null) ??
+    (input.kind === 'receive' ? explainReceive(step, nameOf(input.from), input.message) : null);
+  return explained ?? (before.commit < noopIndex && after.commit >= noopIndex ? explainCommit(step, noopIndex) : null);
 }
 
-function changesRole({ node, input, before, after }: Step, { role, reason }: RoleChange): Explained | null {
+function explainRoleChange({ node, input, before, after }: Step, { role, reason }: RoleChange): Explained | null {
   const votes = `${Math.floor(after.voters.length / 2) + 1} of ${after.voters.length}`;
   const old = nameOf(before.leader);
   if (role === 'leader')
@@ -98,7 +98,7 @@ const STEPS_DOWN: Partial<Record<RoleChange['reason'], readonly [section: string
   removed: ['D §4.2.2', 'Its removal from the cluster is committed.'],
 };
 
-function persisted(step: Step, noop: number): Explained | null {
+function explainPersist(step: Step, noopIndex: number): Explained | null {
   const { node, before, after } = step;
   if (sentIn(step, 'request-vote') !== undefined)
     return row(
@@ -109,36 +109,36 @@ function persisted(step: Step, noop: number): Explained | null {
     );
   if (sentIn(step, 'request-vote-response')?.granted === true)
     return row('vote', '§5.2', `${node} sends its vote to ${nameOf(after.vote)}`, 'The vote is on disk now.');
-  if ((sentIn(step, 'append-entries-accepted')?.matchIndex ?? 0) < noop || before.durable >= noop)
+  if ((sentIn(step, 'append-entries-accepted')?.matchIndex ?? 0) < noopIndex || before.durable >= noopIndex)
     return null;
   return row(
     'leading',
     '§5.3',
-    `${node} has entry ${noop} on disk, and confirms it`,
+    `${node} has entry ${noopIndex} on disk, and confirms it`,
     "Its log matches the leader's up to there.",
   );
 }
 
-function commits({ node, before, after }: Step, noop: number): Explained {
+function explainCommit({ node, before, after }: Step, noopIndex: number): Explained {
   if (after.role !== 'leader')
     return row(
       'leading',
       '§5.3',
-      `${node} learns that entry ${noop} is committed`,
+      `${node} learns that entry ${noopIndex} is committed`,
       'It can now apply everything up to there.',
     );
-  const older = noop - before.commit - 1;
+  const older = noopIndex - before.commit - 1;
   const rest =
     older === 0 ? '' : ` This also commits the ${older === 1 ? 'entry' : `${older} entries`} before it.`;
   return row(
     'leading',
     '§5.4.2',
-    `Entry ${noop} is committed, and ${node} serves clients`,
+    `Entry ${noopIndex} is committed, and ${node} serves clients`,
     `A majority has it on disk, so no later leader can lack it.${rest}`,
   );
 }
 
-function receives(step: Step, from: string, message: Message): Explained | null {
+function explainReceive(step: Step, from: string, message: Message): Explained | null {
   const { node, before, after } = step;
   const upToDate = `the log of ${from} is at least as up-to-date as its own`;
   const outdated = `Its own log is more up-to-date than that of ${from}.`;
@@ -166,9 +166,9 @@ function receives(step: Step, from: string, message: Message): Explained | null 
     );
   }
   if (message.kind === 'request-vote') {
-    const isFor = nameOf(after.vote) === from && after.term === message.term;
-    if (isFor && before.vote === after.vote && before.term === after.term) return null;
-    if (isFor)
+    const isGranted = nameOf(after.vote) === from && after.term === message.term;
+    if (isGranted && before.vote === after.vote && before.term === after.term) return null;
+    if (isGranted)
       return row(
         'vote',
         '§5.4.1',
