@@ -32,7 +32,7 @@ const RecordingShape = z.object({
 });
 
 /** Returns the recording, or why it is invalid. */
-function parsed(json: unknown): Recording | string {
+function parseRecording(json: unknown): Recording | string {
   const recording = RecordingShape.safeParse(json);
   if (recording.success) return recording.data as unknown as Recording;
   const { format } = (json ?? {}) as { readonly format?: unknown };
@@ -45,7 +45,7 @@ function parsed(json: unknown): Recording | string {
 export async function fetchRecordings(options: ClusterOptions): Promise<Recordings> {
   const credentials = operatorCredentials(options);
   const { answers, members } = await queryCluster(options, credentials);
-  const ask = async ({ node, kind }: NodeAnswer): Promise<Recording | string> => {
+  const fetchFrom = async ({ node, kind }: NodeAnswer): Promise<Recording | string> => {
     const at = members.find(({ id }) => id === node)?.http;
     if (at === undefined) return kind === 'down' ? 'it is down' : 'it is not a member';
     try {
@@ -56,7 +56,7 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
         maxBytes: MAX_BYTES,
       });
       if (reply.status === 404) return 'its release does not record';
-      if (reply.status === 200) return parsed(reply.exactJson());
+      if (reply.status === 200) return parseRecording(reply.exactJson());
       const { message } = (reply.json() ?? {}) as { readonly message?: unknown };
       return typeof message === 'string'
         ? message.replace(/\.$/, '')
@@ -65,7 +65,7 @@ export async function fetchRecordings(options: ClusterOptions): Promise<Recordin
       return kind === 'down' ? 'it is down' : reasonOf(error);
     }
   };
-  const found = await Promise.all(answers.map(ask));
+  const found = await Promise.all(answers.map(fetchFrom));
   return {
     recordings: found.filter((one) => typeof one !== 'string'),
     missing: found.flatMap((one, at) =>
@@ -91,7 +91,7 @@ export function recordingsIn(text: string, file: string): readonly Recording[] {
   } catch {
     all = [null];
   }
-  return all.map(parsed).map((recording) => {
+  return all.map(parseRecording).map((recording) => {
     if (typeof recording === 'string') throw new CliError(`cannot replay ${file}: ${recording}.`);
     return recording;
   });
