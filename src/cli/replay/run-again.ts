@@ -49,9 +49,9 @@ export function replayRecording(recording: Recording): Replayed {
   const stretches: Stretch[] = [];
   const disagreements: string[] = [];
   let player: Player | null = null;
-  for (const [place, segment] of segments.entries()) {
+  for (const [index, segment] of segments.entries()) {
     try {
-      const continues: boolean = player !== null && segments[place - 1]?.end === segment.start;
+      const continues: boolean = player !== null && segments[index - 1]?.end === segment.start;
       if (player === null || !continues) player = new Player(recording, segment);
       const steps = player.play(segment);
       if (continues) stretches.at(-1)?.steps.push(...steps);
@@ -76,11 +76,11 @@ class Player {
 
   constructor(recording: Recording, { start }: Segment) {
     // The tape also holds the random numbers and measurements that the core requested during each step.
-    const answer = (): number => this.#tape?.number() ?? 0;
+    const nextRecordedNumber = (): number => this.#tape?.number() ?? 0;
     this.#recording = recording;
     this.#core = revive(start, {
-      random: { below: answer },
-      measured: answer,
+      random: { below: nextRecordedNumber },
+      measured: nextRecordedNumber,
       seal: (term, index, proposal) => ({ ...proposal, term, index, bytes: proposal.payload }),
       readMembership: readRecordedMembership,
     });
