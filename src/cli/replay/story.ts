@@ -150,39 +150,39 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   const timeLine = timeLineOf(stretches);
   const all = [...timeLine.steps.keys()];
   const msOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
-  const campaign = all.findIndex(takesPart);
+  const campaignIndex = all.findIndex(takesPart);
   const isHandOver = all.some((step) => takesPart(step) && isTransfer(step));
-  const elected = all.findIndex(({ after }) => after.term === term && after.leader !== null);
-  const noop = firstIndexOf(all, term);
+  const electedIndex = all.findIndex(({ after }) => after.term === term && after.leader !== null);
+  const noopIndex = firstIndexOf(all, term);
 
   // Find the previous leader.
-  const earlier = all.slice(0, campaign);
-  const ledLast = earlier
+  const earlier = all.slice(0, campaignIndex);
+  const lastStepWithLeader = earlier
     .filter(({ after }) => after.leader !== null)
     .toSorted((a, b) => a.after.term - b.after.term)
     .at(-1);
-  const oldServer = ledLast?.after.leader ?? null;
-  const old = oldServer === null ? null : nodeOf(oldServer);
+  const oldServer = lastStepWithLeader?.after.leader ?? null;
+  const oldLeader = oldServer === null ? null : nodeOf(oldServer);
   // The steps in which a node received a message from the old leader.
-  const contacts = earlier.filter((step) => !isHandOver && old !== null && leaderHeardIn(step) === old);
+  const contacts = earlier.filter((step) => !isHandOver && oldLeader !== null && acceptedLeaderIn(step) === oldLeader);
   const lastContacts = [...new Map(contacts.map((step) => [step.node, step])).values()].toSorted(
     (a, b) => msOf(a) - msOf(b),
   );
   const lastContact = lastContacts.at(-1);
   // The step from which all times are measured.
-  const first = isHandOver ? all[campaign] : (lastContact ?? ledLast ?? all[0]);
+  const first = isHandOver ? all[campaignIndex] : (lastContact ?? lastStepWithLeader ?? all[0]);
   if (first === undefined) return null;
   // The winner may have lost contact with the leader before the others did.
   const begin = all.indexOf(lastContacts.find(({ node }) => node === winner) ?? first);
 
   let explainedSteps = all.slice(begin).flatMap((step, at): ExplainedStep[] => {
-    const explained = step.after.term > term ? null : explain(step, noop);
+    const explained = step.after.term > term ? null : explain(step, noopIndex);
     // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first commit.
-    const isIdle = (explained?.phase === 'pre-vote' && begin + at > campaign) || step.before.commit >= noop;
+    const isIdle = (explained?.phase === 'pre-vote' && begin + at > campaignIndex) || step.before.commit >= noopIndex;
     if (explained === null || isIdle) return [];
-    return [{ step, explained: begin + at < elected ? explained : { ...explained, phase: 'leading' } }];
+    return [{ step, explained: begin + at < electedIndex ? explained : { ...explained, phase: 'leading' } }];
   });
-  if (first === lastContact) explainedSteps.unshift({ step: first, explained: silence(first, old) });
+  if (first === lastContact) explainedSteps.unshift({ step: first, explained: silence(first, oldLeader) });
   const notes = [clockNote(timeLine, msOf(first))];
   const omitted = explainedSteps.length - FIRST_ROWS - LAST_ROWS;
   if (omitted > 0) {
@@ -191,27 +191,27 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   }
 
   // Lay out the diagram.
-  const ids = nodesIn(stretches, all.slice(campaign, campaign + 1), [winner, ...(old === null ? [] : [old])]);
+  const ids = nodesIn(stretches, all.slice(campaignIndex, campaignIndex + 1), [winner, ...(oldLeader === null ? [] : [oldLeader])]);
   const lanes = ids.map((id): Lane => {
     const role = all.slice(begin).find(({ node }) => node === id)?.before.role;
     return {
       id,
       role:
-        role ?? (id === winner ? 'unrecorded-winner' : id === old ? 'unrecorded-old-leader' : 'unrecorded'),
+        role ?? (id === winner ? 'unrecorded-winner' : id === oldLeader ? 'unrecorded-old-leader' : 'unrecorded'),
     };
   });
   const rowOf = new Map([
     ...lastContacts.map((step) => [step, 0] as const),
     ...explainedSteps.map(({ step }, row) => [step, row] as const),
   ]);
-  const end = all.find(({ after }) => after.term === term && after.commit >= noop);
+  const end = all.find(({ after }) => after.term === term && after.commit >= noopIndex);
   const took = end === undefined ? '' : ` in ${Math.round(msOf(end) - msOf(first))} ms`;
   const title =
-    old === null || old === winner
+    oldLeader === null || oldLeader === winner
       ? `${winner} was elected for term ${term}.`
       : isHandOver
-        ? `${old} handed over to ${winner}${took}.`
-        : `${old} fell silent. ${winner} took over${took}.`;
+        ? `${oldLeader} handed over to ${winner}${took}.`
+        : `${oldLeader} fell silent. ${winner} took over${took}.`;
   const rows = rowsOf(explainedSteps, ids, (step) => msOf(step) - msOf(first), judgement);
   return { title, lanes, rows, arrows: arrowsOf(timeLine, rowOf, lanes), notes };
 }
@@ -223,7 +223,7 @@ const isTransfer = (step: Step): boolean =>
     step.input.message.reason === 'transfer');
 
 /** The leader whose message a follower accepts in this step. */
-function leaderHeardIn({ input, after }: Step): NodeId | null {
+function acceptedLeaderIn({ input, after }: Step): NodeId | null {
   if (input.kind !== 'receive' || input.from !== after.leader) return null;
   return input.message.kind === 'append-entries' || input.message.kind === 'heartbeat'
     ? nodeOf(input.from)
@@ -240,9 +240,9 @@ function firstIndexOf(steps: readonly Step[], term: number): number {
   return Infinity;
 }
 
-const silence = ({ after }: Step, old: NodeId | null): Explained => ({
+const silence = ({ after }: Step, oldLeader: NodeId | null): Explained => ({
   phase: 'silence',
-  what: `${old} leads term ${after.term}, and is heard for the last time`,
+  what: `${oldLeader} leads term ${after.term}, and is heard for the last time`,
   why: 'A leader sends entries or heartbeats several times in each election timeout. The followers wait for the next one.',
   section: '§5.2',
 });
