@@ -43,11 +43,11 @@ interface EqualMessages {
 
 function messagesOf(stretches: readonly Stretch[]): readonly EqualMessages[] {
   const all = new Map<string, EqualMessages>();
-  const equalTo = (from: NodeId, to: NodeId, message: Message): EqualMessages => {
-    const said = JSON.stringify(message, (key, value: unknown) =>
+  const groupOf = (from: NodeId, to: NodeId, message: Message): EqualMessages => {
+    const serialized = JSON.stringify(message, (key, value: unknown) =>
       key === 'entries' ? (value as readonly unknown[]).length : value,
     );
-    const key = `${from} ${to} ${said}`;
+    const key = `${from} ${to} ${serialized}`;
     const known = all.get(key) ?? { from, to, sent: [], arrived: [] };
     all.set(key, known);
     return known;
@@ -56,9 +56,9 @@ function messagesOf(stretches: readonly Stretch[]): readonly EqualMessages[] {
     for (const step of steps) {
       const { input, effects } = step;
       for (const effect of effects)
-        if (effect.kind === 'send') equalTo(node, nodeOf(effect.to), effect.message).sent.push(step);
+        if (effect.kind === 'send') groupOf(node, nodeOf(effect.to), effect.message).sent.push(step);
       if (input.kind === 'receive')
-        equalTo(nodeOf(input.from), node, input.message).arrived.push({ step, message: input.message });
+        groupOf(nodeOf(input.from), node, input.message).arrived.push({ step, message: input.message });
     }
   return [...all.values()];
 }
@@ -77,9 +77,9 @@ function deliveriesOf(
   let next = 0;
   return arrived.map(({ step, message }) => {
     const first = sent[next];
-    const isIt = first !== undefined && first.atMs + aheadMs <= step.atMs + errorMs;
-    if (isIt) next += 1;
-    return { from, to, message, sent: isIt ? first : null, arrived: step };
+    const isMatch = first !== undefined && first.atMs + aheadMs <= step.atMs + errorMs;
+    if (isMatch) next += 1;
+    return { from, to, message, sent: isMatch ? first : null, arrived: step };
   });
 }
 
@@ -87,7 +87,7 @@ function deliveriesOf(
  * A send and an arrival are ignored if their delay is this far below the median. They are a false pair, caused by an identical message from an
  * earlier process.
  */
-const MOST_APART_MS = 1_000;
+const OUTLIER_MS = 1_000;
 
 /**
  * Estimates each node's clock offset. A message arrives after it is sent, so the two directions give an upper and a lower bound for the offset. Only
@@ -98,19 +98,19 @@ function offsetsOf(
   messages: readonly EqualMessages[],
 ): ReadonlyMap<NodeId, Offset> {
   // The apparent delays, which include the clock offset, by sender and receiver.
-  const took = new Map<string, number[]>();
+  const delays = new Map<string, number[]>();
   for (const { from, to, sent, arrived } of messages) {
     const [there, here] = [sent[0], arrived[0]];
     if (there === undefined || here === undefined || sent.length + arrived.length > 2) continue;
-    const credential = `${from} ${to}`;
-    const others = took.get(credential) ?? [];
+    const direction = `${from} ${to}`;
+    const others = delays.get(direction) ?? [];
     others.push(here.step.atMs - there.atMs);
-    took.set(credential, others);
+    delays.set(direction, others);
   }
   const quickest = (from: NodeId, to: NodeId): number => {
-    const sorted = (took.get(`${from} ${to}`) ?? []).toSorted((a, b) => a - b);
-    const usual = sorted[sorted.length >> 1] ?? Infinity;
-    return sorted.find((ms) => ms > usual - MOST_APART_MS) ?? Infinity;
+    const sorted = (delays.get(`${from} ${to}`) ?? []).toSorted((a, b) => a - b);
+    const median = sorted[sorted.length >> 1] ?? Infinity;
+    return sorted.find((ms) => ms > median - OUTLIER_MS) ?? Infinity;
   };
   const [first] = nodes;
   const offsets = new Map<NodeId, Offset>(first === undefined ? [] : [[first, { ms: 0, errorMs: 0 }]]);
