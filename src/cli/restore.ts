@@ -62,17 +62,17 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     );
   }
   const chat = await readBackup(file);
-  const words = describeChat(chat);
+  const summary = describeChat(chat);
   chat.machine.suspendIntegrations();
   const kept = mergeSharedSettings(chat.machine, config);
   const outside = chat.machine.outside();
   const undecided = outside === null ? null : suspendedWarning(outside.undecided);
-  for (const { path } of here) setFolderAside(path);
+  for (const { path } of here) renameToOld(path);
   await createClusterFrom(chat, config, founder);
   const saved = backupFilesFolder(resolve(file));
   const files = await restoreFiles(chat, saved, nodeDataDir(config, founder), 'copied');
   printLines(
-    `A new cluster is ready to start. It has ${words}.`,
+    `A new cluster is ready to start. It has ${summary}.`,
     ...describeFiles(files),
     ...(undecided === null ? [] : [`It ${undecided}.`]),
     ...(kept.length === 0
@@ -80,7 +80,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
       : [
           `It keeps these settings of the backup: ${kept.join(' ')}. To change them, use npx --no conclave settings.`,
         ]),
-    ...RIGHTS_OF_THE_BACKUP,
+    ...ACCESS_RIGHTS_REMINDER,
     nextSteps(config, founder),
   );
   const { answers } = await queryFromSeeds(
@@ -111,7 +111,7 @@ function mergeSharedSettings(machine: ChatMachine, config: ClusterConfig): reado
 }
 
 /** The reminder that is printed after a restore. It omits operator keys and node settings, which are in separate files that a restore does not touch. */
-const RIGHTS_OF_THE_BACKUP = [
+const ACCESS_RIGHTS_REMINDER = [
   'Access rights are as of the backup. Before users connect, repeat any later changes:',
   '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration.',
 ];
@@ -136,15 +136,15 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const folder = process.cwd();
   const config = configToStart(options, folder);
   if (id !== undefined) founderIn(config, id);
-  const configured = await askOthers(config.nodes, options.config);
+  const configured = await queryLeaderlessNodes(config.nodes, options.config);
   const here = foldersHere(config);
   assertUnused(here);
-  const found = await endsOf(here);
-  const { node, path } = chosen(found, id, config);
+  const found = await readLogEnds(here);
+  const { node, path } = chooseFolder(found, id, config);
   const chat = await readNodeFolder(path);
   if (chat === null) throw new CliError(`${shellPath(path, folder)} contains no messages.`);
-  const words = describeChat(chat);
-  printLines(`${node} has ${words}.`, ...describeLoss(chat, config));
+  const summary = describeChat(chat);
+  printLines(`${node} has ${summary}.`, ...describeLoss(chat, config));
   for (const other of found) {
     if (other.node !== node)
       printLines(
@@ -153,11 +153,11 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   }
   const rivals = rivalsOf(
     chat.members,
-    [...configured, ...(await askOthers(unqueriedMembers(configured, chat.members), options.config))],
+    [...configured, ...(await queryLeaderlessNodes(unqueriedMembers(configured, chat.members), options.config))],
     here.map((other) => other.node),
   );
   for (const rival of rivals) printLines(`${rival.node} ${rival.what}.`);
-  if (options.yes !== true || !areGivenUp(rivals, options.without)) {
+  if (options.yes !== true || !areAllAbandoned(rivals, options.without)) {
     printLines(
       '',
       `Nothing was changed. If a majority of the nodes has permanently lost its data, create a new cluster from the data of ${node}:`,
@@ -167,14 +167,14 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     );
     return EXIT.failed;
   }
-  const aside = here.map((old) => ({ path: old.path, now: setFolderAside(old.path) }));
+  const renamed = here.map((old) => ({ path: old.path, now: renameToOld(old.path) }));
   await createClusterFrom(chat, config, node);
-  const old = aside.find((it) => it.path === path)?.now ?? path;
+  const old = renamed.find((it) => it.path === path)?.now ?? path;
   const files = await restoreFiles(chat, filesFolder(old), path, 'linked');
   if (old !== path) adoptTree(path, old);
   printLines(
     '',
-    `A new cluster is ready to start with the data of ${node}. The old data is in ${aside.map(({ now }) => shellPath(now, folder)).join(', ')}.`,
+    `A new cluster is ready to start with the data of ${node}. The old data is in ${renamed.map(({ now }) => shellPath(now, folder)).join(', ')}.`,
     ...describeFiles(files),
     nextSteps(config, node),
   );
@@ -183,7 +183,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
 
 type FoundFolder = NodeFolder & { readonly end: FolderEnd };
 
-async function endsOf(folders: readonly NodeFolder[]): Promise<readonly FoundFolder[]> {
+async function readLogEnds(folders: readonly NodeFolder[]): Promise<readonly FoundFolder[]> {
   const found: FoundFolder[] = [];
   for (const folder of folders) {
     const end = await endOfFolder(folder.path);
@@ -193,7 +193,7 @@ async function endsOf(folders: readonly NodeFolder[]): Promise<readonly FoundFol
 }
 
 /** Returns the named node's folder, or else the most up-to-date one, comparing logs as Raft does (§5.4.1). */
-function chosen(found: readonly FoundFolder[], id: string | undefined, config: ClusterConfig): FoundFolder {
+function chooseFolder(found: readonly FoundFolder[], id: string | undefined, config: ClusterConfig): FoundFolder {
   const [most] = found.toSorted((a, b) => (isBefore(a.end, b.end) ? 1 : -1));
   const folder = id === undefined ? most : found.find(({ node }) => node === id);
   if (folder !== undefined) return folder;
@@ -212,12 +212,12 @@ const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
 function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
   const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];
   if (atMs === null) return lost;
-  const sure = formatTime(atMs - 2 * timings.electionTimeoutMs);
-  return [`All messages sent before ${sure} are there. Later ones may be missing.`, ...lost];
+  const completeUntil = formatTime(atMs - 2 * timings.electionTimeoutMs);
+  return [`All messages sent before ${completeUntil} are there. Later ones may be missing.`, ...lost];
 }
 
 /** Whether `--without` names every node that could continue the old cluster. */
-const areGivenUp = (rivals: readonly Rival[], without = ''): boolean => {
+const areAllAbandoned = (rivals: readonly Rival[], without = ''): boolean => {
   const given = without.split(',').map((name) => name.trim());
   return rivals.every(({ node }) => given.includes(node));
 };
@@ -230,8 +230,8 @@ function commandFor(
 ): string {
   const folder = process.cwd();
   const without = rivals.length === 0 ? '' : ` --without ${rivals.map((rival) => rival.node).join(',')}`;
-  const place = data === undefined ? '' : ` --data ${shellPath(config.dataDir, folder)}`;
-  return `npx --no conclave recover ${node} --yes${without}${configArgument(config, folder)}${place}`;
+  const dataFlag = data === undefined ? '' : ` --data ${shellPath(config.dataDir, folder)}`;
+  return `npx --no conclave recover ${node} --yes${without}${configArgument(config, folder)}${dataFlag}`;
 }
 
 function withoutFlagWarning(rivals: readonly Rival[]): readonly string[] {
@@ -256,11 +256,11 @@ const unqueriedMembers = (
     });
 
 /** Fetches the nodes' status, and throws if there is a leader. Such a cluster needs no recovery, because it readmits emptied nodes by itself. */
-async function askOthers(
-  places: readonly NodeAddress[],
+async function queryLeaderlessNodes(
+  addresses: readonly NodeAddress[],
   file: string | undefined,
 ): Promise<readonly NodeAnswer[]> {
-  const { answers } = await queryFromSeeds(places, readerCredentials(file === undefined ? {} : { config: file }));
+  const { answers } = await queryFromSeeds(addresses, readerCredentials(file === undefined ? {} : { config: file }));
   const leader = answers.find((answer) => answer.kind === 'up' && answer.status.role === 'leader');
   if (leader === undefined) return answers;
   throw new CliError(
@@ -330,13 +330,13 @@ function assertUnused(folders: readonly NodeFolder[]): void {
 }
 
 /** Durably renames a folder to `PATH.old-N`, and returns the new path. Nothing is deleted. */
-function setFolderAside(path: string): string {
+function renameToOld(path: string): string {
   for (let number = 1; ; number += 1) {
-    const aside = `${path}.old-${number}`;
-    if (existsSync(aside)) continue;
-    renameSync(path, aside);
+    const renamed = `${path}.old-${number}`;
+    if (existsSync(renamed)) continue;
+    renameSync(path, renamed);
     syncFolder(dirname(path));
-    return aside;
+    return renamed;
   }
 }
 
