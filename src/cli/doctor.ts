@@ -20,7 +20,7 @@ import { durationText } from '../node/clocks.ts';
 import { connectionBounds } from '../node/process-and-disk.ts';
 import {
   judgeCluster,
-  judgeKeys,
+  compareSecrets,
   restartHints,
   groupByMessage,
   splitBetween,
@@ -198,7 +198,7 @@ export function examine(examination: Examination): Findings {
           ]),
       ...secretHints(answers),
       ...verdict.warnings,
-      ...judgeKeys(up).hints,
+      ...compareSecrets(up).hints,
       ...restartHints(up),
       ...upgradeHints(answers),
       ...differentVersions(examination),

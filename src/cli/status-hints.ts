@@ -31,7 +31,7 @@ const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
   });
 
 /** Compares the secret files of the running nodes. */
-export function judgeKeys(up: readonly NodeStatus[]): KeysVerdict {
+export function compareSecrets(up: readonly NodeStatus[]): KeysVerdict {
   const files = new Map<string, string[]>();
   for (const { node, keys } of up) {
     const file = keys?.file ?? '';
@@ -83,7 +83,7 @@ export function restartHints(up: readonly NodeStatus[]): readonly string[] {
   const nodesBy = new Map<string, string[]>();
   for (const { node, waitingSettings = [], alarms } of up) {
     if (waitingSettings.length === 0 || alarms.some((alarm) => alarm.startsWith(DO_NOT_RESTART))) continue;
-    const why = whyRestarted(waitingSettings, node);
+    const why = restartReason(waitingSettings, node);
     nodesBy.set(why, [...(nodesBy.get(why) ?? []), node]);
   }
   return [...nodesBy].map(([why, nodes]) => {
@@ -93,7 +93,7 @@ export function restartHints(up: readonly NodeStatus[]): readonly string[] {
   });
 }
 
-function whyRestarted(waiting: readonly WaitingSetting[], node: string): string {
+function restartReason(waiting: readonly WaitingSetting[], node: string): string {
   const named = waiting.slice(0, MAX_NAMED);
   const others = waiting.length - named.length;
   const nameOf = ({ key }: WaitingSetting): string =>
@@ -121,24 +121,24 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
   // Skip nodes that have just started, because they have not yet read the cluster's data format from their log.
   const current = up.filter(({ incarnation }) => incarnation !== null);
   if (current.length === 0) return [];
-  const written = Math.max(...current.map(({ versions }) => versions.writes));
-  const readable = Math.max(...up.map(({ versions }) => versions.highestReadable));
-  if (members.length === 0 || readable <= written) return [];
-  const reading = (status: NodeStatus): boolean => status.versions.highestReadable === readable;
-  const done = namesOf(up.filter(reading));
-  const behind = namesOf(up.filter((status) => !reading(status)));
+  const formatInUse = Math.max(...current.map(({ versions }) => versions.writes));
+  const newestFormat = Math.max(...up.map(({ versions }) => versions.highestReadable));
+  if (members.length === 0 || newestFormat <= formatInUse) return [];
+  const supportsNewest = (status: NodeStatus): boolean => status.versions.highestReadable === newestFormat;
+  const done = namesOf(up.filter(supportsNewest));
+  const behind = namesOf(up.filter((status) => !supportsNewest(status)));
   const silent = members.map(({ id }) => id).filter((id) => !up.some(({ node }) => node === id));
   if (behind.length + silent.length === 0)
     return [
-      `all nodes support data format ${readable}, but still use format ${written}. To switch, run npx --no conclave upgrade`,
+      `all nodes support data format ${newestFormat}, but still use format ${formatInUse}. To switch, run npx --no conclave upgrade`,
     ];
-  const stand = [
-    `${inWords(done)} ${done.length === 1 ? 'supports' : 'support'} data format ${readable}`,
+  const progress = [
+    `${inWords(done)} ${done.length === 1 ? 'supports' : 'support'} data format ${newestFormat}`,
     ...(behind.length === 0 ? [] : [`${inWords(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),
     ...(silent.length === 0 ? [] : [`${inWords(silent)} ${silent.length === 1 ? 'is' : 'are'} down`]),
   ];
   return [
-    `an upgrade is in progress: ${stand.join(', ')}. Once all nodes support it, run npx --no conclave upgrade`,
+    `an upgrade is in progress: ${progress.join(', ')}. Once all nodes support it, run npx --no conclave upgrade`,
   ];
 }
 

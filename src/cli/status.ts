@@ -7,9 +7,9 @@ import { historyReport } from './history.ts';
 import { quorumOf } from '../config/cluster-config.ts';
 import { ROOM_FOR_THE_LOG } from '../file-store/file-folder.ts';
 import { inWords } from '../node/in-words.ts';
-import { judgeKeys, restartHints, secretHints, upgradeHints } from './status-hints.ts';
+import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
 
-export { judgeKeys, restartHints, upgradeHints };
+export { compareSecrets, restartHints, upgradeHints };
 
 export interface StatusOptions extends ClusterOptions {
   readonly json?: boolean;
@@ -181,7 +181,7 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
     hints: [
       ...secretHints(answers),
       ...upgradeHints(answers),
-      ...judgeKeys(up).hints,
+      ...compareSecrets(up).hints,
       ...restartHints(up),
       ...commonTime(up),
       ...(copies.lacking.length === 0 || filesLimitSpare(spareVotes, copies) ? [] : [partialCopies(copies)]),
@@ -320,7 +320,7 @@ function warningsAbout(up: readonly NodeStatus[]): readonly string[] {
   return [
     ...differentClusters(up),
     ...differentStates(up),
-    ...judgeKeys(up).warnings,
+    ...compareSecrets(up).warnings,
     ...groupByMessage(up, doubtOf),
     ...groupByMessage(up, ({ disagreement }) => (disagreement === null ? [] : [disagreement])),
     ...groupByMessage(up, (status) => unreachedThoughUp(status, up)),

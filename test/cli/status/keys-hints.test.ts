@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { judgeKeys } from '../../../src/cli/status.ts';
+import { compareSecrets } from '../../../src/cli/status.ts';
 import type { KeysStatus } from '../../../src/transport/http/node-status.ts';
 import { memberOf } from '../members/some-members.ts';
 import { statusWith } from '../../transport/http/statuses.ts';
 
 const keys = { file: 'a1', secrets: 1, plainPeers: 'refused' } as const;
 const judge = (...all: (KeysStatus | null)[]) =>
-  judgeKeys(all.map((own, place) => statusWith({ node: `n${place + 1}`, keys: own })));
+  compareSecrets(all.map((own, place) => statusWith({ node: `n${place + 1}`, keys: own })));
 
 describe('what status says of the secret of a cluster', () => {
   it('is nothing if all nodes have the same, or none', () => {
@@ -16,8 +16,8 @@ describe('what status says of the secret of a cluster', () => {
 
   it('is how to get one if nodes on several machines have none', () => {
     const members = [{ ...memberOf(1), peer: '192.0.2.11:7001' }];
-    expect(judgeKeys([statusWith({ keys: null, members })]).hints.join()).toContain('conclave secret new');
-    expect(judgeKeys([statusWith({ members })]).hints).toEqual([]);
+    expect(compareSecrets([statusWith({ keys: null, members })]).hints.join()).toContain('conclave secret new');
+    expect(compareSecrets([statusWith({ members })]).hints).toEqual([]);
   });
 
   it('is what to type when all have the new one', () => {
