@@ -23,7 +23,7 @@ import {
   compareSecrets,
   restartHints,
   groupByMessage,
-  splitBetween,
+  splitClusterAdvice,
   unreported,
   upgradeHints,
   type Verdict,
@@ -192,7 +192,7 @@ export function examine(examination: Examination): Findings {
       ...(verdict.healthy || answers.some(isUnproved)
         ? []
         : [
-            splitBetween(up) === null
+            splitClusterAdvice(up) === null
               ? `The cluster does not accept messages: ${verdict.line}`
               : `Users are split across clusters: ${verdict.line}`,
           ]),

@@ -72,7 +72,7 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
     paint(STYLES[state], `${state}: ${verdict.line}`),
     '',
     paint('bold', head),
-    ...body.map((line, place) => paint(answers[place]?.kind === 'down' ? 'red' : 'dim', line)),
+    ...body.map((line, index) => paint(answers[index]?.kind === 'down' ? 'red' : 'dim', line)),
     '',
     ...verdict.hints,
     ...historyReport(answers).map((line) => paint('dim', line)),
@@ -119,14 +119,14 @@ function noteOf(status: NodeStatus): string {
   const member = status.members.find(({ id }) => id === status.node);
   const { snapshot, ircConnections = 0 } = status;
   const { missing = 0, lost = 0 } = status.files ?? {};
-  const coming = missing - lost;
+  const pendingFiles = missing - lost;
   return [
     status.standing === 'recovering' ? 'recovering' : '',
     member?.role === 'learner' ? 'learner' : '',
     status.members.length > 0 && member === undefined ? 'not a member' : '',
     status.waitingFor === null ? '' : `waiting for ${status.waitingFor}`,
     ircConnections === 0 ? '' : `${ircConnections} on IRC`,
-    coming === 0 ? '' : `fetching ${filesText(coming)}`,
+    pendingFiles === 0 ? '' : `fetching ${filesText(pendingFiles)}`,
     snapshot === null ? '' : `snapshot at ${snapshot.index}, log from ${status.firstIndex}`,
   ]
     .filter((note) => note !== '')
@@ -160,15 +160,15 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
   const voters = votersAmong(answers);
   const followers =
     leader === null ? [] : up.filter((status) => voters.has(status.node) && follows(status, leader));
-  const writing = followers.filter(({ diskFull, folderGone }) => !diskFull && !folderGone);
-  const split = splitBetween(up);
-  const spareVotes = writing.length - quorumOf(voters.size);
+  const writable = followers.filter(({ diskFull, folderGone }) => !diskFull && !folderGone);
+  const split = splitClusterAdvice(up);
+  const spareVotes = writable.length - quorumOf(voters.size);
   const healthy = split === null && leader !== null && spareVotes >= 0;
   const copies = copiesAmong(answers);
   const line =
     leader === null
       ? lineWithoutLeader(voters, up)
-      : (whyNotWritten(voters.size, leader, followers) ??
+      : (unwritableReason(voters.size, leader, followers) ??
         `leader ${leader.node}, term ${leader.term}, ${toleranceText(spareVotes, copies)}`);
   return {
     healthy,
@@ -183,8 +183,8 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
       ...upgradeHints(answers),
       ...compareSecrets(up).hints,
       ...restartHints(up),
-      ...commonTime(up),
-      ...(copies.lacking.length === 0 || filesLimitSpare(spareVotes, copies) ? [] : [partialCopies(copies)]),
+      ...clusterTimeHint(up),
+      ...(copies.lacking.length === 0 || isLimitedByFileCopies(spareVotes, copies) ? [] : [partialCopies(copies)]),
     ],
     warnings: [...warningsAbout(up), ...lostFiles(copies)],
   };
@@ -200,13 +200,13 @@ function rejectedKeyLine(answers: readonly NodeAnswer[]): string | null {
 }
 
 /** Returns a hint with the cluster time, if the nodes' clocks disagree. */
-function commonTime(up: readonly NodeStatus[]): readonly string[] {
-  const judge = up.find(({ wrongClocks }) => wrongClocks.length > 0);
-  return judge === undefined ? [] : [`the cluster's time, used for messages, is ${judge.time}`];
+function clusterTimeHint(up: readonly NodeStatus[]): readonly string[] {
+  const reporter = up.find(({ wrongClocks }) => wrongClocks.length > 0);
+  return reporter === undefined ? [] : [`the cluster's time, used for messages, is ${reporter.time}`];
 }
 
 /** Detects several clusters with a leader each, whose chats can never be merged. Returns advice, or null if there is at most one. */
-export function splitBetween(up: readonly NodeStatus[]): string | null {
+export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
   const leaders = new Map(
     up.filter(({ role }) => role === 'leader').map(({ clusterId, node }) => [clusterId, node]),
   );
@@ -262,11 +262,11 @@ function toleranceText(spareVotes: number, copies: Copies): string {
   const spare = Math.min(spareVotes, copies.spare ?? spareVotes);
   const loss =
     spare === 0 ? 'cannot lose another node' : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
-  return filesLimitSpare(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
+  return isLimitedByFileCopies(spareVotes, copies) ? `${loss}: ${lackingText(copies)}` : loss;
 }
 
 /** Whether missing file copies limit how many nodes can be lost, in which case the summary line mentions them. */
-const filesLimitSpare = (spareVotes: number, { spare, lacking }: Copies): boolean =>
+const isLimitedByFileCopies = (spareVotes: number, { spare, lacking }: Copies): boolean =>
   lacking.length > 0 && spare !== null && (spare < spareVotes || (spare === 0 && spareVotes === 0));
 
 const partialCopies = (copies: Copies): string =>
@@ -280,7 +280,7 @@ const lostFiles = ({ lost }: Copies): readonly string[] =>
       ];
 
 /** Returns why the cluster accepts no writes although it has a leader; null if it does accept them. */
-function whyNotWritten(
+function unwritableReason(
   nodes: number,
   { node, term }: NodeStatus,
   followers: readonly NodeStatus[],
@@ -321,10 +321,10 @@ function warningsAbout(up: readonly NodeStatus[]): readonly string[] {
     ...differentClusters(up),
     ...differentStates(up),
     ...compareSecrets(up).warnings,
-    ...groupByMessage(up, doubtOf),
+    ...groupByMessage(up, recoveryWarnings),
     ...groupByMessage(up, ({ disagreement }) => (disagreement === null ? [] : [disagreement])),
-    ...groupByMessage(up, (status) => unreachedThoughUp(status, up)),
-    ...groupByMessage(up, ({ alarms }) => (splitBetween(up) === null ? alarms : alarms.filter(isNotOfSplit))),
+    ...groupByMessage(up, (status) => unreachablePeerWarnings(status, up)),
+    ...groupByMessage(up, ({ alarms }) => (splitClusterAdvice(up) === null ? alarms : alarms.filter(isNotOfSplit))),
     ...groupByMessage(up, refusesFiles),
   ];
 }
@@ -347,20 +347,20 @@ export function groupByMessage(
   up: readonly NodeStatus[],
   sentencesOf: (status: NodeStatus) => readonly string[],
 ): readonly string[] {
-  const speakers = new Map<string, string[]>();
+  const nodesByMessage = new Map<string, string[]>();
   for (const status of up)
     for (const sentence of sentencesOf(status))
-      speakers.set(sentence, [...(speakers.get(sentence) ?? []), status.node]);
-  return [...speakers].map(([sentence, nodes]) => `${inWords(nodes)}: ${sentence}`);
+      nodesByMessage.set(sentence, [...(nodesByMessage.get(sentence) ?? []), status.node]);
+  return [...nodesByMessage].map(([sentence, nodes]) => `${inWords(nodes)}: ${sentence}`);
 }
 
 /** Returns why this node cannot reach peers that are up. Peers that are down already show as such in the table. */
-function unreachedThoughUp({ unreached }: NodeStatus, up: readonly NodeStatus[]): readonly string[] {
+function unreachablePeerWarnings({ unreached }: NodeStatus, up: readonly NodeStatus[]): readonly string[] {
   return unreached.filter(({ node }) => up.some((other) => other.node === node)).map(({ why }) => why);
 }
 
 /** Returns the warning for a node that has reported a `doubt`, or that is recovering and may not vote. */
-function doubtOf({ standing, doubt }: NodeStatus): readonly string[] {
+function recoveryWarnings({ standing, doubt }: NodeStatus): readonly string[] {
   if (doubt !== null) return [doubt];
   return standing === 'recovering' ? ['recovering, and not voting until the other nodes readmit it'] : [];
 }
