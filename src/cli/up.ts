@@ -107,9 +107,9 @@ class TerminalCluster implements LaunchedCluster {
   readonly #options: LaunchOptions;
   readonly #output: NodeOutput;
   readonly #cluster: LocalCluster;
-  readonly #buttons: Buttons;
+  readonly #clusterPage: ClusterPage;
   /** Aborts the wait for the cluster to be ready. */
-  readonly #over = new AbortController();
+  readonly #abortWait = new AbortController();
   #ending: Outcome | null = null;
   #resolve: (outcome: Outcome) => void = () => undefined;
 
@@ -120,10 +120,10 @@ class TerminalCluster implements LaunchedCluster {
     this.#cluster = new LocalCluster({
       config: options.config,
       onLine: (node, line) => this.#output.nodeLine(node, line),
-      onExit: (process, exit) => this.#exited(process, exit),
+      onExit: (process, exit) => this.#onExit(process, exit),
       ...(options.program === undefined ? {} : { program: options.program }),
     });
-    this.#buttons = new Buttons({
+    this.#clusterPage = new ClusterPage({
       config: options.config,
       cluster: this.#cluster,
       tell: (node, what) => this.#output.aboutNode(node, what),
@@ -154,14 +154,14 @@ class TerminalCluster implements LaunchedCluster {
     if (this.#ending !== null) return;
     this.#ending = ending;
     this.#output.release();
-    this.#over.abort();
+    this.#abortWait.abort();
     void this.#stopAll(ending).then(() => this.#resolve(ending));
   }
 
   async #stopAll({ kind }: Outcome): Promise<void> {
-    this.#buttons.controls.clearFaults();
+    this.#clusterPage.controls.clearFaults();
     await this.#cluster.stop();
-    await this.#buttons.close();
+    await this.#clusterPage.close();
     if (kind !== 'stopped') return;
     const { config, folder } = this.#options;
     // A node that was restarted in another terminal is not a child, and keeps running.
@@ -176,8 +176,8 @@ class TerminalCluster implements LaunchedCluster {
   async #printWhenReady(): Promise<void> {
     const timer = setTimeout(() => void this.#printNotReady(), STILL_WAITING_AFTER_MS);
     try {
-      const verdict = await this.#cluster.untilReady(this.#over.signal);
-      const [outsiders, page] = await Promise.all([this.#cluster.unlistedNodes(), this.#buttons.open()]);
+      const verdict = await this.#cluster.untilReady(this.#abortWait.signal);
+      const [outsiders, page] = await Promise.all([this.#cluster.unlistedNodes(), this.#clusterPage.open()]);
       this.#output.block(this.#banner(verdict.line, outsiders, page));
       this.#output.release(this.#options.startupLog);
     } catch {
@@ -204,10 +204,10 @@ class TerminalCluster implements LaunchedCluster {
     return renderBanner({ config, nodes, outsiders, verdict, folder, clusterPage }, paint);
   }
 
-  #exited(ended: NodeProcess, { code, signal }: NodeExit): void {
-    this.#buttons.controls.notifyChange();
+  #onExit(ended: NodeProcess, { code, signal }: NodeExit): void {
+    this.#clusterPage.controls.notifyChange();
     // A node that was killed from the cluster page can be restarted there, so keep running even if it was the last one.
-    if (this.#ending !== null || this.#buttons.controls.hasKilled(ended)) return;
+    if (this.#ending !== null || this.#clusterPage.controls.hasKilled(ended)) return;
     const { failure } = ended;
     if (code === EXIT.unusable && failure !== null) return this.#cannotStart(ended, failure.sentence);
     const how = signal === null ? `exited with code ${code ?? 'unknown'}` : `was killed by ${signal}`;
@@ -246,7 +246,7 @@ interface BannerNode {
   readonly addresses: NodeAddresses;
 }
 
-interface BannerFacts {
+interface BannerInput {
   readonly config: ClusterConfig;
   /** In the order of the configuration. */
   readonly nodes: readonly BannerNode[];
@@ -261,31 +261,31 @@ interface BannerFacts {
 }
 
 /** Renders the startup summary: the leader, how to chat, how to kill a node, and where data is stored. Pure. */
-export function renderBanner(facts: BannerFacts, paint: Colours): string {
-  const config = configArgument(facts.config, facts.folder);
-  const data = shellPath(facts.config.dataDir, facts.folder);
-  const idWidth = Math.max(...[...facts.nodes, ...facts.outsiders].map((node) => node.id.length));
-  const clients = facts.nodes.map((node) => formatAddress(node.addresses.client));
+export function renderBanner(input: BannerInput, paint: Colours): string {
+  const config = configArgument(input.config, input.folder);
+  const data = shellPath(input.config.dataDir, input.folder);
+  const idWidth = Math.max(...[...input.nodes, ...input.outsiders].map((node) => node.id.length));
+  const clients = input.nodes.map((node) => formatAddress(node.addresses.client));
   const clientWidth = Math.max(...clients.map((client) => client.length));
-  const first = facts.nodes[0]?.addresses;
+  const first = input.nodes[0]?.addresses;
   return [
-    paint('bold', `Conclave is up: ${facts.verdict}.`),
+    paint('bold', `Conclave is up: ${input.verdict}.`),
     '',
     ...(first === undefined ? [] : [`  chat           ${paint('cyan', `http://${inBrowser(first.http)}/`)}`]),
-    `  cluster page   ${paint('cyan', facts.clusterPage)}`,
+    `  cluster page   ${paint('cyan', input.clusterPage)}`,
     '',
-    `  terminal chat  ${paint('cyan', inFolder(facts.folder, `npx --no conclave chat${config}`))}`,
+    `  terminal chat  ${paint('cyan', inFolder(input.folder, `npx --no conclave chat${config}`))}`,
     ...(first === undefined ? [] : [`  netcat         ${paint('cyan', netcatLine(first.client))}`]),
     ...(first?.irc === undefined ? [] : [`  IRC            ${paint('cyan', ircLine(first.irc))}`]),
-    `  status         ${paint('cyan', inFolder(facts.folder, `npx --no conclave status${config}`))}`,
+    `  status         ${paint('cyan', inFolder(input.folder, `npx --no conclave status${config}`))}`,
     '',
-    ...facts.nodes.map(
-      (node, place) =>
-        `  ${node.id.padEnd(idWidth)}  clients ${(clients[place] ?? '').padEnd(clientWidth)}  http ${formatAddress(node.addresses.http)}  kill it: ${paint('cyan', `kill -9 ${node.pid}`)}`,
+    ...input.nodes.map(
+      (node, index) =>
+        `  ${node.id.padEnd(idWidth)}  clients ${(clients[index] ?? '').padEnd(clientWidth)}  http ${formatAddress(node.addresses.http)}  kill it: ${paint('cyan', `kill -9 ${node.pid}`)}`,
     ),
-    ...facts.outsiders.map(
+    ...input.outsiders.map(
       (outsider) =>
-        `  ${outsider.id.padEnd(idWidth)}  ${unlistedAdvice(outsider, facts.config, facts.folder)}`,
+        `  ${outsider.id.padEnd(idWidth)}  ${unlistedAdvice(outsider, input.config, input.folder)}`,
     ),
     '',
     `  Data is stored in ${data}. To start clean, stop the nodes and run ${paint('cyan', `rm -r ${data}`)}.`,
@@ -300,25 +300,25 @@ export function restartCommandLine(config: ClusterConfig, node: string, folder: 
 }
 
 function netcatLine(client: Address): string {
-  const { host, port } = byName(client);
+  const { host, port } = withLocalhost(client);
   return `nc ${host} ${port}`;
 }
 
 function ircLine(irc: Address): string {
-  const { host, port } = byName(irc);
+  const { host, port } = withLocalhost(irc);
   return `irssi -c ${host} -p ${port}`;
 }
 
-const inBrowser = (http: Address): string => formatAddress(byName(http));
+const inBrowser = (http: Address): string => formatAddress(withLocalhost(http));
 
-function byName(address: Address): Address {
+function withLocalhost(address: Address): Address {
   const { host, port } = dialAddress(address);
   return { host: host === '127.0.0.1' ? 'localhost' : host, port };
 }
 
 const COLOURS: readonly Style[] = ['cyan', 'magenta', 'yellow', 'blue', 'green', 'red', 'gray'];
 
-const MAX_HELD_LINES = 1_000;
+const MAX_BUFFERED_LINES = 1_000;
 
 /** Merges the nodes' logs, and prefixes each line with its node's name. Lines are buffered until startup has succeeded or failed. */
 class NodeOutput {
@@ -327,7 +327,7 @@ class NodeOutput {
   readonly #write: (text: string) => void;
   readonly #width: number;
   /** The buffered lines; null once buffering has ended. */
-  #held: (readonly [node: NodeId, line: string])[] | null = [];
+  #buffered: (readonly [node: NodeId, line: string])[] | null = [];
   #passesWarnings = false;
 
   /** @param write is called with whole lines, including their newlines. */
@@ -340,21 +340,21 @@ class NodeOutput {
 
   /** Prints or buffers a line of a node's output, which need not be JSON. */
   nodeLine(node: NodeId, line: string): void {
-    if (this.#held === null || (this.#passesWarnings && !isRoutine(line)))
+    if (this.#buffered === null || (this.#passesWarnings && !isRoutine(line)))
       this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
-    else if (this.#held.push([node, line]) >= MAX_HELD_LINES) this.release();
+    else if (this.#buffered.push([node, line]) >= MAX_BUFFERED_LINES) this.release();
   }
 
   /** Prints the buffered warnings, and from now on buffers only routine lines. Called when startup is slow. */
   passWarnings(): void {
     this.#passesWarnings = true;
-    for (const [node, line] of this.#held?.splice(0) ?? []) this.nodeLine(node, line);
+    for (const [node, line] of this.#buffered?.splice(0) ?? []) this.nodeLine(node, line);
   }
 
   /** Prints the buffered lines, and stops buffering. */
   release(which: LaunchOptions['startupLog'] = 'all'): void {
-    const held = this.#held ?? [];
-    this.#held = null;
+    const held = this.#buffered ?? [];
+    this.#buffered = null;
     for (const [node, line] of held) if (which === 'all' || !isRoutine(line)) this.nodeLine(node, line);
   }
 
@@ -377,7 +377,7 @@ class NodeOutput {
 
 const SECRET_BYTES = 16;
 
-interface ButtonsOptions {
+interface ClusterPageOptions {
   readonly config: ClusterConfig;
   readonly cluster: LocalCluster;
   /** Reports an action on a node, as the end of a sentence that begins with its name. */
@@ -387,13 +387,13 @@ interface ButtonsOptions {
 }
 
 /** Serves the cluster page of `conclave up`, the only page from which a browser can kill a node. */
-class Buttons {
+class ClusterPage {
   readonly controls: NodeControls;
-  readonly #options: ButtonsOptions;
+  readonly #options: ClusterPageOptions;
   readonly #tokens = new LinkTokens(() => randomBytes(SECRET_BYTES).toString('base64url'));
   #server: Promise<ButtonsServer> | null = null;
 
-  constructor(options: ButtonsOptions) {
+  constructor(options: ClusterPageOptions) {
     this.#options = options;
     const { config, cluster, tell } = options;
     this.controls = new NodeControls({
