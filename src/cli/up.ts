@@ -126,9 +126,9 @@ class TerminalCluster implements LaunchedCluster {
     this.#clusterPage = new ClusterPage({
       config: options.config,
       cluster: this.#cluster,
-      tell: (node, what) => this.#output.aboutNode(node, what),
-      tellLink: (link) =>
-        this.#output.block(`That link to the cluster page works only once. The next one is ${link}`),
+      onAction: (node, what) => this.#output.printNotice(node, what),
+      onNewLink: (link) =>
+        this.#output.printBlock(`That link to the cluster page works only once. The next one is ${link}`),
     });
     this.outcome = new Promise((resolve) => {
       this.#resolve = resolve;
@@ -166,7 +166,7 @@ class TerminalCluster implements LaunchedCluster {
     const { config, folder } = this.#options;
     // A node that was restarted in another terminal is not a child, and keeps running.
     const running = await stillRunning(config.nodes);
-    this.#output.block(
+    this.#output.printBlock(
       running.length > 0
         ? howToStop(running)
         : `All nodes have stopped. Data is kept in ${shellPath(config.dataDir, folder)}.`,
@@ -178,7 +178,7 @@ class TerminalCluster implements LaunchedCluster {
     try {
       const verdict = await this.#cluster.untilReady(this.#abortWait.signal);
       const [outsiders, page] = await Promise.all([this.#cluster.unlistedNodes(), this.#clusterPage.open()]);
-      this.#output.block(this.#banner(verdict.line, outsiders, page));
+      this.#output.printBlock(this.#banner(verdict.line, outsiders, page));
       this.#output.release(this.#options.startupLog);
     } catch {
       // The cluster stopped before it was ready, which has already been reported.
@@ -190,7 +190,7 @@ class TerminalCluster implements LaunchedCluster {
   async #printNotReady(): Promise<void> {
     this.#output.passWarnings();
     const verdict = await this.#cluster.verdict();
-    this.#output.block(this.#options.paint('yellow', `Not ready yet: ${verdict.line}.`));
+    this.#output.printBlock(this.#options.paint('yellow', `Not ready yet: ${verdict.line}.`));
   }
 
   #banner(verdict: string, outsiders: readonly UnlistedNode[], clusterPage: string): string {
@@ -212,7 +212,7 @@ class TerminalCluster implements LaunchedCluster {
     if (code === EXIT.unusable && failure !== null) return this.#cannotStart(ended, failure.sentence);
     const how = signal === null ? `exited with code ${code ?? 'unknown'}` : `was killed by ${signal}`;
     const why = failure === null ? '' : `: ${failure.sentence}`;
-    this.#output.aboutNode(ended.node, `process ${ended.pid} ${how}${why}`);
+    this.#output.printNotice(ended.node, `process ${ended.pid} ${how}${why}`);
     void this.#adviseAbout(ended.node).then(() => {
       if (this.#cluster.processes.every((process) => process.hasExited)) this.#end({ kind: 'none-left' });
     });
@@ -223,7 +223,7 @@ class TerminalCluster implements LaunchedCluster {
     const outsiders = await this.#cluster.unlistedNodes();
     if (this.#ending !== null) return;
     const { config, folder, paint } = this.#options;
-    this.#output.aboutNode(
+    this.#output.printNotice(
       node,
       outsiders.some(({ id }) => id === node)
         ? 'not a member of the cluster, so there is no need to restart it'
@@ -236,7 +236,7 @@ class TerminalCluster implements LaunchedCluster {
     const { nodes } = this.#options.config;
     const left = this.#cluster.processes.filter((process) => !process.hasExited).length;
     if (left < quorumOf(nodes.length)) return this.#end({ kind: 'cannot-start', sentence });
-    this.#output.aboutNode(ended.node, `cannot start; the others continue: ${sentence}`);
+    this.#output.printNotice(ended.node, `cannot start; the others continue: ${sentence}`);
   }
 }
 
@@ -359,13 +359,13 @@ class NodeOutput {
   }
 
   /** Prints a message from `up` about a node. */
-  aboutNode(node: NodeId, sentence: string): void {
+  printNotice(node: NodeId, sentence: string): void {
     this.release();
     this.#write(`${this.#prefix(node)} ${this.#paint('bold', sentence)}\n`);
   }
 
   /** Prints a text between blank lines. */
-  block(text: string): void {
+  printBlock(text: string): void {
     this.#write(`\n${text}\n\n`);
   }
 
@@ -381,9 +381,9 @@ interface ClusterPageOptions {
   readonly config: ClusterConfig;
   readonly cluster: LocalCluster;
   /** Reports an action on a node, as the end of a sentence that begins with its name. */
-  readonly tell: (node: NodeId, what: string) => void;
+  readonly onAction: (node: NodeId, what: string) => void;
   /** Called with a new link after the previous one-time link was used. */
-  readonly tellLink: (link: string) => void;
+  readonly onNewLink: (link: string) => void;
 }
 
 /** Serves the cluster page of `conclave up`, the only page from which a browser can kill a node. */
@@ -395,7 +395,7 @@ class ClusterPage {
 
   constructor(options: ClusterPageOptions) {
     this.#options = options;
-    const { config, cluster, tell } = options;
+    const { config, cluster, onAction: tell } = options;
     this.controls = new NodeControls({
       nodes: config.nodes,
       cluster,
@@ -426,7 +426,7 @@ class ClusterPage {
         return (await import('./replay.ts')).replayPage({ config: file, data: dataDir });
       },
       findSite: siteOfProgram(),
-      onLinkUsed: () => this.#options.tellLink(this.#link(server)),
+      onLinkUsed: () => this.#options.onNewLink(this.#link(server)),
     });
     return server;
   }
