@@ -11,53 +11,53 @@ interface ArrivingFile {
 
 /**
  * An upload in progress, which can be forwarded to other nodes while it arrives. Each reader reads from the disk at its own pace, so a slow node
- * delays no other and nothing is buffered. The creator must end it with `whole` or `breakOff`.
+ * delays no other and nothing is buffered. The creator must end it with `complete` or `abort`.
  */
 export class Arrival {
-  readonly #keptAt: string;
+  readonly #finalPath: string;
   #file: ArrivingFile | null = null;
   #state: 'arriving' | 'broken' | Upload = 'arriving';
   #waiting: (() => void)[] = [];
   /** Rejects with the reason when the upload is aborted. */
   readonly stopped: Promise<never>;
-  #stop: (why: Error) => void = () => undefined;
+  #stop: (reason: Error) => void = () => undefined;
 
-  /** @param keptAt the path of the finished file. */
-  constructor(keptAt: string) {
-    this.#keptAt = keptAt;
+  /** @param finalPath the path of the finished file. */
+  constructor(finalPath: string) {
+    this.#finalPath = finalPath;
     this.stopped = new Promise((_, reject) => {
       this.#stop = reject;
     });
     this.stopped.catch(() => undefined);
   }
 
-  get isBroken(): boolean {
+  get isAborted(): boolean {
     return this.#state === 'broken';
   }
 
   begin(file: ArrivingFile): void {
     this.#file = file;
-    this.grew();
+    this.wakeReaders();
   }
 
   /** Wakes the readers, because more bytes are on disk or the state has changed. */
-  grew(): void {
+  wakeReaders(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const wake of waiting) wake();
   }
 
   /** Marks the upload as complete, unless it was aborted. */
-  whole(upload: Upload): void {
+  complete(upload: Upload): void {
     if (this.#state === 'arriving') this.#state = upload;
-    this.grew();
+    this.wakeReaders();
   }
 
-  /** Aborts the upload, unless it is complete. @param why the error for the uploader. */
-  breakOff(why: Error): void {
+  /** Aborts the upload, unless it is complete. @param reason the error for the uploader. */
+  abort(reason: Error): void {
     if (this.#state === 'arriving') this.#state = 'broken';
-    this.#stop(why);
-    this.grew();
+    this.#stop(reason);
+    this.wakeReaders();
   }
 
   /** Yields the bytes as they arrive, and returns the metadata. Throws if the upload is aborted. */
@@ -87,7 +87,7 @@ export class Arrival {
       return await open(path, 'r');
     } catch {
       // The upload may have finished meanwhile, and been renamed to its final path.
-      return open(this.#keptAt, 'r');
+      return open(this.#finalPath, 'r');
     }
   }
 }
@@ -113,11 +113,11 @@ export class FileWaiters {
   }
 
   /** Wakes the callers that wait for this file. */
-  came(id: string): void {
+  notifyArrived(id: string): void {
     for (const done of this.#waiting.get(id) ?? []) done();
   }
 
   close(): void {
-    for (const id of this.#waiting.keys()) this.came(id);
+    for (const id of this.#waiting.keys()) this.notifyArrived(id);
   }
 }

@@ -178,7 +178,7 @@ export class FileStore {
     const file = await this.#options.folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
     try {
-      if (arrival.isBroken) await arrival.stopped;
+      if (arrival.isAborted) await arrival.stopped;
       arrival.begin(file);
       const settled = this.#settlement(id);
       this.#keeper.spread(id, Date.now());
@@ -191,7 +191,7 @@ export class FileStore {
         checksum: file.checksum(),
         account,
       };
-      arrival.whole(upload);
+      arrival.complete(upload);
       await file.keep(upload);
       this.#recordUpload(upload);
       if ((await settled) === 'safe') return upload;
@@ -438,14 +438,14 @@ export class FileStore {
         await file.write(piece.value);
         this.#unsent.add(arrival, account, file.bytes);
         if (!this.#unsent.hasRoom(account, arrival)) throw new UploadError('too-many', TOO_MANY_UNSENT);
-        arrival.grew();
+        arrival.wakeReaders();
         await this.#throttle.took(byteLength, folder.writing.takeBusyMs());
       }
     } catch (error) {
       if (error instanceof UploadError || error instanceof FileFolderError) throw error;
       throw new UploadError('broken-off', 'the upload was interrupted', { cause: error });
     }
-    if (arrival.isBroken) await arrival.stopped;
+    if (arrival.isAborted) await arrival.stopped;
   }
 
   /** Records a file that has just been written. */
@@ -456,7 +456,7 @@ export class FileStore {
 
   #recordHeld(id: string, sinceMs: number): void {
     this.#keeper.addHeld(id, sinceMs, Date.now());
-    this.#waiters.came(id);
+    this.#waiters.notifyArrived(id);
   }
 
   #repair(id: string): void {
@@ -478,7 +478,7 @@ export class FileStore {
 
   /** Aborts an upload that was interrupted or refused. */
   #breakOff(id: string, arrival: Arrival, why: Error): void {
-    arrival.breakOff(why);
+    arrival.abort(why);
     if (this.#arrivals.get(id)?.arrival !== arrival) return;
     this.#arrivals.delete(id);
     this.#keeper.uploadFailed(id);
