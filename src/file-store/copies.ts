@@ -52,7 +52,7 @@ export class Copies {
   }
 
   /** Sends a file to another node. An upload in progress is streamed as it arrives. A complete file is skipped if that node has it already. */
-  async bring(id: string, to: NodeId): Promise<void> {
+  async sendTo(id: string, to: NodeId): Promise<void> {
     const { peers, folder } = this.#options;
     try {
       const arrival = this.#keeper.has(id) ? undefined : this.#uploads.arrivalOf(id);
@@ -76,10 +76,10 @@ export class Copies {
       else this.#keeper.notFetched(id, 'absent', Date.now());
     } catch (error) {
       // Only a problem with this node's own disk deserves a warning.
-      const isOurs = error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
-      if (isOurs)
+      const isLocalFault = error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
+      if (isLocalFault)
         warn(`${error.message}, so some files are missing here. To see how many: npx --no conclave status`);
-      this.#keeper.notFetched(id, isOurs ? 'no-room' : 'failed', Date.now());
+      this.#keeper.notFetched(id, isLocalFault ? 'no-room' : 'failed', Date.now());
     }
   }
 
@@ -113,7 +113,7 @@ export class Copies {
   }
 
   /** Replaces a corrupt file with another node's copy. The corrupt file is still served until then. */
-  async mend({ id, name }: NamedFile): Promise<void> {
+  async repair({ id, name }: NamedFile): Promise<void> {
     const { members, self, warn } = this.#options;
     for (const { id: from } of members()) {
       // It may have been deleted meanwhile.
@@ -132,10 +132,10 @@ export class Copies {
   }
 
   /** Replaces the local file if its checksum differs from the message's. Two nodes can each have received a different upload under one ID. */
-  async compare(id: string): Promise<void> {
-    const there = await this.#options.folder.checksumThere(id);
+  async repairIfDifferent(id: string): Promise<void> {
+    const storedChecksum = await this.#options.folder.checksumThere(id);
     const named = this.#find(id);
-    if (there !== null && named !== null && there !== named.checksum) await this.mend(named);
+    if (storedChecksum !== null && named !== null && storedChecksum !== named.checksum) await this.repair(named);
   }
 
   #find(id: string): NamedFile | null {

@@ -360,7 +360,7 @@ export class FileStore {
       for (const id of news.added) {
         this.#unsent.forget(id);
         this.#keeper.addNamed(id, isNew ? recentUntil(named.sentMs(id), Date.now()) : null);
-        this.#inBackground(this.#copies.compare(id));
+        this.#inBackground(this.#copies.repairIfDifferent(id));
       }
     }
   }
@@ -404,7 +404,7 @@ export class FileStore {
     if (this.#state === 'closed' && task.kind !== 'settled') return;
     switch (task.kind) {
       case 'copy':
-        this.#inBackground(this.#copies.bring(id, task.to));
+        this.#inBackground(this.#copies.sendTo(id, task.to));
         return;
       case 'fetch':
         this.#inBackground(this.#copies.fetch(id, task.from));
@@ -461,7 +461,7 @@ export class FileStore {
 
   #repair(id: string): void {
     const named = this.#find(id);
-    if (named !== null) this.#inBackground(this.#copies.mend(named));
+    if (named !== null) this.#inBackground(this.#copies.repair(named));
   }
 
   /** Resolves with the outcome of copying the file to a majority. */
