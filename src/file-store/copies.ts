@@ -24,7 +24,7 @@ export interface FileStoreOptions {
   /** Whether this node has applied everything that the log held when it started. */
   readonly isCurrent: () => boolean;
   /** Detects a file's type from its first bytes. It takes bounded time, and no content makes it throw. */
-  readonly lookAt: (path: string) => Promise<FileInfo>;
+  readonly inspect: (path: string) => Promise<FileInfo>;
   /** Logs a warning for the operator. */
   readonly warn: (sentence: string) => void;
   /** The interval of background checks, 250 ms by default. With a longer one, call `look` whenever the process wakes. */

@@ -28,7 +28,7 @@ export class FileInspector {
     this.#begin = begin;
   }
 
-  lookAt(path: string): Promise<FileInfo> {
+  inspect(path: string): Promise<FileInfo> {
     return this.#turns.run(async () => {
       if (this.#idle !== null) clearTimeout(this.#idle);
       const start = await beginningOf(path);

@@ -186,7 +186,7 @@ export class FileStore {
       const upload = {
         id,
         name,
-        ...(await this.#options.lookAt(file.path)),
+        ...(await this.#options.inspect(file.path)),
         bytes: file.bytes,
         checksum: file.checksum(),
         account,

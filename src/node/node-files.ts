@@ -78,7 +78,7 @@ export class NodeFiles implements FileService {
       named: () => this.#context?.views.files() ?? null,
       members,
       isCurrent: () => this.#context?.isCurrent() ?? false,
-      lookAt: (path) => this.#looker.lookAt(path),
+      inspect: (path) => this.#looker.inspect(path),
       warn: (sentence) => this.#warn(sentence),
       lookEveryMs: POLL_EVERY_MS,
     });

@@ -63,7 +63,7 @@ describe('a look at a file that was made to last for ever', () => {
 
   const lookAt = (bytes: Uint8Array) => {
     writeFileSync(join(folder, 'file'), bytes);
-    return looker.lookAt(join(folder, 'file'));
+    return looker.inspect(join(folder, 'file'));
   };
 
   it('ends, with an entry of no length in an icon, or in a picture of a telephone', async () => {

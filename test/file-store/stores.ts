@@ -114,7 +114,7 @@ export class Stores {
       }),
       members: () => this.#nodes.map(({ id }) => ({ id, role: 'voter' })),
       isCurrent: () => true,
-      lookAt: async (path) => inspectBytes(readFileSync(path)),
+      inspect: async (path) => inspectBytes(readFileSync(path)),
       warn: (sentence) => this.warnings.push(sentence),
     });
   }

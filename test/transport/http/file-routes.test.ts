@@ -53,7 +53,7 @@ describe('files over HTTP', () => {
       }),
       members: () => [{ id: self, role: 'voter' }],
       isCurrent: () => true,
-      lookAt: async (path) => inspectBytes(readFileSync(path)),
+      inspect: async (path) => inspectBytes(readFileSync(path)),
       warn: () => undefined,
     });
     await store.begin();
