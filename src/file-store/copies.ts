@@ -58,7 +58,7 @@ export class Copies {
       const arrival = this.#keeper.has(id) ? undefined : this.#uploads.arrivalOf(id);
       if (arrival !== undefined) await peers.bring(to, id, arrival.read());
       else {
-        const checksum = await folder.checksumThere(id);
+        const checksum = await folder.storedChecksum(id);
         if (!(await peers.holdsUnsent(to, id, checksum))) await peers.bring(to, id, fromDisk(folder, id));
       }
       this.#keeper.copied(id, to);
@@ -133,7 +133,7 @@ export class Copies {
 
   /** Replaces the local file if its checksum differs from the message's. Two nodes can each have received a different upload under one ID. */
   async repairIfDifferent(id: string): Promise<void> {
-    const storedChecksum = await this.#options.folder.checksumThere(id);
+    const storedChecksum = await this.#options.folder.storedChecksum(id);
     const named = this.#find(id);
     if (storedChecksum !== null && named !== null && storedChecksum !== named.checksum) await this.repair(named);
   }
@@ -144,8 +144,8 @@ export class Copies {
 }
 
 async function* fromDisk(folder: FileFolder, id: string): FileSource {
-  const upload = await folder.notes(id);
+  const upload = await folder.readMetadata(id);
   if (upload === null) throw new Error('the file is gone');
-  for await (const chunk of createReadStream(folder.fileOf(id))) yield chunk as Uint8Array;
+  for await (const chunk of createReadStream(folder.pathOf(id))) yield chunk as Uint8Array;
   return upload;
 }

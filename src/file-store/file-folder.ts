@@ -24,7 +24,7 @@ export interface HeldFile {
 export class FileFolder {
   readonly path: string;
   /** All writes go through this queue. */
-  readonly writing = new SerialQueue();
+  readonly writeQueue = new SerialQueue();
   /** The temporary files of this process. */
   readonly unfinished = new Set<string>();
   readonly #leaveFree: number;
@@ -38,7 +38,7 @@ export class FileFolder {
 
   /** Removes the temporary files of an earlier process, and syncs the files that it finished just before it died. */
   clean(): Promise<void> {
-    return this.writing
+    return this.writeQueue
       .run(async () => {
         const names = new Set(await this.#names());
         for (const name of names) {
@@ -57,15 +57,15 @@ export class FileFolder {
   async list(): Promise<readonly HeldFile[]> {
     const files: HeldFile[] = [];
     for (const name of await this.#names()) {
-      const file = isFileId(name) ? await this.look(name) : null;
+      const file = isFileId(name) ? await this.statFile(name) : null;
       if (file !== null) files.push(file);
     }
     return files;
   }
 
-  async look(id: string): Promise<HeldFile | null> {
+  async statFile(id: string): Promise<HeldFile | null> {
     try {
-      const { size, mtimeMs } = await stat(this.fileOf(id));
+      const { size, mtimeMs } = await stat(this.pathOf(id));
       return { id, bytes: size, sinceMs: mtimeMs };
     } catch {
       return null;
@@ -82,23 +82,23 @@ export class FileFolder {
     }
   }
 
-  fileOf(id: string): string {
+  pathOf(id: string): string {
     return join(this.path, id);
   }
 
   /** A file's metadata; null if it is missing or unreadable. */
-  async notes(id: string): Promise<Upload | null> {
+  async readMetadata(id: string): Promise<Upload | null> {
     try {
-      return readUpload(await readFile(`${this.fileOf(id)}${METADATA_SUFFIX}`, 'utf8'));
+      return readUpload(await readFile(`${this.pathOf(id)}${METADATA_SUFFIX}`, 'utf8'));
     } catch {
       return null;
     }
   }
 
   /** The checksum recorded when the file arrived; null if the file or its metadata is missing. */
-  async checksumThere(id: string): Promise<string | null> {
-    const notes = await this.notes(id);
-    return notes === null || (await this.look(id)) === null ? null : notes.checksum;
+  async storedChecksum(id: string): Promise<string | null> {
+    const notes = await this.readMetadata(id);
+    return notes === null || (await this.statFile(id)) === null ? null : notes.checksum;
   }
 
   /** Creates a temporary file. @throws {FileFolderError} `full` if the disk lacks space for `bytes`. */
@@ -116,7 +116,7 @@ export class FileFolder {
   }
 
   /** Counts bytes before they are written, and checks free space periodically. @throws {FileFolderError} `full` */
-  async grows(bytes: number): Promise<void> {
+  async countWrite(bytes: number): Promise<void> {
     this.#grown += bytes;
     if (this.#grown < LOOK_FOR_ROOM_EVERY_BYTES) return;
     // On a full disk the counter is not reset, so every later write fails too.
@@ -125,9 +125,9 @@ export class FileFolder {
   }
 
   remove(id: string): Promise<void> {
-    return this.writing.run(async () => {
-      await rm(this.fileOf(id), { force: true });
-      await rm(`${this.fileOf(id)}${METADATA_SUFFIX}`, { force: true });
+    return this.writeQueue.run(async () => {
+      await rm(this.pathOf(id), { force: true });
+      await rm(`${this.pathOf(id)}${METADATA_SUFFIX}`, { force: true });
     });
   }
 
@@ -179,7 +179,7 @@ export class IncomingFile {
   }
 
   static async begin(folder: FileFolder, id: string): Promise<IncomingFile> {
-    const path = temporaryPath(folder.fileOf(id));
+    const path = temporaryPath(folder.pathOf(id));
     folder.unfinished.add(path);
     try {
       return new IncomingFile(folder, id, path, await open(path, 'wx', 0o600));
@@ -195,8 +195,8 @@ export class IncomingFile {
 
   /** Calls must not overlap. @throws {FileFolderError} `full` */
   async write(chunk: Uint8Array): Promise<void> {
-    const { writing } = this.#folder;
-    await this.#folder.grows(chunk.byteLength);
+    const { writeQueue: writing } = this.#folder;
+    await this.#folder.countWrite(chunk.byteLength);
     this.#hash.update(chunk);
     await writing
       .run(async () => {
@@ -222,14 +222,14 @@ export class IncomingFile {
    * @param meant the checksum in the message that refers to the file. It decides between two uploads with one ID. If it is null, the first upload stays.
    * @throws {FileFolderError} `damaged` if the bytes do not match `upload`, `taken` if a different file has this ID.
    */
-  async keep(upload: Upload, meant: string | null = null): Promise<void> {
+  async commit(upload: Upload, meant: string | null = null): Promise<void> {
     const checksum = this.checksum();
     if (checksum !== upload.checksum || this.#bytes !== upload.bytes)
       throw new FileFolderError('damaged', 'the file was corrupted in transit');
-    const there = meant ?? (await this.#folder.checksumThere(this.id)) ?? checksum;
+    const there = meant ?? (await this.#folder.storedChecksum(this.id)) ?? checksum;
     if (there !== checksum) throw new FileFolderError('taken', 'a different file already has this name');
-    const { writing, path: folder } = this.#folder;
-    const file = this.#folder.fileOf(this.id);
+    const { writeQueue: writing, path: folder } = this.#folder;
+    const file = this.#folder.pathOf(this.id);
     await writing
       .run(async () => {
         await this.#handle.sync();

@@ -141,7 +141,7 @@ export class FileStore {
       this.#breakOff(id, before.arrival, new UploadError('broken-off', 'the upload was restarted'));
     if (!this.#unsent.hasRoom(account)) throw new UploadError('too-many', TOO_MANY_UNSENT);
     if (!this.#makePlaceFor(account)) throw new UploadError('too-many', MANY_UPLOAD);
-    const arrival = new Arrival(this.#options.folder.fileOf(id));
+    const arrival = new Arrival(this.#options.folder.pathOf(id));
     this.#arrivals.set(id, { arrival, account });
     this.#unsent.add(arrival, account, 0);
     try {
@@ -192,7 +192,7 @@ export class FileStore {
         account,
       };
       arrival.complete(upload);
-      await file.keep(upload);
+      await file.commit(upload);
       this.#recordUpload(upload);
       if ((await settled) === 'safe') return upload;
       // The upload cannot be sent, and must not count against the account's limit.
@@ -243,11 +243,11 @@ export class FileStore {
     try {
       for await (const chunk of body) {
         await file.write(chunk);
-        await this.#throttle.took(chunk.byteLength, folder.writing.takeBusyMs());
+        await this.#throttle.took(chunk.byteLength, folder.writeQueue.takeBusyMs());
       }
       const upload = known();
       if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
-      await file.keep(upload, this.#find(id)?.checksum);
+      await file.commit(upload, this.#find(id)?.checksum);
       this.#recordUpload(upload);
     } catch (error) {
       await file.drop();
@@ -264,8 +264,8 @@ export class FileStore {
   async secure(id: string, account: number): Promise<Upload | null> {
     const { folder } = this.#options;
     if (!this.#keeper.has(id)) await this.#copies.fetchUnsent(id);
-    const upload = await folder.notes(id);
-    const held = upload === null ? null : await folder.look(id);
+    const upload = await folder.readMetadata(id);
+    const held = upload === null ? null : await folder.statFile(id);
     if (upload === null || held === null || upload.account !== account) return null;
     if (Date.now() - held.sinceMs > SENT_WITHIN_MS) return null;
     const settled = this.#settlement(id);
@@ -276,13 +276,13 @@ export class FileStore {
   /** Whether this node has the file, and no message refers to it. @param checksum the expected one, if known. */
   async holdsUnsent(id: string, checksum: string | null): Promise<boolean> {
     if (!this.#keeper.has(id) || this.#keeper.isNamed(id)) return false;
-    return checksum === null || checksum === (await this.#options.folder.checksumThere(id));
+    return checksum === null || checksum === (await this.#options.folder.storedChecksum(id));
   }
 
   /** Resolves with the path of a message's file, and fetches it if necessary; null after the timeout. */
   async find(id: string, withinMs: number): Promise<string | null> {
-    const path = this.#options.folder.fileOf(id);
-    const held = await this.#options.folder.look(id);
+    const path = this.#options.folder.pathOf(id);
+    const held = await this.#options.folder.statFile(id);
     // Just after a start, the scan of the folder may not have reached this file.
     if (held !== null && !this.#keeper.has(id)) this.#recordHeld(id, held.sinceMs);
     if (held !== null) return path;
@@ -297,12 +297,12 @@ export class FileStore {
   /** Opens a file for another node. Returns null if it is not here. */
   async open(id: string): Promise<{ readonly upload: Upload; readonly body: Readable } | null> {
     const { folder } = this.#options;
-    const held = await folder.look(id);
+    const held = await folder.statFile(id);
     if (held === null) return null;
     const known = this.#find(id);
-    const upload = (await folder.notes(id)) ?? (known && { ...known, width: null, height: null, account: 0 });
+    const upload = (await folder.readMetadata(id)) ?? (known && { ...known, width: null, height: null, account: 0 });
     if (upload === null || upload.bytes !== held.bytes) return null;
-    return { upload, body: createReadStream(folder.fileOf(id)) };
+    return { upload, body: createReadStream(folder.pathOf(id)) };
   }
 
   /** Returns the file if a message in the log refers to it, otherwise null. */
@@ -381,7 +381,7 @@ export class FileStore {
     const there = new Set(files.map(({ id }) => id));
     // A file that arrived during the listing is not in it, so each is checked again.
     for (const id of this.#keeper.held)
-      if (!there.has(id) && (await folder.look(id)) === null) this.#keeper.removeHeld(id);
+      if (!there.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
     for (const { id, bytes, sinceMs } of files) {
       if ((this.#find(id)?.bytes ?? bytes) !== bytes) this.#repair(id);
       if (!this.#keeper.has(id)) this.#recordHeld(id, sinceMs);
@@ -393,7 +393,7 @@ export class FileStore {
   async #countUnsent(files: readonly HeldFile[]): Promise<void> {
     for (const { id, sinceMs } of files) {
       if (Date.now() - sinceMs > UNNAMED_FOR_MS || this.#find(id) !== null) continue;
-      const notes = await this.#options.folder.notes(id);
+      const notes = await this.#options.folder.readMetadata(id);
       if (notes !== null) this.#unsent.add(id, notes.account, notes.bytes);
     }
   }
@@ -439,7 +439,7 @@ export class FileStore {
         this.#unsent.add(arrival, account, file.bytes);
         if (!this.#unsent.hasRoom(account, arrival)) throw new UploadError('too-many', TOO_MANY_UNSENT);
         arrival.wakeReaders();
-        await this.#throttle.took(byteLength, folder.writing.takeBusyMs());
+        await this.#throttle.took(byteLength, folder.writeQueue.takeBusyMs());
       }
     } catch (error) {
       if (error instanceof UploadError || error instanceof FileFolderError) throw error;

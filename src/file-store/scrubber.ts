@@ -53,7 +53,7 @@ export class Scrubber {
 
   /** Hashes a file, yielding after each piece. Returns its checksum, or null if it cannot be opened. */
   async *#read(id: string): AsyncGenerator<void, string | null> {
-    const handle = await open(this.#folder.fileOf(id), 'r').catch(() => null);
+    const handle = await open(this.#folder.pathOf(id), 'r').catch(() => null);
     if (handle === null) return null;
     try {
       const hash = createHash('sha256');
