@@ -5,7 +5,7 @@ import type { NodeStatus } from '../transport/http/node-status.ts';
 import { membersOf, type NodeAnswer } from './query-node.ts';
 import { historyReport } from './history.ts';
 import { quorumOf } from '../config/cluster-config.ts';
-import { ROOM_FOR_THE_LOG } from '../file-store/file-folder.ts';
+import { LOG_RESERVE_BYTES } from '../file-store/file-folder.ts';
 import { inWords } from '../node/in-words.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
 
@@ -333,10 +333,10 @@ function warningsAbout(up: readonly NodeStatus[]): readonly string[] {
 const isNotOfSplit = (alarm: string): boolean => !alarm.includes('belongs to another cluster');
 
 const refusesFiles = ({ disk, diskFull }: NodeStatus): readonly string[] =>
-  !disk || diskFull || disk.freeBytes >= ROOM_FOR_THE_LOG
+  !disk || diskFull || disk.freeBytes >= LOG_RESERVE_BYTES
     ? []
     : [
-        `pictures and files are refused, because the disk has only ${formatSize(disk.freeBytes)} free and ${formatSize(ROOM_FOR_THE_LOG)} are reserved for messages. Free up space`,
+        `pictures and files are refused, because the disk has only ${formatSize(disk.freeBytes)} free and ${formatSize(LOG_RESERVE_BYTES)} are reserved for messages. Free up space`,
       ];
 
 /**

@@ -6,8 +6,8 @@ import { FileFolderError, rethrowAsFolderError, isFileId, readUpload, type Uploa
 import { SerialQueue } from './serial-queue.ts';
 
 /** Disk space reserved for the log. Uploads are refused before the chat has to stop. */
-export const ROOM_FOR_THE_LOG = 512 * 2 ** 20;
-const LOOK_FOR_ROOM_EVERY_BYTES = 16 * 2 ** 20;
+export const LOG_RESERVE_BYTES = 512 * 2 ** 20;
+const CHECK_SPACE_EVERY_BYTES = 16 * 2 ** 20;
 
 /** A complete file on this node's disk. */
 export interface HeldFile {
@@ -29,9 +29,9 @@ export class FileFolder {
   readonly unfinished = new Set<string>();
   readonly #leaveFree: number;
   /** Bytes written since the last check of free space. */
-  #grown = 0;
+  #bytesSinceCheck = 0;
 
-  constructor(path: string, leaveFree = ROOM_FOR_THE_LOG) {
+  constructor(path: string, leaveFree = LOG_RESERVE_BYTES) {
     this.path = path;
     this.#leaveFree = leaveFree;
   }
@@ -43,10 +43,10 @@ export class FileFolder {
         const names = new Set(await this.#names());
         for (const name of names) {
           const path = join(this.path, name);
-          const isLeft = name.endsWith(PART_SUFFIX) && !this.unfinished.has(path);
-          const isOfNone =
+          const isLeftover = name.endsWith(PART_SUFFIX) && !this.unfinished.has(path);
+          const isOrphanMetadata =
             name.endsWith(METADATA_SUFFIX) && !names.has(name.slice(0, -METADATA_SUFFIX.length));
-          if (isLeft || isOfNone) await rm(path, { force: true });
+          if (isLeftover || isOrphanMetadata) await rm(path, { force: true });
         }
         if (names.size > 0) await syncFolder(this.path);
       })
@@ -97,8 +97,8 @@ export class FileFolder {
 
   /** The checksum recorded when the file arrived; null if the file or its metadata is missing. */
   async storedChecksum(id: string): Promise<string | null> {
-    const notes = await this.readMetadata(id);
-    return notes === null || (await this.statFile(id)) === null ? null : notes.checksum;
+    const metadata = await this.readMetadata(id);
+    return metadata === null || (await this.statFile(id)) === null ? null : metadata.checksum;
   }
 
   /** Creates a temporary file. @throws {FileFolderError} `full` if the disk lacks space for `bytes`. */
@@ -117,11 +117,11 @@ export class FileFolder {
 
   /** Counts bytes before they are written, and checks free space periodically. @throws {FileFolderError} `full` */
   async countWrite(bytes: number): Promise<void> {
-    this.#grown += bytes;
-    if (this.#grown < LOOK_FOR_ROOM_EVERY_BYTES) return;
+    this.#bytesSinceCheck += bytes;
+    if (this.#bytesSinceCheck < CHECK_SPACE_EVERY_BYTES) return;
     // On a full disk the counter is not reset, so every later write fails too.
     await this.checkRoom(bytes);
-    this.#grown = 0;
+    this.#bytesSinceCheck = 0;
   }
 
   remove(id: string): Promise<void> {
@@ -219,22 +219,22 @@ export class IncomingFile {
 
   /**
    * Syncs the file and gives it its final name.
-   * @param meant the checksum in the message that refers to the file. It decides between two uploads with one ID. If it is null, the first upload stays.
+   * @param expectedChecksum the checksum in the message that refers to the file. It decides between two uploads with one ID. If it is null, the first upload stays.
    * @throws {FileFolderError} `damaged` if the bytes do not match `upload`, `taken` if a different file has this ID.
    */
-  async commit(upload: Upload, meant: string | null = null): Promise<void> {
+  async commit(upload: Upload, expectedChecksum: string | null = null): Promise<void> {
     const checksum = this.checksum();
     if (checksum !== upload.checksum || this.#bytes !== upload.bytes)
       throw new FileFolderError('damaged', 'the file was corrupted in transit');
-    const there = meant ?? (await this.#folder.storedChecksum(this.id)) ?? checksum;
-    if (there !== checksum) throw new FileFolderError('taken', 'a different file already has this name');
+    const acceptedChecksum = expectedChecksum ?? (await this.#folder.storedChecksum(this.id)) ?? checksum;
+    if (acceptedChecksum !== checksum) throw new FileFolderError('taken', 'a different file already has this name');
     const { writeQueue: writing, path: folder } = this.#folder;
     const file = this.#folder.pathOf(this.id);
     await writing
       .run(async () => {
         await this.#handle.sync();
         await this.#handle.close();
-        await this.#writeNotes(`${file}${METADATA_SUFFIX}`, JSON.stringify(upload));
+        await this.#writeMetadata(`${file}${METADATA_SUFFIX}`, JSON.stringify(upload));
         await rename(this.path, file);
         await syncFolder(folder);
       })
@@ -249,19 +249,19 @@ export class IncomingFile {
     this.#folder.unfinished.delete(this.path);
   }
 
-  async #writeNotes(path: string, text: string): Promise<void> {
-    const aside = temporaryPath(path);
+  async #writeMetadata(path: string, text: string): Promise<void> {
+    const tempPath = temporaryPath(path);
     try {
-      const handle = await open(aside, 'wx', 0o600);
+      const handle = await open(tempPath, 'wx', 0o600);
       try {
         await handle.writeFile(text);
         await handle.sync();
       } finally {
         await handle.close();
       }
-      await rename(aside, path);
+      await rename(tempPath, path);
     } catch (error) {
-      await rm(aside, { force: true });
+      await rm(tempPath, { force: true });
       throw error;
     }
   }
