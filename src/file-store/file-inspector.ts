@@ -15,46 +15,46 @@ const IDLE_MS = 30_000;
  * times out, the thread is ended and the type is unknown.
  */
 export class FileInspector {
-  readonly #begin: () => Worker;
+  readonly #createWorker: () => Worker;
   readonly #timeoutS: number;
-  readonly #turns = new SerialQueue();
+  readonly #queue = new SerialQueue();
   #worker: Worker | null = null;
-  #idle: NodeJS.Timeout | null = null;
+  #idleTimer: NodeJS.Timeout | null = null;
   #state: 'open' | 'closed' = 'open';
 
-  /** @param begin starts a thread that runs `file-look.ts`. */
-  constructor(begin: () => Worker, timeoutS = TIMEOUT_S) {
+  /** @param createWorker starts a thread that runs `file-look.ts`. */
+  constructor(createWorker: () => Worker, timeoutS = TIMEOUT_S) {
     this.#timeoutS = timeoutS;
-    this.#begin = begin;
+    this.#createWorker = createWorker;
   }
 
   inspect(path: string): Promise<FileInfo> {
-    return this.#turns.run(async () => {
-      if (this.#idle !== null) clearTimeout(this.#idle);
+    return this.#queue.run(async () => {
+      if (this.#idleTimer !== null) clearTimeout(this.#idleTimer);
       const start = await beginningOf(path);
       if (this.#state === 'closed') return UNKNOWN_FILE_INFO;
-      const look = await this.#ask(start);
-      this.#idle = setTimeout(() => void this.#end(), IDLE_MS).unref();
-      return look;
+      const info = await this.#inspectInWorker(start);
+      this.#idleTimer = setTimeout(() => void this.#stopWorker(), IDLE_MS).unref();
+      return info;
     });
   }
 
   /** Stops the worker thread. An inspection in progress reports an unknown type. */
   close(): Promise<void> {
     this.#state = 'closed';
-    return this.#end();
+    return this.#stopWorker();
   }
 
-  async #end(): Promise<void> {
-    if (this.#idle !== null) clearTimeout(this.#idle);
+  async #stopWorker(): Promise<void> {
+    if (this.#idleTimer !== null) clearTimeout(this.#idleTimer);
     const worker = this.#worker;
     this.#worker = null;
     await worker?.terminate();
   }
 
-  async #ask(start: Uint8Array): Promise<FileInfo> {
+  async #inspectInWorker(start: Uint8Array): Promise<FileInfo> {
     const worker = (this.#worker ??= this.#beginThread());
-    const look = await new Promise<FileInfo | null>((resolve) => {
+    const info = await new Promise<FileInfo | null>((resolve) => {
       // Counts ticks instead of elapsed time, so that a paused machine does not cause a timeout.
       let seconds = 0;
       const timer = setInterval(() => {
@@ -70,12 +70,12 @@ export class FileInspector {
       worker.once('message', end).once('exit', gone);
       worker.postMessage(start, []);
     });
-    if (look === null) await this.#end();
-    return look ?? UNKNOWN_FILE_INFO;
+    if (info === null) await this.#stopWorker();
+    return info ?? UNKNOWN_FILE_INFO;
   }
 
   #beginThread(): Worker {
-    const worker = this.#begin();
+    const worker = this.#createWorker();
     // An error also ends the thread, so handling `exit` is enough.
     worker
       .on('error', () => undefined)
