@@ -71,9 +71,9 @@ export function correctedAddress(written: string): {
 } {
   const how: string[] = [];
   let text = written;
-  for (const [said, correct] of CORRECTIONS) {
+  for (const [description, correct] of CORRECTIONS) {
     const corrected = correct(text);
-    if (corrected !== text) how.push(said);
+    if (corrected !== text) how.push(description);
     text = corrected;
   }
   return { text, how };

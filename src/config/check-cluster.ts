@@ -26,31 +26,31 @@ export function findContradiction(file: ClusterFile): Contradiction | undefined 
 
 function checkIds(file: ClusterFile): Contradiction | undefined {
   const seen = new Map<string, number>();
-  for (const [place, node] of file.nodes.entries()) {
+  for (const [index, node] of file.nodes.entries()) {
     const earlier = seen.get(node.id);
     if (earlier !== undefined) {
       return {
-        path: ['nodes', place, 'id'],
+        path: ['nodes', index, 'id'],
         what: `"${node.id}" is already the id of nodes[${earlier}]. Every node needs its own.`,
       };
     }
-    seen.set(node.id, place);
+    seen.set(node.id, index);
   }
   return undefined;
 }
 
 function checkPeerAddresses(file: ClusterFile): Contradiction | undefined {
-  for (const [place, node] of file.nodes.entries()) {
+  for (const [index, node] of file.nodes.entries()) {
     const address = parseAddress(node.peer);
     if (address?.port === 0) {
       return {
-        path: ['nodes', place, 'peer'],
+        path: ['nodes', index, 'peer'],
         what: 'must have a fixed port, not 0, so that the other nodes can connect.',
       };
     }
     if (address !== undefined && isWildcardHost(address.host) && file.nodes.length > 1) {
       return {
-        path: ['nodes', place, 'peer'],
+        path: ['nodes', index, 'peer'],
         what: `must be a host that the other nodes can reach, not ${address.host}.`,
       };
     }
@@ -60,12 +60,12 @@ function checkPeerAddresses(file: ClusterFile): Contradiction | undefined {
 
 function checkPorts(file: ClusterFile): Contradiction | undefined {
   const taken: { readonly path: KeyPath; readonly address: Address; readonly machine: string }[] = [];
-  for (const [place, node] of file.nodes.entries()) {
+  for (const [index, node] of file.nodes.entries()) {
     const machine = parseAddress(node.peer)?.host ?? '';
     for (const endpoint of ENDPOINTS) {
       const address = parseAddress(node[endpoint] ?? '');
       if (address === undefined || address.port === 0) continue;
-      const path = ['nodes', place, endpoint];
+      const path = ['nodes', index, endpoint];
       const clash = taken.find(
         (other) =>
           other.address.port === address.port &&
@@ -94,13 +94,13 @@ function sameHost(one: string, other: string): boolean {
 
 /** Restricts plain IRC to loopback, because IRC clients send passwords automatically, without warning their user. */
 function checkIrc({ nodes }: ClusterFile): Contradiction | undefined {
-  const place = nodes.findIndex(
+  const index = nodes.findIndex(
     ({ irc }) => irc !== undefined && !isLoopbackHost(parseAddress(irc)?.host ?? ''),
   );
-  return place === -1
+  return index === -1
     ? undefined
     : {
-        path: ['nodes', place, 'irc'],
+        path: ['nodes', index, 'irc'],
         what: 'must be a loopback address, such as 127.0.0.1:6667, because it has no TLS. For remote clients, set ircTls.',
       };
 }

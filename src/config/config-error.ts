@@ -42,8 +42,8 @@ export type KeyPath = readonly PropertyKey[];
 export function formatKeyPath(path: KeyPath): string | null {
   if (path.length === 0) return null;
   return path
-    .map((step, place) =>
-      typeof step === 'number' ? `[${step}]` : place === 0 ? String(step) : `.${String(step)}`,
+    .map((step, index) =>
+      typeof step === 'number' ? `[${step}]` : index === 0 ? String(step) : `.${String(step)}`,
     )
     .join('');
 }
@@ -93,7 +93,7 @@ function encodingOf([first, second]: Uint8Array): string {
 }
 
 /** The messages for the parser's error codes. */
-const WORDS: Readonly<Record<string, string>> = {
+const PARSE_ERROR_TEXTS: Readonly<Record<string, string>> = {
   InvalidNumberFormat: 'this is not a number',
   PropertyNameExpected: 'a key in double quotes is missing',
   ValueExpected: 'a value is missing',
@@ -166,7 +166,7 @@ function explain(problem: ParseError | null, text: string): string {
   const before = text.slice(0, offset).split(/\r\n|\r|\n/);
   const column = (before.at(-1)?.length ?? 0) + 1;
   const code = printParseErrorCode(error);
-  const what = code === 'InvalidSymbol' ? explainSymbol(text.slice(offset, offset + length)) : WORDS[code];
+  const what = code === 'InvalidSymbol' ? explainSymbol(text.slice(offset, offset + length)) : PARSE_ERROR_TEXTS[code];
   return `is not valid JSON at line ${before.length}, column ${column}: ${what ?? code}.`;
 }
 

@@ -72,7 +72,7 @@ function resolved(data: ClusterFile, file: string): ClusterConfig {
     dataDir: folder.path,
     dataDirBy: 'file',
     notices: folder.notice === null ? [] : [folder.notice],
-    nodes: data.nodes.map((node, place) => resolveNode(node, `nodes[${place}]`, file)),
+    nodes: data.nodes.map((node, index) => resolveNode(node, `nodes[${index}]`, file)),
     openAccounts: data.openAccounts,
     timings: data.timings,
     limits: data.limits,
@@ -204,7 +204,7 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
   const checked = JoinedSchema.safeParse(parsed);
   if (!checked.success) throw new ConfigError({ file, ...explainIssues(checked.error.issues, parsed) });
   const { about: _, nodes, secretFile, tls, ...settings } = checked.data;
-  const resolved = nodes.map((entry, place) => resolveNode(entry, `nodes[${place}]`, file));
+  const resolved = nodes.map((entry, index) => resolveNode(entry, `nodes[${index}]`, file));
   const keys = keyFiles({ secretFile, tls }, file);
   return { file, dataDir, dataDirBy: 'file', nodes: resolved, ...settings, ...keys, origin: 'joined', text };
 }
@@ -213,7 +213,7 @@ export function resolveJoined(text: string, file: string, dataDir: string): Clus
  * Resolves a configuration again from the new contents of its file. A data folder that did not come from the file is kept.
  * @throws {ConfigError}
  */
-export function readAgain(
+export function reloadConfig(
   { file, origin, dataDir, dataDirBy }: ClusterConfig,
   bytes: Uint8Array,
 ): ClusterConfig {

@@ -6,7 +6,7 @@ import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/clus
 import { ENDPOINTS, longestFrame } from '../config/check-cluster.ts';
 import { missingNodeError } from '../config/config-error.ts';
 import { saveSettings, savedSettingsFile } from '../config/last-valid.ts';
-import { readAgain, settingsOf } from '../config/load-config.ts';
+import { reloadConfig, settingsOf } from '../config/load-config.ts';
 import {
   ignoredIn,
   ignoredWords,
@@ -143,7 +143,7 @@ export class SettingsFile {
     this.#readAgain = null;
     let written: ClusterConfig;
     try {
-      written = readAgain(this.inForce, bytes);
+      written = reloadConfig(this.inForce, bytes);
       if (!written.nodes.some(({ id }) => id === this.#self)) throw missingNodeError(file, this.#self);
       const unusable = movedKeyFileError(this.inForce, written);
       if (unusable !== null) {
