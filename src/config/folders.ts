@@ -13,8 +13,8 @@ export const programFile = (name: string): string => join(PROGRAM_FOLDER, name);
 
 /** Whether a path is this folder, or lies below it. */
 export function isWithin(path: string, folder: string): boolean {
-  const credential = relative(folder, path);
-  return credential !== '..' && !credential.startsWith(`..${sep}`) && !isAbsolute(credential);
+  const relativePath = relative(folder, path);
+  return relativePath !== '..' && !relativePath.startsWith(`..${sep}`) && !isAbsolute(relativePath);
 }
 
 /** Whether a path, after resolving links, is inside a `node_modules`, where package managers delete unknown files. The path need not exist. */
@@ -74,12 +74,12 @@ export function findDataFolder(written: string, from: string): DataFolder {
 function inHome(written: string, literal: string): DataFolder {
   const home = homeFolder();
   const path = home === null ? null : join(home, written.replace(HOME, ''));
-  if (holdsNodes(literal)) {
-    const cure = path === null ? '' : ` To use the home folder, stop all nodes and move the data to ${path}.`;
+  if (hasNodeData(literal)) {
+    const advice = path === null ? '' : ` To use the home folder, stop all nodes and move the data to ${path}.`;
     return {
       kind: 'folder',
       path: literal,
-      notice: `Using the data that an earlier release stored in ${literal}.${cure}`,
+      notice: `Using the data that an earlier release stored in ${literal}.${advice}`,
     };
   }
   if (path === null) return { kind: 'unclear', why: 'this user has no home folder. Write the full path' };
@@ -96,7 +96,7 @@ function homeFolder(): string | null {
   }
 }
 
-function holdsNodes(folder: string): boolean {
+function hasNodeData(folder: string): boolean {
   try {
     return readdirSync(folder).some((node) => existsSync(join(folder, node, IDENTITY_FILE)));
   } catch {
