@@ -167,7 +167,7 @@ export function loadLeniently(path: string, onFault: (fault: ConfigError) => voi
     return loadConfig(path);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    const found = lastValidConfig(error) ?? legiblePart(resolve(path));
+    const found = lastValidConfig(error) ?? salvageConfig(resolve(path));
     if (found === null) throw error;
     onFault(error);
     return found;
@@ -175,15 +175,15 @@ export function loadLeniently(path: string, onFault: (fault: ConfigError) => voi
 }
 
 /** Builds a configuration from the node addresses and paths that can still be parsed in a broken file. */
-function legiblePart(file: string): ClusterConfig | null {
+function salvageConfig(file: string): ClusterConfig | null {
   try {
     // This parser skips what it cannot read.
     const { nodes, ...paths } = pick(parse(readText(file)), ['nodes', 'secretFile', 'dataDir']);
-    const places = (nodes as readonly unknown[])
+    const validNodes = (nodes as readonly unknown[])
       .map((node) => pick(node, ['id', 'peer', 'client', 'http']))
       .filter((node) => NodeSchema.safeParse(node).success);
-    const legible = Object.entries(paths).filter(([, path]) => typeof path === 'string');
-    return resolveConfig(JSON.stringify({ nodes: places, ...Object.fromEntries(legible) }), file);
+    const validPaths = Object.entries(paths).filter(([, path]) => typeof path === 'string');
+    return resolveConfig(JSON.stringify({ nodes: validNodes, ...Object.fromEntries(validPaths) }), file);
   } catch {
     return null;
   }
