@@ -44,8 +44,8 @@ export function originText(description: string): z.ZodString {
   const rule = 'must be http:// or https:// and a host, without a path';
   const error = ({ input }: { readonly input?: unknown }): string => {
     const url = typeof input === 'string' && URL.canParse(input) ? new URL(input) : null;
-    const isMeant = url !== null && /^https?:$/.test(url.protocol);
-    return isMeant ? `${rule}: "${url.origin}"` : `${rule}, such as "https://chat.example.com"`;
+    const isHttpUrl = url !== null && /^https?:$/.test(url.protocol);
+    return isHttpUrl ? `${rule}: "${url.origin}"` : `${rule}, such as "https://chat.example.com"`;
   };
   return z
     .string({ error })
@@ -262,28 +262,28 @@ function addNetwork(list: BlockList, text: string): boolean {
   const [address = '', bits, ...rest] = text.split('/');
   const family = isIP(address);
   if (family === 0 || rest.length > 0 || (bits !== undefined && !/^\d{1,3}$/.test(bits))) return false;
-  const most = family === 4 ? 32 : 128;
-  if (Number(bits ?? most) > most) return false;
-  list.addSubnet(address, Number(bits ?? most), family === 4 ? 'ipv4' : 'ipv6');
+  const maxBits = family === 4 ? 32 : 128;
+  if (Number(bits ?? maxBits) > maxBits) return false;
+  list.addSubnet(address, Number(bits ?? maxBits), family === 4 ? 'ipv4' : 'ipv6');
   return true;
 }
 
 /** Matches addresses against a setting that lists IP addresses and networks. The list is parsed again when the setting changes. */
 export class Networks {
-  readonly #written: () => readonly string[];
-  #known: readonly string[] = [];
+  readonly #getSetting: () => readonly string[];
+  #parsedFrom: readonly string[] = [];
   #list = new BlockList();
 
   /** @param written returns the current setting, as a new array after each change. */
   constructor(written: () => readonly string[]) {
-    this.#written = written;
+    this.#getSetting = written;
   }
 
   /** Whether the address is in the list. False for a text that is not an IP address. */
   has(address: string): boolean {
-    const written = this.#written();
-    if (written !== this.#known) {
-      this.#known = written;
+    const written = this.#getSetting();
+    if (written !== this.#parsedFrom) {
+      this.#parsedFrom = written;
       this.#list = new BlockList();
       for (const network of written) addNetwork(this.#list, network);
     }

@@ -158,7 +158,7 @@ export function ignoredIn(config: ClusterConfig, shared: SharedValues): readonly
 }
 
 /** The warning for a key that has no effect. @param where the file, or the nodes whose files have the key. */
-export const ignoredWords = ({ name, inFile, inForce }: IgnoredSetting, where: string): string =>
+export const ignoredSettingWarning = ({ name, inFile, inForce }: IgnoredSetting, where: string): string =>
   `${name} in ${where} has no effect, because the cluster stores this setting (${inForce || 'not set'}). ` +
   `Remove it from the file. To apply its value, run npx --no conclave ${settingsArguments([[name, inFile]])}`;
 
@@ -207,8 +207,8 @@ function unknownSetting(name: string): string {
   const names = [...SCHEMAS.keys()];
   const lastOf = (it: string): string => it.split('.').at(-1) ?? '';
   const near = nearestKey(lastOf(name).slice(0, 100), names.map(lastOf));
-  const meant = names.filter((it) => lastOf(it) === near);
-  return meant.length > 0
-    ? `Unknown setting ${name}. Did you mean ${meant.join(' or ')}?`
+  const suggestions = names.filter((it) => lastOf(it) === near);
+  return suggestions.length > 0
+    ? `Unknown setting ${name}. Did you mean ${suggestions.join(' or ')}?`
     : `Unknown setting ${name}. The settings are ${names.join(', ')}.`;
 }

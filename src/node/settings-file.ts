@@ -9,7 +9,7 @@ import { saveSettings, savedSettingsFile } from '../config/last-valid.ts';
 import { reloadConfig, settingsOf } from '../config/load-config.ts';
 import {
   ignoredIn,
-  ignoredWords,
+  ignoredSettingWarning,
   settingsArguments,
   withShared,
   type SharedValues,
@@ -172,7 +172,7 @@ export class SettingsFile {
       this.#shared === null || config.origin === 'joined' ? [] : ignoredIn(config, this.#shared),
     );
     const different = now.filter(({ inFile, inForce }) => inFile !== inForce);
-    this.#alarms.ignored(new Map(different.map((it) => [it.name, ignoredWords(it, written.file)])));
+    this.#alarms.ignored(new Map(different.map((it) => [it.name, ignoredSettingWarning(it, written.file)])));
     for (const { name, inFile, inForce } of before)
       if (inFile === inForce && now.every((it) => it.name !== name))
         this.#logger.warn(
