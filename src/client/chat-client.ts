@@ -170,12 +170,12 @@ export class ChatShell implements AccountClient {
   readonly #shell: ClientShell;
   readonly #callbacks: ClientCallbacks;
   readonly #inbox = new Inbox();
-  readonly #own: 'shown' | 'left-out';
+  readonly #ownMessages: 'shown' | 'left-out';
   readonly #notices: 'shown' | 'left-out';
   readonly #marks: 'as-bot' | 'nothing';
   readonly #as: 'program' | 'device';
   /** Messages that were being handled when a loop over `messages` ended. They are acknowledged at the next iteration, or at `close`. */
-  #left: PushedMessage[] = [];
+  #interruptedMessages: PushedMessage[] = [];
 
   constructor(
     { ownMessages = false, notices = false, bot = false, ...options }: ChatShellOptions,
@@ -183,7 +183,7 @@ export class ChatShell implements AccountClient {
     callbacks: ClientCallbacks,
   ) {
     this.#callbacks = callbacks;
-    this.#own = ownMessages ? 'shown' : 'left-out';
+    this.#ownMessages = ownMessages ? 'shown' : 'left-out';
     this.#notices = notices ? 'shown' : 'left-out';
     this.#marks = bot ? 'as-bot' : 'nothing';
     this.#as = options.as ?? 'program';
@@ -242,7 +242,7 @@ export class ChatShell implements AccountClient {
     const reply = await this.#shell.request(line, { signal, answers: answers?.id });
     // A logout interrupts the inbox. Reopen it, so that loops over `messages` work again after a new login.
     if (reply.code === 'ok' && this.account !== null) this.#inbox.open();
-    if (reply.code === 'ok' && loginEffect(line).kind === 'login') this.#loggedIn();
+    if (reply.code === 'ok' && loginEffect(line).kind === 'login') this.#afterLogin();
     return reply;
   }
 
@@ -278,7 +278,7 @@ export class ChatShell implements AccountClient {
   }
 
   close(waitMs?: number): Promise<CloseOutcome> {
-    this.#acknowledgeLeft();
+    this.#acknowledgeInterrupted();
     this.#inbox.close();
     return this.#shell.close(waitMs);
   }
@@ -303,13 +303,13 @@ export class ChatShell implements AccountClient {
   }
 
   /** Sends the setup commands after a login, ahead of the program's own. Older clusters reject them, which is harmless. */
-  #loggedIn(): void {
+  #afterLogin(): void {
     if (this.#marks === 'as-bot') this.#sendInBackground('profile|bot|yes');
-    this.#watchPeople();
+    this.#subscribeToPresence();
   }
 
   /** Subscribes to presence. Nodes report it only to connections that have subscribed. */
-  #watchPeople(): void {
+  #subscribeToPresence(): void {
     if (this.#callbacks.onChange !== undefined && this.account !== null) this.#sendInBackground('who|on');
   }
 
@@ -328,33 +328,33 @@ export class ChatShell implements AccountClient {
 
   async *#messages({ signal, acknowledge = 'on-next' }: MessagesOptions): AsyncGenerator<PushedMessage> {
     for (;;) {
-      this.#acknowledgeLeft();
+      this.#acknowledgeInterrupted();
       const message = await this.#inbox.next(signal);
       if (message === null) return;
       this.#shell.backlog(this.#inbox.size);
-      let asked = false;
+      let wasResumed = false;
       try {
         yield message;
-        asked = true;
+        wasResumed = true;
       } finally {
-        if (!asked && acknowledge === 'on-next') this.#left.push(message);
+        if (!wasResumed && acknowledge === 'on-next') this.#interruptedMessages.push(message);
       }
       if (acknowledge === 'on-next') this.acknowledge(message);
     }
   }
 
-  #acknowledgeLeft(): void {
-    const left = this.#left;
-    this.#left = [];
+  #acknowledgeInterrupted(): void {
+    const left = this.#interruptedMessages;
+    this.#interruptedMessages = [];
     for (const message of left) this.acknowledge(message);
   }
 
-  #onEvent(said: ClientEvent): void {
+  #onEvent(rawEvent: ClientEvent): void {
     const event =
-      said.kind === 'message' && this.#as === 'device'
-        ? { ...said, message: asConversationLine(said.message) }
-        : said;
-    if (event.kind === 'message' && this.#isLeftOut(event.message)) {
+      rawEvent.kind === 'message' && this.#as === 'device'
+        ? { ...rawEvent, message: asConversationLine(rawEvent.message) }
+        : rawEvent;
+    if (event.kind === 'message' && this.#isFilteredOut(event.message)) {
       this.#shell.read(event.message.id);
       return;
     }
@@ -366,13 +366,13 @@ export class ChatShell implements AccountClient {
         this.#inbox.withdraw(event.ids);
         break;
       case 'notice':
-        if (event.name === 'logged-out') this.#loggedOut(whyLoggedOut(event.text));
+        if (event.name === 'logged-out') this.#onLoggedOut(whyLoggedOut(event.text));
         break;
       case 'expired':
-        if (event.wasLoggedInAs !== null) this.#loggedOut("the client's session has expired");
+        if (event.wasLoggedInAs !== null) this.#onLoggedOut("the client's session has expired");
         break;
       case 'status':
-        if (event.status.kind === 'connected') this.#watchPeople();
+        if (event.status.kind === 'connected') this.#subscribeToPresence();
         if (event.status.kind === 'stopped')
           this.#inbox.interrupt(new ClientError('CLOSED', `The client has stopped: ${event.status.why}.`));
         break;
@@ -383,12 +383,12 @@ export class ChatShell implements AccountClient {
     runCallbacks(this.#callbacks, event);
   }
 
-  #isLeftOut(message: PushedMessage): boolean {
+  #isFilteredOut(message: PushedMessage): boolean {
     if (this.#notices === 'left-out' && isConversationLine(message) && message.kind === 'notice') return true;
-    return this.#own === 'left-out' && isOwnLine(this.account, message);
+    return this.#ownMessages === 'left-out' && isOwnLine(this.account, message);
   }
 
-  #loggedOut(why: string): void {
+  #onLoggedOut(why: string): void {
     this.#inbox.interrupt(
       new ClientError('LOGGED_OUT', `Logged out: ${why}. Log in again to receive messages.`),
     );
