@@ -197,8 +197,8 @@ export class ChatShell implements AccountClient {
   /** The interface through which the methods in other files (rooms, messages, files, people) send commands. */
   get carrier(): CommandSender {
     return {
-      done: (line, options) => this.#run(line, options),
-      written: (text) => this.#escape(text),
+      runCommand: (line, options) => this.#run(line, options),
+      escapeField: (text) => this.#escape(text),
     };
   }
 

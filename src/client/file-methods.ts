@@ -30,7 +30,7 @@ interface Source {
 }
 
 /** The methods for files. Their bytes go over HTTP, to the node that the client is connected to. */
-export function fileMethods({ done, written }: CommandSender): FileClient {
+export function fileMethods({ runCommand: done, escapeField: written }: CommandSender): FileClient {
   /** Requests a URL on the connected node for an upload of this size. Downloads are addressed relative to it. */
   const ticket = async (bytes: number, options: CommandOptions): Promise<URL> => {
     const { text } = await done(`upload|${bytes}`, options);

@@ -162,7 +162,7 @@ export async function fetchPages(
 }
 
 /** The methods for single messages. Each builds a protocol line and parses the reply. */
-export function messageMethods({ done, written }: CommandSender): MessageClient {
+export function messageMethods({ runCommand: done, escapeField: written }: CommandSender): MessageClient {
   /** Sends a command that takes a message ID and optional further fields. */
   const about = async (
     word: string,

@@ -26,12 +26,12 @@ export interface CommandOptions {
 /** What a client's methods need from the client. */
 export interface CommandSender {
   /** Carries out a command, and rejects with `ClientError` if it was refused. */
-  readonly done: (line: string, options: CommandOptions) => Promise<ClientReply>;
+  readonly runCommand: (line: string, options: CommandOptions) => Promise<ClientReply>;
   /**
    * Escapes a text for the last field of a line.
    * @throws {ClientError} `INVALID_COMMAND` if it has line breaks, and the client is not a device.
    */
-  readonly written: (text: string) => string;
+  readonly escapeField: (text: string) => string;
 }
 
 /**

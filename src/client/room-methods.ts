@@ -147,7 +147,7 @@ const HISTORY_LIMIT = 20;
 const SEARCH_LIMIT = 50;
 
 /** The methods for rooms and conversations. Each builds protocol lines and parses the replies. */
-export function roomMethods({ done, written }: CommandSender): RoomClient {
+export function roomMethods({ runCommand: done, escapeField: written }: CommandSender): RoomClient {
   const inRoom = async (word: string, room: string, rest: string, options: CommandOptions): Promise<void> => {
     assertRoom(room);
     await done(`${word}|${room}${rest}`, options);
@@ -285,7 +285,7 @@ export function roomMethods({ done, written }: CommandSender): RoomClient {
 }
 
 async function linesBefore(
-  done: CommandSender['done'],
+  done: CommandSender['runCommand'],
   conversation: string,
   before: number | undefined,
   limit: number,
@@ -306,7 +306,7 @@ async function linesBefore(
 }
 
 async function linesAfter(
-  done: CommandSender['done'],
+  done: CommandSender['runCommand'],
   conversation: string,
   after: number,
   before: number,

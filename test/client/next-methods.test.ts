@@ -12,7 +12,7 @@ function carrier() {
     lines.push(line);
     return { ticket: 1, number: 1, line, code: 'ok', lines: ['room=#ann-ben-zoe~17'], text: '' };
   };
-  return { lines, parts: { done, written: (text: string) => text } };
+  return { lines, parts: { runCommand: done, escapeField: (text: string) => text } };
 }
 
 it('what the next version of the rules brings has methods, whose lines nodes understand', async () => {

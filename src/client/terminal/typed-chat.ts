@@ -203,7 +203,7 @@ export class TypedChat {
     const done = async (line: string): Promise<ClientReply> => assertDone(await this.#client.send(line));
     try {
       const file = await fileToSend(path);
-      const { id } = await fileMethods({ done, written: escapeText }).sendFile(to, file);
+      const { id } = await fileMethods({ runCommand: done, escapeField: escapeText }).sendFile(to, file);
       this.talks.said(id);
       this.#printDelivery(`${basename(path)} was sent to ${to}`);
       return 'answered';
