@@ -6,11 +6,11 @@ import {
   ClientError,
   accountId,
   assertAccount,
-  assertDone,
+  assertOk,
   assertMessage,
   assertSignal,
   assertText,
-  readKept,
+  readMailbox,
   readLogin,
   readNames,
   readSent,
@@ -266,11 +266,11 @@ export class ChatShell implements AccountClient {
   async listAccounts(pattern = '', options: CommandOptions = {}): Promise<readonly string[]> {
     assertText('pattern', pattern);
     const reply = await this.command(pattern === '' ? '2' : `2|${pattern}`, options);
-    return reply.code === 'not-found' ? [] : readNames(assertDone(reply));
+    return reply.code === 'not-found' ? [] : readNames(assertOk(reply));
   }
 
   async readMail(account?: string, options: CommandOptions = {}): Promise<readonly KeptMessage[]> {
-    return readKept(await this.#run(`4|${this.#idOf(account)}`, options));
+    return readMailbox(await this.#run(`4|${this.#idOf(account)}`, options));
   }
 
   async deleteAccount(account?: string, options: CommandOptions = {}): Promise<void> {
@@ -288,7 +288,7 @@ export class ChatShell implements AccountClient {
   }
 
   async #run(line: string, options: CommandOptions): Promise<ClientReply> {
-    return assertDone(await this.command(line, options), this.#shell.trouble);
+    return assertOk(await this.command(line, options), this.#shell.trouble);
   }
 
   #escape(text: string): string {

@@ -81,57 +81,57 @@ export class ClientError extends Error {
 
 /* The argument checks below throw `ClientError` (`BAD_ARGUMENT`), so that an invalid name or text never turns into another command. */
 
-const bad = (sentence: string): ClientError =>
+const badArgument = (sentence: string): ClientError =>
   new ClientError('BAD_ARGUMENT', `Invalid argument: ${sentence}`);
 
 /** Checks an account name or ID, which must fit into one `|`-separated field. */
 export function assertAccount(what: string, value: unknown): void {
   if (typeof value !== 'string' || value.trim() === '')
-    throw bad(`${what} must be the name or ID of an account, not ${describeValue(value)}.`);
+    throw badArgument(`${what} must be the name or ID of an account, not ${describeValue(value)}.`);
   if (/[|\r\n]/.test(value))
-    throw bad(`${what} must be a name without | or line breaks, not ${describeValue(value)}.`);
+    throw badArgument(`${what} must be a name without | or line breaks, not ${describeValue(value)}.`);
 }
 
 /** Checks a room name, for commands that apply only to rooms. */
 export function assertRoom(value: unknown): void {
   if (typeof value !== 'string' || !/^#[^|\r\n]+$/.test(value.trim()))
-    throw bad(`a room name must start with #, as in '#lobby', not ${describeValue(value)}.`);
+    throw badArgument(`a room name must start with #, as in '#lobby', not ${describeValue(value)}.`);
 }
 
 /** Checks the name of a room or a user. */
 export function assertConversation(value: unknown): void {
   if (typeof value !== 'string' || !/^[^|\r\n]+$/.test(value.trim()))
-    throw bad(
+    throw badArgument(
       `a conversation must be a room or a user, as in '#lobby' or 'ann', not ${describeValue(value)}.`,
     );
 }
 
 export function assertWhole(what: string, value: unknown, least: number): void {
   if (!Number.isSafeInteger(value) || Number(value) < least)
-    throw bad(`${what} must be a whole number from ${least}, not ${describeValue(value)}.`);
+    throw badArgument(`${what} must be a whole number from ${least}, not ${describeValue(value)}.`);
 }
 
 export function assertOneOf(what: string, value: unknown, choice: readonly string[]): void {
   if (typeof value !== 'string' || !choice.includes(value))
-    throw bad(`${what} must be ${choice.map((it) => `'${it}'`).join(' or ')}, not ${describeValue(value)}.`);
+    throw badArgument(`${what} must be ${choice.map((it) => `'${it}'`).join(' or ')}, not ${describeValue(value)}.`);
 }
 
 export function assertText(what: string, value: unknown): void {
-  if (typeof value !== 'string') throw bad(`${what} must be a string, not ${describeValue(value)}.`);
+  if (typeof value !== 'string') throw badArgument(`${what} must be a string, not ${describeValue(value)}.`);
 }
 
 export function assertMessage(value: unknown, use: 'needed' | 'optional' = 'optional'): void {
   if (value === undefined && use === 'optional') return;
   const id = typeof value === 'object' && value !== null && 'id' in value ? value.id : undefined;
   if (!Number.isSafeInteger(id))
-    throw bad(`a message must be an object with an id, not ${describeValue(value)}.`);
+    throw badArgument(`a message must be an object with an id, not ${describeValue(value)}.`);
 }
 
 /** Checks that a message includes its conversation. The result of `send` does not. */
 export function assertLine(value: unknown): void {
   assertMessage(value, 'needed');
   if (typeof value === 'object' && value !== null && !('conversation' in value))
-    throw bad(
+    throw badArgument(
       "a line must include its conversation, as those from messages() and history() do: { conversation: '#lobby', id: 17 }.",
     );
 }
@@ -144,15 +144,15 @@ export function assertMessageRef(value: unknown): void {
 
 export function assertEmoji(value: unknown): void {
   if (typeof value !== 'string' || !/^[^|\r\n]+$/.test(value.trim()))
-    throw bad(`the emoji must be a single emoji, as in '👍', not ${describeValue(value)}.`);
+    throw badArgument(`the emoji must be a single emoji, as in '👍', not ${describeValue(value)}.`);
 }
 
 export function assertSignal(options: unknown): void {
   if (typeof options !== 'object' || options === null)
-    throw bad(`options must be an object, as in { signal }, not ${describeValue(options)}.`);
+    throw badArgument(`options must be an object, as in { signal }, not ${describeValue(options)}.`);
   const { signal } = options as { readonly signal?: unknown };
   if (signal !== undefined && !isAbortSignal(signal))
-    throw bad(`signal must be an AbortSignal, not ${describeValue(signal)}.`);
+    throw badArgument(`signal must be an AbortSignal, not ${describeValue(signal)}.`);
 }
 
 /* Parsers for the cluster's replies. Only a reply's code shows whether the command ran, never its text. */
@@ -200,12 +200,12 @@ const CODES: Readonly<Record<string, ClientErrorCode>> = {
  * Returns the reply if the command succeeded. Throws `ClientError` otherwise.
  * @param trouble why no node was available when the client gave the command up, if known.
  */
-export function assertDone(reply: ClientReply, trouble: string | null = null): ClientReply {
+export function assertOk(reply: ClientReply, trouble: string | null = null): ClientReply {
   const { code } = reply;
   if (code === 'ok') return reply;
   const isGivenUp = code === 'unavailable' || code === 'unknown';
-  const said = withoutBrackets(reply.text);
-  const text = isGivenUp && trouble !== null ? `${said} Last error: ${trouble}` : said;
+  const replyText = withoutBrackets(reply.text);
+  const text = isGivenUp && trouble !== null ? `${replyText} Last error: ${trouble}` : replyText;
   const known = Object.hasOwn(CODES, code) ? CODES[code] : undefined;
   throw new ClientError(known ?? 'REFUSED', text === '' ? `The cluster answered ${code}.` : text);
 }
@@ -230,12 +230,12 @@ export const isNewAccount = (text: string): boolean => text.startsWith('Success'
 
 /** Parses `id=17;at=2026-01-31T12:00:00.000Z;state=pushed`, which is followed by a line for people. */
 export function readSent({ lines }: ClientReply): SentMessage {
-  const facts = parseFields(lines[0] ?? '');
+  const fields = parseFields(lines[0] ?? '');
   return {
-    id: Number(facts.get('id')),
-    time: facts.get('at') ?? '',
+    id: Number(fields.get('id')),
+    time: fields.get('at') ?? '',
     // A line in a room is available to all members at once.
-    state: facts.get('state') === 'kept' ? 'kept' : 'pushed',
+    state: fields.get('state') === 'kept' ? 'kept' : 'pushed',
   };
 }
 
@@ -243,5 +243,5 @@ export function readSent({ lines }: ClientReply): SentMessage {
 export const readNames = ({ text }: ClientReply): readonly string[] => namesInList(text);
 
 /** Parses the reply to `4`, which reads a mailbox. It has a heading and a line for each message, or a single line if there are none. */
-export const readKept = ({ lines, text }: ClientReply): readonly KeptMessage[] =>
+export const readMailbox = ({ lines, text }: ClientReply): readonly KeptMessage[] =>
   [...lines, text].slice(1).map(messageInMailboxLine);

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import {
   accountId,
-  assertDone,
-  readKept,
+  assertOk,
+  readMailbox,
   readNames,
   type ClientErrorCode,
 } from '../../src/client/requests.ts';
@@ -29,7 +29,7 @@ describe('a reply that is no success', () => {
   ])('%s is an error %s, without the line, which may hold a password', (code, expected) => {
     const error = (() => {
       try {
-        return assertDone(reply(code, ''));
+        return assertOk(reply(code, ''));
       } catch (thrown) {
         return thrown;
       }
@@ -42,7 +42,7 @@ describe('a reply that is no success', () => {
 describe('the values of replies', () => {
   it('are none of an empty list and an empty mailbox', () => {
     expect(readNames(reply('ok', 'Showing all accounts: '))).toEqual([]);
-    expect(readKept(reply('ok', 'No new messages'))).toEqual([]);
+    expect(readMailbox(reply('ok', 'No new messages'))).toEqual([]);
   });
 
   it('know an ID by its end', () => {

@@ -3,7 +3,7 @@ import { nameInLogin, namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText, safeLine } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
 import type { CommandClient } from '../create-client.ts';
-import { ClientError, assertDone } from '../requests.ts';
+import { ClientError, assertOk } from '../requests.ts';
 import { fileMethods } from '../file-methods.ts';
 import type { Change } from '../notices.ts';
 import { parseFields, readChat, readRoom, type Chat } from '../rooms.ts';
@@ -200,7 +200,7 @@ export class TypedChat {
 
   async #sendFile(path: string): Promise<LineOutcome> {
     const to = this.partner ?? '';
-    const done = async (line: string): Promise<ClientReply> => assertDone(await this.#client.send(line));
+    const done = async (line: string): Promise<ClientReply> => assertOk(await this.#client.send(line));
     try {
       const file = await fileToSend(path);
       const { id } = await fileMethods({ runCommand: done, escapeField: escapeText }).sendFile(to, file);
