@@ -36,7 +36,7 @@ export class ClientMachine {
   /** The number of connection attempts, which is also the ID of the latest. */
   #attempts = 0;
   /** How often the connection was replaced by another one since the last stable connection. */
-  #replaced = 0;
+  #replacedCount = 0;
   #nowMs = 0;
   #events: ClientEvent[] = [];
   #actions: ClientEffect[] = [];
@@ -120,7 +120,7 @@ export class ClientMachine {
         return;
       case 'connected':
         if (this.#link.kind === 'connecting' && this.#link.attempt === input.attempt)
-          this.#sayFirstHello(this.#link);
+          this.#startHandshake(this.#link);
         return;
       case 'bytes':
         return this.#receive(input.attempt, input.bytes);
@@ -158,7 +158,7 @@ export class ClientMachine {
     this.#actions.push({ kind: 'connect', attempt: this.#attempts, node });
   }
 
-  #sayFirstHello({ attempt, node }: { readonly attempt: number; readonly node: ReadyLink['node'] }): void {
+  #startHandshake({ attempt, node }: { readonly attempt: number; readonly node: ReadyLink['node'] }): void {
     const splitter = new LineDecoder(this.#options.maxLineBytes);
     this.#link = {
       kind: 'greeting',
@@ -172,7 +172,7 @@ export class ClientMachine {
       this.#actions.push({ kind: 'write', attempt, text: this.#credit.open(isNew ? 'new' : 'returning') });
     }
     if (this.#options.flags === true) this.#actions.push({ kind: 'write', attempt, text: 'flags|on\n' });
-    this.#sayHello(attempt);
+    this.#sendHello(attempt);
   }
 
   /** Whether the client uses flow control. A node of 0.5.1 or earlier rejects `credit` and `flags` with a line that the client ignores. */
@@ -181,7 +181,7 @@ export class ClientMachine {
   }
 
   /** Sends `hello`, which identifies the client and confirms all replies below `floor`. On an open connection, it also serves as a ping. */
-  #sayHello(attempt: number): void {
+  #sendHello(attempt: number): void {
     this.#session.helloSent();
     const device = this.#as === 'device' ? '|device' : '';
     const text = `hello|${this.#clientId}|${this.#session.outbox.floor}${device}\n`;
@@ -195,27 +195,27 @@ export class ClientMachine {
     const split = link.splitter.push(bytes);
     if (split.kind === 'too-long') return this.#failOver('it sent a line above the size limit', 'close');
     for (const line of split.lines) {
-      this.#read(parseServerLine(line, this.#as));
+      this.#onLine(parseServerLine(line, this.#as));
       if (attemptOf(this.#link) !== attempt) return;
     }
   }
 
-  #read(line: ServerLine): void {
+  #onLine(line: ServerLine): void {
     switch (line.kind) {
       case 'reply-line':
-        this.#answered();
+        this.#resetReplyTimeout();
         return this.#applyAction(this.#session.replyLine(line.number, line.text));
       case 'reply-end':
-        this.#answered();
+        this.#resetReplyTimeout();
         return this.#applyAction(this.#session.replyEnd(line.number, line.code, line.text, this.#nowMs));
       case 'message':
         this.#credit.received();
         return this.#session.pushed(line.message, this.#nowMs);
       case 'hello-answer':
-        this.#answered();
-        return this.#helloAnswered(line.code, line.text);
+        this.#resetReplyTimeout();
+        return this.#onHelloReply(line.code, line.text);
       case 'notice':
-        return this.#noticed(line.name, line.text);
+        return this.#onNotice(line.name, line.text);
       case 'other':
         return;
       default:
@@ -224,11 +224,11 @@ export class ClientMachine {
   }
 
   /** Restarts the reply timeout. */
-  #answered(): void {
+  #resetReplyTimeout(): void {
     if (this.#link.kind === 'ready') this.#link.answeredAtMs = this.#nowMs;
   }
 
-  #helloAnswered(code: string, text: string): void {
+  #onHelloReply(code: string, text: string): void {
     const link = this.#link;
     if (code === 'expired') return this.#applyAction({ kind: 'expired' });
     if (link.kind === 'ready') {
@@ -240,7 +240,7 @@ export class ClientMachine {
     const instead = fallbackKind(code, this.#as, this.#options.as);
     if (instead !== null) {
       this.#as = instead;
-      return this.#sayHello(link.attempt);
+      return this.#sendHello(link.attempt);
     }
     if (code !== 'ok') return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close');
     const { attempt, node, splitter } = link;
@@ -254,7 +254,7 @@ export class ClientMachine {
       this.#actions.push({ kind: 'write', attempt, text: 'queue|on\n' });
   }
 
-  #noticed(name: string, text: string): void {
+  #onNotice(name: string, text: string): void {
     this.#events.push({ kind: 'notice', name, text });
     switch (name) {
       case 'leader':
@@ -269,14 +269,14 @@ export class ClientMachine {
         return this.#applyAction({ kind: 'replaced' });
       case 'place':
         // The node reports the position of a queued login. That takes longer than other commands, so restart the reply timeout.
-        return this.#answered();
+        return this.#resetReplyTimeout();
       default:
         return;
     }
   }
 
-  #applyAction(demand: LinkAction): void {
-    switch (demand.kind) {
+  #applyAction(action: LinkAction): void {
+    switch (action.kind) {
       case 'none':
         return;
       case 'reconnect':
@@ -286,15 +286,15 @@ export class ClientMachine {
         this.#clientId = this.#options.newClientId();
         return this.#failOver("the client's session has expired", 'close');
       case 'parted':
-        return this.#part();
+        return this.#afterBye();
       case 'replaced':
-        return this.#replacedByAnother();
+        return this.#onReplaced();
       case 'try-another':
-        return this.#tryAnother(demand.why);
+        return this.#tryAnother(action.why);
       case 'leave':
-        return this.#failOver(demand.why, 'close');
+        return this.#failOver(action.why, 'close');
       default:
-        return demand satisfies never;
+        return action satisfies never;
     }
   }
 
@@ -310,22 +310,22 @@ export class ClientMachine {
    * Handles `replaced`, which means that another connection uses this client ID. That can be an abandoned attempt of this client that connected late.
    * If it happens repeatedly, it is another program.
    */
-  #replacedByAnother(): void {
-    this.#replaced += 1;
-    if (this.#replaced > this.#options.maxReplaced)
+  #onReplaced(): void {
+    this.#replacedCount += 1;
+    if (this.#replacedCount > this.#options.maxReplaced)
       return this.#stop('another program uses the same client state');
     this.#failOver('another connection replaced this one', 'close');
   }
 
   #reconnectHere(): void {
     if (this.#link.kind !== 'ready') return;
-    this.#hangUp();
+    this.#disconnect();
     this.#connect();
   }
 
   /** Disconnects after `bye`, and reconnects at once if commands are still unanswered. */
-  #part(): void {
-    this.#hangUp();
+  #afterBye(): void {
+    this.#disconnect();
     if (this.#session.outbox.unanswered > 0) return this.#connect();
     this.#link = { kind: 'resting' };
     this.#emitStatus({ kind: 'resting' });
@@ -335,7 +335,7 @@ export class ClientMachine {
   #failOver(why: string, socket: 'close' | 'closed-already', node: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;
     if (link.kind !== 'connecting' && link.kind !== 'greeting' && link.kind !== 'ready') return;
-    if (socket === 'close') this.#hangUp();
+    if (socket === 'close') this.#disconnect();
     this.#session.connectionLost();
     if (link.kind === 'ready')
       this.#emitStatus({ kind: 'lost', node: link.node, why, ...(node === 'up' ? { isUp: true } : {}) });
@@ -349,13 +349,13 @@ export class ClientMachine {
 
   #stop(why: string): void {
     if (this.#link.kind === 'stopped') return;
-    this.#hangUp();
+    this.#disconnect();
     this.#link = { kind: 'stopped' };
     this.#session.close();
     this.#emitStatus({ kind: 'stopped', why });
   }
 
-  #hangUp(): void {
+  #disconnect(): void {
     const attempt = attemptOf(this.#link);
     if (attempt === null) return;
     this.#actions = this.#actions.filter((action) => action.kind !== 'write');
@@ -375,7 +375,7 @@ export class ClientMachine {
   #noteStability(): void {
     if (this.#link.kind !== 'ready' || this.#nowMs < this.#link.sinceMs + this.#options.stableMs) return;
     this.#rotation.succeeded();
-    this.#replaced = 0;
+    this.#replacedCount = 0;
   }
 
   #awaitsReply(link: ReadyLink): boolean {
@@ -392,19 +392,19 @@ export class ClientMachine {
     if (!this.#awaitsReply(link)) {
       // The reply timeout starts only when something is outstanding.
       link.answeredAtMs = this.#nowMs;
-      if (this.#nowMs >= link.heardAtMs + this.#options.pingMs) this.#sayHelloAgain(link);
+      if (this.#nowMs >= link.heardAtMs + this.#options.pingMs) this.#sendHelloAgain(link);
     }
-    if (this.#session.helloIsDue(this.#nowMs)) this.#sayHelloAgain(link);
+    if (this.#session.helloIsDue(this.#nowMs)) this.#sendHelloAgain(link);
     if (link.helloPending === 'yes') return;
     const commands = this.#session.linesToSend(this.#nowMs).map((line) => `${line}\n`);
     const text = commands.join('') + (this.#usesCredit ? this.#credit.renew() : '');
     if (text !== '') this.#actions.push({ kind: 'write', attempt: link.attempt, text });
   }
 
-  #sayHelloAgain(link: ReadyLink): void {
+  #sendHelloAgain(link: ReadyLink): void {
     if (link.helloPending === 'yes') return;
     link.helloPending = 'yes';
-    this.#sayHello(link.attempt);
+    this.#sendHello(link.attempt);
   }
 
   #linkDueAtMs(): number {
