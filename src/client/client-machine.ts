@@ -184,7 +184,7 @@ export class ClientMachine {
   #sendHello(attempt: number): void {
     this.#session.helloSent();
     const device = this.#as === 'device' ? '|device' : '';
-    const text = `hello|${this.#clientId}|${this.#session.outbox.floor}${device}\n`;
+    const text = `hello|${this.#clientId}|${this.#session.outbox.lowestUnanswered}${device}\n`;
     this.#actions.push({ kind: 'write', attempt, text });
   }
 

@@ -5,7 +5,7 @@ import {
   Outbox,
   changesLogin,
   loginEffect,
-  needsFloor,
+  needsConfirmedReplies,
   validateLine,
   type NumberedCommand,
   type WaitingCommand,
@@ -56,7 +56,7 @@ export class ClientSession {
       options.acknowledge === 'when-read' ? (ids) => emit({ kind: 'withdrawn', ids }) : null,
     );
     if (options.saved !== null) this.#outbox.restore(options.saved);
-    if (this.#outbox.loginChanging) this.#shown.loginBecomesUncertain();
+    if (this.#outbox.isChangingLogin) this.#shown.loginBecomesUncertain();
   }
 
   get outbox(): Outbox {
@@ -98,7 +98,7 @@ export class ClientSession {
   linesToSend(nowMs: number): readonly string[] {
     const lines: string[] = [];
     for (let next = this.#next(nowMs); next !== undefined; next = this.#next(nowMs)) {
-      this.#outbox.sent(next);
+      this.#outbox.markSent(next);
       if (changesLogin(next.line)) this.#shown.loginBecomesUncertain();
       lines.push(`#${next.number}|${next.line}`);
     }
@@ -108,10 +108,10 @@ export class ClientSession {
   replyLine(number: number, text: string): LinkAction {
     const command = this.#outbox.get(number);
     if (command === undefined) return nothing;
-    command.gatheredLength += text.length;
-    if (command.gatheredLength > this.#options.maxReplyBytes)
+    command.replyLength += text.length;
+    if (command.replyLength > this.#options.maxReplyBytes)
       return { kind: 'leave', why: 'its reply exceeded the size limit' };
-    command.gathered.push(text);
+    command.replyLines.push(text);
     return nothing;
   }
 
@@ -160,7 +160,7 @@ export class ClientSession {
   /** Resets the session after it expired in the cluster. Reports the commands in doubt, and requeues those that certainly did not run. */
   startAgain(nowMs: number): void {
     const wasLoggedInAs = this.#shown.login;
-    const uncertain = this.#outbox.startAgain();
+    const uncertain = this.#outbox.resetSession();
     const text = "The client's session has expired. The command may have run, and will not be retried.";
     for (const command of uncertain) this.#answer(command, 'expired', text);
     this.#settleLogin({ kind: 'changed', login: null }, nowMs);
@@ -186,7 +186,7 @@ export class ClientSession {
     for (const command of this.#outbox.numbered) this.#answer(command, ...gaveUp(command));
     for (const command of this.#outbox.waiting)
       this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
-    this.#outbox.startAgain();
+    this.#outbox.resetSession();
     this.#outbox.dropWaiting(new Set(this.#outbox.waiting));
     this.#firstDeadlineMs = Infinity;
   }
@@ -219,7 +219,7 @@ export class ClientSession {
       first !== undefined &&
       changesLogin(first.line) &&
       this.#acknowledgedBefore !== first &&
-      !this.#outbox.acknowledging;
+      !this.#outbox.isAcknowledging;
     if (acknowledgeFirst || this.#acknowledgementIsDue(nowMs)) {
       if (acknowledgeFirst) this.#acknowledgedBefore = first;
       const what = this.#shown.acknowledgement();
@@ -230,7 +230,7 @@ export class ClientSession {
 
   /** A login change waits until nothing is in flight. Deleting an account and `bye` also wait until all replies are confirmed. */
   #mayGo(line: string): boolean {
-    if (needsFloor(line) && this.#repliesSinceHello > 0) return false;
+    if (needsConfirmedReplies(line) && this.#repliesSinceHello > 0) return false;
     return !changesLogin(line) || this.#outbox.inFlight === 0;
   }
 
@@ -239,16 +239,16 @@ export class ClientSession {
     const again = this.#outbox.nextToResend(nowMs);
     if (again.kind === 'blocked') return false;
     const line = again.kind === 'command' ? again.command.line : this.#outbox.waiting[0]?.line;
-    return line !== undefined && needsFloor(line);
+    return line !== undefined && needsConfirmedReplies(line);
   }
 
   #loginChangeInFlight(): boolean {
-    return this.#outbox.numbered.some(({ standing, line }) => standing.kind === 'sent' && changesLogin(line));
+    return this.#outbox.numbered.some(({ sendState: standing, line }) => standing.kind === 'sent' && changesLogin(line));
   }
 
   #acknowledgementIsDue(nowMs: number): boolean {
     const { waitingSinceMs: since, unacknowledged } = this.#shown;
-    if (since === null || this.#outbox.acknowledging) return false;
+    if (since === null || this.#outbox.isAcknowledging) return false;
     return unacknowledged >= this.#options.ackAfterMessages || nowMs >= since + this.#options.ackAfterMs;
   }
 
@@ -333,7 +333,7 @@ export class ClientSession {
 
   #answer(command: NumberedCommand, code: string, text: string): void {
     if (command.purpose.kind !== 'user') return;
-    this.#emitReply(command.purpose.command, command.number, code, command.gathered, text);
+    this.#emitReply(command.purpose.command, command.number, code, command.replyLines, text);
   }
 
   #emitReply(
@@ -357,7 +357,7 @@ export class ClientSession {
 }
 
 /** The final code and text for a command that is given up, depending on whether it may have run. */
-function gaveUp({ doubt, standing }: NumberedCommand): readonly [code: string, text: string] {
+function gaveUp({ doubt, sendState: standing }: NumberedCommand): readonly [code: string, text: string] {
   return doubt === 'possible' || standing.kind === 'sent'
     ? ['unknown', GAVE_UP_IN_DOUBT]
     : ['unavailable', GAVE_UP_NOT_DONE];

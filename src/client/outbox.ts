@@ -61,7 +61,7 @@ export const holdsPassword = (line: string): boolean =>
  * Whether the client must confirm its received replies with a `hello` before this command. Messages returned by `4` (read the mailbox) count as read
  * only after that. An account with unread messages cannot be deleted, and after `bye` there may be no other chance.
  */
-export function needsFloor(line: string): boolean {
+export function needsConfirmedReplies(line: string): boolean {
   const { kind } = loginEffect(line);
   return kind === 'delete' || kind === 'part';
 }
@@ -80,7 +80,7 @@ export interface NumberedCommand {
   readonly number: number;
   readonly line: string;
   readonly purpose: Purpose;
-  standing: SendState;
+  sendState: SendState;
   /**
    * Whether the command may have run. `none`: every attempt was definitely refused. `possible`: an attempt got no reply, or `unknown`. A later
    * `unavailable` covers only its own attempt, and does not clear the doubt.
@@ -89,8 +89,8 @@ export interface NumberedCommand {
   /** How often the command was temporarily refused. */
   refusedTries: number;
   /** The reply lines received so far. */
-  gathered: string[];
-  gatheredLength: number;
+  replyLines: string[];
+  replyLength: number;
 }
 
 type Purpose =
@@ -132,13 +132,13 @@ export class Outbox {
         acknowledged === undefined
           ? { kind: 'user', command: { ticket: null, line, deadlineMs: null } }
           : { kind: 'acknowledge', what: { id: Number(acknowledged), covers: [] } };
-      this.#numbered.set(number, { ...fresh(number, line, purpose), doubt: 'possible' });
+      this.#numbered.set(number, { ...newCommand(number, line, purpose), doubt: 'possible' });
     }
     this.#waiting = saved.waiting.map((line) => ({ ticket: null, line, deadlineMs: null }));
   }
 
   /** The lowest command number without a final reply. The next `hello` sends it, to confirm all replies below it. */
-  get floor(): number {
+  get lowestUnanswered(): number {
     for (const number of this.#numbered.keys()) return number;
     return this.#nextNumber;
   }
@@ -166,12 +166,12 @@ export class Outbox {
     return users;
   }
 
-  get acknowledging(): boolean {
+  get isAcknowledging(): boolean {
     return this.#some((command) => command.purpose.kind === 'acknowledge');
   }
 
   /** Whether a numbered command may change the login. */
-  get loginChanging(): boolean {
+  get isChangingLogin(): boolean {
     return this.#some((command) => changesLogin(command.line));
   }
 
@@ -198,15 +198,15 @@ export class Outbox {
   /** The lowest-numbered command to resend, unless it has to wait for its retry. */
   nextToResend(nowMs: number): NextToResend {
     for (const command of this.#numbered.values()) {
-      switch (command.standing.kind) {
+      switch (command.sendState.kind) {
         case 'sent':
           break;
         case 'to-retry':
-          return command.standing.atMs <= nowMs ? { kind: 'command', command } : { kind: 'blocked' };
+          return command.sendState.atMs <= nowMs ? { kind: 'command', command } : { kind: 'blocked' };
         case 'to-send':
           return { kind: 'command', command };
         default:
-          return command.standing satisfies never;
+          return command.sendState satisfies never;
       }
     }
     return { kind: 'none' };
@@ -214,25 +214,25 @@ export class Outbox {
 
   /** When the first retry is due; null if there is none. */
   get retryAtMs(): number | null {
-    for (const { standing } of this.#numbered.values())
+    for (const { sendState: standing } of this.#numbered.values())
       if (standing.kind === 'to-retry') return standing.atMs;
     return null;
   }
 
-  sent(command: NumberedCommand): void {
+  markSent(command: NumberedCommand): void {
     this.#leaveFlight(command);
-    command.standing = { kind: 'sent' };
+    command.sendState = { kind: 'sent' };
     this.#inFlight += 1;
   }
 
   retryAt(command: NumberedCommand, atMs: number): void {
     this.#leaveFlight(command);
-    forgetGathered(command);
+    clearPartialReply(command);
     command.refusedTries += 1;
-    command.standing = { kind: 'to-retry', atMs };
+    command.sendState = { kind: 'to-retry', atMs };
   }
 
-  /** Removes a command that has its final reply or was given up, so that `floor` can advance past it. */
+  /** Removes a command that has its final reply or was given up, so that `lowestUnanswered` can advance past it. */
   settle(command: NumberedCommand): void {
     this.#leaveFlight(command);
     this.#numbered.delete(command.number);
@@ -245,16 +245,16 @@ export class Outbox {
   /** Marks the commands in flight as in doubt, and to be resent. */
   connectionLost(): void {
     for (const command of this.#numbered.values()) {
-      if (command.standing.kind !== 'sent') continue;
-      command.standing = { kind: 'to-send' };
+      if (command.sendState.kind !== 'sent') continue;
+      command.sendState = { kind: 'to-send' };
       command.doubt = 'possible';
-      forgetGathered(command);
+      clearPartialReply(command);
     }
     this.#inFlight = 0;
   }
 
   /** Restarts the numbering for a new session. Requeues the commands that certainly did not run. Removes and returns those in doubt. */
-  startAgain(): readonly NumberedCommand[] {
+  resetSession(): readonly NumberedCommand[] {
     this.connectionLost();
     const all = this.numbered;
     const notDone = all.flatMap(({ doubt, purpose }) =>
@@ -267,14 +267,14 @@ export class Outbox {
   }
 
   #number(line: string, purpose: Purpose): NumberedCommand {
-    const command = fresh(this.#nextNumber, line, purpose);
+    const command = newCommand(this.#nextNumber, line, purpose);
     this.#nextNumber += 1;
     this.#numbered.set(command.number, command);
     return command;
   }
 
   #leaveFlight(command: NumberedCommand): void {
-    if (command.standing.kind === 'sent' && this.#numbered.has(command.number)) this.#inFlight -= 1;
+    if (command.sendState.kind === 'sent' && this.#numbered.has(command.number)) this.#inFlight -= 1;
   }
 
   #some(test: (command: NumberedCommand) => boolean): boolean {
@@ -283,20 +283,20 @@ export class Outbox {
   }
 }
 
-function fresh(number: number, line: string, purpose: Purpose): NumberedCommand {
+function newCommand(number: number, line: string, purpose: Purpose): NumberedCommand {
   return {
     number,
     line,
     purpose,
-    standing: { kind: 'to-send' },
+    sendState: { kind: 'to-send' },
     doubt: 'none',
     refusedTries: 0,
-    gathered: [],
-    gatheredLength: 0,
+    replyLines: [],
+    replyLength: 0,
   };
 }
 
-function forgetGathered(command: NumberedCommand): void {
-  command.gathered = [];
-  command.gatheredLength = 0;
+function clearPartialReply(command: NumberedCommand): void {
+  command.replyLines = [];
+  command.replyLength = 0;
 }

@@ -68,8 +68,8 @@ export const clientBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A command that was refused for now is overtaken by later ones.',
     file: 'src/client/outbox.ts',
-    find: "return command.standing.atMs <= nowMs ? { kind: 'command', command } : { kind: 'blocked' };",
-    replace: "if (command.standing.atMs <= nowMs) return { kind: 'command', command };\n          break;",
+    find: "return command.sendState.atMs <= nowMs ? { kind: 'command', command } : { kind: 'blocked' };",
+    replace: "if (command.sendState.atMs <= nowMs) return { kind: 'command', command };\n          break;",
   },
   {
     name: 'given-up-called-not-done',
@@ -77,15 +77,15 @@ export const clientBugs: readonly Mutant[] = [
     breaks: 'A command without an answer is given up as certainly not done.',
     file: 'src/client/client-session.ts',
     find: "  return doubt === 'possible' || standing.kind === 'sent'\n",
-    replace: "  return doubt === 'possible' && standing.kind === 'sent'\n",
+    replace: "  return doubt === 'possible' && sendState.kind === 'markSent'\n",
   },
   {
     name: 'resent-under-a-new-number',
     origin: shippedBy('openraft', '#2096'),
     breaks: 'After a lost connection a command is sent again as if it were another.',
     file: 'src/client/outbox.ts',
-    find: "      command.standing = { kind: 'to-send' };\n      command.doubt = 'possible';\n",
+    find: "      command.sendState = { kind: 'to-send' };\n      command.doubt = 'possible';\n",
     replace:
-      "      if (command.purpose.kind === 'user') {\n        this.#numbered.delete(command.number);\n        this.#waiting.unshift(command.purpose.command);\n        continue;\n      }\n      command.standing = { kind: 'to-send' };\n      command.doubt = 'possible';\n",
+      "      if (command.purpose.kind === 'user') {\n        this.#numbered.delete(command.number);\n        this.#waiting.unshift(command.purpose.command);\n        continue;\n      }\n      command.sendState = { kind: 'to-send' };\n      command.doubt = 'possible';\n",
   },
 ];
