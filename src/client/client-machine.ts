@@ -144,7 +144,7 @@ export class ClientMachine {
       this.#events.push({ kind: 'refused', ticket: input.ticket, reason: 'closed', text });
       return;
     }
-    if (this.#session.take(input) === 'taken' && input.answers !== undefined)
+    if (this.#session.enqueue(input) === 'taken' && input.answers !== undefined)
       this.#session.shown.read(input.answers, this.#nowMs);
     if (this.#link.kind === 'resting' && this.#session.outbox.unanswered > 0) this.#connect();
   }
@@ -204,13 +204,13 @@ export class ClientMachine {
     switch (line.kind) {
       case 'reply-line':
         this.#resetReplyTimeout();
-        return this.#applyAction(this.#session.replyLine(line.number, line.text));
+        return this.#applyAction(this.#session.onReplyLine(line.number, line.text));
       case 'reply-end':
         this.#resetReplyTimeout();
-        return this.#applyAction(this.#session.replyEnd(line.number, line.code, line.text, this.#nowMs));
+        return this.#applyAction(this.#session.onReplyEnd(line.number, line.code, line.text, this.#nowMs));
       case 'message':
         this.#credit.received();
-        return this.#session.pushed(line.message, this.#nowMs);
+        return this.#session.onPush(line.message, this.#nowMs);
       case 'hello-answer':
         this.#resetReplyTimeout();
         return this.#onHelloReply(line.code, line.text);
@@ -282,7 +282,7 @@ export class ClientMachine {
       case 'reconnect':
         return this.#reconnectHere();
       case 'expired':
-        this.#session.startAgain(this.#nowMs);
+        this.#session.resetSession(this.#nowMs);
         this.#clientId = this.#options.newClientId();
         return this.#failOver("the client's session has expired", 'close');
       case 'parted':

@@ -78,7 +78,7 @@ export class ClientSession {
   }
 
   /** Validates a user's command and queues it, or emits `refused`. */
-  take(command: WaitingCommand & { readonly ticket: number }): 'taken' | 'refused' {
+  enqueue(command: WaitingCommand & { readonly ticket: number }): 'taken' | 'refused' {
     const { ticket, line } = command;
     const wrong = validateLine(line, this.#options.maxCommandBytes);
     if (wrong !== undefined) {
@@ -105,7 +105,7 @@ export class ClientSession {
     return lines;
   }
 
-  replyLine(number: number, text: string): LinkAction {
+  onReplyLine(number: number, text: string): LinkAction {
     const command = this.#outbox.get(number);
     if (command === undefined) return nothing;
     command.replyLength += text.length;
@@ -115,7 +115,7 @@ export class ClientSession {
     return nothing;
   }
 
-  replyEnd(number: number, code: string, text: string, nowMs: number): LinkAction {
+  onReplyEnd(number: number, code: string, text: string, nowMs: number): LinkAction {
     const command = this.#outbox.get(number);
     if (command === undefined) return nothing;
     const verdict = verdictOf(code);
@@ -139,7 +139,7 @@ export class ClientSession {
   }
 
   /** Emits a pushed message, unless it is a duplicate or must wait until the login is certain. */
-  pushed(message: PushedMessage, nowMs: number): void {
+  onPush(message: PushedMessage, nowMs: number): void {
     const { id } = message;
     if (isConversationLine(message) && this.#shown.isLoginUncertain) {
       this.#heldLines.push(message);
@@ -158,7 +158,7 @@ export class ClientSession {
   }
 
   /** Resets the session after it expired in the cluster. Reports the commands in doubt, and requeues those that certainly did not run. */
-  startAgain(nowMs: number): void {
+  resetSession(nowMs: number): void {
     const wasLoggedInAs = this.#shown.login;
     const uncertain = this.#outbox.resetSession();
     const text = "The client's session has expired. The command may have run, and will not be retried.";
@@ -297,7 +297,7 @@ export class ClientSession {
     if (lines.length === 0) return after;
     // After a switch from one account to another, the lines could belong to either. After a logout, they are dropped.
     if (outcome.kind === 'changed' && before !== null) return outcome.login === null ? 'clear' : 'unclear';
-    for (const line of lines) this.pushed(line, nowMs);
+    for (const line of lines) this.onPush(line, nowMs);
     return after;
   }
 
