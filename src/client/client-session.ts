@@ -27,7 +27,7 @@ export type LinkAction =
   /** Disconnect from this node, because its output cannot be trusted. */
   | { readonly kind: 'leave'; readonly why: string };
 
-const nothing: LinkAction = { kind: 'none' };
+const NO_ACTION: LinkAction = { kind: 'none' };
 const GAVE_UP_NOT_DONE = 'Gave up: the service is unavailable. The command did not run.';
 const GAVE_UP_IN_DOUBT = 'Gave up waiting for the reply. The command may have run.';
 
@@ -38,7 +38,7 @@ export class ClientSession {
   readonly #outbox: Outbox;
   readonly #shown: ShownMessages;
   /** Lines for a device that arrived while its login was uncertain. */
-  #heldLines: PushedMessage[] = [];
+  #deferredLines: PushedMessage[] = [];
   /** The earliest deadline of a command; Infinity if none has one. */
   #firstDeadlineMs = Infinity;
   /** The queued login change for which the preceding acknowledgement has already been sent. */
@@ -70,7 +70,7 @@ export class ClientSession {
   /** Whether to send a hello that confirms the replies received. It is sent periodically, or because the next command needs it. */
   helloIsDue(nowMs: number): boolean {
     if (this.#repliesSinceHello === 0) return false;
-    return this.#repliesSinceHello >= this.#options.helloAfterReplies || this.#nextNeedsFloor(nowMs);
+    return this.#repliesSinceHello >= this.#options.helloAfterReplies || this.#nextNeedsConfirmedReplies(nowMs);
   }
 
   helloSent(): void {
@@ -80,9 +80,9 @@ export class ClientSession {
   /** Validates a user's command and queues it, or emits `refused`. */
   enqueue(command: WaitingCommand & { readonly ticket: number }): 'taken' | 'refused' {
     const { ticket, line } = command;
-    const wrong = validateLine(line, this.#options.maxCommandBytes);
-    if (wrong !== undefined) {
-      this.#emit({ kind: 'refused', ticket, reason: 'invalid', text: wrong });
+    const problem = validateLine(line, this.#options.maxCommandBytes);
+    if (problem !== undefined) {
+      this.#emit({ kind: 'refused', ticket, reason: 'invalid', text: problem });
       return 'refused';
     }
     if (this.#outbox.add(command) === 'full') {
@@ -107,21 +107,21 @@ export class ClientSession {
 
   onReplyLine(number: number, text: string): LinkAction {
     const command = this.#outbox.get(number);
-    if (command === undefined) return nothing;
+    if (command === undefined) return NO_ACTION;
     command.replyLength += text.length;
     if (command.replyLength > this.#options.maxReplyBytes)
       return { kind: 'leave', why: 'its reply exceeded the size limit' };
     command.replyLines.push(text);
-    return nothing;
+    return NO_ACTION;
   }
 
   onReplyEnd(number: number, code: string, text: string, nowMs: number): LinkAction {
     const command = this.#outbox.get(number);
-    if (command === undefined) return nothing;
+    if (command === undefined) return NO_ACTION;
     const verdict = verdictOf(code);
     switch (verdict) {
       case 'final':
-        return this.#settled(command, code, text, nowMs);
+        return this.#onFinalReply(command, code, text, nowMs);
       case 'in-doubt':
       case 'not-here':
         if (verdict === 'in-doubt') command.doubt = 'possible';
@@ -129,7 +129,7 @@ export class ClientSession {
         return { kind: 'try-another', why: text };
       case 'not-now':
         this.#scheduleRetry(command, code, text, nowMs);
-        return nothing;
+        return NO_ACTION;
       case 'replaced':
       case 'expired':
         return { kind: verdict };
@@ -142,7 +142,7 @@ export class ClientSession {
   onPush(message: PushedMessage, nowMs: number): void {
     const { id } = message;
     if (isConversationLine(message) && this.#shown.isLoginUncertain) {
-      this.#heldLines.push(message);
+      this.#deferredLines.push(message);
       return;
     }
     const answer = isConversationLine(message)
@@ -152,7 +152,7 @@ export class ClientSession {
   }
 
   connectionLost(): void {
-    this.#heldLines = [];
+    this.#deferredLines = [];
     this.#outbox.connectionLost();
     this.#shown.connectionLost();
   }
@@ -169,10 +169,10 @@ export class ClientSession {
 
   /** Gives up commands that have reached their deadline. */
   giveUpDue(nowMs: number): LinkAction {
-    if (nowMs < this.#firstDeadlineMs) return nothing;
-    const demand = this.#giveUpAll(({ deadlineMs }) => (deadlineMs ?? Infinity) <= nowMs, nowMs);
+    if (nowMs < this.#firstDeadlineMs) return NO_ACTION;
+    const action = this.#giveUpAll(({ deadlineMs }) => (deadlineMs ?? Infinity) <= nowMs, nowMs);
     this.#firstDeadlineMs = this.#earliestDeadlineMs();
-    return demand;
+    return action;
   }
 
   /** Gives up the command with this request ID, if it is unanswered. */
@@ -183,7 +183,7 @@ export class ClientSession {
   /** Reports the unanswered commands when the client closes. */
   close(): void {
     if (this.#options.atClose === 'keep') return this.#emitKept();
-    for (const command of this.#outbox.numbered) this.#answer(command, ...gaveUp(command));
+    for (const command of this.#outbox.numbered) this.#answer(command, ...giveUpReply(command));
     for (const command of this.#outbox.waiting)
       this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
     this.#outbox.resetSession();
@@ -204,11 +204,11 @@ export class ClientSession {
 
   /** Returns the next command that may be sent. Resends go before new commands. */
   #next(nowMs: number): NumberedCommand | undefined {
-    const room = this.#options.maxInFlight - this.#outbox.inFlight;
-    if (room <= 0 || (this.#outbox.inFlight > 0 && this.#loginChangeInFlight())) return undefined;
+    const freeSlots = this.#options.maxInFlight - this.#outbox.inFlight;
+    if (freeSlots <= 0 || (this.#outbox.inFlight > 0 && this.#loginChangeInFlight())) return undefined;
     const again = this.#outbox.nextToResend(nowMs);
     if (again.kind === 'blocked') return undefined;
-    if (again.kind === 'command') return this.#mayGo(again.command.line) ? again.command : undefined;
+    if (again.kind === 'command') return this.#maySend(again.command.line) ? again.command : undefined;
     return this.#nextNew(nowMs);
   }
 
@@ -225,16 +225,16 @@ export class ClientSession {
       const what = this.#shown.acknowledgement();
       if (what !== null) return this.#outbox.numberAcknowledgement(what);
     }
-    return first !== undefined && this.#mayGo(first.line) ? this.#outbox.numberFirst() : undefined;
+    return first !== undefined && this.#maySend(first.line) ? this.#outbox.numberFirst() : undefined;
   }
 
   /** A login change waits until nothing is in flight. Deleting an account and `bye` also wait until all replies are confirmed. */
-  #mayGo(line: string): boolean {
+  #maySend(line: string): boolean {
     if (needsConfirmedReplies(line) && this.#repliesSinceHello > 0) return false;
     return !changesLogin(line) || this.#outbox.inFlight === 0;
   }
 
-  #nextNeedsFloor(nowMs: number): boolean {
+  #nextNeedsConfirmedReplies(nowMs: number): boolean {
     if (this.#outbox.inFlight > 0) return false;
     const again = this.#outbox.nextToResend(nowMs);
     if (again.kind === 'blocked') return false;
@@ -261,38 +261,38 @@ export class ClientSession {
       this.#emit({ kind: 'status', status: { kind: 'held', code, text } });
   }
 
-  #settled(command: NumberedCommand, code: string, text: string, nowMs: number): LinkAction {
+  #onFinalReply(command: NumberedCommand, code: string, text: string, nowMs: number): LinkAction {
     this.#repliesSinceHello += 1;
     this.#outbox.settle(command);
     if (command.purpose.kind === 'acknowledge') {
       const { what } = command.purpose;
       if (code === 'ok') this.#shown.acknowledged(what, nowMs);
       else this.#shown.notAcknowledged(what, nowMs);
-      return nothing;
+      return NO_ACTION;
     }
     this.#answer(command, code, text);
-    return changesLogin(command.line) ? this.#loginSettled(command.line, code, text, nowMs) : nothing;
+    return changesLogin(command.line) ? this.#onLoginReply(command.line, code, text, nowMs) : NO_ACTION;
   }
 
-  #loginSettled(line: string, code: string, text: string, nowMs: number): LinkAction {
-    const meaning = loginEffect(line);
+  #onLoginReply(line: string, code: string, text: string, nowMs: number): LinkAction {
+    const effect = loginEffect(line);
     const before = this.#shown.login;
     const unchanged =
       code !== 'ok' ||
-      meaning.kind === 'none' ||
-      meaning.kind === 'part' ||
-      (meaning.kind === 'delete' && meaning.id.toLowerCase() !== before?.toLowerCase());
-    const login = meaning.kind === 'login' ? meaning.id || idInReply(text) : null;
+      effect.kind === 'none' ||
+      effect.kind === 'part' ||
+      (effect.kind === 'delete' && effect.id.toLowerCase() !== before?.toLowerCase());
+    const login = effect.kind === 'login' ? effect.id || idInReply(text) : null;
     const after = this.#settleLogin(unchanged ? { kind: 'unchanged' } : { kind: 'changed', login }, nowMs);
-    if (meaning.kind === 'part' && code === 'ok') return { kind: 'parted' };
-    return after === 'unclear' ? { kind: 'reconnect' } : nothing;
+    if (effect.kind === 'part' && code === 'ok') return { kind: 'parted' };
+    return after === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
   }
 
   /** Shows the lines that arrived while the login was uncertain. If they could belong to either account, a new connection delivers them again. */
   #settleLogin(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
     const before = this.#shown.login;
-    const lines = this.#heldLines;
-    this.#heldLines = [];
+    const lines = this.#deferredLines;
+    this.#deferredLines = [];
     const after = this.#shown.loginSettled(outcome, nowMs);
     if (lines.length === 0) return after;
     // After a switch from one account to another, the lines could belong to either. After a logout, they are dropped.
@@ -301,20 +301,20 @@ export class ClientSession {
     return after;
   }
 
-  #giveUpAll(meant: (command: WaitingCommand) => boolean, nowMs: number): LinkAction {
-    let demand = nothing;
+  #giveUpAll(matches: (command: WaitingCommand) => boolean, nowMs: number): LinkAction {
+    let action = NO_ACTION;
     for (const command of this.#outbox.numbered) {
-      if (command.purpose.kind !== 'user' || !meant(command.purpose.command)) continue;
-      if (this.#giveUpSent(command, nowMs) === 'login-in-doubt') demand = { kind: 'reconnect' };
+      if (command.purpose.kind !== 'user' || !matches(command.purpose.command)) continue;
+      if (this.#giveUpSent(command, nowMs) === 'login-in-doubt') action = { kind: 'reconnect' };
     }
-    const waiting = this.#outbox.waiting.filter(meant);
+    const waiting = this.#outbox.waiting.filter(matches);
     this.#outbox.dropWaiting(new Set(waiting));
     for (const command of waiting) this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
-    return demand;
+    return action;
   }
 
   #giveUpSent(command: NumberedCommand, nowMs: number): 'login-in-doubt' | 'done' {
-    const [code, text] = gaveUp(command);
+    const [code, text] = giveUpReply(command);
     this.#outbox.settle(command);
     this.#answer(command, code, text);
     // Force a `hello` that confirms this command's number. The cluster will never execute the command after that.
@@ -357,7 +357,7 @@ export class ClientSession {
 }
 
 /** The final code and text for a command that is given up, depending on whether it may have run. */
-function gaveUp({ doubt, sendState: standing }: NumberedCommand): readonly [code: string, text: string] {
+function giveUpReply({ doubt, sendState: standing }: NumberedCommand): readonly [code: string, text: string] {
   return doubt === 'possible' || standing.kind === 'sent'
     ? ['unknown', GAVE_UP_IN_DOUBT]
     : ['unavailable', GAVE_UP_NOT_DONE];
