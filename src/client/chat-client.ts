@@ -260,7 +260,7 @@ export class ChatShell implements AccountClient {
     assertMessage(message, 'needed');
     const { id } = message;
     this.#inbox.finished(id);
-    this.#shell.read(id);
+    this.#shell.markRead(id);
   }
 
   async listAccounts(pattern = '', options: CommandOptions = {}): Promise<readonly string[]> {
@@ -288,7 +288,7 @@ export class ChatShell implements AccountClient {
   }
 
   async #run(line: string, options: CommandOptions): Promise<ClientReply> {
-    return assertOk(await this.command(line, options), this.#shell.trouble);
+    return assertOk(await this.command(line, options), this.#shell.lastError);
   }
 
   #escape(text: string): string {
@@ -331,7 +331,7 @@ export class ChatShell implements AccountClient {
       this.#acknowledgeInterrupted();
       const message = await this.#inbox.next(signal);
       if (message === null) return;
-      this.#shell.backlog(this.#inbox.size);
+      this.#shell.setBacklog(this.#inbox.size);
       let wasResumed = false;
       try {
         yield message;
@@ -355,7 +355,7 @@ export class ChatShell implements AccountClient {
         ? { ...rawEvent, message: asConversationLine(rawEvent.message) }
         : rawEvent;
     if (event.kind === 'message' && this.#isFilteredOut(event.message)) {
-      this.#shell.read(event.message.id);
+      this.#shell.markRead(event.message.id);
       return;
     }
     switch (event.kind) {
@@ -379,7 +379,7 @@ export class ChatShell implements AccountClient {
       default:
         break;
     }
-    if (event.kind === 'message' || event.kind === 'withdrawn') this.#shell.backlog(this.#inbox.size);
+    if (event.kind === 'message' || event.kind === 'withdrawn') this.#shell.setBacklog(this.#inbox.size);
     runCallbacks(this.#callbacks, event);
   }
 

@@ -83,11 +83,11 @@ export class ClientShell {
   readonly #inputs: ClientInput[] = [];
   #connection: { readonly attempt: number; readonly connection: Connection } | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #tickets = 0;
+  #lastTicket = 0;
   #closing: Promise<CloseOutcome> | null = null;
   #failure: ClientError | null = null;
   #whenAnswered: (() => void) | null = null;
-  #trouble: string | null = null;
+  #lastError: string | null = null;
 
   /** @param emit receives all events except the answers to `request`. An error that it throws becomes an uncaught exception, and does not stop the client. */
   constructor(options: ShellOptions, platform: ClientPlatform, emit: (event: ClientEvent) => void) {
@@ -130,8 +130,8 @@ export class ClientShell {
   }
 
   /** A readable reason why no node is serving this client; null if one is, or if that is not known yet. */
-  get trouble(): string | null {
-    return this.#trouble;
+  get lastError(): string | null {
+    return this.#lastError;
   }
 
   /**
@@ -151,17 +151,17 @@ export class ClientShell {
   }
 
   /** Marks a message as handled by the user. */
-  read(id: number): void {
+  markRead(id: number): void {
     this.#handle({ kind: 'read', id });
   }
 
   /** Reports how many messages the user has not taken yet. */
-  backlog(messages: number): void {
+  setBacklog(messages: number): void {
     this.#handle({ kind: 'backlog', messages });
   }
 
   /** Sets the node addresses, for a client that does not learn them from notices. */
-  learn(nodes: readonly ClientNode[]): void {
+  setNodes(nodes: readonly ClientNode[]): void {
     this.#handle({ kind: 'nodes', nodes });
   }
 
@@ -174,14 +174,14 @@ export class ClientShell {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     const { giveUpAfterMs } = this.#options;
     const deadlineMs = giveUpAfterMs === undefined ? null : performance.now() + giveUpAfterMs;
-    this.#tickets += 1;
-    const ticket = this.#tickets;
+    this.#lastTicket += 1;
+    const ticket = this.#lastTicket;
     return new Promise((resolve, reject) => {
       const stopListening = whenAborted(signal, () => {
         // The `give-up` below causes a reply event, which shows whether the command ran. The real reply may also have just arrived.
         this.#waiters.set(ticket, {
           resolve: (reply) => {
-            if (isGivenUp(reply)) reject(endedBySignal(reply, signal?.reason, this.#trouble));
+            if (isGivenUp(reply)) reject(endedBySignal(reply, signal?.reason, this.#lastError));
             else resolve(reply);
           },
           reject,
@@ -271,19 +271,19 @@ export class ClientShell {
   }
 
   #onEvent(event: ClientEvent): void {
-    if (event.kind === 'reply' && !isGivenUp(event.reply)) this.#trouble = null;
+    if (event.kind === 'reply' && !isGivenUp(event.reply)) this.#lastError = null;
     if (event.kind === 'reply' && event.reply.ticket !== null)
-      return this.#waiter(event.reply.ticket)?.resolve(event.reply);
+      return this.#takeWaiter(event.reply.ticket)?.resolve(event.reply);
     if (event.kind === 'refused')
-      return this.#waiter(event.ticket)?.reject(new ClientError(REFUSED[event.reason], event.text));
-    if (event.kind === 'status') this.#noteTrouble(event.status);
+      return this.#takeWaiter(event.ticket)?.reject(new ClientError(REFUSED[event.reason], event.text));
+    if (event.kind === 'status') this.#updateLastError(event.status);
     this.#emitSafely(event);
   }
 
-  #noteTrouble(status: ClientStatus): void {
-    if (status.kind === 'waiting') this.#trouble = status.why;
-    if (status.kind === 'held') this.#trouble = status.text;
-    if (status.kind === 'connected') this.#trouble = null;
+  #updateLastError(status: ClientStatus): void {
+    if (status.kind === 'waiting') this.#lastError = status.why;
+    if (status.kind === 'held') this.#lastError = status.text;
+    if (status.kind === 'connected') this.#lastError = null;
   }
 
   /** An error in a callback must not stop the client half-way, so it becomes an uncaught exception. */
@@ -298,7 +298,7 @@ export class ClientShell {
   }
 
   /** Removes and returns the promise callbacks of a request. */
-  #waiter(ticket: number): Waiter | undefined {
+  #takeWaiter(ticket: number): Waiter | undefined {
     const waiter = this.#waiters.get(ticket);
     this.#waiters.delete(ticket);
     waiter?.stopListening();
@@ -310,7 +310,7 @@ export class ClientShell {
     this.#failure = error;
     this.#connection?.connection.abandon();
     this.#connection = null;
-    for (const ticket of this.#waiters.keys()) this.#waiter(ticket)?.reject(error);
+    for (const ticket of this.#waiters.keys()) this.#takeWaiter(ticket)?.reject(error);
     this.#emitSafely({ kind: 'status', status: { kind: 'stopped', why: error.message } });
   }
 
@@ -329,8 +329,8 @@ export class ClientShell {
 
 const isGivenUp = ({ code }: ClientReply): boolean => code === 'unavailable' || code === 'unknown';
 
-function endedBySignal({ code }: ClientReply, cause: unknown, trouble: string | null): ClientError {
-  const why = trouble === null ? '' : ` Last error: ${trouble}`;
+function endedBySignal({ code }: ClientReply, cause: unknown, lastError: string | null): ClientError {
+  const why = lastError === null ? '' : ` Last error: ${lastError}`;
   const [outcome, what] =
     code === 'unavailable'
       ? (['NOT_DONE', 'The command did not run'] as const)

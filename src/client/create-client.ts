@@ -154,7 +154,7 @@ export function createCommandClient(
   shell.start();
   return {
     send: (command) => shell.request(command),
-    read: (id) => shell.read(id),
+    read: (id) => shell.markRead(id),
     get unanswered() {
       return shell.unanswered;
     },

@@ -198,14 +198,14 @@ const CODES: Readonly<Record<string, ClientErrorCode>> = {
 
 /**
  * Returns the reply if the command succeeded. Throws `ClientError` otherwise.
- * @param trouble why no node was available when the client gave the command up, if known.
+ * @param lastError why no node was available when the client gave the command up, if known.
  */
-export function assertOk(reply: ClientReply, trouble: string | null = null): ClientReply {
+export function assertOk(reply: ClientReply, lastError: string | null = null): ClientReply {
   const { code } = reply;
   if (code === 'ok') return reply;
   const isGivenUp = code === 'unavailable' || code === 'unknown';
   const replyText = withoutBrackets(reply.text);
-  const text = isGivenUp && trouble !== null ? `${replyText} Last error: ${trouble}` : replyText;
+  const text = isGivenUp && lastError !== null ? `${replyText} Last error: ${lastError}` : replyText;
   const known = Object.hasOwn(CODES, code) ? CODES[code] : undefined;
   throw new ClientError(known ?? 'REFUSED', text === '' ? `The cluster answered ${code}.` : text);
 }

@@ -429,7 +429,7 @@ export class ChatSession {
   #nodesChanged(text: string): void {
     if (text === this.#nodes) return;
     this.#nodes = text;
-    void refreshNodes().then(() => this.#shell.learn(webNodes().map(({ node }) => node)));
+    void refreshNodes().then(() => this.#shell.setNodes(webNodes().map(({ node }) => node)));
   }
 
   #signedOut(notice: string): void {
