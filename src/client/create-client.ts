@@ -178,7 +178,7 @@ const nodePlatform = (stateFile: string | undefined): ClientPlatform => ({
 const KEEP_ALIVE_AFTER_MS = 10_000;
 
 /** The TLS server name (SNI), which must not be an IP address. */
-const nameOf = (host: string): string => (isIP(host) === 0 ? host : '');
+const serverNameOf = (host: string): string => (isIP(host) === 0 ? host : '');
 
 /** One connection to a node, over TCP or TLS. */
 export class NodeConnection implements Connection {
@@ -186,24 +186,24 @@ export class NodeConnection implements Connection {
   #listener: ConnectionListener | null;
   /** Why the connection was closed, if the socket reported an error. */
   #error: string | null = null;
-  #first: Uint8Array | null = null;
+  #firstBytes: Uint8Array | null = null;
 
   constructor(node: ClientNode, listener: ConnectionListener) {
     this.#listener = listener;
     const { host, port, secure } = node;
     this.#socket =
-      secure === 'tls' ? connectTls({ host, port, servername: nameOf(host) }) : connect({ host, port });
+      secure === 'tls' ? connectTls({ host, port, servername: serverNameOf(host) }) : connect({ host, port });
     this.#socket.setNoDelay(true);
     this.#socket.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
     this.#socket.on(secure === 'tls' ? 'secureConnect' : 'connect', () => this.#listener?.opened());
     this.#socket.on('data', (bytes) => {
-      this.#first ??= bytes;
+      this.#firstBytes ??= bytes;
       this.#listener?.received(bytes);
     });
     this.#socket.on('error', (error) => {
       this.#error = explain(error);
     });
-    this.#socket.on('close', () => this.#listener?.ended(this.#error ?? explainEnd(this.#first)));
+    this.#socket.on('close', () => this.#listener?.ended(this.#error ?? explainEnd(this.#firstBytes)));
   }
 
   write(text: string): void {
@@ -232,7 +232,7 @@ function explainEnd(first: Uint8Array | null): string {
  */
 export function readStateFile(path: string): SavedState | null {
   if (!existsSync(path)) return null;
-  const text = attempt(path, 'read', () => readFileSync(path, 'utf8'));
+  const text = withStateFileErrors(path, 'read', () => readFileSync(path, 'utf8'));
   const state = parseSavedState(text);
   if (state !== undefined) return state;
   throw new ClientError(
@@ -247,10 +247,10 @@ export function readStateFile(path: string): SavedState | null {
  */
 export function writeStateFile(path: string, state: SavedState): void {
   // The file holds a secret and perhaps passwords, so only its owner may read it.
-  attempt(path, 'written', () => replaceFile(path, formatSavedState(state)));
+  withStateFileErrors(path, 'written', () => replaceFile(path, formatSavedState(state)));
 }
 
-function attempt<T>(path: string, what: 'read' | 'written', work: () => T): T {
+function withStateFileErrors<T>(path: string, what: 'read' | 'written', work: () => T): T {
   try {
     return work();
   } catch (cause) {
