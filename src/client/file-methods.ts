@@ -32,7 +32,7 @@ interface Source {
 /** The methods for files. Their bytes go over HTTP, to the node that the client is connected to. */
 export function fileMethods({ runCommand: done, escapeField: written }: CommandSender): FileClient {
   /** Requests a URL on the connected node for an upload of this size. Downloads are addressed relative to it. */
-  const ticket = async (bytes: number, options: CommandOptions): Promise<URL> => {
+  const requestUploadUrl = async (bytes: number, options: CommandOptions): Promise<URL> => {
     const { text } = await done(`upload|${bytes}`, options);
     if (URL.canParse(text)) return new URL(text);
     throw new ClientError('REFUSED', 'The cluster returned no upload address.');
@@ -43,15 +43,15 @@ export function fileMethods({ runCommand: done, escapeField: written }: CommandS
     let breaks = 0;
     return withRetries(options, async () => {
       // Request a new URL for each attempt, because the client may have moved to another node.
-      const url = await ticket(source.size, options);
+      const url = await requestUploadUrl(source.size, options);
       url.searchParams.set('name', source.name);
       try {
-        const answer = await ask(url, options, { method: 'POST', body: source.body(), duplex: 'half' });
-        return ((await answer.json()) as { readonly id: string }).id;
+        const response = await httpRequest(url, options, { method: 'POST', body: source.body(), duplex: 'half' });
+        return ((await response.json()) as { readonly id: string }).id;
       } catch (cause) {
         if (hasBroken(cause)) breaks += 1;
         if (breaks < MAX_BREAKS) throw cause;
-        throw new ClientError('NOT_DONE', brokenBy(source.name), { cause });
+        throw new ClientError('NOT_DONE', brokenUploadText(source.name), { cause });
       }
     });
   };
@@ -59,29 +59,29 @@ export function fileMethods({ runCommand: done, escapeField: written }: CommandS
     async sendFile(to, file, { caption = '', replyTo, ...options } = {}) {
       assertConversation(to);
       if (replyTo !== undefined) assertMessageRef(replyTo);
-      const said = caption === '' ? '' : written(caption);
+      const escapedCaption = caption === '' ? '' : written(caption);
       const id = await upload(file, options);
       const where = replyTo === undefined ? `file|${to}` : `answer|${idOf(replyTo)}`;
-      return readSent(await done(`${where}|${id}|${said}`, options));
+      return readSent(await done(`${where}|${id}|${escapedCaption}`, options));
     },
     async sendFiles(to, files, { caption = '', replyTo, inThread = false, ...options } = {}) {
       assertConversation(to);
       if (replyTo !== undefined) assertMessageRef(replyTo);
       if (!Array.isArray(files) || files.length === 0 || files.length > MAX_FILES)
         throw new ClientError('BAD_ARGUMENT', `files must be an array of 1 to ${MAX_FILES} files.`);
-      const said = caption === '' ? '' : written(caption);
+      const escapedCaption = caption === '' ? '' : written(caption);
       const ids: string[] = [];
       for (const file of files as readonly (string | FileContent)[]) ids.push(await upload(file, options));
       const where = replyTo === undefined ? to : `${inThread ? 'comment' : 'reply'}=${idOf(replyTo)}`;
-      return readSent(await done(`files|${where}|${ids.join()}|${said}`, options));
+      return readSent(await done(`files|${where}|${ids.join()}|${escapedCaption}`, options));
     },
     async setPicture(file, options = {}) {
       await done(`picture|${file === null ? '' : await upload(file, options)}`, options);
     },
     readFile: (file, options = {}) =>
       withRetries(options, async () => {
-        const url = new URL(pathOf(file), await ticket(0, options));
-        return new Uint8Array(await (await ask(url, options, {})).arrayBuffer());
+        const url = new URL(pathOf(file), await requestUploadUrl(0, options));
+        return new Uint8Array(await (await httpRequest(url, options, {})).arrayBuffer());
       }),
   };
 }
@@ -95,7 +95,7 @@ function hasBroken(error: unknown): boolean {
   return failure !== null && kindOfError(failure) === 'broken';
 }
 
-const brokenBy = (name: string): string =>
+const brokenUploadText = (name: string): string =>
   `The connection broke ${MAX_BREAKS} times during the upload of ${name}. Check the network and the nodes before you retry.`;
 
 async function sourceOf(file: string | FileContent): Promise<Source> {
@@ -111,19 +111,19 @@ async function sourceOf(file: string | FileContent): Promise<Source> {
 }
 
 /** Sends a request to a node. Rejects with a `ClientError` if no other node would accept it either. */
-async function ask(url: URL, { signal }: CommandOptions, init: object): Promise<Response> {
-  const answer = await fetch(url, { ...init, ...(signal && { signal: signal as AbortSignal }) }).catch(
+async function httpRequest(url: URL, { signal }: CommandOptions, init: object): Promise<Response> {
+  const response = await fetch(url, { ...init, ...(signal && { signal: signal as AbortSignal }) }).catch(
     (cause: unknown) => {
       const failure = connectionErrorOf(cause);
       if (failure === null || kindOfError(failure) !== 'tls') throw cause;
       throw new ClientError('NOT_DONE', `Cannot connect to ${url.origin}: ${explain(failure)}.`, { cause });
     },
   );
-  if (answer.ok) return answer;
-  const { message = `The node answered with status ${answer.status}.` } = (await answer
+  if (response.ok) return response;
+  const { message = `The node answered with status ${response.status}.` } = (await response
     .json()
     .catch(() => ({}))) as { readonly message?: string };
-  const code = CODES[answer.status];
+  const code = CODES[response.status];
   if (code !== undefined) throw new ClientError(code, message);
   throw new Error(message);
 }
