@@ -21,7 +21,7 @@ import {
   type SentMessage,
 } from './requests.ts';
 import type { FileClient, MessageClient } from './messages.ts';
-import { readChange, whyLoggedOut, type Change } from './notices.ts';
+import { readChange, logoutReasonText, type Change } from './notices.ts';
 import type { PeopleClient } from './people.ts';
 import type { RoomClient } from './room-methods.ts';
 import {
@@ -259,7 +259,7 @@ export class ChatShell implements AccountClient {
   acknowledge(message: Pick<PushedMessage, 'id'>): void {
     assertMessage(message, 'needed');
     const { id } = message;
-    this.#inbox.finished(id);
+    this.#inbox.markFinished(id);
     this.#shell.markRead(id);
   }
 
@@ -366,7 +366,7 @@ export class ChatShell implements AccountClient {
         this.#inbox.withdraw(event.ids);
         break;
       case 'notice':
-        if (event.name === 'logged-out') this.#onLoggedOut(whyLoggedOut(event.text));
+        if (event.name === 'logged-out') this.#onLoggedOut(logoutReasonText(event.text));
         break;
       case 'expired':
         if (event.wasLoggedInAs !== null) this.#onLoggedOut("the client's session has expired");

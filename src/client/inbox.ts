@@ -16,7 +16,7 @@ type State =
 export class Inbox {
   readonly #waiting = new Map<number, PushedMessage>();
   /** Messages that a reader has taken but not finished. They are ignored if they arrive again. */
-  readonly #inHand = new Set<number>();
+  readonly #inProgress = new Set<number>();
   readonly #readers = new Set<Reader>();
   #state: State = { kind: 'open' };
 
@@ -26,7 +26,7 @@ export class Inbox {
   }
 
   add(message: PushedMessage): void {
-    if (this.#inHand.has(message.id) || this.#waiting.has(message.id) || this.#state.kind === 'closed')
+    if (this.#inProgress.has(message.id) || this.#waiting.has(message.id) || this.#state.kind === 'closed')
       return;
     const [reader] = this.#readers;
     if (reader === undefined) {
@@ -34,7 +34,7 @@ export class Inbox {
       return;
     }
     this.#readers.delete(reader);
-    this.#inHand.add(message.id);
+    this.#inProgress.add(message.id);
     reader.resolve(message);
   }
 
@@ -49,7 +49,7 @@ export class Inbox {
     const [message] = this.#waiting.values();
     if (message !== undefined) {
       this.#waiting.delete(message.id);
-      this.#inHand.add(message.id);
+      this.#inProgress.add(message.id);
       return Promise.resolve(message);
     }
     if (this.#state.kind === 'interrupted') return Promise.reject(this.#state.error);
@@ -72,8 +72,8 @@ export class Inbox {
     });
   }
 
-  finished(id: number): void {
-    this.#inHand.delete(id);
+  markFinished(id: number): void {
+    this.#inProgress.delete(id);
   }
 
   /** Rejects waiting and later readers with this reason, until `open`. */

@@ -69,8 +69,8 @@ export function readChange(name: string, text: string): Change | null {
 }
 
 /** Turns the reason in a `logged-out` notice into a readable text. */
-export function whyLoggedOut(said: string): string {
-  switch (said) {
+export function logoutReasonText(reason: string): string {
+  switch (reason) {
     case 'elsewhere':
       return 'the account logged in elsewhere';
     case 'deleted':
@@ -82,6 +82,6 @@ export function whyLoggedOut(said: string): string {
     case 'lapsed':
       return 'single sign-on has expired; sign in again on the web page';
     default:
-      return `the cluster ended the session (${visibleText(said)})`;
+      return `the cluster ended the session (${visibleText(reason)})`;
   }
 }

@@ -22,7 +22,7 @@ describe('an inbox', () => {
     inbox.add(message(1));
     inbox.add(message(2));
     expect((await inbox.next())?.id).toBe(2);
-    inbox.finished(1);
+    inbox.markFinished(1);
     inbox.add(message(1));
     expect((await inbox.next())?.id).toBe(1);
   });

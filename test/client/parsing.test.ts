@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import * as fc from 'fast-check';
-import { whyLoggedOut } from '../../src/client/notices.ts';
+import { logoutReasonText } from '../../src/client/notices.ts';
 import { LineDecoder, parseServerLine } from '../../src/client/server-line.ts';
 import { parseNodeList } from '../../src/client/nodes.ts';
 
@@ -73,6 +73,6 @@ describe('a node list', () => {
 });
 
 it('a word that a node gives as the reason of a logout reaches a terminal as text', () => {
-  expect(whyLoggedOut('password')).toContain('the password was changed');
-  expect(whyLoggedOut('\u001b[2J')).toBe('the cluster ended the session (\\u{1b}[2J)');
+  expect(logoutReasonText('password')).toContain('the password was changed');
+  expect(logoutReasonText('\u001b[2J')).toBe('the cluster ended the session (\\u{1b}[2J)');
 });

@@ -4,7 +4,7 @@ import type { ReadStream, WriteStream } from 'node:tty';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { createCommandClient, type ClientOptions } from '../create-client.ts';
-import { readChange, whyLoggedOut } from '../notices.ts';
+import { readChange, logoutReasonText } from '../notices.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
 import { WELCOME, completions } from './slash-commands.ts';
 import { TypedChat, type ChatOutput, type LineOutcome } from './typed-chat.ts';
@@ -347,7 +347,7 @@ function clientNotices(
         lossTimer = setTimeout(() => say(teller.stillLooking()), REPORT_LOSS_AFTER_MS);
     },
     onNotice(name, why) {
-      if (name === 'logged-out') audience.whisper(`you have been logged out: ${whyLoggedOut(why)}`);
+      if (name === 'logged-out') audience.whisper(`you have been logged out: ${logoutReasonText(why)}`);
     },
     onExpired({ uncertain, wasLoggedInAs }) {
       const lost =
