@@ -16,20 +16,20 @@ const MAX_ENTRIES = 500;
 /** The limit on entries examined across all tables. A real photo has only a few tables. */
 const MAX_TOTAL_ENTRIES = 100_000;
 /** The signatures of a little-endian and a big-endian TIFF header. */
-const LITTLE = [0x49, 0x49, 0x2a, 0];
-const BIG = [0x4d, 0x4d, 0, 0x2a];
+const TIFF_LITTLE_ENDIAN = [0x49, 0x49, 0x2a, 0];
+const TIFF_BIG_ENDIAN = [0x4d, 0x4d, 0, 0x2a];
 /** The signature of the Photoshop resource that holds IPTC data. */
 const IPTC = [0x38, 0x42, 0x49, 0x4d, 4, 4];
 /** The IPTC fields for city, sublocation, state, country code and name, and content location code and name. */
 const IPTC_LOCATION_FIELDS = new Set([90, 92, 95, 100, 101, 26, 27]);
 const PNG = [0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a];
 /** Keywords of PNG text chunks in which programs encode Exif, IPTC and XMP. The XMP keyword is followed by a compression flag. */
-const PACKED = 'Raw profile type ';
+const RAW_PROFILE = 'Raw profile type ';
 const XMP = 'XML:com.adobe.xmp\0';
 const COMMENT = 'Comment\0';
 
 const startsWith = (bytes: Uint8Array, at: number, signature: readonly number[]): boolean =>
-  signature.every((sign, place) => bytes[at + place] === sign);
+  signature.every((expected, index) => bytes[at + index] === expected);
 
 /** Yields each offset at which the byte sequence occurs. */
 function* offsetsOf(bytes: Uint8Array, signature: readonly number[]): Generator<number, void> {
@@ -43,8 +43,8 @@ export function removePhotoLocation(bytes: Uint8Array): boolean {
   const isPng = startsWith(bytes, 0, PNG);
   let found = isPng && blankEncodedTexts(bytes);
   const budget = { left: MAX_TOTAL_ENTRIES };
-  for (const at of offsetsOf(bytes, LITTLE)) found = cleanTables(bytes.subarray(at), true, budget) || found;
-  for (const at of offsetsOf(bytes, BIG)) found = cleanTables(bytes.subarray(at), false, budget) || found;
+  for (const at of offsetsOf(bytes, TIFF_LITTLE_ENDIAN)) found = cleanTables(bytes.subarray(at), true, budget) || found;
+  for (const at of offsetsOf(bytes, TIFF_BIG_ENDIAN)) found = cleanTables(bytes.subarray(at), false, budget) || found;
   for (const at of offsetsOf(bytes, IPTC)) found = cleanIptc(bytes, at + IPTC.length) || found;
   found = cleanXmp(bytes) || found;
   if (found && isPng) renewChecksums(bytes);
@@ -67,8 +67,8 @@ function cleanTables(tiff: Uint8Array, isLittle: boolean, budget: { left: number
     if (short(at) !== GPS_TABLE) continue;
     const table = long(at + 8);
     const count = Math.min(short(table), MAX_ENTRIES);
-    for (let place = 0; place < count; place++) {
-      const value = table + 2 + place * ENTRY_BYTES;
+    for (let index = 0; index < count; index++) {
+      const value = table + 2 + index * ENTRY_BYTES;
       const size = long(value + 4) * (BYTES_OF_TYPE[short(value + 2)] ?? 0);
       // A value of more than four bytes is stored outside the table, and the entry holds its offset.
       if (size > 4 && size < 1_000) tiff.fill(0, long(value + 8), long(value + 8) + size);
@@ -123,7 +123,7 @@ function blankEncodedTexts(png: Uint8Array): boolean {
   for (const { type, start, end } of chunksOf(png)) {
     if (!['zTXt', 'tEXt', 'iTXt'].includes(type)) continue;
     const name = String.fromCharCode(...png.subarray(start, Math.min(end, start + XMP.length)));
-    if (!name.startsWith(PACKED) && (name !== XMP || png[start + XMP.length] !== 1)) continue;
+    if (!name.startsWith(RAW_PROFILE) && (name !== XMP || png[start + XMP.length] !== 1)) continue;
     png.fill(0x20, start, end);
     png.set(new TextEncoder().encode(`tEXt${COMMENT}`), start - 4);
     found = true;

@@ -57,10 +57,10 @@ function cleanText(xmp: Uint8Array): boolean {
 }
 
 function indexOfText(bytes: Uint8Array, text: string, from: number): number {
-  const signs = Array.from(text, (sign) => sign.charCodeAt(0));
-  const [first = 0] = signs;
+  const codes = Array.from(text, (char) => char.charCodeAt(0));
+  const [first = 0] = codes;
   let at = bytes.indexOf(first, from);
-  while (at !== -1 && !signs.every((sign, place) => bytes[at + place] === sign))
+  while (at !== -1 && !codes.every((char, index) => bytes[at + index] === char))
     at = bytes.indexOf(first, at + 1);
   return at;
 }
