@@ -21,7 +21,7 @@ const SUBTITLE_TRACKS = new Set(['text', 'sbtl', 'subt', 'clcp']);
 /** Matches the locations that drones write into subtitles. */
 const GPS = /GPS|latitude/i;
 /** How much of a subtitle track is checked for locations. */
-const LOOK_BYTES = 1_000;
+const SUBTITLE_PEEK_BYTES = 1_000;
 
 /**
  * Turns metadata tracks, and subtitle tracks that contain locations, into `free` boxes.
@@ -44,7 +44,7 @@ export async function dropTracks(
     const [first] = ranges;
     if (SUBTITLE_TRACKS.has(kind)) {
       if (first === undefined) continue;
-      const end = Math.min(first.end, first.start + LOOK_BYTES);
+      const end = Math.min(first.end, first.start + SUBTITLE_PEEK_BYTES);
       if (!GPS.test(await read({ start: first.start, end }))) continue;
     }
     moov.set(new TextEncoder().encode('free'), track.start + 4);
@@ -92,23 +92,23 @@ class Boxes {
     const starts = this.#table(samples, long === undefined ? 'stco' : 'co64', 4);
     if (sizes === null || counts === null || starts === null) return [];
     const width = long === undefined ? 4 : 8;
-    const sameSize = this.#long(sizes.content + 4);
+    const sameSize = this.#uint32(sizes.content + 4);
     const ranges: Range[] = [];
     let sample = 0;
     let row = 0;
-    for (let chunk = 0; chunk < this.#long(starts.content + 4); chunk++) {
+    for (let chunk = 0; chunk < this.#uint32(starts.content + 4); chunk++) {
       const at = starts.content + 8 + chunk * width;
       if (at + width > starts.end) break;
       // A row of `stsc` applies from its first chunk up to the next row's first chunk.
-      while (this.#long(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
-      const count = this.#long(counts.content + 8 + row * 12 + 4, counts.end);
-      const start = width === 4 ? this.#long(at) : Number(this.#view.getBigUint64(at));
+      while (this.#uint32(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
+      const count = this.#uint32(counts.content + 8 + row * 12 + 4, counts.end);
+      const start = width === 4 ? this.#uint32(at) : Number(this.#view.getBigUint64(at));
       const listed = sameSize === 0 ? count : 0;
       let end = start + count * sameSize;
       for (let one = 0; one < listed; one++, sample++) {
-        const place = sizes.content + 12 + sample * 4;
-        if (place + 4 > sizes.end) break;
-        end += this.#long(place);
+        const sizeOffset = sizes.content + 12 + sample * 4;
+        if (sizeOffset + 4 > sizes.end) break;
+        end += this.#uint32(sizeOffset);
       }
       ranges.push({ start, end });
     }
@@ -116,12 +116,12 @@ class Boxes {
   }
 
   /** Returns a table's box; null unless it has at least `least` bytes after its version and flags. */
-  #table(samples: Box, name: string, least: number): Box | null {
+  #table(samples: Box, name: string, minBytes: number): Box | null {
     const [table] = this.within(samples, name);
-    return table === undefined || table.content + 4 + least > table.end ? null : table;
+    return table === undefined || table.content + 4 + minBytes > table.end ? null : table;
   }
 
-  #long(at: number, end = this.#bytes.length): number {
+  #uint32(at: number, end = this.#bytes.length): number {
     return at + 4 <= end ? this.#view.getUint32(at) : 0;
   }
 }

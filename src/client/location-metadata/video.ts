@@ -21,17 +21,17 @@ const ZEROS = new Uint8Array(64 * 1_024);
 
 /** Returns the video without its location metadata. Returns the same Blob if there is none, or if the format is not recognized. */
 export async function withoutVideoLocation(video: Blob): Promise<Blob> {
-  const place = await findMoov(video);
-  if (place === null) return video;
-  const moov = new Uint8Array(await video.slice(place.start, place.end).arrayBuffer());
+  const region = await findMoov(video);
+  if (region === null) return video;
+  const moov = new Uint8Array(await video.slice(region.start, region.end).arrayBuffer());
   const dropped = await dropTracks(moov, ({ start, end }) => video.slice(start, end).text());
   const found = [cleanMoov(moov), cleanXmp(moov), dropped.length > 0];
   if (!found.includes(true)) return video;
-  return new Blob([...without(dropped, video, place, moov)], { type: video.type });
+  return new Blob([...cleanedParts(dropped, video, region, moov)], { type: video.type });
 }
 
 /** Yields the parts of the video, with the `moov` box replaced and the samples of dropped tracks zeroed. */
-function* without(
+function* cleanedParts(
   dropped: readonly Range[],
   video: Blob,
   moov: Range,
@@ -72,9 +72,9 @@ async function findMoov(video: Blob): Promise<Range | null> {
 function cleanMoov(moov: Uint8Array): boolean {
   const text = new TextDecoder('latin1').decode(moov);
   let isFound = false;
-  for (const { index, 0: place } of text.matchAll(ISO_6709)) {
+  for (const { index, 0: region } of text.matchAll(ISO_6709)) {
     // Spaces erase the location and keep the length.
-    moov.fill(0x20, index, index + place.length);
+    moov.fill(0x20, index, index + region.length);
     isFound = true;
   }
   for (const { index } of text.matchAll(LOCI)) {
