@@ -146,14 +146,14 @@ export const linesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
  * first page unless `from` is given.
  */
 export async function fetchPages(
-  ask: (from: string) => Promise<ClientReply>,
+  fetchPage: (from: string) => Promise<ClientReply>,
   from: number | undefined,
   limit: number,
 ): Promise<readonly ConversationLine[]> {
   const found: ConversationLine[] = [];
   let next = from === undefined ? '' : `${from}`;
   for (;;) {
-    const reply = await ask(next);
+    const reply = await fetchPage(next);
     found.push(...linesOf(reply));
     const [, more] = /^more\|(\d+)$/.exec(reply.text) ?? [];
     if (more === undefined || found.length >= limit) return found.slice(0, limit);
@@ -164,48 +164,48 @@ export async function fetchPages(
 /** The methods for single messages. Each builds a protocol line and parses the reply. */
 export function messageMethods({ runCommand: done, escapeField: written }: CommandSender): MessageClient {
   /** Sends a command that takes a message ID and optional further fields. */
-  const about = async (
-    word: string,
+  const sendForMessage = async (
+    verb: string,
     message: MessageRef,
     rest: string,
     options: CommandOptions,
   ): Promise<ClientReply> => {
     assertMessageRef(message);
-    return done(`${word}|${idOf(message)}${rest}`, options);
+    return done(`${verb}|${idOf(message)}${rest}`, options);
   };
   const withText = async (
-    word: string,
+    verb: string,
     message: MessageRef,
     text: string,
     options: CommandOptions,
   ): Promise<ClientReply> => {
     assertText('text', text);
-    return about(word, message, `|${written(text)}`, options);
+    return sendForMessage(verb, message, `|${written(text)}`, options);
   };
   const withEmoji = async (
-    word: string,
+    verb: string,
     message: MessageRef,
     emoji: string,
     options: CommandOptions,
   ): Promise<void> => {
     assertEmoji(emoji);
-    await about(word, message, `|${emoji}`, options);
+    await sendForMessage(verb, message, `|${emoji}`, options);
   };
   const show = async (message: MessageRef, options: CommandOptions = {}): Promise<ConversationLine> => {
-    const [line] = linesOf(await about('show', message, '', options));
+    const [line] = linesOf(await sendForMessage('show', message, '', options));
     if (line === undefined) throw new ClientError('NOT_FOUND', `There is no message ${idOf(message)}.`);
     return line;
   };
 
   const replying =
-    (word: 'reply' | 'comment'): MessageClient['reply'] =>
+    (verb: 'reply' | 'comment'): MessageClient['reply'] =>
     async (message, text, options = {}) => {
       if (typeof message === 'object' && message?.kind === 'notice')
         throw new ClientError(
           'BAD_ARGUMENT',
           'Cannot reply to a notice, because two bots could then reply to each other forever.',
         );
-      return readSent(await withText(word, message, text, options));
+      return readSent(await withText(verb, message, text, options));
     };
 
   return {
@@ -220,7 +220,7 @@ export function messageMethods({ runCommand: done, escapeField: written }: Comma
       await withText('edit', message, text, options);
     },
     async delete(message, options = {}) {
-      await about('delete', message, '', options);
+      await sendForMessage('delete', message, '', options);
     },
     react: (message, emoji, options = {}) => withEmoji('react', message, emoji, options),
     unreact: (message, emoji, options = {}) => withEmoji('unreact', message, emoji, options),
@@ -232,27 +232,27 @@ export function messageMethods({ runCommand: done, escapeField: written }: Comma
       return lines.flatMap((line) => readReactions(line.slice(line.indexOf('|') + 1)));
     },
     async pin(message, options = {}) {
-      await about('pin', message, '', options);
+      await sendForMessage('pin', message, '', options);
     },
     async unpin(message, options = {}) {
-      await about('unpin', message, '', options);
+      await sendForMessage('unpin', message, '', options);
     },
     async pins(conversation, options = {}) {
       assertConversation(conversation);
       return linesOf(await done(`pins|${conversation}`, options));
     },
     async muteThread(message, isMuted, options = {}) {
-      await about('mute', message, isMuted ? '|yes' : '|no', options);
+      await sendForMessage('mute', message, isMuted ? '|yes' : '|no', options);
     },
     async markActivityRead(message, options = {}) {
-      await about('activity-read', message, options.only === true ? '|only' : '', options);
+      await sendForMessage('activity-read', message, options.only === true ? '|only' : '', options);
     },
     show,
     async thread(message, options = {}) {
       const { after, limit = THREAD_LIMIT } = options;
       if (after !== undefined) assertWhole('after', after, 1);
       assertWhole('limit', limit, 1);
-      return fetchPages((from) => about('thread', message, `|${from}`, options), after, limit);
+      return fetchPages((from) => sendForMessage('thread', message, `|${from}`, options), after, limit);
     },
   };
 }

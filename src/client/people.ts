@@ -114,7 +114,7 @@ export function peopleMethods({ runCommand: done }: CommandSender, account: () =
     await done(`profile|${part}|${text.replaceAll(/[\r\n]+/g, ' ')}`, options);
   };
 
-  const named = (name: string): string => {
+  const sanitizeName = (name: string): string => {
     assertText('name', name);
     return name.replaceAll(/[|\r\n]+/g, ' ');
   };
@@ -135,12 +135,12 @@ export function peopleMethods({ runCommand: done }: CommandSender, account: () =
       }
     },
     async profile(name, options = {}) {
-      const called = name ?? account()?.replace(/123$/, '');
-      if (called === undefined)
+      const accountName = name ?? account()?.replace(/123$/, '');
+      if (accountName === undefined)
         throw new ClientError('DENIED', 'Not logged in. Log in first, or pass an account name.');
-      assertAccount('name', called);
-      const [line] = (await done(`people|@${called.trim()}`, options)).lines;
-      if (line === undefined) throw new ClientError('NOT_FOUND', `there is no account ${called}`);
+      assertAccount('name', accountName);
+      const [line] = (await done(`people|@${accountName.trim()}`, options)).lines;
+      if (line === undefined) throw new ClientError('NOT_FOUND', `there is no account ${accountName}`);
       return readPerson(line);
     },
     setName: (name, options = {}) => setField('name', name, options),
@@ -164,14 +164,14 @@ export function peopleMethods({ runCommand: done }: CommandSender, account: () =
     },
     async createAppPassword(name, options = {}) {
       const code = newSecretCode();
-      await done(`app|${named(name)}|${code}`, options);
+      await done(`app|${sanitizeName(name)}|${code}`, options);
       return code;
     },
     async appPasswords(options = {}) {
       return (await done('apps', options)).lines.map(readAppPassword);
     },
     async deleteAppPassword(name, options = {}) {
-      await done(`unapp|${named(name)}`, options);
+      await done(`unapp|${sanitizeName(name)}`, options);
     },
   };
 }

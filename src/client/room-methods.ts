@@ -148,13 +148,13 @@ const SEARCH_LIMIT = 50;
 
 /** The methods for rooms and conversations. Each builds protocol lines and parses the replies. */
 export function roomMethods({ runCommand: done, escapeField: written }: CommandSender): RoomClient {
-  const inRoom = async (word: string, room: string, rest: string, options: CommandOptions): Promise<void> => {
+  const sendForRoom = async (verb: string, room: string, rest: string, options: CommandOptions): Promise<void> => {
     assertRoom(room);
-    await done(`${word}|${room}${rest}`, options);
+    await done(`${verb}|${room}${rest}`, options);
   };
-  const person = (word: string, room: string, name: string, rest: string, options: CommandOptions) => {
+  const sendForUser = (verb: string, room: string, name: string, rest: string, options: CommandOptions) => {
     assertAccount('name', name);
-    return inRoom(word, room, `|${name}${rest}`, options);
+    return sendForRoom(verb, room, `|${name}${rest}`, options);
   };
 
   return {
@@ -171,8 +171,8 @@ export function roomMethods({ runCommand: done, escapeField: written }: CommandS
       const { lines } = await done(`talk|${names.join()}`, options);
       return parseFields(lines[0] ?? '').get('room') ?? '';
     },
-    joinRoom: (room, options = {}) => inRoom('join', room, '', options),
-    leaveRoom: (room, options = {}) => inRoom('leave', room, '', options),
+    joinRoom: (room, options = {}) => sendForRoom('join', room, '', options),
+    leaveRoom: (room, options = {}) => sendForRoom('leave', room, '', options),
     async rooms(options = {}) {
       return (await done('rooms', options)).lines.map(readRoom);
     },
@@ -186,54 +186,54 @@ export function roomMethods({ runCommand: done, escapeField: written }: CommandS
     },
     async setTopic(room, topic, options = {}) {
       assertText('topic', topic);
-      await inRoom('topic', room, `|${written(topic)}`, options);
+      await sendForRoom('topic', room, `|${written(topic)}`, options);
     },
     async changeRoom(room, options) {
       assertRoom(room);
       const { name, displayName, entry, past, writes, topics } = options;
       if (entry !== undefined) {
         assertOneOf('entry', entry, ['open', 'invited']);
-        await inRoom('room', room, `|entry|${entry}`, options);
+        await sendForRoom('room', room, `|entry|${entry}`, options);
       }
       if (past !== undefined) {
         assertOneOf('past', past, ['shown', 'hidden']);
-        await inRoom('room', room, `|shows|${past === 'shown' ? 'all' : 'joining'}`, options);
+        await sendForRoom('room', room, `|shows|${past === 'shown' ? 'all' : 'joining'}`, options);
       }
       if (writes !== undefined) {
         assertOneOf('writes', writes, ['all', 'operators', 'nobody']);
-        await inRoom('room', room, `|writes|${writes}`, options);
+        await sendForRoom('room', room, `|writes|${writes}`, options);
       }
       if (topics !== undefined) {
         assertOneOf('topics', topics, ['all', 'operators']);
-        await inRoom('room', room, `|topics|${topics}`, options);
+        await sendForRoom('room', room, `|topics|${topics}`, options);
       }
       if (name !== undefined) {
         assertRoom(name);
-        await inRoom('room', room, `|name|${name}`, options);
+        await sendForRoom('room', room, `|name|${name}`, options);
       }
       // Set the display name last, because a rename clears it.
       if (displayName !== undefined) {
         assertText('displayName', displayName);
-        await inRoom('room', name ?? room, `|display|${displayName.replaceAll(/[\r\n]+/g, ' ')}`, options);
+        await sendForRoom('room', name ?? room, `|display|${displayName.replaceAll(/[\r\n]+/g, ' ')}`, options);
       }
     },
     async invite(room, name, options = {}) {
-      await person('invite', room, name, '', options);
+      await sendForUser('invite', room, name, '', options);
     },
     async remove(room, name, options = {}) {
-      await person('remove', room, name, '', options);
+      await sendForUser('remove', room, name, '', options);
     },
     async setRank(room, name, rank, options = {}) {
       assertOneOf('rank', rank, ['owner', 'operator', 'speaker', 'member', 'banned', 'none']);
-      if (rank === 'owner') await person('owner', room, name, '', options);
-      else await person('rank', room, name, `|${rank}`, options);
+      if (rank === 'owner') await sendForUser('owner', room, name, '', options);
+      else await sendForUser('rank', room, name, `|${rank}`, options);
     },
     async createHook(room, name, options = {}) {
       const code = newSecretCode();
-      await person('hook', room, name, `|${code}`, options);
+      await sendForUser('hook', room, name, `|${code}`, options);
       return { path: `/hooks/${code}` };
     },
-    deleteHook: (room, name, options = {}) => person('unhook', room, name, '', options),
+    deleteHook: (room, name, options = {}) => sendForUser('unhook', room, name, '', options),
     async hooks(room, options = {}) {
       assertRoom(room);
       return (await done(`hooks|${room}`, options)).lines.map(readHook);
@@ -256,8 +256,8 @@ export function roomMethods({ runCommand: done, escapeField: written }: CommandS
       assertWhole('limit', limit, 1);
       // A `|` would end the field.
       const wanted = words.replaceAll(/[|\r\n]/g, ' ');
-      const ask = (below: string) => done(`search|${wanted}|${conversation ?? ''}|${below}`, options);
-      return fetchPages(ask, before, limit);
+      const fetchPage = (below: string) => done(`search|${wanted}|${conversation ?? ''}|${below}`, options);
+      return fetchPages(fetchPage, before, limit);
     },
     async chats(options = {}) {
       return (await done('chats', options)).lines.map(readChat);
