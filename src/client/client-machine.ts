@@ -191,7 +191,7 @@ export class ClientMachine {
   #receive(attempt: number, bytes: Uint8Array): void {
     const link = this.#link;
     if ((link.kind !== 'greeting' && link.kind !== 'ready') || link.attempt !== attempt) return;
-    if (link.kind === 'ready') link.heardAtMs = this.#nowMs;
+    if (link.kind === 'ready') link.lastContactMs = this.#nowMs;
     const split = link.splitter.push(bytes);
     if (split.kind === 'too-long') return this.#failOver('it sent a line above the size limit', 'close');
     for (const line of split.lines) {
@@ -244,7 +244,7 @@ export class ClientMachine {
     }
     if (code !== 'ok') return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close');
     const { attempt, node, splitter } = link;
-    const times = { sinceMs: this.#nowMs, heardAtMs: this.#nowMs, answeredAtMs: this.#nowMs };
+    const times = { sinceMs: this.#nowMs, lastContactMs: this.#nowMs, answeredAtMs: this.#nowMs };
     this.#link = { kind: 'ready', attempt, node, splitter, helloPending: 'no', ...times };
     const resent = this.#session.outbox.numbered.filter(({ purpose }) => purpose.kind === 'user').length;
     this.#failed.clear();
@@ -340,8 +340,8 @@ export class ClientMachine {
     if (link.kind === 'ready')
       this.#emitStatus({ kind: 'lost', node: link.node, why, ...(node === 'up' ? { isUp: true } : {}) });
     const isRefusal = link.kind === 'greeting' || node === 'up';
-    this.#failed.note(link.node, isRefusal ? 'refused' : 'not-reached', why);
-    const delayMs = this.#rotation.failed();
+    this.#failed.record(link.node, isRefusal ? 'refused' : 'not-reached', why);
+    const delayMs = this.#rotation.advanceAfterFailure();
     if (delayMs === 0) return this.#connect();
     this.#link = { kind: 'waiting', untilMs: this.#nowMs + delayMs };
     this.#emitStatus({ kind: 'waiting', delayMs, why: this.#failed.why });
@@ -374,7 +374,7 @@ export class ClientMachine {
   /** Resets the failure counters once a connection has lasted `stableMs`. */
   #noteStability(): void {
     if (this.#link.kind !== 'ready' || this.#nowMs < this.#link.sinceMs + this.#options.stableMs) return;
-    this.#rotation.succeeded();
+    this.#rotation.resetFailures();
     this.#replacedCount = 0;
   }
 
@@ -392,7 +392,7 @@ export class ClientMachine {
     if (!this.#awaitsReply(link)) {
       // The reply timeout starts only when something is outstanding.
       link.answeredAtMs = this.#nowMs;
-      if (this.#nowMs >= link.heardAtMs + this.#options.pingMs) this.#sendHelloAgain(link);
+      if (this.#nowMs >= link.lastContactMs + this.#options.pingMs) this.#sendHelloAgain(link);
     }
     if (this.#session.helloIsDue(this.#nowMs)) this.#sendHelloAgain(link);
     if (link.helloPending === 'yes') return;

@@ -78,10 +78,10 @@ export function backoffMs(backoff: Backoff, tries: number): number {
  */
 export class NodeRotation {
   /** The configured nodes. They are tried even when the cluster announces others, because they may be the only ones left. */
-  readonly #given: readonly ClientNode[];
+  readonly #configured: readonly ClientNode[];
   #nodes: readonly ClientNode[];
   readonly #backoff: Backoff;
-  #at: number;
+  #index: number;
   #failures = 0;
   #preferred: string | null = null;
 
@@ -91,15 +91,15 @@ export class NodeRotation {
     begin: 'anywhere' | 'with-the-first' = 'anywhere',
   ) {
     if (nodes.length === 0) throw new RangeError('A client needs at least one node to connect to.');
-    this.#given = nodes;
+    this.#configured = nodes;
     this.#nodes = nodes;
     this.#backoff = backoff;
-    this.#at = begin === 'anywhere' ? Math.floor(backoff.random() * nodes.length) % nodes.length : 0;
+    this.#index = begin === 'anywhere' ? Math.floor(backoff.random() * nodes.length) % nodes.length : 0;
   }
 
   get current(): ClientNode {
-    const node = this.#nodes[this.#at];
-    if (node === undefined) throw new RangeError(`There is no node at place ${this.#at}.`);
+    const node = this.#nodes[this.#index];
+    if (node === undefined) throw new RangeError(`There is no node at place ${this.#index}.`);
     return node;
   }
 
@@ -112,10 +112,10 @@ export class NodeRotation {
     const { current } = this;
     const { secure } = current;
     const known = nodes.map((node): ClientNode => (secure === undefined ? node : { ...node, secure }));
-    for (const node of [...this.#given, current])
+    for (const node of [...this.#configured, current])
       if (!known.some((other) => isSame(other, node))) known.push(node);
     this.#nodes = known;
-    this.#at = known.findIndex((node) => isSame(node, current));
+    this.#index = known.findIndex((node) => isSame(node, current));
   }
 
   /** Tries this node next, once, because it was reported as the leader. Unknown names are ignored. */
@@ -124,11 +124,11 @@ export class NodeRotation {
   }
 
   /** Moves to the next node after a connection failed or ended. Returns the milliseconds to wait before connecting. */
-  failed(): number {
+  advanceAfterFailure(): number {
     this.#failures += 1;
     const preferred = this.#nodes.findIndex((node) => node.id === this.#preferred);
-    const next = (this.#at + 1) % this.#nodes.length;
-    this.#at = preferred === -1 || preferred === this.#at ? next : preferred;
+    const next = (this.#index + 1) % this.#nodes.length;
+    this.#index = preferred === -1 || preferred === this.#index ? next : preferred;
     this.#preferred = null;
     const rounds = Math.floor(this.#failures / this.#nodes.length);
     return rounds === 0 ? 0 : backoffMs(this.#backoff, rounds);
@@ -140,7 +140,7 @@ export class NodeRotation {
   }
 
   /** Resets the failure count after a stable connection. */
-  succeeded(): void {
+  resetFailures(): void {
     this.#failures = 0;
   }
 }
@@ -156,7 +156,7 @@ export type Failure = 'refused' | 'not-reached';
 export class FailedNodes {
   readonly #failures = new Map<string, { readonly failure: Failure; readonly why: string }>();
 
-  note(node: ClientNode, failure: Failure, why: string): void {
+  record(node: ClientNode, failure: Failure, why: string): void {
     this.#failures.set(formatAddress(node), { failure, why });
   }
 
@@ -209,7 +209,7 @@ export interface ReadyLink {
   readonly sinceMs: number;
   helloPending: 'yes' | 'no';
   /** When the node last sent anything. */
-  heardAtMs: number;
+  lastContactMs: number;
   /** When the reply timeout started. That is the time of the last reply, or of the first request after it. */
   answeredAtMs: number;
 }
@@ -233,7 +233,7 @@ export function dueAtMs(
     case 'greeting':
       return link.untilMs;
     case 'ready':
-      return owed === 'an answer' ? link.answeredAtMs + silenceMs : link.heardAtMs + pingMs;
+      return owed === 'an answer' ? link.answeredAtMs + silenceMs : link.lastContactMs + pingMs;
     case 'resting':
     case 'stopped':
       return Infinity;

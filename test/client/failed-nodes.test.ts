@@ -7,9 +7,9 @@ const [n1, n2, n3] = threeNodes as [(typeof threeNodes)[0], (typeof threeNodes)[
 describe('why no node serves', () => {
   it('is told with the addresses at which nobody was reached', () => {
     const failed = new FailedNodes();
-    failed.note(n1, 'not-reached', 'connection refused');
-    failed.note(n2, 'not-reached', 'it cannot be reached');
-    failed.note(n3, 'not-reached', 'connection refused');
+    failed.record(n1, 'not-reached', 'connection refused');
+    failed.record(n2, 'not-reached', 'it cannot be reached');
+    failed.record(n3, 'not-reached', 'connection refused');
     expect(failed.why).toBe(
       '127.0.0.1:1, 127.0.0.1:3: connection refused; 127.0.0.1:2: it cannot be reached',
     );
@@ -17,18 +17,18 @@ describe('why no node serves', () => {
 
   it('is what a node says that was reached, whichever was tried last', () => {
     const failed = new FailedNodes();
-    failed.note(n1, 'refused', 'no leader could be reached within 5 s');
-    failed.note(n2, 'not-reached', 'connection refused');
+    failed.record(n1, 'refused', 'no leader could be reached within 5 s');
+    failed.record(n2, 'not-reached', 'connection refused');
     expect(failed.why).toBe('127.0.0.1:1: no leader could be reached within 5 s');
-    failed.note(n1, 'not-reached', 'connection refused');
+    failed.record(n1, 'not-reached', 'connection refused');
     expect(failed.why).toBe('127.0.0.1:1, 127.0.0.1:2: connection refused');
   });
 
   it('begins anew when a node has served', () => {
     const failed = new FailedNodes();
-    failed.note(n1, 'refused', 'it is shutting down');
+    failed.record(n1, 'refused', 'it is shutting down');
     failed.clear();
-    failed.note(n2, 'not-reached', 'connection refused');
+    failed.record(n2, 'not-reached', 'connection refused');
     expect(failed.why).toBe('127.0.0.1:2: connection refused');
   });
 });

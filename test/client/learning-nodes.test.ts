@@ -24,7 +24,7 @@ describe('a client that learns where the nodes are', () => {
     nodes.learn([at(1), at(4)]);
     const tried = [0, 1, 2].map(() => {
       const { port } = nodes.current;
-      nodes.failed();
+      nodes.advanceAfterFailure();
       return port;
     });
     expect(tried).toEqual([1, 4, 2]);
@@ -35,9 +35,9 @@ describe('a client that learns where the nodes are', () => {
     nodes.learn([at(1, 'oslo'), at(2, 'lima')]);
     expect([
       nodes.current.id,
-      nodes.failed(),
+      nodes.advanceAfterFailure(),
       nodes.current.id,
-      nodes.failed() > 0,
+      nodes.advanceAfterFailure() > 0,
       nodes.current.id,
     ]).toEqual(['oslo', 0, 'lima', true, 'oslo']);
   });
@@ -46,14 +46,14 @@ describe('a client that learns where the nodes are', () => {
     const nodes = rotation();
     nodes.learn([at(1), at(3), at(4)]);
     nodes.prefer('n4');
-    nodes.failed();
+    nodes.advanceAfterFailure();
     expect(nodes.current.port).toBe(4);
   });
 
   it('forgets nothing over an empty list', () => {
     const nodes = rotation();
     nodes.learn([]);
-    nodes.failed();
+    nodes.advanceAfterFailure();
     expect(nodes.current.port).toBe(2);
   });
 
