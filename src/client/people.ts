@@ -83,25 +83,25 @@ export interface Person {
 
 /** Parses `ann|online=yes;bot=no|Anna Müller|status|away`. */
 export function readPerson(fields: string): Person {
-  const [name = '', facts = '', displayName = '', status = '', away = ''] = fields.split('|');
-  const fact = fieldReader(facts);
+  const [name = '', attributes = '', displayName = '', status = '', away = ''] = fields.split('|');
+  const attribute = fieldReader(attributes);
   return {
     name,
     displayName,
     status,
     away,
-    isOnline: fact('online') === 'yes',
-    isBot: fact('bot') === 'yes',
-    ...optional('statusUntil', fact('until')),
-    ...optional('picture', fact('picture')),
-    ...optional('quietHours', fact('hours')),
+    isOnline: attribute('online') === 'yes',
+    isBot: attribute('bot') === 'yes',
+    ...optional('statusUntil', attribute('until')),
+    ...optional('picture', attribute('picture')),
+    ...optional('quietHours', attribute('hours')),
   };
 }
 
 /** Parses `irssi|created=2026-01-31T12:00:00.000Z`. */
 export function readAppPassword(fields: string): AppPassword {
-  const [name = '', facts = ''] = fields.split('|', 2);
-  return { name, created: fieldReader(facts)('created') };
+  const [name = '', attributes = ''] = fields.split('|', 2);
+  return { name, created: fieldReader(attributes)('created') };
 }
 
 const PEOPLE_LIMIT = 100;

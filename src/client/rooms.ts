@@ -104,98 +104,98 @@ export interface Chat {
 
 /** Parses `#lobby|entry=open;members=3;role=owner;shows=joining|topic`. */
 export function readRoom(fields: string): Room {
-  const [name = '', facts = ''] = fields.split('|', 2);
-  const fact = fieldReader(facts);
-  const [said, rank] = [fact('role'), fact('rank')];
-  const role = said === 'owner' || said === 'member' || said === 'invited' ? said : 'none';
-  const writes = writersOf(fact('writes'));
-  const isHeard = role === 'owner' || rank === 'operator' || fact('speaks') === 'yes';
+  const [name = '', attributes = ''] = fields.split('|', 2);
+  const attribute = fieldReader(attributes);
+  const [value, rank] = [attribute('role'), attribute('rank')];
+  const role = value === 'owner' || value === 'member' || value === 'invited' ? value : 'none';
+  const writes = writersOf(attribute('writes'));
+  const mayWriteIfRestricted = role === 'owner' || rank === 'operator' || attribute('speaks') === 'yes';
   return {
     name,
-    ...optional('displayName', decodeURIComponent(fact('display'))),
-    ...optional('invitedBy', fact('by')),
-    entry: fact('entry') === 'invited' ? 'invited' : 'open',
-    members: Number(fact('members')),
+    ...optional('displayName', decodeURIComponent(attribute('display'))),
+    ...optional('invitedBy', attribute('by')),
+    entry: attribute('entry') === 'invited' ? 'invited' : 'open',
+    members: Number(attribute('members')),
     role,
     rank: rank === 'operator' || rank === 'banned' ? rank : role,
-    past: fact('shows') === 'all' ? 'shown' : 'hidden',
-    topic: decodeDeviceText(fields.slice(name.length + facts.length + 2)),
+    past: attribute('shows') === 'all' ? 'shown' : 'hidden',
+    topic: decodeDeviceText(fields.slice(name.length + attributes.length + 2)),
     writes,
-    mayWrite: writes === 'all' ? role === 'owner' || role === 'member' : writes === 'operators' && isHeard,
-    topics: fact('topics') === 'operators' ? 'operators' : 'all',
-    talk: participantsIn(facts),
+    mayWrite: writes === 'all' ? role === 'owner' || role === 'member' : writes === 'operators' && mayWriteIfRestricted,
+    topics: attribute('topics') === 'operators' ? 'operators' : 'all',
+    talk: participantsIn(attributes),
   };
 }
 
 /** Parses `ann|role=owner;online=yes|Anna Müller`. */
 export function readMember(fields: string): Member {
-  const [name = '', facts = '', displayName = ''] = fields.split('|', 3);
-  const fact = fieldReader(facts);
-  const role = fact('role') === 'owner' ? 'owner' : 'member';
-  const rank = fact('rank') === 'operator' ? 'operator' : role;
-  const [isOnline, isSpeaker] = [fact('online') === 'yes', fact('speaks') === 'yes'];
-  return { name, displayName, role, rank, isSpeaker, isOnline, ...optional('picture', fact('picture')) };
+  const [name = '', attributes = '', displayName = ''] = fields.split('|', 3);
+  const attribute = fieldReader(attributes);
+  const role = attribute('role') === 'owner' ? 'owner' : 'member';
+  const rank = attribute('rank') === 'operator' ? 'operator' : role;
+  const [isOnline, isSpeaker] = [attribute('online') === 'yes', attribute('speaks') === 'yes'];
+  return { name, displayName, role, rank, isSpeaker, isOnline, ...optional('picture', attribute('picture')) };
 }
 
 /** Parses `eve|is=invited`. */
 export function readOutsider(fields: string): Outsider {
-  const [name = '', facts = ''] = fields.split('|', 2);
-  const fact = fieldReader(facts);
-  const is = fact('is');
+  const [name = '', attributes = ''] = fields.split('|', 2);
+  const attribute = fieldReader(attributes);
+  const is = attribute('is');
   return {
     name,
     is: is === 'removed' || is === 'banned' ? is : 'invited',
-    ...optional('invitedBy', fact('by')),
+    ...optional('invitedBy', attribute('by')),
   };
 }
 
 /** Parses `alerts|bot=alerts-bot;by=ann;created=2026-01-31T12:00:00.000Z;used=never`. */
 export function readHook(fields: string): Hook {
-  const [name = '', facts = ''] = fields.split('|', 2);
-  const fact = fieldReader(facts);
-  const used = fact('used');
+  const [name = '', attributes = ''] = fields.split('|', 2);
+  const attribute = fieldReader(attributes);
+  const used = attribute('used');
   return {
     name,
-    bot: fact('bot'),
-    by: fact('by'),
-    created: fact('created'),
+    bot: attribute('bot'),
+    by: attribute('by'),
+    created: attribute('created'),
     used: used === 'never' ? null : used,
   };
 }
 
 /** Parses `#lobby|last=20;at=2026-01-31T12:00:09.000Z;unread=3;read=17;received=20`. */
 export function readChat(fields: string): Chat {
-  const [name = '', facts = ''] = fields.split('|', 2);
-  const fact = fieldReader(facts);
+  const [name = '', attributes = ''] = fields.split('|', 2);
+  const attribute = fieldReader(attributes);
   return {
     name,
-    ...optional('displayName', decodeURIComponent(fact('display'))),
-    last: Number(fact('last')),
-    time: fact('at'),
-    unread: Number(fact('unread')),
-    mentions: Number(fact('mentions')),
-    notify: levelOf(fact('notify'), name),
-    readUpTo: Number(fact('read')),
-    unreadFrom: Number(fact('marked')),
-    isStarred: fact('star') === 'yes',
-    receivedUpTo: Number(fact('received')),
-    writes: writersOf(fact('writes')),
-    talk: participantsIn(facts),
+    ...optional('displayName', decodeURIComponent(attribute('display'))),
+    last: Number(attribute('last')),
+    time: attribute('at'),
+    unread: Number(attribute('unread')),
+    mentions: Number(attribute('mentions')),
+    notify: levelOf(attribute('notify'), name),
+    readUpTo: Number(attribute('read')),
+    unreadFrom: Number(attribute('marked')),
+    isStarred: attribute('star') === 'yes',
+    receivedUpTo: Number(attribute('received')),
+    writes: writersOf(attribute('writes')),
+    talk: participantsIn(attributes),
   };
 }
 
 /** The other participants of a group conversation. The list is empty if they have all left. */
-function participantsIn(facts: string): readonly string[] | null {
-  const said = parseFields(facts).get('talk');
-  return said === undefined ? null : said.split(',').filter((it) => it !== '');
+function participantsIn(attributes: string): readonly string[] | null {
+  const value = parseFields(attributes).get('talk');
+  return value === undefined ? null : value.split(',').filter((it) => it !== '');
 }
 
 /** Defaults to `all` if the field is missing. */
-const writersOf = (said: string): RoomWriters => (said === 'operators' || said === 'nobody' ? said : 'all');
+const writersOf = (value: string): RoomWriters => (value === 'operators' || value === 'nobody' ? value : 'all');
 
 /** Older clusters do not send the level, so the default applies. */
-function levelOf(said: string, conversation: string): NotifyLevel {
-  if (said === 'all' || said === 'mentions' || said === 'none') return said;
+function levelOf(value: string, conversation: string): NotifyLevel {
+  if (value === 'all' || value === 'mentions' || value === 'none') return value;
   return conversation.startsWith('#') ? 'mentions' : 'all';
 }
 
@@ -204,15 +204,15 @@ export const optional = <Key extends string>(key: Key, value: string): Partial<R
   value === '' ? {} : ({ [key]: value } as Record<Key, string>);
 
 export function fieldReader(text: string): (name: string) => string {
-  const facts = parseFields(text);
-  return (name) => facts.get(name) ?? '';
+  const attributes = parseFields(text);
+  return (name) => attributes.get(name) ?? '';
 }
 
 /** Parses a list of fields such as `role=owner;online=yes`. */
 export const parseFields = (text: string): ReadonlyMap<string, string> =>
   new Map(
-    text.split(';').map((fact): [string, string] => {
-      const [name = '', value = ''] = fact.split('=');
+    text.split(';').map((attribute): [string, string] => {
+      const [name = '', value = ''] = attribute.split('=');
       return [name, value];
     }),
   );
