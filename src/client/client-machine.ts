@@ -114,7 +114,7 @@ export class ClientMachine {
       case 'give-up':
         return this.#applyAction(this.#session.giveUp(input.ticket, this.#nowMs));
       case 'read':
-        return this.#session.shown.read(input.id, this.#nowMs);
+        return this.#session.shown.markRead(input.id, this.#nowMs);
       case 'backlog':
         this.#credit.backlog = input.messages;
         return;
@@ -145,7 +145,7 @@ export class ClientMachine {
       return;
     }
     if (this.#session.enqueue(input) === 'taken' && input.answers !== undefined)
-      this.#session.shown.read(input.answers, this.#nowMs);
+      this.#session.shown.markRead(input.answers, this.#nowMs);
     if (this.#link.kind === 'resting' && this.#session.outbox.unanswered > 0) this.#connect();
   }
 

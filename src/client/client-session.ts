@@ -146,8 +146,8 @@ export class ClientSession {
       return;
     }
     const answer = isConversationLine(message)
-      ? this.#shown.pushedToDevice(id, nowMs)
-      : this.#shown.pushed(id, nowMs);
+      ? this.#shown.recordDevicePush(id, nowMs)
+      : this.#shown.recordPush(id, nowMs);
     if (answer === 'new') this.#emit({ kind: 'message', message });
   }
 

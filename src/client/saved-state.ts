@@ -37,7 +37,7 @@ export function formatSavedState(state: SavedState): string {
 }
 
 function isSavedState(value: unknown): value is SavedState {
-  if (!hasJust(KEYS, value) && !(hasJust([...KEYS, 'device'], value) && value['device'] === true))
+  if (!hasExactKeys(KEYS, value) && !(hasExactKeys([...KEYS, 'device'], value) && value['device'] === true))
     return false;
   const { version, clientId, nextNumber, unanswered, waiting, shown, login } = value;
   return (
@@ -53,7 +53,7 @@ function isSavedState(value: unknown): value is SavedState {
 }
 
 const isUnanswered = (value: unknown): boolean =>
-  hasJust(['number', 'line'], value) && isNumber(value['number']) && isLine(value['line']);
+  hasExactKeys(['number', 'line'], value) && isNumber(value['number']) && isLine(value['line']);
 
 const isLine = (value: unknown): boolean => typeof value === 'string' && value !== '';
 
@@ -63,7 +63,7 @@ const isListOf = (isOne: (value: unknown) => boolean, value: unknown): boolean =
   Array.isArray(value) && value.every(isOne);
 
 /** Whether a value is an object with exactly these keys. */
-function hasJust(keys: readonly string[], value: unknown): value is Readonly<Record<string, unknown>> {
+function hasExactKeys(keys: readonly string[], value: unknown): value is Readonly<Record<string, unknown>> {
   return (
     typeof value === 'object' &&
     value !== null &&

@@ -37,23 +37,23 @@ export class ShownMessages {
   #uncertain: number[] | null = null;
   /** The IDs of messages that were shown, but not read yet. */
   readonly #unread = new Set<number>();
-  readonly #withdrawn: ((ids: readonly number[]) => void) | null;
+  readonly #onWithdrawn: ((ids: readonly number[]) => void) | null;
 
   /**
-   * @param withdrawn called with the messages that went back to the mailbox unread. They are delivered again after the next login. Pass null if a
+   * @param onWithdrawn called with the messages that went back to the mailbox unread. They are delivered again after the next login. Pass null if a
    * message counts as read once it was shown.
    */
   constructor(
     shown: readonly number[],
     login: string | null,
-    withdrawn: ((ids: readonly number[]) => void) | null = null,
+    onWithdrawn: ((ids: readonly number[]) => void) | null = null,
   ) {
     this.#shown = new Set(shown);
     this.#login = login;
     // With explicit reads, an older message may still be unread, so only the saved IDs count as read.
-    const isInOrder = login !== null && withdrawn === null;
+    const isInOrder = login !== null && onWithdrawn === null;
     this.#cursor = { login, last: isInOrder ? Math.max(0, ...shown) : 0 };
-    this.#withdrawn = withdrawn;
+    this.#onWithdrawn = onWithdrawn;
   }
 
   /** The last known ID of the account that the client is logged in as. */
@@ -79,25 +79,25 @@ export class ShownMessages {
    * Records a line pushed to a device, and returns whether it is new. Lines arrive in order, so an older one after a reconnect was left out on
    * purpose, and is skipped.
    */
-  pushedToDevice(id: number, nowMs: number): 'new' | 'shown-before' {
+  recordDevicePush(id: number, nowMs: number): 'new' | 'shown-before' {
     if (id <= this.#cursor.last) this.#shown.add(id);
     else this.#cursor = { ...this.#cursor, last: id };
-    return this.pushed(id, nowMs);
+    return this.recordPush(id, nowMs);
   }
 
   /** Records a pushed message, and returns whether it is new. */
-  pushed(id: number, nowMs: number): 'new' | 'shown-before' {
+  recordPush(id: number, nowMs: number): 'new' | 'shown-before' {
     const known = this.#shown.has(id);
     this.#shown.add(id);
-    if (!known && this.#withdrawn !== null) this.#unread.add(id);
+    if (!known && this.#onWithdrawn !== null) this.#unread.add(id);
     this.#forgetOldest();
-    if (this.#uncertain === null) this.#mayAcknowledge([id], nowMs);
+    if (this.#uncertain === null) this.#markAcknowledgeable([id], nowMs);
     else this.#uncertain.push(id);
     return known ? 'shown-before' : 'new';
   }
 
   /** The user has handled a message. */
-  read(id: number, nowMs: number): void {
+  markRead(id: number, nowMs: number): void {
     this.#unread.delete(id);
     this.#shown.add(id);
     if (this.#acknowledgeable.has(id)) this.#waitingSinceMs ??= nowMs;
@@ -105,7 +105,7 @@ export class ShownMessages {
 
   /** Drops pending acknowledgements. Unacknowledged messages are pushed again on the next connection. */
   connectionLost(): void {
-    this.#nothingToAcknowledge();
+    this.#clearAcknowledgeable();
     if (this.#uncertain !== null) this.#uncertain = [];
   }
 
@@ -122,26 +122,26 @@ export class ShownMessages {
     const meanwhile = this.#uncertain ?? [];
     this.#uncertain = null;
     if (outcome.kind === 'unchanged') {
-      this.#mayAcknowledge(meanwhile, nowMs);
+      this.#markAcknowledgeable(meanwhile, nowMs);
       return 'clear';
     }
     const before = this.#login;
     this.#login = outcome.login;
     if (outcome.login !== null && outcome.login !== this.#cursor.login)
       this.#cursor = { login: outcome.login, last: 0 };
-    this.#nothingToAcknowledge();
+    this.#clearAcknowledgeable();
     if (before !== null) {
       const unclear = this.#withdrawUnread() === 'some' || meanwhile.length > 0;
       return unclear && outcome.login !== null ? 'unclear' : 'clear';
     }
-    this.#mayAcknowledge(meanwhile, nowMs);
+    this.#markAcknowledgeable(meanwhile, nowMs);
     return 'clear';
   }
 
   /** Called when the cluster ends the login. Messages received so far belong to this or an earlier login, and have gone back to the mailbox. */
   loggedOut(): void {
     this.#login = null;
-    this.#nothingToAcknowledge();
+    this.#clearAcknowledgeable();
     this.#withdrawUnread();
     if (this.#uncertain !== null) this.#uncertain = [];
   }
@@ -172,12 +172,12 @@ export class ShownMessages {
   /** Called when the cluster accepts the acknowledgement. It will not push these messages again. */
   acknowledged({ covers }: Acknowledgement, nowMs: number): void {
     for (const id of covers) this.#shown.delete(id);
-    this.#doNotRepeat(covers, nowMs);
+    this.#removeAcknowledgeable(covers, nowMs);
   }
 
   /** The cluster refused the acknowledgement. It is not repeated, and the IDs are kept. */
   notAcknowledged({ covers }: Acknowledgement, nowMs: number): void {
-    this.#doNotRepeat(covers, nowMs);
+    this.#removeAcknowledgeable(covers, nowMs);
   }
 
   /** The messages before the first unread one. An acknowledgement is cumulative, so it must stop there. */
@@ -199,22 +199,22 @@ export class ShownMessages {
     // They will be pushed again, and must not be skipped then.
     const last = ids.reduce((lowest, id) => Math.min(lowest, id - 1), this.#cursor.last);
     this.#cursor = { ...this.#cursor, last };
-    this.#withdrawn?.(ids);
+    this.#onWithdrawn?.(ids);
     return 'some';
   }
 
-  #doNotRepeat(covers: readonly number[], nowMs: number): void {
+  #removeAcknowledgeable(covers: readonly number[], nowMs: number): void {
     for (const id of covers) this.#acknowledgeable.delete(id);
-    if (this.#acknowledgeable.size === 0) this.#nothingToAcknowledge();
+    if (this.#acknowledgeable.size === 0) this.#clearAcknowledgeable();
     else this.#waitingSinceMs = nowMs;
   }
 
-  #nothingToAcknowledge(): void {
+  #clearAcknowledgeable(): void {
     this.#acknowledgeable.clear();
     this.#waitingSinceMs = null;
   }
 
-  #mayAcknowledge(ids: readonly number[], nowMs: number): void {
+  #markAcknowledgeable(ids: readonly number[], nowMs: number): void {
     if (ids.length === 0) return;
     for (const id of ids) {
       this.#acknowledgeable.delete(id);
