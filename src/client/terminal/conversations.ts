@@ -199,16 +199,16 @@ function forgetOldest(map: Map<number, unknown>): void {
 }
 
 /** Formats the delivery status of a sent message. For a thread reply, quotes the message that it replies to. */
-export function formatDelivery(reply: ClientReply, talks: Conversations): string {
+export function formatDelivery(reply: ClientReply, conversations: Conversations): string {
   const [word, to = ''] = reply.line.split('|');
   if (word !== 'reply') return presentDelivery(reply, to);
-  const text = talks.textOf(Number(to));
-  const where = talks.conversationOf(Number(to)) ?? talks.partner ?? 'them';
+  const text = conversations.textOf(Number(to));
+  const where = conversations.conversationOf(Number(to)) ?? conversations.partner ?? 'them';
   return `${presentDelivery(reply, where)}${text === undefined ? '' : `, on ${quoted(text)}`}`;
 }
 
 /** Formats a reply for a person. Message IDs are replaced by quotes of their text. */
-export function formatReply(reply: ClientReply, talks: Conversations): string {
+export function formatReply(reply: ClientReply, conversations: Conversations): string {
   const text = presentReply(reply);
   const [word = '', first = '', second = '', third = ''] = reply.line.split('|');
   if (reply.code === 'invalid' && refusalIn(reply.text)?.reason === 'no-command')
@@ -221,7 +221,7 @@ export function formatReply(reply: ClientReply, talks: Conversations): string {
     );
   if (word === 'app') return safeLine(`App password for ${first}: ${second}`);
   return text.replace(/\bmessage (\d+)/, (whole, id: string) => {
-    const about = talks.textOf(Number(id));
+    const about = conversations.textOf(Number(id));
     return about === undefined ? whole : quoted(about);
   });
 }
@@ -246,19 +246,19 @@ export const withoutChanges = (reply: ClientReply): ClientReply => ({
 export async function fetchLineContext(
   reply: ClientReply,
   numbers: LineContext['numbers'],
-  talks: Conversations,
+  conversations: Conversations,
   ask: Ask,
 ): Promise<LineContext> {
   const lines = linesIn(reply);
-  for (const line of lines) talks.shown(line);
+  for (const line of lines) conversations.shown(line);
   const answered = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));
-  const unknown = [...answered].filter((id) => id !== 0 && talks.textOf(id) === undefined);
+  const unknown = [...answered].filter((id) => id !== 0 && conversations.textOf(id) === undefined);
   for (const id of unknown.slice(-MAX_FETCHED)) {
     const found = await ask(`show|${id}`);
-    if (found?.code === 'ok') for (const line of linesIn(found)) talks.shown(line);
+    if (found?.code === 'ok') for (const line of linesIn(found)) conversations.shown(line);
   }
   const reactions = await reactionsOn(lines, ask);
-  return { textOf: (id) => talks.textOf(id), reactionsTo: (id) => reactions.get(id) ?? '', numbers };
+  return { textOf: (id) => conversations.textOf(id), reactionsTo: (id) => reactions.get(id) ?? '', numbers };
 }
 
 /** Fetches reaction summaries such as `  👍 3  🎉 1`, by message ID. */

@@ -47,7 +47,7 @@ export async function interactiveChat(
   { input, output, dim, bold, paint }: Terminal,
 ): Promise<boolean> {
   const leaving = new AbortController();
-  const talks = new Conversations();
+  const conversations = new Conversations();
   /** The account's own lines that arrive while a command is pending. They are held until the reply shows whether they were typed here. */
   const echoes: (() => void)[] = [];
   let typedUnanswered = 0;
@@ -68,7 +68,7 @@ export async function interactiveChat(
     {
       line: (typed) => void follow(entered(typed)),
       pasted: (text) => void follow(inTurn(() => chat.say(text))),
-      complete: (line) => completions(line, talks.partner, (command) => client.send(command)),
+      complete: (line) => completions(line, conversations.partner, (command) => client.send(command)),
       end: () => leaving.abort(),
     },
     NAME_PROMPT,
@@ -107,11 +107,11 @@ export async function interactiveChat(
     onMessage: (message) =>
       names.whenKnown(isConversationLine(message) ? [message.from] : [], () => showMessage(message)),
   });
-  const chat = new TypedChat(client, audience, talks);
+  const chat = new TypedChat(client, audience, conversations);
 
   const me = (): string | null => {
     const login = client.login?.replace(/123$/, '') ?? null;
-    return login !== null && isSame(login, talks.name) ? talks.name : login;
+    return login !== null && isSame(login, conversations.name) ? conversations.name : login;
   };
 
   showPrompt();
@@ -171,7 +171,7 @@ export async function interactiveChat(
 
   function showPrompt(): void {
     if (leaving.signal.aborted) return;
-    keyboard.setPrompt(me() === null ? NAME_PROMPT : talks.prompt(me(), keyboard.columns));
+    keyboard.setPrompt(me() === null ? NAME_PROMPT : conversations.prompt(me(), keyboard.columns));
   }
 
   async function follow(outcome: Promise<LineOutcome>): Promise<void> {
@@ -187,8 +187,8 @@ export async function interactiveChat(
 
   function receiveLine(line: ConversationLine): void {
     const isOwn = isSame(line.from, me());
-    if (line.kind === 'removal' && !isOwn && isSame(line.text, talks.partner)) talks.partner = null;
-    const where = talks.came(line, me());
+    if (line.kind === 'removal' && !isOwn && isSame(line.text, conversations.partner)) conversations.partner = null;
+    const where = conversations.came(line, me());
     if (isOwn && typedUnanswered > 0) echoes.push(() => showLine(line, where));
     else showLine(line, where);
     if (where === 'here' && !isOwn) chat.markRead(line.conversation);
@@ -200,17 +200,17 @@ export async function interactiveChat(
   function showLine(line: ConversationLine, where: 'here' | 'elsewhere'): void {
     // Skip the user's own removals and joins. A removal also appears in the room, and the reply to a join has confirmed it.
     const isTold = ['removal', 'joined'].includes(line.kind) && isSame(line.from, me());
-    const isKnown = talks.wasSaidHere(line.id) || isTold;
-    const isUnwanted = where === 'elsewhere' && talks.isMuted(line.conversation);
-    if (isUnwanted) return talks.skipped(line.conversation);
+    const isKnown = conversations.wasSaidHere(line.id) || isTold;
+    const isUnwanted = where === 'elsewhere' && conversations.isMuted(line.conversation);
+    if (isUnwanted) return conversations.skipped(line.conversation);
     if (!isKnown) {
-      const how = talks.calls(line, me()) ? calling : look;
+      const how = conversations.calls(line, me()) ? calling : look;
       keyboard.print(
-        presentSaid(line, where === 'here' ? 'here' : 'anywhere', talks.textOf(line.about), how),
+        presentSaid(line, where === 'here' ? 'here' : 'anywhere', conversations.textOf(line.about), how),
       );
     }
-    talks.shown(line);
-    talks.paged(line.conversation, [line.id]);
+    conversations.shown(line);
+    conversations.paged(line.conversation, [line.id]);
   }
 
   function showEchoes(): void {

@@ -71,7 +71,7 @@ const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
 
 /** Runs typed lines: sends them to the cluster, and prints the results. */
 export class TypedChat {
-  readonly talks: Conversations;
+  readonly conversations: Conversations;
   readonly #client: LineSender;
   readonly #audience: ChatOutput;
   readonly #background = new Coalescer();
@@ -81,15 +81,15 @@ export class TypedChat {
   /** The recipient of the last message, if they were offline. */
   #offline: string | null = null;
 
-  constructor(client: LineSender, audience: ChatOutput, talks = new Conversations()) {
+  constructor(client: LineSender, audience: ChatOutput, conversations = new Conversations()) {
     this.#client = client;
     this.#audience = audience;
-    this.talks = talks;
+    this.conversations = conversations;
   }
 
   /** The conversation that receives plain text. */
   get partner(): string | null {
-    return this.talks.partner;
+    return this.conversations.partner;
   }
 
   /** Runs one typed line. Resolves when its reply has been printed. */
@@ -101,10 +101,10 @@ export class TypedChat {
       who,
       partner: this.partner,
       login: this.#client.login,
-      last: this.talks.last,
+      last: this.conversations.last,
       isRepeated,
       // A script may refer to messages that were never displayed here.
-      ...(who === 'script' ? {} : { find: (word, by) => this.talks.find(word, by, this.#me) }),
+      ...(who === 'script' ? {} : { find: (word, by) => this.conversations.find(word, by, this.#me) }),
     });
     const toDelete = this.#toDelete;
     this.#toDelete = null;
@@ -175,9 +175,9 @@ export class TypedChat {
     if (this.#client.as === 'device') {
       const refusal = await this.#showContext(name);
       if (refusal !== null) return this.#answered(refusal, 'reply');
-      this.talks.read(name);
+      this.conversations.read(name);
     }
-    this.talks.partner = name;
+    this.conversations.partner = name;
     // After a join or create, the reply has already named the room.
     if (first === null) this.#audience.whisper(`you are talking to ${await this.#described(name)}`);
     return text === '' ? 'answered' : this.#send(`3|${name}|${text}`, 'delivery');
@@ -204,7 +204,7 @@ export class TypedChat {
     try {
       const file = await fileToSend(path);
       const { id } = await fileMethods({ runCommand: done, escapeField: escapeText }).sendFile(to, file);
-      this.talks.said(id);
+      this.conversations.said(id);
       this.#printDelivery(`${basename(path)} was sent to ${to}`);
       return 'answered';
     } catch (error) {
@@ -249,15 +249,15 @@ export class TypedChat {
     const known = await this.#known(page, 'hidden');
     const lines = withoutChanges(page).lines.filter((fields) => {
       const line = parseConversationLine(fields);
-      return line === undefined || !this.talks.wasOnScreen(line);
+      return line === undefined || !this.conversations.wasOnScreen(line);
     });
     if (lines.length > 0) this.#audience.print(presentFields({ ...page, lines }, known) ?? '');
     // Record both names, because the typed one may be an account ID or the former name of a room.
     for (const called of new Set([name, first.conversation])) {
       this.#paged(called, page);
-      this.talks.opened(called, firstUnread);
+      this.conversations.opened(called, firstUnread);
     }
-    if (this.talks.seenUpTo(name) === 0)
+    if (this.conversations.seenUpTo(name) === 0)
       this.#audience.whisper('earlier messages are still unread; /history shows them');
     this.markRead(name, 'opened');
     return null;
@@ -275,26 +275,26 @@ export class TypedChat {
   /** Moves the account's read mark, but never past a line that was not on the screen. */
   markRead(name: string, why: 'opened' | 'heard' = 'heard'): void {
     void this.#background.run(`${why} ${name}`, async () => {
-      const upTo = this.talks.seenUpTo(name);
+      const upTo = this.conversations.seenUpTo(name);
       if (upTo > 0) await this.#ask(`read|${name}|${upTo}${why === 'opened' ? '|seen' : ''}`);
     });
   }
 
   async #history(name: string, count: number): Promise<LineOutcome> {
-    const oldest = this.talks.oldestOf(name);
+    const oldest = this.conversations.oldestOf(name);
     const from = oldest === 0 ? '' : `before|${oldest}|`;
     const reply = await this.#ask(`history|${name}|${from}${count}`);
     const known = await this.#known(reply, 'shown');
     const shown = known === undefined || reply === null ? reply : withoutChanges(reply);
     const outcome = this.#answered(shown, 'reply', known);
-    const hadUnread = oldest !== 0 && this.talks.seenUpTo(name) === 0;
+    const hadUnread = oldest !== 0 && this.conversations.seenUpTo(name) === 0;
     if (reply !== null) this.#paged(name, reply);
     if (hadUnread) this.markRead(name, 'opened');
     return outcome;
   }
 
   #paged(name: string, reply: ClientReply): void {
-    this.talks.paged(
+    this.conversations.paged(
       name,
       linesIn(reply).map(({ id }) => id),
     );
@@ -304,24 +304,24 @@ export class TypedChat {
   async #known(reply: ClientReply | null, numbers: LineContext['numbers']): Promise<LineContext | undefined> {
     if (reply?.code !== 'ok' || this.#audience.who !== 'person' || this.#client.as !== 'device')
       return undefined;
-    const known = await fetchLineContext(reply, numbers, this.talks, (line) => this.#ask(line));
+    const known = await fetchLineContext(reply, numbers, this.conversations, (line) => this.#ask(line));
     return { ...known, look: await this.#audience.lookFor?.(linesIn(reply).map(({ from }) => from)) };
   }
 
   /** Handles a change of reactions, read marks or notification levels. */
   changed(change: Change): void {
-    if (change.kind === 'read') this.talks.read(change.conversation, change.upTo);
+    if (change.kind === 'read') this.conversations.read(change.conversation, change.upTo);
     if (change.kind === 'chats') void this.#background.run('chats', () => this.#chats());
     if (change.kind === 'gap') {
-      this.talks.skipped(null);
+      this.conversations.skipped(null);
       this.#audience.whisper(
         'older room messages were skipped; /chats lists unread ones, /history shows them',
       );
     }
     if (change.kind !== 'reactions') return;
     const { message, reactions, conversation } = change;
-    const text = this.talks.textOf(message);
-    const news = this.talks.reacted(message, reactions, this.#me);
+    const text = this.conversations.textOf(message);
+    const news = this.conversations.reacted(message, reactions, this.#me);
     if (news.length > 0 && text !== undefined && isSame(conversation, this.partner))
       this.#audience.whisper(`${news.join(', ')} on ${quoted(text)}`);
   }
@@ -336,7 +336,7 @@ export class TypedChat {
     if (name?.startsWith('#') !== true) return;
     const reply = await this.#ask(`history|${name}|1`);
     const [line] = reply?.code === 'ok' ? linesIn(reply) : [];
-    if (line !== undefined && this.partner === name) this.talks.partner = line.conversation;
+    if (line !== undefined && this.partner === name) this.conversations.partner = line.conversation;
   }
 
   get #me(): string | null {
@@ -345,11 +345,11 @@ export class TypedChat {
 
   /** Edits the last message that was typed here, or deletes it if `text` is null. */
   async #rewrite(line: string, text: string | null): Promise<LineOutcome> {
-    const { last } = this.talks;
+    const { last } = this.conversations;
     const reply = await this.#askEscaped(line);
     if (reply?.code !== 'ok') return this.#answered(reply, 'reply');
-    this.talks.said(sentId(reply));
-    this.talks.last = text === null || last === null ? null : { ...last, text };
+    this.conversations.said(sentId(reply));
+    this.conversations.last = text === null || last === null ? null : { ...last, text };
     this.#audience.whisper(`${text === null ? 'deleted' : 'changed'}: "${safeLine(last?.text ?? '')}"`);
     return 'answered';
   }
@@ -394,7 +394,7 @@ export class TypedChat {
     }
     const outcome = this.#answered(reply, 'reply');
     if (outcome !== 'answered') return outcome;
-    this.talks.name = nameInLogin(reply?.text ?? '') ?? name;
+    this.conversations.name = nameInLogin(reply?.text ?? '') ?? name;
     if (isPerson && this.#client.as === 'device') await this.#printUnread();
     return outcome;
   }
@@ -412,7 +412,7 @@ export class TypedChat {
     const reply = await this.#ask('chats');
     if (reply?.code !== 'ok') return [];
     const chats = reply.lines.map(readChat);
-    this.talks.mute(chats.filter(({ notify }) => notify === 'none').map(({ name }) => name));
+    this.conversations.mute(chats.filter(({ notify }) => notify === 'none').map(({ name }) => name));
     return chats;
   }
 
@@ -430,9 +430,9 @@ export class TypedChat {
     }
     const reply = await this.#askEscaped(line);
     const id = reply === null ? 0 : sentId(reply);
-    this.talks.said(id);
+    this.conversations.said(id);
     const isText = /^(?:3|reply|notice)\|/.test(line);
-    if (isText) this.talks.last = { id, text: line.replace(/^\w+\|[^|]*\|/, '') };
+    if (isText) this.conversations.last = { id, text: line.replace(/^\w+\|[^|]*\|/, '') };
     const outcome = this.#answered(
       reply,
       line.startsWith('reply|') ? 'delivery' : show,
@@ -442,11 +442,11 @@ export class TypedChat {
     if (talk !== undefined)
       return this.#openConversation({ kind: 'partner', name: talk, text: '', first: null });
     if (outcome === 'answered' && line.startsWith('leave|') && isSame(line.slice(6), this.partner))
-      this.talks.partner = null;
+      this.conversations.partner = null;
     if (
       show === 'delivery' &&
       this.#audience.who === 'person' &&
-      /^(help|quit|exit|bye)$/i.test(this.talks.last?.text ?? '')
+      /^(help|quit|exit|bye)$/i.test(this.conversations.last?.text ?? '')
     )
       this.#audience.whisper(
         'that was sent as a message; commands start with a slash, as in /help and /quit',
@@ -473,7 +473,7 @@ export class TypedChat {
     // A delivery status counts as output too, because a script may need it.
     if (show !== 'delivery' || reply.code !== 'ok')
       this.#audience.print(presentFields(reply, known) ?? this.#inWords(reply));
-    else if (this.#shouldShowDelivery(reply)) this.#printDelivery(formatDelivery(reply, this.talks));
+    else if (this.#shouldShowDelivery(reply)) this.#printDelivery(formatDelivery(reply, this.conversations));
     if (!isAnswered(reply)) return 'unanswered';
     return reply.code === 'ok' ? 'answered' : 'refused';
   }
@@ -490,7 +490,7 @@ export class TypedChat {
   #inWords(reply: ClientReply): string {
     // Only this client has the secret of a new webhook or app password, so scripts need it printed too.
     const isForAll = this.#audience.who === 'person' || /^(?:hook|app)\|/.test(reply.line);
-    return isForAll ? formatReply(reply, this.talks) : presentReply(reply);
+    return isForAll ? formatReply(reply, this.conversations) : presentReply(reply);
   }
 
   #printDelivery(text: string): void {

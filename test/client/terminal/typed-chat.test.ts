@@ -174,7 +174,7 @@ describe('a conversation', () => {
       'device',
       '[alerts-bot posts to #den whatever is sent to /hooks/ and your code]',
     );
-    conversation.talks.partner = '#den';
+    conversation.conversations.partner = '#den';
     await conversation.enter('/hook alerts');
     const [, code] = /^hook\|#den\|alerts\|([\w-]{32})$/.exec(sent[0] ?? '') ?? [];
     expect(code).toBeDefined();
