@@ -46,7 +46,7 @@ export class Conversations {
   }
 
   /** Returns whether an incoming line belongs to the current conversation. If not, a message counts as unread. */
-  came({ id, conversation, kind, from }: ConversationLine, me: string | null): 'here' | 'elsewhere' {
+  recordIncoming({ id, conversation, kind, from }: ConversationLine, me: string | null): 'here' | 'elsewhere' {
     if (isSame(conversation, this.partner)) return 'here';
     const isText = ['text', 'notice'].includes(kind) && !isSame(from, me) && !this.isMuted(conversation);
     const { count = 0 } = this.#unread.get(conversation) ?? {};
@@ -55,18 +55,18 @@ export class Conversations {
   }
 
   /** Records the ID of a line that was sent from this terminal. 0 is ignored. */
-  said(id: number): void {
+  recordSent(id: number): void {
     if (id === 0) return;
     this.#said.add(id);
     for (const oldest of this.#said) if (this.#said.size > MAX_SAID) this.#said.delete(oldest);
   }
 
-  wasSaidHere(id: number): boolean {
+  wasSentHere(id: number): boolean {
     return this.#said.has(id);
   }
 
   /** Records that a line was displayed. */
-  shown(line: ConversationLine): void {
+  recordShown(line: ConversationLine): void {
     const { id, kind, about, text } = line;
     this.#shown.set(id, line);
     const clearing = clearingIn(line);
@@ -89,7 +89,7 @@ export class Conversations {
   }
 
   /** Whether a line in a room mentions the user or replies to them. */
-  calls({ conversation, kind, from, about, text }: ConversationLine, me: string | null): boolean {
+  addressesUser({ conversation, kind, from, about, text }: ConversationLine, me: string | null): boolean {
     if (me === null || !conversation.startsWith('#') || !SAID.has(kind) || isSame(from, me)) return false;
     const answered = this.#shown.get(about);
     return mentions(text, me) || (answered !== undefined && isSame(answered.from, me));
@@ -115,7 +115,7 @@ export class Conversations {
   }
 
   /** Stores a message's current reactions. Returns the new ones by other users, such as `ann 👍`. */
-  reacted(message: number, reactions: readonly Reaction[], me: string | null): readonly string[] {
+  updateReactions(message: number, reactions: readonly Reaction[], me: string | null): readonly string[] {
     const all = reactions.flatMap(({ emoji, by }) => by.map((name) => [name, emoji] as const));
     const before = this.#reacted.get(message);
     this.#reacted.set(message, new Set(all.map((it) => it.join(' '))));
@@ -126,9 +126,9 @@ export class Conversations {
       .filter((it) => before?.has(it) !== true);
   }
 
-  mute(conversations: readonly string[]): void {
+  setMuted(conversations: readonly string[]): void {
     this.#muted = new Set(conversations.map((it) => it.toLowerCase()));
-    for (const name of conversations) this.read(name);
+    for (const name of conversations) this.clearUnread(name);
   }
 
   isMuted(conversation: string): boolean {
@@ -136,13 +136,13 @@ export class Conversations {
   }
 
   /** Clears the unread count if the conversation was read up to its last unread line, here or on another device. */
-  read(conversation: string, upTo = Infinity): void {
+  clearUnread(conversation: string, upTo = Infinity): void {
     for (const [name, { last }] of this.#unread)
       if (isSame(name, conversation) && last <= upTo) this.#unread.delete(name);
   }
 
   /** Records that the user opened a conversation. `firstUnread` is 0 if all of it is read. */
-  opened(conversation: string, firstUnread: number): void {
+  recordOpened(conversation: string, firstUnread: number): void {
     this.#firstUnread.set(conversation.toLowerCase(), firstUnread);
   }
 
@@ -163,7 +163,7 @@ export class Conversations {
   }
 
   /** Extends the displayed range by these lines, which must be adjacent to it. */
-  paged(conversation: string, ids: readonly number[]): void {
+  extendShownRange(conversation: string, ids: readonly number[]): void {
     if (ids.length === 0) return;
     const key = conversation.toLowerCase();
     const { oldest = Infinity, newest = 0 } = this.#onScreen.get(key) ?? {};
@@ -171,7 +171,7 @@ export class Conversations {
   }
 
   /** Resets a conversation's displayed range after lines were skipped. null resets all conversations. */
-  skipped(conversation: string | null): void {
+  resetShownRange(conversation: string | null): void {
     if (conversation === null) this.#onScreen.clear();
     else this.#onScreen.delete(conversation.toLowerCase());
   }
@@ -250,12 +250,12 @@ export async function fetchLineContext(
   ask: Ask,
 ): Promise<LineContext> {
   const lines = linesIn(reply);
-  for (const line of lines) conversations.shown(line);
+  for (const line of lines) conversations.recordShown(line);
   const answered = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));
   const unknown = [...answered].filter((id) => id !== 0 && conversations.textOf(id) === undefined);
   for (const id of unknown.slice(-MAX_FETCHED)) {
     const found = await ask(`show|${id}`);
-    if (found?.code === 'ok') for (const line of linesIn(found)) conversations.shown(line);
+    if (found?.code === 'ok') for (const line of linesIn(found)) conversations.recordShown(line);
   }
   const reactions = await reactionsOn(lines, ask);
   return { textOf: (id) => conversations.textOf(id), reactionsTo: (id) => reactions.get(id) ?? '', numbers };

@@ -188,7 +188,7 @@ export async function interactiveChat(
   function receiveLine(line: ConversationLine): void {
     const isOwn = isSame(line.from, me());
     if (line.kind === 'removal' && !isOwn && isSame(line.text, conversations.partner)) conversations.partner = null;
-    const where = conversations.came(line, me());
+    const where = conversations.recordIncoming(line, me());
     if (isOwn && typedUnanswered > 0) echoes.push(() => showLine(line, where));
     else showLine(line, where);
     if (where === 'here' && !isOwn) chat.markRead(line.conversation);
@@ -200,17 +200,17 @@ export async function interactiveChat(
   function showLine(line: ConversationLine, where: 'here' | 'elsewhere'): void {
     // Skip the user's own removals and joins. A removal also appears in the room, and the reply to a join has confirmed it.
     const isTold = ['removal', 'joined'].includes(line.kind) && isSame(line.from, me());
-    const isKnown = conversations.wasSaidHere(line.id) || isTold;
+    const isKnown = conversations.wasSentHere(line.id) || isTold;
     const isUnwanted = where === 'elsewhere' && conversations.isMuted(line.conversation);
-    if (isUnwanted) return conversations.skipped(line.conversation);
+    if (isUnwanted) return conversations.resetShownRange(line.conversation);
     if (!isKnown) {
-      const how = conversations.calls(line, me()) ? calling : look;
+      const how = conversations.addressesUser(line, me()) ? calling : look;
       keyboard.print(
         presentSaid(line, where === 'here' ? 'here' : 'anywhere', conversations.textOf(line.about), how),
       );
     }
-    conversations.shown(line);
-    conversations.paged(line.conversation, [line.id]);
+    conversations.recordShown(line);
+    conversations.extendShownRange(line.conversation, [line.id]);
   }
 
   function showEchoes(): void {

@@ -175,7 +175,7 @@ export class TypedChat {
     if (this.#client.as === 'device') {
       const refusal = await this.#showContext(name);
       if (refusal !== null) return this.#answered(refusal, 'reply');
-      this.conversations.read(name);
+      this.conversations.clearUnread(name);
     }
     this.conversations.partner = name;
     // After a join or create, the reply has already named the room.
@@ -204,7 +204,7 @@ export class TypedChat {
     try {
       const file = await fileToSend(path);
       const { id } = await fileMethods({ runCommand: done, escapeField: escapeText }).sendFile(to, file);
-      this.conversations.said(id);
+      this.conversations.recordSent(id);
       this.#printDelivery(`${basename(path)} was sent to ${to}`);
       return 'answered';
     } catch (error) {
@@ -255,7 +255,7 @@ export class TypedChat {
     // Record both names, because the typed one may be an account ID or the former name of a room.
     for (const called of new Set([name, first.conversation])) {
       this.#paged(called, page);
-      this.conversations.opened(called, firstUnread);
+      this.conversations.recordOpened(called, firstUnread);
     }
     if (this.conversations.seenUpTo(name) === 0)
       this.#audience.whisper('earlier messages are still unread; /history shows them');
@@ -294,7 +294,7 @@ export class TypedChat {
   }
 
   #paged(name: string, reply: ClientReply): void {
-    this.conversations.paged(
+    this.conversations.extendShownRange(
       name,
       linesIn(reply).map(({ id }) => id),
     );
@@ -310,10 +310,10 @@ export class TypedChat {
 
   /** Handles a change of reactions, read marks or notification levels. */
   changed(change: Change): void {
-    if (change.kind === 'read') this.conversations.read(change.conversation, change.upTo);
+    if (change.kind === 'read') this.conversations.clearUnread(change.conversation, change.upTo);
     if (change.kind === 'chats') void this.#background.run('chats', () => this.#chats());
     if (change.kind === 'gap') {
-      this.conversations.skipped(null);
+      this.conversations.resetShownRange(null);
       this.#audience.whisper(
         'older room messages were skipped; /chats lists unread ones, /history shows them',
       );
@@ -321,7 +321,7 @@ export class TypedChat {
     if (change.kind !== 'reactions') return;
     const { message, reactions, conversation } = change;
     const text = this.conversations.textOf(message);
-    const news = this.conversations.reacted(message, reactions, this.#me);
+    const news = this.conversations.updateReactions(message, reactions, this.#me);
     if (news.length > 0 && text !== undefined && isSame(conversation, this.partner))
       this.#audience.whisper(`${news.join(', ')} on ${quoted(text)}`);
   }
@@ -348,7 +348,7 @@ export class TypedChat {
     const { last } = this.conversations;
     const reply = await this.#askEscaped(line);
     if (reply?.code !== 'ok') return this.#answered(reply, 'reply');
-    this.conversations.said(sentId(reply));
+    this.conversations.recordSent(sentId(reply));
     this.conversations.last = text === null || last === null ? null : { ...last, text };
     this.#audience.whisper(`${text === null ? 'deleted' : 'changed'}: "${safeLine(last?.text ?? '')}"`);
     return 'answered';
@@ -412,7 +412,7 @@ export class TypedChat {
     const reply = await this.#ask('chats');
     if (reply?.code !== 'ok') return [];
     const chats = reply.lines.map(readChat);
-    this.conversations.mute(chats.filter(({ notify }) => notify === 'none').map(({ name }) => name));
+    this.conversations.setMuted(chats.filter(({ notify }) => notify === 'none').map(({ name }) => name));
     return chats;
   }
 
@@ -430,7 +430,7 @@ export class TypedChat {
     }
     const reply = await this.#askEscaped(line);
     const id = reply === null ? 0 : sentId(reply);
-    this.conversations.said(id);
+    this.conversations.recordSent(id);
     const isText = /^(?:3|reply|notice)\|/.test(line);
     if (isText) this.conversations.last = { id, text: line.replace(/^\w+\|[^|]*\|/, '') };
     const outcome = this.#answered(

@@ -20,14 +20,14 @@ describe('the prompt', () => {
     expect(talks.prompt(null, 80)).toBe('> ');
     expect(talks.prompt('anna', 80)).toBe('anna> ');
     talks.partner = '#lobby';
-    expect(talks.came(line(1, '#Lobby'), 'anna')).toBe('here');
-    for (const id of [2, 3]) talks.came(line(id, 'bert'), 'anna');
-    talks.came(line(4, '#tea'), 'anna');
-    talks.came(line(5, 'bert', 'anna'), 'anna');
+    expect(talks.recordIncoming(line(1, '#Lobby'), 'anna')).toBe('here');
+    for (const id of [2, 3]) talks.recordIncoming(line(id, 'bert'), 'anna');
+    talks.recordIncoming(line(4, '#tea'), 'anna');
+    talks.recordIncoming(line(5, 'bert', 'anna'), 'anna');
     expect(talks.prompt('anna', 80)).toBe('anna → #lobby (unread: bert, #tea)> ');
     expect(talks.prompt('anna', 40)).toBe('anna → #lobby (2)> ');
-    talks.read('Bert');
-    talks.read('#tea');
+    talks.clearUnread('Bert');
+    talks.clearUnread('#tea');
     expect(talks.prompt('anna', 80)).toBe('anna → #lobby> ');
   });
 });
@@ -36,8 +36,8 @@ describe('a message that was shown', () => {
   const talks = new Conversations();
   talks.partner = '#tea';
   for (const it of [line(1, '#tea', 'ann'), line(2, '#tea'), line(3, '#tea', 'me'), line(4, '#den')])
-    talks.shown(it);
-  talks.shown({ ...line(5, '#tea', 'eve'), kind: 'joined' });
+    talks.recordShown(it);
+  talks.recordShown({ ...line(5, '#tea', 'eve'), kind: 'joined' });
 
   it('is found by its number, its author or its time, or as the last one there', () => {
     const time = presentWhen(line(1, '#tea').time);
@@ -50,7 +50,7 @@ describe('a message that was shown', () => {
   });
 
   it('stands out if it calls or answers the person', () => {
-    const said = (part: Partial<ConversationLine>) => talks.calls({ ...line(9, '#tea'), ...part }, 'me');
+    const said = (part: Partial<ConversationLine>) => talks.addressesUser({ ...line(9, '#tea'), ...part }, 'me');
     expect([said({ text: 'hi @Me' }), said({ text: '@all: tea' }), said({ about: 3 })]).toEqual([
       true,
       true,
@@ -63,16 +63,16 @@ describe('a message that was shown', () => {
 
   it('tells of each reaction once, and not of one’s own', () => {
     const thumbs = (...by: readonly string[]) => [{ emoji: '👍', count: by.length, by }];
-    expect(talks.reacted(1, thumbs('me', 'ann'), 'me')).toEqual(['ann 👍']);
-    expect(talks.reacted(1, thumbs('me', 'ann', 'bert'), 'me')).toEqual(['bert 👍']);
-    expect(talks.reacted(1, thumbs('ann', 'bert'), 'me')).toEqual([]);
+    expect(talks.updateReactions(1, thumbs('me', 'ann'), 'me')).toEqual(['ann 👍']);
+    expect(talks.updateReactions(1, thumbs('me', 'ann', 'bert'), 'me')).toEqual(['bert 👍']);
+    expect(talks.updateReactions(1, thumbs('ann', 'bert'), 'me')).toEqual([]);
   });
 });
 
 it('a muted conversation is not unread', () => {
   const talks = new Conversations();
-  talks.mute(['#Noise']);
-  talks.came(line(1, '#noise'), 'anna');
+  talks.setMuted(['#Noise']);
+  talks.recordIncoming(line(1, '#noise'), 'anna');
   expect(talks.prompt('anna', 80)).toBe('anna> ');
 });
 
@@ -93,8 +93,8 @@ describe('keys', () => {
 it('what an operator removed cannot be quoted or answered any more', () => {
   const talks = new Conversations();
   talks.partner = '#tea';
-  for (const it of [line(1, '#tea', 'eve'), line(2, '#tea'), line(3, '#den', 'eve')]) talks.shown(it);
+  for (const it of [line(1, '#tea', 'eve'), line(2, '#tea'), line(3, '#den', 'eve')]) talks.recordShown(it);
   const text = 'removed what eve wrote from 1 to 3';
-  talks.shown({ ...line(4, '#tea', 'an operator'), kind: 'clearing', text });
+  talks.recordShown({ ...line(4, '#tea', 'an operator'), kind: 'clearing', text });
   expect([1, 2, 3].map((id) => talks.textOf(id))).toEqual([undefined, 'hi', 'hi']);
 });
