@@ -7,13 +7,13 @@ import { readReactions, type Reaction } from '../messages.ts';
 import { clearingIn, isCleared, parseConversationLine, type ConversationLine } from '../server-line.ts';
 import { presentDelivery, presentReply, presentWhen, quoted, type LineContext } from './present.ts';
 
-const MAX_SAID = 100;
+const MAX_SENT_IDS = 100;
 const MAX_SHOWN = 1_000;
 
 type ShownLine = Pick<ConversationLine, 'id' | 'conversation' | 'from' | 'time' | 'kind' | 'text'>;
 
 /** The kinds of lines that can be replied to. */
-const SAID: ReadonlySet<string> = new Set(['text', 'edited', 'notice']);
+const MESSAGE_KINDS: ReadonlySet<string> = new Set(['text', 'edited', 'notice']);
 
 /** The terminal's conversation state: the current conversation, unread messages, and the user's last message. */
 export class Conversations {
@@ -36,7 +36,7 @@ export class Conversations {
   /** Muted conversations, in lowercase. */
   #muted: ReadonlySet<string> = new Set();
   /** The IDs of the latest lines that were sent from this terminal. */
-  readonly #said = new Set<number>();
+  readonly #sentIds = new Set<number>();
 
   /** Conversations with their unread counts, highest first. */
   get unread(): readonly (readonly [name: string, count: number])[] {
@@ -47,8 +47,8 @@ export class Conversations {
 
   /** Returns whether an incoming line belongs to the current conversation. If not, a message counts as unread. */
   recordIncoming({ id, conversation, kind, from }: ConversationLine, me: string | null): 'here' | 'elsewhere' {
-    if (isSame(conversation, this.partner)) return 'here';
-    const isText = ['text', 'notice'].includes(kind) && !isSame(from, me) && !this.isMuted(conversation);
+    if (isSameName(conversation, this.partner)) return 'here';
+    const isText = ['text', 'notice'].includes(kind) && !isSameName(from, me) && !this.isMuted(conversation);
     const { count = 0 } = this.#unread.get(conversation) ?? {};
     if (isText) this.#unread.set(conversation, { count: count + 1, last: id });
     return 'elsewhere';
@@ -57,12 +57,12 @@ export class Conversations {
   /** Records the ID of a line that was sent from this terminal. 0 is ignored. */
   recordSent(id: number): void {
     if (id === 0) return;
-    this.#said.add(id);
-    for (const oldest of this.#said) if (this.#said.size > MAX_SAID) this.#said.delete(oldest);
+    this.#sentIds.add(id);
+    for (const oldest of this.#sentIds) if (this.#sentIds.size > MAX_SENT_IDS) this.#sentIds.delete(oldest);
   }
 
   wasSentHere(id: number): boolean {
-    return this.#said.has(id);
+    return this.#sentIds.has(id);
   }
 
   /** Records that a line was displayed. */
@@ -72,7 +72,7 @@ export class Conversations {
     const clearing = clearingIn(line);
     if (clearing !== null)
       for (const [id, it] of this.#shown)
-        if (isSame(it.conversation, line.conversation) && isCleared(clearing, it)) this.#shown.delete(id);
+        if (isSameName(it.conversation, line.conversation) && isCleared(clearing, it)) this.#shown.delete(id);
     const changed = kind === 'edit' ? this.#shown.get(about) : undefined;
     if (changed !== undefined) this.#shown.set(about, { ...changed, text });
     forgetOldest(this.#shown);
@@ -90,9 +90,9 @@ export class Conversations {
 
   /** Whether a line in a room mentions the user or replies to them. */
   addressesUser({ conversation, kind, from, about, text }: ConversationLine, me: string | null): boolean {
-    if (me === null || !conversation.startsWith('#') || !SAID.has(kind) || isSame(from, me)) return false;
+    if (me === null || !conversation.startsWith('#') || !MESSAGE_KINDS.has(kind) || isSameName(from, me)) return false;
     const answered = this.#shown.get(about);
-    return mentions(text, me) || (answered !== undefined && isSame(answered.from, me));
+    return mentions(text, me) || (answered !== undefined && isSameName(answered.from, me));
   }
 
   /**
@@ -102,15 +102,15 @@ export class Conversations {
   find(word: string | null, by: 'anybody' | 'others', me: string | null): number | undefined {
     if (word !== null && this.#shown.has(Number(word))) return Number(word);
     const author = word === null ? null : (bareName(word) ?? '');
-    const said = [...this.#shown.values()].filter(
-      ({ kind, conversation }) => SAID.has(kind) && isSame(conversation, this.partner),
+    const messages = [...this.#shown.values()].filter(
+      ({ kind, conversation }) => MESSAGE_KINDS.has(kind) && isSameName(conversation, this.partner),
     );
     const isTime = /^\d\d:\d\d$/.test(author ?? '');
-    const meant = said.filter(({ from, time }) =>
-      isTime ? presentWhen(time).endsWith(author ?? '') : author === null || isSame(from, author),
+    const matching = messages.filter(({ from, time }) =>
+      isTime ? presentWhen(time).endsWith(author ?? '') : author === null || isSameName(from, author),
     );
-    const others = by === 'others' && author === null ? meant.filter(({ from }) => !isSame(from, me)) : [];
-    const ids = (others.length > 0 ? others : meant).map(({ id }) => id);
+    const others = by === 'others' && author === null ? matching.filter(({ from }) => !isSameName(from, me)) : [];
+    const ids = (others.length > 0 ? others : matching).map(({ id }) => id);
     return ids.length === 0 ? undefined : Math.max(...ids);
   }
 
@@ -121,7 +121,7 @@ export class Conversations {
     this.#reacted.set(message, new Set(all.map((it) => it.join(' '))));
     forgetOldest(this.#reacted);
     return all
-      .filter(([name]) => !isSame(name, me))
+      .filter(([name]) => !isSameName(name, me))
       .map((it) => it.join(' '))
       .filter((it) => before?.has(it) !== true);
   }
@@ -138,7 +138,7 @@ export class Conversations {
   /** Clears the unread count if the conversation was read up to its last unread line, here or on another device. */
   clearUnread(conversation: string, upTo = Infinity): void {
     for (const [name, { last }] of this.#unread)
-      if (isSame(name, conversation) && last <= upTo) this.#unread.delete(name);
+      if (isSameName(name, conversation) && last <= upTo) this.#unread.delete(name);
   }
 
   /** Records that the user opened a conversation. `firstUnread` is 0 if all of it is read. */
@@ -180,19 +180,19 @@ export class Conversations {
   prompt(me: string | null, columns: number): string {
     const who = me === null ? '' : `${me}${this.partner === null ? '' : ' → '}`;
     const names = this.unread.map(([name]) => name);
-    const waiting = (shown: string): string => `${who}${this.partner ?? ''}${shown}> `;
+    const withSuffix = (shown: string): string => `${who}${this.partner ?? ''}${shown}> `;
     const candidates = [
       names.length === 0 ? '' : ` (unread: ${names.join(', ')})`,
       names.length < 2 ? '' : ` (unread: ${names[0]} +${names.length - 1})`,
       names.length === 0 ? '' : ` (${names.length})`,
-    ].map(waiting);
+    ].map(withSuffix);
     // Choose the longest form that leaves half of the terminal's width for typing.
-    return candidates.find((it) => it.length * 2 <= columns) ?? waiting('');
+    return candidates.find((it) => it.length * 2 <= columns) ?? withSuffix('');
   }
 }
 
 /** Compares names without regard to case. */
-export const isSame = (a: string, b: string | null): boolean => a.toLowerCase() === b?.toLowerCase();
+export const isSameName = (a: string, b: string | null): boolean => a.toLowerCase() === b?.toLowerCase();
 
 function forgetOldest(map: Map<number, unknown>): void {
   for (const oldest of map.keys()) if (map.size > MAX_SHOWN) map.delete(oldest);
@@ -229,7 +229,7 @@ export function formatReply(reply: ClientReply, conversations: Conversations): s
 /** The most replied-to messages that are fetched for one page. */
 const MAX_FETCHED = 10;
 
-type Ask = (line: string) => Promise<ClientReply | null>;
+type Query = (line: string) => Promise<ClientReply | null>;
 
 export const linesIn = (reply: ClientReply): readonly ConversationLine[] =>
   reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
@@ -247,31 +247,31 @@ export async function fetchLineContext(
   reply: ClientReply,
   numbers: LineContext['numbers'],
   conversations: Conversations,
-  ask: Ask,
+  query: Query,
 ): Promise<LineContext> {
   const lines = linesIn(reply);
   for (const line of lines) conversations.recordShown(line);
   const answered = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));
   const unknown = [...answered].filter((id) => id !== 0 && conversations.textOf(id) === undefined);
   for (const id of unknown.slice(-MAX_FETCHED)) {
-    const found = await ask(`show|${id}`);
+    const found = await query(`show|${id}`);
     if (found?.code === 'ok') for (const line of linesIn(found)) conversations.recordShown(line);
   }
-  const reactions = await reactionsOn(lines, ask);
+  const reactions = await reactionsOn(lines, query);
   return { textOf: (id) => conversations.textOf(id), reactionsTo: (id) => reactions.get(id) ?? '', numbers };
 }
 
 /** Fetches reaction summaries such as `  👍 3  🎉 1`, by message ID. */
 async function reactionsOn(
   lines: readonly ConversationLine[],
-  ask: Ask,
+  query: Query,
 ): Promise<ReadonlyMap<number, string>> {
   const [first, last] = [lines[0], lines.at(-1)];
   // Lines from several conversations are shown without reactions.
   if (first === undefined || last === undefined || lines.some((it) => it.conversation !== first.conversation))
     return new Map();
   const [from, to] = [Math.min(first.id, last.id), Math.max(first.id, last.id)];
-  const reply = await ask(`reactions|${first.conversation}|${from}|${to}`);
+  const reply = await query(`reactions|${first.conversation}|${from}|${to}`);
   const found = reply?.code === 'ok' ? reply.lines : [];
   return new Map(
     found.map((fields): [number, string] => {

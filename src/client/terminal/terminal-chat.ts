@@ -19,7 +19,7 @@ import {
   type Look,
 } from './present.ts';
 import type { Paint } from './styled-text.ts';
-import { Conversations, isSame } from './conversations.ts';
+import { Conversations, isSameName } from './conversations.ts';
 import { passwordQuestion } from './typed-line.ts';
 import { accountName, nameFault, visibleText } from '../../chat/text/visible-text.ts';
 import type { ClientStatus } from '../client-types.ts';
@@ -111,7 +111,7 @@ export async function interactiveChat(
 
   const me = (): string | null => {
     const login = client.login?.replace(/123$/, '') ?? null;
-    return login !== null && isSame(login, conversations.name) ? conversations.name : login;
+    return login !== null && isSameName(login, conversations.name) ? conversations.name : login;
   };
 
   showPrompt();
@@ -186,8 +186,8 @@ export async function interactiveChat(
   }
 
   function receiveLine(line: ConversationLine): void {
-    const isOwn = isSame(line.from, me());
-    if (line.kind === 'removal' && !isOwn && isSame(line.text, conversations.partner)) conversations.partner = null;
+    const isOwn = isSameName(line.from, me());
+    if (line.kind === 'removal' && !isOwn && isSameName(line.text, conversations.partner)) conversations.partner = null;
     const where = conversations.recordIncoming(line, me());
     if (isOwn && typedUnanswered > 0) echoes.push(() => showLine(line, where));
     else showLine(line, where);
@@ -199,7 +199,7 @@ export async function interactiveChat(
   /** Prints a line, unless it was typed here and so is on the screen already. */
   function showLine(line: ConversationLine, where: 'here' | 'elsewhere'): void {
     // Skip the user's own removals and joins. A removal also appears in the room, and the reply to a join has confirmed it.
-    const isTold = ['removal', 'joined'].includes(line.kind) && isSame(line.from, me());
+    const isTold = ['removal', 'joined'].includes(line.kind) && isSameName(line.from, me());
     const isKnown = conversations.wasSentHere(line.id) || isTold;
     const isUnwanted = where === 'elsewhere' && conversations.isMuted(line.conversation);
     if (isUnwanted) return conversations.resetShownRange(line.conversation);

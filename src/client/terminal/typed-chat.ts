@@ -23,7 +23,7 @@ import {
 } from './present.ts';
 import {
   formatDelivery,
-  isSame,
+  isSameName,
   fetchLineContext,
   linesIn,
   formatReply,
@@ -227,7 +227,7 @@ export class TypedChat {
     const reply = await this.#askForName(name);
     if (reply?.code !== 'ok') return reply?.code === 'not-found' ? null : undefined;
     const ids = namesInList(reply.text).map((it) => `${it}123`);
-    return ids.find((id) => isSame(id, `${name}123`)) ?? ids.find((id) => isSame(id, name)) ?? null;
+    return ids.find((id) => isSameName(id, `${name}123`)) ?? ids.find((id) => isSameName(id, name)) ?? null;
   }
 
   #askForName(name: string): Promise<ClientReply | null> {
@@ -265,7 +265,7 @@ export class TypedChat {
 
   /** The first line after the account's read mark; 0 if no message is unread. */
   async #firstUnread(name: string): Promise<number> {
-    const chat = (await this.#chats()).find((it) => isSame(it.name, name) || isSame(`${it.name}123`, name));
+    const chat = (await this.#chats()).find((it) => isSameName(it.name, name) || isSameName(`${it.name}123`, name));
     if (chat === undefined || chat.unread === 0) return 0;
     if (chat.unreadFrom !== 0) return chat.unreadFrom;
     const reply = await this.#ask(`history|${name}|after|${chat.readUpTo}|1`);
@@ -322,7 +322,7 @@ export class TypedChat {
     const { message, reactions, conversation } = change;
     const text = this.conversations.textOf(message);
     const news = this.conversations.updateReactions(message, reactions, this.#me);
-    if (news.length > 0 && text !== undefined && isSame(conversation, this.partner))
+    if (news.length > 0 && text !== undefined && isSameName(conversation, this.partner))
       this.#audience.whisper(`${news.join(', ')} on ${quoted(text)}`);
   }
 
@@ -441,7 +441,7 @@ export class TypedChat {
     const talk = line.startsWith('talk|') ? parseFields(reply?.lines[0] ?? '').get('room') : undefined;
     if (talk !== undefined)
       return this.#openConversation({ kind: 'partner', name: talk, text: '', first: null });
-    if (outcome === 'answered' && line.startsWith('leave|') && isSame(line.slice(6), this.partner))
+    if (outcome === 'answered' && line.startsWith('leave|') && isSameName(line.slice(6), this.partner))
       this.conversations.partner = null;
     if (
       show === 'delivery' &&
@@ -484,7 +484,7 @@ export class TypedChat {
     if (this.#audience.who === 'script' || word === 'reply') return true;
     const before = this.#offline;
     this.#offline = wentToMailbox(delivery) ? to : null;
-    return this.#offline !== null && !isSame(to, before);
+    return this.#offline !== null && !isSameName(to, before);
   }
 
   #inWords(reply: ClientReply): string {
