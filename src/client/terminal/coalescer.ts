@@ -4,19 +4,19 @@
  */
 export class Coalescer {
   /** The keys of running jobs, and whether each must run again. */
-  readonly #again = new Map<string, boolean>();
+  readonly #mustRerun = new Map<string, boolean>();
 
   async run(key: string, job: () => Promise<unknown>): Promise<void> {
-    const isRunning = this.#again.has(key);
-    this.#again.set(key, true);
+    const isRunning = this.#mustRerun.has(key);
+    this.#mustRerun.set(key, true);
     if (isRunning) return;
     try {
-      while (this.#again.get(key) === true) {
-        this.#again.set(key, false);
+      while (this.#mustRerun.get(key) === true) {
+        this.#mustRerun.set(key, false);
         await job();
       }
     } finally {
-      this.#again.delete(key);
+      this.#mustRerun.delete(key);
     }
   }
 }

@@ -13,19 +13,19 @@ interface Waiting {
 
 /** Looks up and caches the display names of authors. Their lines wait for the lookup, and keep their order. */
 export class DisplayNames {
-  readonly #ask: (line: string) => Promise<ClientReply>;
+  readonly #request: (line: string) => Promise<ClientReply>;
   /** Display names by account name. An empty string means that the account has none. */
-  readonly #known = new Map<string, string>();
+  readonly #cache = new Map<string, string>();
   readonly #waiting: Waiting[] = [];
   #state: 'idle' | 'asking' | 'overdue' = 'idle';
   #isSubscribed = false;
 
-  constructor(ask: (line: string) => Promise<ClientReply>) {
-    this.#ask = ask;
+  constructor(request: (line: string) => Promise<ClientReply>) {
+    this.#request = request;
   }
 
   of(name: string): string {
-    return this.#known.get(name) ?? '';
+    return this.#cache.get(name) ?? '';
   }
 
   /** Calls `show` once these names are known, after all earlier calls. */
@@ -36,12 +36,12 @@ export class DisplayNames {
 
   /** Drops a cached name after its profile has changed. */
   forget(name: string): void {
-    this.#known.delete(name);
+    this.#cache.delete(name);
   }
 
   /** Clears the cache for a new connection, which has no subscription and may have missed changes. */
   reset(): void {
-    this.#known.clear();
+    this.#cache.clear();
     this.#isSubscribed = false;
   }
 
@@ -53,7 +53,7 @@ export class DisplayNames {
   #drain(): void {
     if (this.#state === 'overdue' || this.#waiting.length > MAX) return this.flush();
     while (this.#state === 'idle' && this.#waiting.length > 0) {
-      const unknown = this.#waiting[0]?.names.find((name) => !this.#known.has(name));
+      const unknown = this.#waiting[0]?.names.find((name) => !this.#cache.has(name));
       if (unknown === undefined) this.#waiting.shift()?.show();
       else void this.#lookUp(unknown);
     }
@@ -65,16 +65,16 @@ export class DisplayNames {
       this.#state = 'overdue';
       this.flush();
     }, WAIT_MS).unref();
-    const ask = (line: string): Promise<ClientReply | null> => this.#ask(line).catch(() => null);
+    const request = (line: string): Promise<ClientReply | null> => this.#request(line).catch(() => null);
     if (!this.#isSubscribed) {
       this.#isSubscribed = true;
-      await ask('who|on');
+      await request('who|on');
     }
     // An older cluster rejects this request.
-    const reply = await ask(`people|@${name}`);
+    const reply = await request(`people|@${name}`);
     clearTimeout(timer);
-    if (this.#known.size >= MAX) this.#known.clear();
-    this.#known.set(name, reply?.code === 'ok' ? readPerson(reply.lines[0] ?? '').displayName : '');
+    if (this.#cache.size >= MAX) this.#cache.clear();
+    this.#cache.set(name, reply?.code === 'ok' ? readPerson(reply.lines[0] ?? '').displayName : '');
     this.#state = 'idle';
     this.#drain();
   }
