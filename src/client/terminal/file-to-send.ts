@@ -38,9 +38,9 @@ const withHome = (path: string): string => (path.startsWith('~/') ? join(homedir
 /** Returns the path if a file exists there. Also tries both Unicode normal forms of accented letters. */
 async function fileAt(typed: string): Promise<string | null> {
   const path = typed.startsWith('file://') && URL.canParse(typed) ? pathOfAddress(typed) : withHome(typed);
-  for (const credential of new Set([path, path.normalize('NFC'), path.normalize('NFD')])) {
-    const found = await stat(credential).catch(() => null);
-    if (found?.isFile() === true) return credential;
+  for (const candidate of new Set([path, path.normalize('NFC'), path.normalize('NFD')])) {
+    const found = await stat(candidate).catch(() => null);
+    if (found?.isFile() === true) return candidate;
   }
   return null;
 }
@@ -73,9 +73,9 @@ function shellWords(typed: string): readonly string[] {
 export async function fileToSend(path: string): Promise<string | FileContent> {
   try {
     if (VIDEO.test(path)) {
-      const film = await openAsBlob(path);
-      const sent = await withoutVideoLocation(film);
-      return sent === film ? path : { name: basename(path), bytes: new Uint8Array(await sent.arrayBuffer()) };
+      const video = await openAsBlob(path);
+      const cleaned = await withoutVideoLocation(video);
+      return cleaned === video ? path : { name: basename(path), bytes: new Uint8Array(await cleaned.arrayBuffer()) };
     }
     if (!PHOTO.test(path)) return path;
     const bytes = await readFile(path);
