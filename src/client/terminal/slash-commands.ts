@@ -16,7 +16,7 @@ import { readMember } from '../rooms.ts';
 type OwnAction = 'quit' | 'help' | 'raw';
 
 /** Commands that this client handles locally. */
-const OWN: readonly TerminalForm<OwnAction>[] = [
+const LOCAL_COMMANDS: readonly TerminalForm<OwnAction>[] = [
   {
     typed: '/quit',
     line: 'quit|IGNORED',
@@ -50,7 +50,7 @@ export interface KnownForm extends TerminalForm<TerminalAction | OwnAction> {
 /** All slash commands, in declaration order. Most are declared with the protocol command that they send, in its `terminal` field. */
 const FORMS: readonly KnownForm[] = [
   ...PROTOCOL_REQUESTS.flatMap(({ since, spoken }) => formsOf(spoken.terminal).map((it) => ({ since, ...it }))),
-  ...OWN.map((it) => ({ ...it, since: 1 })),
+  ...LOCAL_COMMANDS.map((it) => ({ ...it, since: 1 })),
 ].filter(({ since }) => since <= NEWEST);
 
 /** Returns the command word, such as `/invite` for `/invite NAME`. */
@@ -75,7 +75,7 @@ const OF_CONVERSATIONS: ReadonlySet<string> = new Set(
 export const isAboutConversations = (line: string): boolean => OF_CONVERSATIONS.has(commandWordOf(line));
 
 /** The number of `|` before the text of a line, by the line's first word. */
-const BARS: ReadonlyMap<string, number> = new Map(
+const TEXT_FIELD_INDEX: ReadonlyMap<string, number> = new Map(
   COMMANDS.filter(({ spoken }) => spoken.textField !== null).map(({ spoken }) => [
     commandWordOf(spoken.line),
     spoken.line.split('|').length - 1,
@@ -83,9 +83,9 @@ const BARS: ReadonlyMap<string, number> = new Map(
 );
 
 /** Escapes the newlines and tabs in a line's text field, as the protocol requires of devices. */
-export function asDevice(line: string): string {
+export function escapeTextField(line: string): string {
   const parts = line.split('|');
-  const bars = BARS.get(parts[0] ?? '');
+  const bars = TEXT_FIELD_INDEX.get(parts[0] ?? '');
   return bars === undefined || parts.length <= bars
     ? line
     : [...parts.slice(0, bars), escapeText(parts.slice(bars).join('|'))].join('|');
@@ -94,10 +94,10 @@ export function asDevice(line: string): string {
 export const WELCOME = '/to NAME or /to #ROOM opens a conversation. /help lists all commands.';
 
 /** The widths of the help's command column and of a whole help line. */
-const TYPED = 22;
+const COMMAND_COLUMN_WIDTH = 22;
 const MAX_COLUMNS = 78;
 
-const LAST = 'Tab completes names. Pasted text is sent as one message. // escapes a /.';
+const HELP_FOOTER = 'Tab completes names. Pasted text is sent as one message. // escapes a /.';
 
 /**
  * Builds the help from the command declarations, in lines of up to 78 columns.
@@ -105,23 +105,23 @@ const LAST = 'Tab completes names. Pasted text is sent as one message. // escape
  */
 export function helpFor(as: 'program' | 'device', wanted = ''): string {
   if (as === 'program')
-    return [...FORMS.filter(({ since }) => since === 1).map(explained), '', LAST].join('\n');
+    return [...FORMS.filter(({ since }) => since === 1).map(helpLine), '', HELP_FOOTER].join('\n');
   const page = HELP_PAGES.find((it) => it === wanted.toLowerCase()) ?? 'talk';
-  const others = HELP_PAGES.filter((it) => it !== page).flatMap((it) => ['', ...listed(it)]);
-  return [...FORMS.filter((it) => it.page === page).map(explained), ...others, '', LAST].join('\n');
+  const others = HELP_PAGES.filter((it) => it !== page).flatMap((it) => ['', ...pageSummary(it)]);
+  return [...FORMS.filter((it) => it.page === page).map(helpLine), ...others, '', HELP_FOOTER].join('\n');
 }
 
-const explained = ({ typed, help }: (typeof FORMS)[number]): string => `${typed.padEnd(TYPED)}${help}`;
+const helpLine = ({ typed, help }: (typeof FORMS)[number]): string => `${typed.padEnd(COMMAND_COLUMN_WIDTH)}${help}`;
 
 /** Lists the commands of another help page, as in `/help rooms        /rooms /join`. */
-function listed(page: HelpPage): readonly string[] {
+function pageSummary(page: HelpPage): readonly string[] {
   const lines = [''];
   for (const verb of new Set(FORMS.filter((it) => it.page === page).map(verbOf))) {
     const last = lines.pop() ?? '';
-    if (TYPED + last.length + verb.length >= MAX_COLUMNS) lines.push(last, verb);
+    if (COMMAND_COLUMN_WIDTH + last.length + verb.length >= MAX_COLUMNS) lines.push(last, verb);
     else lines.push(last === '' ? verb : `${last} ${verb}`);
   }
-  return lines.map((line, at) => `${(at === 0 ? `/help ${page}` : '').padEnd(TYPED)}${line}`);
+  return lines.map((line, at) => `${(at === 0 ? `/help ${page}` : '').padEnd(COMMAND_COLUMN_WIDTH)}${line}`);
 }
 
 const MAX_NAMES = 50;
@@ -133,17 +133,17 @@ export const lastWord = (line: string): string => line.split(/\s/).at(-1) ?? '';
 export async function completions(
   line: string,
   partner: string | null,
-  ask: (command: string) => Promise<ClientReply>,
+  query: (command: string) => Promise<ClientReply>,
 ): Promise<readonly string[]> {
   const word = lastWord(line);
   if (line === word && word.startsWith('/'))
     return SLASH_WORDS.filter((it) => it.startsWith(word.toLowerCase()));
   try {
-    if (word.startsWith('#')) return await rooms(word, ask);
-    if (!word.startsWith('@')) return await names(word, ask);
-    const called = word.slice(1);
-    const here = partner?.startsWith('#') === true ? await members(partner, called, ask) : [];
-    const found = here.length > 0 ? here : await names(called, ask);
+    if (word.startsWith('#')) return await completeRoom(word, query);
+    if (!word.startsWith('@')) return await completeName(word, query);
+    const prefix = word.slice(1);
+    const here = partner?.startsWith('#') === true ? await completeMember(partner, prefix, query) : [];
+    const found = here.length > 0 ? here : await completeName(prefix, query);
     return found.map((name) => `@${name}`);
   } catch {
     // There are no completions while no node is available.
@@ -151,32 +151,32 @@ export async function completions(
   }
 }
 
-async function rooms(
+async function completeRoom(
   word: string,
-  ask: (command: string) => Promise<ClientReply>,
+  query: (command: string) => Promise<ClientReply>,
 ): Promise<readonly string[]> {
-  const { lines } = await ask('rooms');
+  const { lines } = await query('rooms');
   return lines
     .map((fields) => fields.split('|', 1)[0] ?? '')
     .filter((name) => name.toLowerCase().startsWith(word.toLowerCase()));
 }
 
 /** Completes a mention from the members of a room, because people mostly mention those. */
-async function members(
+async function completeMember(
   room: string,
   word: string,
-  ask: (command: string) => Promise<ClientReply>,
+  query: (command: string) => Promise<ClientReply>,
 ): Promise<readonly string[]> {
-  const { code, lines } = await ask(`members|${room}`);
+  const { code, lines } = await query(`members|${room}`);
   const everybody = code === 'ok' ? [...lines.map((fields) => readMember(fields).name), 'all'] : [];
   return everybody.filter((name) => name.toLowerCase().startsWith(word.toLowerCase()));
 }
 
-async function names(
+async function completeName(
   word: string,
-  ask: (command: string) => Promise<ClientReply>,
+  query: (command: string) => Promise<ClientReply>,
 ): Promise<readonly string[]> {
   if (!/^[\w.-]{1,32}$/.test(word)) return [];
-  const { code, text } = await ask(`2|(?i)${word.replaceAll('.', '\\.')}.*`);
+  const { code, text } = await query(`2|(?i)${word.replaceAll('.', '\\.')}.*`);
   return code === 'ok' ? namesInList(text).slice(0, MAX_NAMES) : [];
 }

@@ -10,7 +10,7 @@ import { parseFields, readChat, readRoom, type Chat } from '../rooms.ts';
 import { parseConversationLine } from '../server-line.ts';
 import { Coalescer } from './coalescer.ts';
 import { fileToSend, resolveTypedPaths } from './file-to-send.ts';
-import { asDevice, helpFor, isAboutConversations } from './slash-commands.ts';
+import { escapeTextField, helpFor, isAboutConversations } from './slash-commands.ts';
 import {
   isAnswered,
   presentFields,
@@ -455,7 +455,7 @@ export class TypedChat {
   }
 
   #askEscaped(line: string): Promise<ClientReply | null> {
-    return this.#ask(this.#client.as === 'device' ? asDevice(line) : line);
+    return this.#ask(this.#client.as === 'device' ? escapeTextField(line) : line);
   }
 
   async #ask(line: string): Promise<ClientReply | null> {
