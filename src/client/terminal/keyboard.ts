@@ -52,16 +52,16 @@ export type Input =
   { readonly kind: 'keys'; readonly keys: string } | { readonly kind: 'paste'; readonly text: string };
 
 /** Separates pasted text from typed keys, even if a paste marker is split across chunks. */
-export class PastedKeys {
+export class PasteSplitter {
   /** The end of the previous chunk, if it may be the start of a paste marker. */
-  #held = '';
+  #partialMarker = '';
   /** The text pasted so far; null outside a paste. */
   #paste: string | null = null;
 
   take(chunk: string): readonly Input[] {
     const inputs: Input[] = [];
-    let rest = this.#held + chunk;
-    this.#held = '';
+    let rest = this.#partialMarker + chunk;
+    this.#partialMarker = '';
     while (rest !== '') {
       const mark = this.#paste === null ? BEGIN : END;
       const at = rest.indexOf(mark);
@@ -70,7 +70,7 @@ export class PastedKeys {
       if (this.#paste !== null) this.#paste += part;
       else if (part !== '') inputs.push({ kind: 'keys', keys: part });
       if (at === -1) {
-        this.#held = rest.slice(cut);
+        this.#partialMarker = rest.slice(cut);
         return inputs;
       }
       rest = rest.slice(at + mark.length);
@@ -106,7 +106,7 @@ export class Keyboard {
   readonly #input: ReadStream;
   readonly #output: WriteStream;
   readonly #listener: KeyboardListener;
-  readonly #pastes = new PastedKeys();
+  readonly #pastes = new PasteSplitter();
   #readline: Interface | null = null;
   /** Readline's input, which has the typed keys without pasted text. */
   #keys = new PassThrough();
@@ -185,13 +185,13 @@ export class Keyboard {
         void this.#complete(line).then((result) => done(null, result)),
     });
     readline.on('line', (typed) => {
-      this.#entered(typed);
+      this.#onEnter(typed);
       if (this.#readline === readline) readline.prompt();
     });
     readline.on('history', (history: string[]) => {
       this.#history = history;
     });
-    readline.on('SIGINT', () => this.#interrupted(readline));
+    readline.on('SIGINT', () => this.#onInterrupt(readline));
     // Ignore Ctrl-Z, because under npx the process could not be resumed.
     readline.on('SIGTSTP', () => undefined);
     readline.on('close', () => {
@@ -222,13 +222,13 @@ export class Keyboard {
     for (const input of this.#pastes.take(chunk)) {
       if (input.kind === 'keys') this.#keys.write(input.keys);
       // A single pasted line can be edited like a typed one.
-      else if (/[\n\t]/.test(input.text.trimEnd())) this.#hold(input.text.trimEnd());
+      else if (/[\n\t]/.test(input.text.trimEnd())) this.#confirmPaste(input.text.trimEnd());
       else this.#readline?.write(input.text.trimEnd());
     }
   }
 
   /** Shows pasted text, and asks for confirmation before it is sent. */
-  #hold(text: string): void {
+  #confirmPaste(text: string): void {
     const readline = this.#readline;
     if (readline === null) return;
     this.#pending = `${this.#pending ?? ''}${readline.line}${text}`;
@@ -242,7 +242,7 @@ export class Keyboard {
     this.print(this.#pending.replaceAll(/[^\P{Cc}\n\t]/gu, '?'));
   }
 
-  #entered(typed: string): void {
+  #onEnter(typed: string): void {
     const pending = this.#takePending();
     if (pending === null) this.#listener.line(typed);
     else this.#listener.pasted(pending + typed);
@@ -256,7 +256,7 @@ export class Keyboard {
   }
 
   /** Handles Ctrl-C. It clears the line, or ends the chat if the line is empty. */
-  #interrupted(readline: Interface): void {
+  #onInterrupt(readline: Interface): void {
     if (this.#takePending() === null && readline.line === '') {
       this.#listener.end();
       return;

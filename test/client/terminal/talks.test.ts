@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import { presentWhen } from '../../../src/client/terminal/present.ts';
-import { PastedKeys } from '../../../src/client/terminal/keyboard.ts';
+import { PasteSplitter } from '../../../src/client/terminal/keyboard.ts';
 import { Conversations } from '../../../src/client/terminal/conversations.ts';
 
 const line = (id: number, conversation: string, from = 'bert'): ConversationLine => ({
@@ -80,7 +80,7 @@ describe('keys', () => {
   it('are told from what was pasted, however the terminal cuts them', () => {
     const typed = 'a\u001b[200~one\r\ntwo\t\u001b[201~b\u001b[A';
     for (let size = 1; size <= typed.length; size++) {
-      const keys = new PastedKeys();
+      const keys = new PasteSplitter();
       const chunks = typed.match(new RegExp(`[^]{1,${size}}`, 'g')) ?? [];
       const inputs = chunks.flatMap((chunk) => keys.take(chunk));
       const pasted = inputs.flatMap((it) => (it.kind === 'paste' ? [it.text] : []));
