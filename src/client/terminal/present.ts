@@ -15,18 +15,18 @@ import { readChat, readHook, readMember, readOutsider, readRoom, type Room } fro
 import { styledText, type Paint } from './styled-text.ts';
 
 /** Matches the machine-readable line of a reply to command `3`, such as `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`. */
-const SEND_FACTS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
+const DELIVERY_STATUS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
 
 /** Formats a reply in the original protocol's wording. Safe to print. */
 export function presentReply(reply: ClientReply): string {
-  const lines = reply.lines.filter((line) => !isFacts(reply, line));
+  const lines = reply.lines.filter((line) => !isDeliveryStatus(reply, line));
   const text = withoutBrackets(reply.text);
   return [...lines, text].map(safeLine).join('\n');
 }
 
 /** Formats a short delivery status for a sent message. A refusal is shown in full. */
 export function presentDelivery(reply: ClientReply, partner: string): string {
-  const state = reply.lines.map((line) => SEND_FACTS.exec(line)?.[2]).find((found) => found !== undefined);
+  const state = reply.lines.map((line) => DELIVERY_STATUS.exec(line)?.[2]).find((found) => found !== undefined);
   if (reply.code !== 'ok' || state === undefined) return presentReply(reply);
   // `pushed` only means that the recipient is online, not that the message has arrived.
   return state === 'kept' ? `${partner} is offline: saved in their mailbox` : `sent to ${partner}`;
@@ -34,11 +34,11 @@ export function presentDelivery(reply: ClientReply, partner: string): string {
 
 /** Whether a text went to a mailbox, because its recipient is offline. */
 export const wentToMailbox = (reply: ClientReply): boolean =>
-  reply.lines.some((line) => SEND_FACTS.exec(line)?.[2] === 'kept');
+  reply.lines.some((line) => DELIVERY_STATUS.exec(line)?.[2] === 'kept');
 
 /** Returns the ID of the line that a command added to a conversation, or 0 if it added none. */
 export const sentId = (reply: ClientReply): number =>
-  Number(reply.lines.map((line) => SEND_FACTS.exec(line)?.[1]).find((found) => found !== undefined) ?? 0);
+  Number(reply.lines.map((line) => DELIVERY_STATUS.exec(line)?.[1]).find((found) => found !== undefined) ?? 0);
 
 /** Formats a message as the original protocol pushes it. */
 export function presentMessage({ from, text }: PushedMessage): string {
@@ -65,15 +65,15 @@ export function isAnswered({ code }: ClientReply): boolean {
 }
 
 /** Whether a reply line is the machine-readable delivery status. In a mailbox listing (command `4`), such a line is message text. */
-function isFacts(reply: ClientReply, line: string): boolean {
-  return reply.code === 'ok' && !reply.line.startsWith('4|') && SEND_FACTS.test(line);
+function isDeliveryStatus(reply: ClientReply, line: string): boolean {
+  return reply.code === 'ok' && !reply.line.startsWith('4|') && DELIVERY_STATUS.test(line);
 }
 
 /** How many characters of a message are quoted. */
 const MAX_QUOTED = 40;
 
 /** How a terminal shows lines of conversations. Scripts get them plain. */
-export interface Look {
+export interface LineStyle {
   /** Missing if colours are off. Markup then stays as it was typed. */
   readonly paint?: Paint | undefined;
   readonly dim: (text: string) => string;
@@ -81,7 +81,7 @@ export interface Look {
   readonly author: (name: string) => string;
 }
 
-const PLAIN: Look = { dim: (text) => text, author: (name) => name };
+const PLAIN: LineStyle = { dim: (text) => text, author: (name) => name };
 
 /** Context for formatting the lines of conversations. */
 export interface LineContext {
@@ -90,20 +90,20 @@ export interface LineContext {
   /** Returns the formatted reactions to a message. */
   readonly reactionsTo: (id: number) => string;
   readonly numbers: 'shown' | 'hidden';
-  readonly look?: Look | undefined;
+  readonly look?: LineStyle | undefined;
 }
 
 const NO_CONTEXT: LineContext = { textOf: () => undefined, reactionsTo: () => '', numbers: 'hidden' };
 
 /** Formats the machine-readable lines of a reply for a person; null for a refusal, or a command without such lines. */
-export function presentFields(reply: ClientReply, known: LineContext = NO_CONTEXT): string | null {
+export function presentFields(reply: ClientReply, context: LineContext = NO_CONTEXT): string | null {
   const [command = ''] = reply.line.split('|');
   const present = PRESENTERS[command];
   if (reply.code !== 'ok' || present === undefined) return null;
   if (reply.lines.length === 0) return presentNothing(reply);
   // The reply's text states how long conversations are kept.
   const end = command === 'chats' ? [reply.text] : [];
-  return [...reply.lines.map((fields) => present(fields, known)), ...end].join('\n');
+  return [...reply.lines.map((fields) => present(fields, context)), ...end].join('\n');
 }
 
 const ROLES: Readonly<Record<Room['rank'], string>> = {
@@ -115,7 +115,7 @@ const ROLES: Readonly<Record<Room['rank'], string>> = {
   none: '',
 };
 
-const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) => string>> = {
+const PRESENTERS: Readonly<Record<string, (fields: string, context: LineContext) => string>> = {
   rooms: (fields) => {
     const { name, displayName = '', members, entry, rank, topic } = readRoom(fields);
     const about = topic === '' ? '' : `: ${safeLine(topic)}`;
@@ -139,9 +139,9 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) =
   },
   chats: (fields) => {
     const { name, unread, mentions, notify, time } = readChat(fields);
-    const called = mentions === 0 ? '' : `, ${mentions} for you`;
+    const mentionCount = mentions === 0 ? '' : `, ${mentions} for you`;
     const muted = notify === 'none' ? ', muted' : '';
-    return `${name}  ${unread === 0 ? 'all read' : `${unread} unread`}${called}${muted}, ${presentWhen(time)}`;
+    return `${name}  ${unread === 0 ? 'all read' : `${unread} unread`}${mentionCount}${muted}, ${presentWhen(time)}`;
   },
   people: (fields) => {
     const { name, displayName, status, away, isOnline, isBot } = readPerson(fields);
@@ -151,9 +151,9 @@ const PRESENTERS: Readonly<Record<string, (fields: string, known: LineContext) =
   },
   who: (name) => name,
   blocked: (name) => name,
-  history: (fields, known) => presentLine(fields, 'here', known),
-  search: (fields, known) => presentLine(fields, 'anywhere', known),
-  pins: (fields, known) => presentLine(fields, 'here', known),
+  history: (fields, context) => presentLine(fields, 'here', context),
+  search: (fields, context) => presentLine(fields, 'anywhere', context),
+  pins: (fields, context) => presentLine(fields, 'here', context),
   reactions: (fields, { textOf }) => {
     const [id = ''] = fields.split('|', 1);
     const text = textOf(Number(id));
@@ -174,7 +174,7 @@ const presentReactions = (reactions: readonly Reaction[]): string =>
     })
     .join('  ');
 
-const NOTHING: Readonly<Record<string, string>> = {
+const EMPTY_RESULT_TEXTS: Readonly<Record<string, string>> = {
   rooms: 'There are no rooms yet. Type /create #ROOM to create one.',
   chats: 'You have no conversations yet. Type /to NAME to start one.',
   blocked: 'You have not blocked anyone.',
@@ -188,7 +188,7 @@ const NOTHING: Readonly<Record<string, string>> = {
   hooks: 'This room has no webhooks. Type /hook NAME to create one.',
 };
 
-const presentNothing = ({ line }: ClientReply): string => NOTHING[line.split('|', 1)[0] ?? ''] ?? '';
+const presentNothing = ({ line }: ClientReply): string => EMPTY_RESULT_TEXTS[line.split('|', 1)[0] ?? ''] ?? '';
 
 function presentLine(
   fields: string,
@@ -198,38 +198,38 @@ function presentLine(
   const line = parseConversationLine(fields);
   if (line === undefined) return safeLine(fields);
   const { id, about } = line;
-  return `${numbers === 'shown' ? `${id}  ` : ''}${presentSaid(line, where, textOf(about), look)}${reactionsTo(id)}`;
+  return `${numbers === 'shown' ? `${id}  ` : ''}${presentConversationLine(line, where, textOf(about), look)}${reactionsTo(id)}`;
 }
 
 /**
  * Formats a conversation line, such as `14:05 ann: hello`. `anywhere` adds the conversation's name. `before` is the text of the message that the line
  * refers to.
  */
-export function presentSaid(
+export function presentConversationLine(
   line: ConversationLine,
   where: 'here' | 'anywhere',
-  before?: string,
+  referencedText?: string,
   look = PLAIN,
 ): string {
   const { conversation, from, kind, text } = line;
   const when = look.dim(presentWhen(line.time));
   const isText = kind === 'text' || kind === 'edited' || kind === 'notice';
-  const what = whatHappened(line, before, look);
+  const what = describeLine(line, referencedText, look);
   if (where === 'here') return `${when} ${what}`;
   if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${what}`;
   // A direct message must not look like a room message.
   if (conversation === from)
-    return `${when} ${isText ? `${look.author(from)}, to you${answering(line, before)}: ${shownText(text, look)}` : what}`;
+    return `${when} ${isText ? `${look.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, look)}` : what}`;
   // The person's own message, sent from another device.
   return `${when} to ${conversation}, ${what}`;
 }
 
 /** Returns the part after the author that marks a reply, as in `ann on "lunch at 12?": yes`. Empty if the line is not a reply. */
-const answering = ({ about }: ConversationLine, before: string | undefined): string =>
-  about === 0 ? '' : before === undefined ? ' in reply' : ` on ${quoted(before)}`;
+const replyMarker = ({ about }: ConversationLine, referencedText: string | undefined): string =>
+  about === 0 ? '' : referencedText === undefined ? ' in reply' : ` on ${quoted(referencedText)}`;
 
 /** Formats a message's text. Continuation lines are indented, so that none can pass for a separate message. */
-const shownText = (text: string, { paint }: Look): string =>
+const shownText = (text: string, { paint }: LineStyle): string =>
   (paint === undefined ? safeLines(plainFileText(text)) : styledText(text, paint)).replaceAll('\n', '\n  ');
 
 /** Quotes the first words of a message. */
@@ -242,7 +242,7 @@ export function quoted(message: string): string {
 
 const HAS_MARKUP: ReadonlySet<string> = new Set(['text', 'edited', 'notice', 'edit']);
 
-function whatHappened(line: ConversationLine, before: string | undefined, look: Look): string {
+function describeLine(line: ConversationLine, referencedText: string | undefined, look: LineStyle): string {
   const { kind, conversation, text } = line;
   const from = look.author(line.from);
   const shown = shownText(text, HAS_MARKUP.has(kind) ? look : PLAIN);
@@ -258,9 +258,9 @@ function whatHappened(line: ConversationLine, before: string | undefined, look: 
     case 'owner':
       return `${shown} now owns the room`;
     case 'edit':
-      return `${from} changed ${before === undefined ? 'a message' : quoted(before)} to: ${shown}`;
+      return `${from} changed ${referencedText === undefined ? 'a message' : quoted(referencedText)} to: ${shown}`;
     case 'deletion':
-      return `${text === '' ? from : shown} deleted ${before === undefined ? 'a message' : quoted(before)}${text === '' ? '' : ` of ${from}`}`;
+      return `${text === '' ? from : shown} deleted ${referencedText === undefined ? 'a message' : quoted(referencedText)}${text === '' ? '' : ` of ${from}`}`;
     case 'invitation':
       return conversation === line.from
         ? `${from} invited you to ${shown}: /join ${shown}`
@@ -276,8 +276,8 @@ function whatHappened(line: ConversationLine, before: string | undefined, look: 
       return `${from} ${name === undefined ? shown : `removed what ${name} wrote`}`;
     }
     case 'edited':
-      return `${from}${answering(line, before)}: ${shown} (edited)`;
+      return `${from}${replyMarker(line, referencedText)}: ${shown} (edited)`;
     default:
-      return `${from}${answering(line, before)}: ${shown}`;
+      return `${from}${replyMarker(line, referencedText)}: ${shown}`;
   }
 }

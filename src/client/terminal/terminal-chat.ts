@@ -14,9 +14,9 @@ import {
   withDisplayName,
   presentMessage,
   presentReply,
-  presentSaid,
+  presentConversationLine,
   presentTime,
-  type Look,
+  type LineStyle,
 } from './present.ts';
 import type { Paint } from './styled-text.ts';
 import { Conversations, isSameName } from './conversations.ts';
@@ -55,9 +55,9 @@ export async function interactiveChat(
   let password: string | null = null;
   let typedBefore = '';
   const names = new DisplayNames((line) => client.send(line));
-  const look: Look = { paint, dim, author: (name) => withDisplayName(name, names.of(name)) };
+  const look: LineStyle = { paint, dim, author: (name) => withDisplayName(name, names.of(name)) };
   /** The style of a line that mentions the user or replies to them. */
-  const calling: Look = {
+  const calling: LineStyle = {
     ...look,
     author: (name) => bold(paint?.('yellow', look.author(name)) ?? look.author(name)),
   };
@@ -206,7 +206,7 @@ export async function interactiveChat(
     if (!isKnown) {
       const how = conversations.addressesUser(line, me()) ? calling : look;
       keyboard.print(
-        presentSaid(line, where === 'here' ? 'here' : 'anywhere', conversations.textOf(line.about), how),
+        presentConversationLine(line, where === 'here' ? 'here' : 'anywhere', conversations.textOf(line.about), how),
       );
     }
     conversations.recordShown(line);

@@ -19,7 +19,7 @@ import {
   sentId,
   wentToMailbox,
   type LineContext,
-  type Look,
+  type LineStyle,
 } from './present.ts';
 import {
   formatDelivery,
@@ -45,7 +45,7 @@ export interface ChatOutput {
   /** Asks for a password without echo; null if the user cancels. */
   askPassword(question: string): Promise<string | null>;
   /** Returns the style for lines by these authors. Without this method, lines are shown plain. */
-  lookFor?(authors: readonly string[]): Promise<Look>;
+  lookFor?(authors: readonly string[]): Promise<LineStyle>;
 }
 
 export type LineOutcome =

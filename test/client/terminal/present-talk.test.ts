@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
-import { presentFields, presentSaid } from '../../../src/client/terminal/present.ts';
+import { presentFields, presentConversationLine } from '../../../src/client/terminal/present.ts';
 
 const line = (part: Partial<ConversationLine>): ConversationLine => ({
   id: 17,
@@ -37,18 +37,18 @@ describe('a line of a conversation', () => {
       'an operator removed what eve wrote',
     ],
   ])('%j reads %j', (part, shown) => {
-    expect(presentSaid(line(part), 'here', 'lunch?').trim()).toBe(shown);
+    expect(presentConversationLine(line(part), 'here', 'lunch?').trim()).toBe(shown);
   });
 
   it('says that it is an answer, also where the question is not known, and to whom', () => {
-    expect(presentSaid(line({ about: 3 }), 'here').trim()).toBe('ann in reply: yes');
+    expect(presentConversationLine(line({ about: 3 }), 'here').trim()).toBe('ann in reply: yes');
     const direct = line({ about: 3, conversation: 'ann' });
-    expect(presentSaid(direct, 'anywhere', 'lunch?').trim()).toBe('ann, to you on "lunch?": yes');
+    expect(presentConversationLine(direct, 'anywhere', 'lunch?').trim()).toBe('ann, to you on "lunch?": yes');
   });
 
   it('quotes no more than the beginning, and nothing that acts on a terminal', () => {
     const question = `\u001b[2J${'long '.repeat(20)}\nand more`;
-    const shown = presentSaid(line({ about: 3 }), 'here', question);
+    const shown = presentConversationLine(line({ about: 3 }), 'here', question);
     expect(shown).toContain('"\\u{1b}[2Jlong');
     expect(shown).toContain('…": yes');
     expect(shown.length).toBeLessThan(70);
@@ -88,7 +88,7 @@ describe('what version 6 of the rules adds', () => {
     [FILE, 'ann on "plan.pdf": yes'],
     [`the plan ${FILE}`, 'ann on "the plan": yes'],
   ])('a comment on the file message %s quotes its caption or its name', (before, shown) => {
-    expect(presentSaid(line({ about: 3 }), 'here', before).trim()).toBe(shown);
+    expect(presentConversationLine(line({ about: 3 }), 'here', before).trim()).toBe(shown);
   });
 
   it('a room is listed with its display name', () => {
