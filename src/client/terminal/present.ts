@@ -90,7 +90,7 @@ export interface LineContext {
   /** Returns the formatted reactions to a message. */
   readonly reactionsTo: (id: number) => string;
   readonly numbers: 'shown' | 'hidden';
-  readonly look?: LineStyle | undefined;
+  readonly style?: LineStyle | undefined;
 }
 
 const NO_CONTEXT: LineContext = { textOf: () => undefined, reactionsTo: () => '', numbers: 'hidden' };
@@ -193,12 +193,12 @@ const presentNothing = ({ line }: ClientReply): string => EMPTY_RESULT_TEXTS[lin
 function presentLine(
   fields: string,
   where: 'here' | 'anywhere',
-  { textOf, reactionsTo, numbers, look }: LineContext,
+  { textOf, reactionsTo, numbers, style }: LineContext,
 ): string {
   const line = parseConversationLine(fields);
   if (line === undefined) return safeLine(fields);
   const { id, about } = line;
-  return `${numbers === 'shown' ? `${id}  ` : ''}${presentConversationLine(line, where, textOf(about), look)}${reactionsTo(id)}`;
+  return `${numbers === 'shown' ? `${id}  ` : ''}${presentConversationLine(line, where, textOf(about), style)}${reactionsTo(id)}`;
 }
 
 /**
@@ -209,17 +209,17 @@ export function presentConversationLine(
   line: ConversationLine,
   where: 'here' | 'anywhere',
   referencedText?: string,
-  look = PLAIN,
+  style = PLAIN,
 ): string {
   const { conversation, from, kind, text } = line;
-  const when = look.dim(presentWhen(line.time));
+  const when = style.dim(presentWhen(line.time));
   const isText = kind === 'text' || kind === 'edited' || kind === 'notice';
-  const what = describeLine(line, referencedText, look);
+  const what = describeLine(line, referencedText, style);
   if (where === 'here') return `${when} ${what}`;
   if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${what}`;
   // A direct message must not look like a room message.
   if (conversation === from)
-    return `${when} ${isText ? `${look.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, look)}` : what}`;
+    return `${when} ${isText ? `${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, style)}` : what}`;
   // The person's own message, sent from another device.
   return `${when} to ${conversation}, ${what}`;
 }
@@ -242,10 +242,10 @@ export function quoted(message: string): string {
 
 const HAS_MARKUP: ReadonlySet<string> = new Set(['text', 'edited', 'notice', 'edit']);
 
-function describeLine(line: ConversationLine, referencedText: string | undefined, look: LineStyle): string {
+function describeLine(line: ConversationLine, referencedText: string | undefined, style: LineStyle): string {
   const { kind, conversation, text } = line;
-  const from = look.author(line.from);
-  const shown = shownText(text, HAS_MARKUP.has(kind) ? look : PLAIN);
+  const from = style.author(line.from);
+  const shown = shownText(text, HAS_MARKUP.has(kind) ? style : PLAIN);
   switch (kind) {
     case 'deleted':
       return `${from} (deleted)`;

@@ -55,11 +55,11 @@ export async function interactiveChat(
   let password: string | null = null;
   let typedBefore = '';
   const names = new DisplayNames((line) => client.send(line));
-  const look: LineStyle = { paint, dim, author: (name) => withDisplayName(name, names.of(name)) };
+  const style: LineStyle = { paint, dim, author: (name) => withDisplayName(name, names.of(name)) };
   /** The style of a line that mentions the user or replies to them. */
   const calling: LineStyle = {
-    ...look,
-    author: (name) => bold(paint?.('yellow', look.author(name)) ?? look.author(name)),
+    ...style,
+    author: (name) => bold(paint?.('yellow', style.author(name)) ?? style.author(name)),
   };
   output.write(`${WELCOME}\n`);
   const keyboard = new Keyboard(
@@ -79,7 +79,7 @@ export async function interactiveChat(
     whisper: (text) => keyboard.print(dim(text)),
     explain: (text) => keyboard.print(text),
     askPassword: () => Promise.resolve(password),
-    lookFor: (authors) => new Promise((resolve) => names.whenKnown(authors, () => resolve(look))),
+    styleFor: (authors) => new Promise((resolve) => names.whenKnown(authors, () => resolve(style))),
   };
   const news = clientNotices(audience);
   const client = createCommandClient({
@@ -204,7 +204,7 @@ export async function interactiveChat(
     const isUnwanted = where === 'elsewhere' && conversations.isMuted(line.conversation);
     if (isUnwanted) return conversations.resetShownRange(line.conversation);
     if (!isKnown) {
-      const how = conversations.addressesUser(line, me()) ? calling : look;
+      const how = conversations.addressesUser(line, me()) ? calling : style;
       keyboard.print(
         presentConversationLine(line, where === 'here' ? 'here' : 'anywhere', conversations.textOf(line.about), how),
       );

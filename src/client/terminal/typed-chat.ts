@@ -45,7 +45,7 @@ export interface ChatOutput {
   /** Asks for a password without echo; null if the user cancels. */
   askPassword(question: string): Promise<string | null>;
   /** Returns the style for lines by these authors. Without this method, lines are shown plain. */
-  lookFor?(authors: readonly string[]): Promise<LineStyle>;
+  styleFor?(authors: readonly string[]): Promise<LineStyle>;
 }
 
 export type LineOutcome =
@@ -305,7 +305,7 @@ export class TypedChat {
     if (reply?.code !== 'ok' || this.#audience.who !== 'person' || this.#client.as !== 'device')
       return undefined;
     const known = await fetchLineContext(reply, numbers, this.conversations, (line) => this.#ask(line));
-    return { ...known, look: await this.#audience.lookFor?.(linesIn(reply).map(({ from }) => from)) };
+    return { ...known, style: await this.#audience.styleFor?.(linesIn(reply).map(({ from }) => from)) };
   }
 
   /** Handles a change of reactions, read marks or notification levels. */
