@@ -67,7 +67,7 @@ export async function interactiveChat(
     output,
     {
       line: (typed) => void follow(entered(typed)),
-      pasted: (text) => void follow(inTurn(() => chat.say(text))),
+      pasted: (text) => void follow(inTurn(() => chat.sendPasted(text))),
       complete: (line) => completions(line, conversations.partner, (command) => client.send(command)),
       end: () => leaving.abort(),
     },
@@ -76,8 +76,8 @@ export async function interactiveChat(
   const audience: ChatOutput = {
     who: 'person',
     print: (text) => keyboard.print(text),
-    whisper: (text) => keyboard.print(dim(text)),
-    explain: (text) => keyboard.print(text),
+    printHint: (text) => keyboard.print(dim(text)),
+    printError: (text) => keyboard.print(text),
     askPassword: () => Promise.resolve(password),
     styleFor: (authors) => new Promise((resolve) => names.whenKnown(authors, () => resolve(style))),
   };
@@ -91,14 +91,14 @@ export async function interactiveChat(
       news.onNotice?.(name, text);
       const change = readChange(name, text);
       if (change?.kind === 'profile') names.forget(change.name);
-      if (change !== null) chat.changed(change);
+      if (change !== null) chat.onChange(change);
       showPrompt();
     },
     onStatus(status) {
       news.onStatus?.(status);
       // Nodes do not repeat the notices that a client missed.
       if (status.kind === 'connected') names.reset();
-      if (status.kind === 'connected' && client.login !== null) chat.changed({ kind: 'chats' });
+      if (status.kind === 'connected' && client.login !== null) chat.onChange({ kind: 'chats' });
     },
     onExpired(expiry) {
       news.onExpired?.(expiry);
@@ -164,7 +164,7 @@ export async function interactiveChat(
       const id = await found;
       password = answer;
       const outcome = await chat.enter(id === null ? `/create ${name}` : `/login ${id ?? `${name}123`}`);
-      if (id === undefined && outcome === 'refused') audience.whisper(`to sign up, type /create ${name}`);
+      if (id === undefined && outcome === 'refused') audience.printHint(`to sign up, type /create ${name}`);
       return outcome;
     });
   }
@@ -263,8 +263,8 @@ export async function pipedChat(
   const audience: ChatOutput = {
     who: 'script',
     print: (text) => void output.write(`${text}\n`),
-    whisper: (text) => void errors.write(`${text}\n`),
-    explain: (text) => void errors.write(`${text}\n`),
+    printHint: (text) => void errors.write(`${text}\n`),
+    printError: (text) => void errors.write(`${text}\n`),
     askPassword: () => Promise.resolve(null),
   };
   const news = clientNotices(audience);
@@ -305,7 +305,7 @@ export async function pipedChat(
       served.size > 0
         ? 'This command got no reply'
         : `No node was available within ${timeouts.serveMs / 1_000} s`;
-    audience.whisper(`${why}. The remaining lines were not sent.`);
+    audience.printHint(`${why}. The remaining lines were not sent.`);
   }
   return (await client.close(SCRIPT_CLOSE_WAIT_MS)) === 'all-answered' && outcome === 'answered';
 }
@@ -331,12 +331,12 @@ const REPORT_LOSS_AFTER_MS = 1_500;
 
 /** Returns handlers that print a client's status events. Messages are handled by the caller. */
 function clientNotices(
-  audience: Pick<ChatOutput, 'print' | 'whisper'>,
+  audience: Pick<ChatOutput, 'print' | 'printHint'>,
 ): Pick<ClientOptions, 'onStatus' | 'onNotice' | 'onExpired' | 'onLateReply'> {
   const teller = new StatusReporter();
   let lossTimer: NodeJS.Timeout | undefined;
   const say = (line: string | null): void => {
-    if (line !== null) audience.whisper(line);
+    if (line !== null) audience.printHint(line);
   };
   return {
     onStatus(status) {
@@ -347,7 +347,7 @@ function clientNotices(
         lossTimer = setTimeout(() => say(teller.stillLooking()), REPORT_LOSS_AFTER_MS);
     },
     onNotice(name, why) {
-      if (name === 'logged-out') audience.whisper(`you have been logged out: ${logoutReasonText(why)}`);
+      if (name === 'logged-out') audience.printHint(`you have been logged out: ${logoutReasonText(why)}`);
     },
     onExpired({ uncertain, wasLoggedInAs }) {
       const lost =
@@ -355,7 +355,7 @@ function clientNotices(
           ? 'no command was pending'
           : `${uncertain.length} commands may or may not have run`;
       const again = wasLoggedInAs === null ? '' : `; log in again: /login ${wasLoggedInAs}`;
-      audience.whisper(`the session has expired; ${lost}${again}`);
+      audience.printHint(`the session has expired; ${lost}${again}`);
     },
     onLateReply(reply) {
       audience.print(presentReply(reply));

@@ -39,9 +39,9 @@ export interface ChatOutput {
   /** Replies and messages. */
   print(text: string): void;
   /** Extra information, shown dimmed. */
-  whisper(text: string): void;
+  printHint(text: string): void;
   /** Reports why a line could not be run. */
-  explain(text: string): void;
+  printError(text: string): void;
   /** Asks for a password without echo; null if the user cancels. */
   askPassword(question: string): Promise<string | null>;
   /** Returns the style for lines by these authors. Without this method, lines are shown plain. */
@@ -73,7 +73,7 @@ const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
 export class TypedChat {
   readonly conversations: Conversations;
   readonly #client: LineSender;
-  readonly #audience: ChatOutput;
+  readonly #output: ChatOutput;
   readonly #background = new Coalescer();
   /** The account whose deletion the next line can confirm. */
   #toDelete: string | null = null;
@@ -81,9 +81,9 @@ export class TypedChat {
   /** The recipient of the last message, if they were offline. */
   #offline: string | null = null;
 
-  constructor(client: LineSender, audience: ChatOutput, conversations = new Conversations()) {
+  constructor(client: LineSender, output: ChatOutput, conversations = new Conversations()) {
     this.#client = client;
-    this.#audience = audience;
+    this.#output = output;
     this.conversations = conversations;
   }
 
@@ -94,7 +94,7 @@ export class TypedChat {
 
   /** Runs one typed line. Resolves when its reply has been printed. */
   async enter(typed: string): Promise<LineOutcome> {
-    const { who } = this.#audience;
+    const { who } = this.#output;
     const isRepeated = typed.trim() === this.#typedBefore;
     this.#typedBefore = typed.trim();
     const wanted = readTypedLine(typed, {
@@ -112,9 +112,9 @@ export class TypedChat {
   }
 
   /** Sends a text of several lines to the current conversation, as one message. */
-  say(text: string): Promise<LineOutcome> {
+  sendPasted(text: string): Promise<LineOutcome> {
     if (this.partner !== null) return this.#send(`3|${this.partner}|${text}`, 'delivery');
-    this.#audience.explain(
+    this.#output.printError(
       'The pasted text was not sent, because no conversation is open. Type /to NAME first.',
     );
     return Promise.resolve('not-sent');
@@ -125,14 +125,14 @@ export class TypedChat {
       case 'nothing':
         return 'answered';
       case 'help':
-        this.#audience.print(
-          helpFor(this.#audience.who === 'script' ? 'device' : (this.#client.as ?? 'program'), wanted.page),
+        this.#output.print(
+          helpFor(this.#output.who === 'script' ? 'device' : (this.#client.as ?? 'program'), wanted.page),
         );
         return 'answered';
       case 'quit':
         return 'quit';
       case 'explain':
-        this.#audience.explain(wanted.text);
+        this.#output.printError(wanted.text);
         return 'not-sent';
       case 'partner':
         return this.#openConversation(wanted);
@@ -165,11 +165,11 @@ export class TypedChat {
     if (first !== null) {
       const outcome = await this.#send(first, 'reply');
       if (outcome === 'refused' && first.startsWith('join|') && this.#client.as === 'device')
-        this.#audience.whisper(`/rooms lists the rooms that you can join; /create ${name} creates this one`);
+        this.#output.printHint(`/rooms lists the rooms that you can join; /create ${name} creates this one`);
       if (outcome !== 'answered') return outcome;
     }
     if ((await this.#exists(name)) === 'no') {
-      this.#audience.explain(`Unknown user ${name}. /list shows all accounts.`);
+      this.#output.printError(`Unknown user ${name}. /list shows all accounts.`);
       return 'not-sent';
     }
     if (this.#client.as === 'device') {
@@ -179,7 +179,7 @@ export class TypedChat {
     }
     this.conversations.partner = name;
     // After a join or create, the reply has already named the room.
-    if (first === null) this.#audience.whisper(`you are talking to ${await this.#described(name)}`);
+    if (first === null) this.#output.printHint(`you are talking to ${await this.#described(name)}`);
     return text === '' ? 'answered' : this.#send(`3|${name}|${text}`, 'delivery');
   }
 
@@ -209,7 +209,7 @@ export class TypedChat {
       return 'answered';
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      this.#audience.explain(error.message);
+      this.#output.printError(error.message);
       return error.code === 'IN_DOUBT' ? 'unanswered' : 'not-sent';
     }
   }
@@ -217,7 +217,7 @@ export class TypedChat {
   /** Checks a recipient's name, so that a typo is noticed before a long message is written. */
   async #exists(name: string): Promise<'yes' | 'no'> {
     // Rooms are checked later, and deleted accounts are called name~number.
-    if (this.#audience.who === 'script' || /^#|~\d+$/.test(name)) return 'yes';
+    if (this.#output.who === 'script' || /^#|~\d+$/.test(name)) return 'yes';
     if (!NAME.test(name)) return 'no';
     return (await this.#askForName(name))?.code === 'not-found' ? 'no' : 'yes';
   }
@@ -251,14 +251,14 @@ export class TypedChat {
       const line = parseConversationLine(fields);
       return line === undefined || !this.conversations.wasOnScreen(line);
     });
-    if (lines.length > 0) this.#audience.print(presentFields({ ...page, lines }, known) ?? '');
+    if (lines.length > 0) this.#output.print(presentFields({ ...page, lines }, known) ?? '');
     // Record both names, because the typed one may be an account ID or the former name of a room.
     for (const called of new Set([name, first.conversation])) {
       this.#paged(called, page);
       this.conversations.recordOpened(called, firstUnread);
     }
     if (this.conversations.seenUpTo(name) === 0)
-      this.#audience.whisper('earlier messages are still unread; /history shows them');
+      this.#output.printHint('earlier messages are still unread; /history shows them');
     this.markRead(name, 'opened');
     return null;
   }
@@ -302,19 +302,19 @@ export class TypedChat {
 
   /** Fetches the context for showing lines to a person, who may need their IDs to reply. Scripts get the lines without it. */
   async #known(reply: ClientReply | null, numbers: LineContext['numbers']): Promise<LineContext | undefined> {
-    if (reply?.code !== 'ok' || this.#audience.who !== 'person' || this.#client.as !== 'device')
+    if (reply?.code !== 'ok' || this.#output.who !== 'person' || this.#client.as !== 'device')
       return undefined;
     const known = await fetchLineContext(reply, numbers, this.conversations, (line) => this.#ask(line));
-    return { ...known, style: await this.#audience.styleFor?.(linesIn(reply).map(({ from }) => from)) };
+    return { ...known, style: await this.#output.styleFor?.(linesIn(reply).map(({ from }) => from)) };
   }
 
   /** Handles a change of reactions, read marks or notification levels. */
-  changed(change: Change): void {
+  onChange(change: Change): void {
     if (change.kind === 'read') this.conversations.clearUnread(change.conversation, change.upTo);
     if (change.kind === 'chats') void this.#background.run('chats', () => this.#chats());
     if (change.kind === 'gap') {
       this.conversations.resetShownRange(null);
-      this.#audience.whisper(
+      this.#output.printHint(
         'older room messages were skipped; /chats lists unread ones, /history shows them',
       );
     }
@@ -323,7 +323,7 @@ export class TypedChat {
     const text = this.conversations.textOf(message);
     const news = this.conversations.updateReactions(message, reactions, this.#me);
     if (news.length > 0 && text !== undefined && isSameName(conversation, this.partner))
-      this.#audience.whisper(`${news.join(', ')} on ${quoted(text)}`);
+      this.#output.printHint(`${news.join(', ')} on ${quoted(text)}`);
   }
 
   /** Updates the name of the current room after it was renamed. */
@@ -350,19 +350,19 @@ export class TypedChat {
     if (reply?.code !== 'ok') return this.#answered(reply, 'reply');
     this.conversations.recordSent(sentId(reply));
     this.conversations.last = text === null || last === null ? null : { ...last, text };
-    this.#audience.whisper(`${text === null ? 'deleted' : 'changed'}: "${safeLine(last?.text ?? '')}"`);
+    this.#output.printHint(`${text === null ? 'deleted' : 'changed'}: "${safeLine(last?.text ?? '')}"`);
     return 'answered';
   }
 
   /** Creates an account. The password is read at a hidden prompt, never from the typed line. */
   async #create(name: string): Promise<LineOutcome> {
-    const password = await this.#audience.askPassword(`Password for ${name} (Enter: none): `);
+    const password = await this.#output.askPassword(`Password for ${name} (Enter: none): `);
     if (password === null) {
-      this.#audience.explain('No account was created.');
+      this.#output.printError('No account was created.');
       return 'not-sent';
     }
     const outcome = await this.#send(password === '' ? `1|${name}` : `1|${name}|${password}`, 'reply');
-    if (outcome === 'answered' && this.#audience.who === 'person' && this.#client.as === 'device')
+    if (outcome === 'answered' && this.#output.who === 'person' && this.#client.as === 'device')
       await this.#welcome();
     return outcome;
   }
@@ -374,22 +374,22 @@ export class TypedChat {
     const rooms = (reply?.code === 'ok' ? reply.lines : []).map(readRoom);
     const joined = rooms.filter(({ rank }) => rank === 'owner' || rank === 'member').map(({ name }) => name);
     if (joined.length > 0)
-      this.#audience.whisper(`you are in ${joined.join(', ')}; type /to ${joined[0]} to start`);
+      this.#output.printHint(`you are in ${joined.join(', ')}; type /to ${joined[0]} to start`);
   }
 
   async #login(id: string, password: string): Promise<LineOutcome> {
-    const isPerson = this.#audience.who === 'person';
+    const isPerson = this.#output.who === 'person';
     const name = id.replace(/123$/, '');
     const typed = isPerson
-      ? await this.#audience.askPassword(`Password for ${name} (Enter: none): `)
+      ? await this.#output.askPassword(`Password for ${name} (Enter: none): `)
       : password;
     if (typed === null) {
-      this.#audience.explain('Login canceled.');
+      this.#output.printError('Login canceled.');
       return 'not-sent';
     }
     const reply = await this.#ask(typed === '' ? `0|${id}` : `0|${id}|${typed}`);
     if (isPerson && reply?.code === 'not-found') {
-      this.#audience.explain(`Wrong password, or there is no account ${name}.`);
+      this.#output.printError(`Wrong password, or there is no account ${name}.`);
       return 'refused';
     }
     const outcome = this.#answered(reply, 'reply');
@@ -404,7 +404,7 @@ export class TypedChat {
     const unread = (await this.#chats())
       .filter((it) => it.unread > 0 && it.notify !== 'none')
       .map(({ name, unread }) => `${name} ${unread}`);
-    if (unread.length > 0) this.#audience.whisper(`unread: ${unread.join(', ')}`);
+    if (unread.length > 0) this.#output.printHint(`unread: ${unread.join(', ')}`);
   }
 
   /** Fetches the account's conversations, and records which are muted. */
@@ -417,15 +417,15 @@ export class TypedChat {
   }
 
   async #delete(id: string, asked: string | null): Promise<LineOutcome> {
-    if (this.#audience.who === 'script' || id === asked) return this.#send(`5|${id}`, 'reply');
+    if (this.#output.who === 'script' || id === asked) return this.#send(`5|${id}`, 'reply');
     this.#toDelete = id;
-    this.#audience.explain(`This permanently deletes the account ${id}. To confirm, repeat /delete ${id}`);
+    this.#output.printError(`This permanently deletes the account ${id}. To confirm, repeat /delete ${id}`);
     return 'not-sent';
   }
 
   async #send(line: string, show: 'reply' | 'delivery'): Promise<LineOutcome> {
-    if (this.#audience.who === 'person' && this.#client.as === 'program' && isAboutConversations(line)) {
-      this.#audience.explain('This cluster has no rooms and no history.');
+    if (this.#output.who === 'person' && this.#client.as === 'program' && isAboutConversations(line)) {
+      this.#output.printError('This cluster has no rooms and no history.');
       return 'not-sent';
     }
     const reply = await this.#askEscaped(line);
@@ -445,10 +445,10 @@ export class TypedChat {
       this.conversations.partner = null;
     if (
       show === 'delivery' &&
-      this.#audience.who === 'person' &&
+      this.#output.who === 'person' &&
       /^(help|quit|exit|bye)$/i.test(this.conversations.last?.text ?? '')
     )
-      this.#audience.whisper(
+      this.#output.printHint(
         'that was sent as a message; commands start with a slash, as in /help and /quit',
       );
     return outcome;
@@ -463,7 +463,7 @@ export class TypedChat {
       return await this.#client.send(line);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      this.#audience.explain(error.message);
+      this.#output.printError(error.message);
       return null;
     }
   }
@@ -472,7 +472,7 @@ export class TypedChat {
     if (reply === null) return 'not-sent';
     // A delivery status counts as output too, because a script may need it.
     if (show !== 'delivery' || reply.code !== 'ok')
-      this.#audience.print(presentFields(reply, known) ?? this.#inWords(reply));
+      this.#output.print(presentFields(reply, known) ?? this.#inWords(reply));
     else if (this.#shouldShowDelivery(reply)) this.#printDelivery(formatDelivery(reply, this.conversations));
     if (!isAnswered(reply)) return 'unanswered';
     return reply.code === 'ok' ? 'answered' : 'refused';
@@ -481,7 +481,7 @@ export class TypedChat {
   /** Whether to print a delivery status. A person sees it only for thread replies, and once when the recipient is offline. */
   #shouldShowDelivery(delivery: ClientReply): boolean {
     const [word, to = ''] = delivery.line.split('|', 2);
-    if (this.#audience.who === 'script' || word === 'reply') return true;
+    if (this.#output.who === 'script' || word === 'reply') return true;
     const before = this.#offline;
     this.#offline = wentToMailbox(delivery) ? to : null;
     return this.#offline !== null && !isSameName(to, before);
@@ -489,12 +489,12 @@ export class TypedChat {
 
   #inWords(reply: ClientReply): string {
     // Only this client has the secret of a new webhook or app password, so scripts need it printed too.
-    const isForAll = this.#audience.who === 'person' || /^(?:hook|app)\|/.test(reply.line);
+    const isForAll = this.#output.who === 'person' || /^(?:hook|app)\|/.test(reply.line);
     return isForAll ? formatReply(reply, this.conversations) : presentReply(reply);
   }
 
   #printDelivery(text: string): void {
-    if (this.#audience.who === 'script') this.#audience.print(text);
-    else this.#audience.whisper(text);
+    if (this.#output.who === 'script') this.#output.print(text);
+    else this.#output.printHint(text);
   }
 }

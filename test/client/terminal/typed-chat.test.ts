@@ -32,8 +32,8 @@ function talk(
   const conversation = new TypedChat(client, {
     who,
     print: (text) => void shown.push(text),
-    whisper: (text) => void shown.push(`(${text})`),
-    explain: (text) => void shown.push(`! ${text}`),
+    printHint: (text) => void shown.push(`(${text})`),
+    printError: (text) => void shown.push(`! ${text}`),
     askPassword: (question) => {
       shown.push(question);
       return Promise.resolve(password);
@@ -53,7 +53,7 @@ describe('a conversation', () => {
   it('sends what was pasted as one message, and tells a device what a line cannot hold', async () => {
     const { conversation, sent } = talk({}, null, 'person', 'device');
     await conversation.enter('/to wayne');
-    await conversation.say('a\n\tb \\');
+    await conversation.sendPasted('a\n\tb \\');
     expect(sent.at(-1)).toBe('3|wayne|a\\n\\tb \\\\');
   });
 
@@ -138,7 +138,7 @@ describe('a conversation', () => {
       '(deleted: "see you")',
     ]);
     const reactions = [{ emoji: '🎉', count: 1, by: ['bob'] }];
-    conversation.changed({ kind: 'reactions', conversation: '#den', message: 5, reactions });
+    conversation.onChange({ kind: 'reactions', conversation: '#den', message: 5, reactions });
     expect(shown.at(-1)).toBe('(bob 🎉 on "lunch?")');
   });
 
