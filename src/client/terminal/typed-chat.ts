@@ -97,7 +97,7 @@ export class TypedChat {
     const { who } = this.#output;
     const isRepeated = typed.trim() === this.#typedBefore;
     this.#typedBefore = typed.trim();
-    const wanted = readTypedLine(typed, {
+    const parsed = readTypedLine(typed, {
       who,
       partner: this.partner,
       login: this.#client.login,
@@ -108,7 +108,7 @@ export class TypedChat {
     });
     const toDelete = this.#toDelete;
     this.#toDelete = null;
-    return this.#carryOut(wanted, toDelete);
+    return this.#carryOut(parsed, toDelete);
   }
 
   /** Sends a text of several lines to the current conversation, as one message. */
@@ -120,40 +120,40 @@ export class TypedChat {
     return Promise.resolve('not-sent');
   }
 
-  async #carryOut(wanted: TypedLine, toDelete: string | null): Promise<LineOutcome> {
-    switch (wanted.kind) {
+  async #carryOut(parsed: TypedLine, toDelete: string | null): Promise<LineOutcome> {
+    switch (parsed.kind) {
       case 'nothing':
         return 'answered';
       case 'help':
         this.#output.print(
-          helpFor(this.#output.who === 'script' ? 'device' : (this.#client.as ?? 'program'), wanted.page),
+          helpFor(this.#output.who === 'script' ? 'device' : (this.#client.as ?? 'program'), parsed.page),
         );
         return 'answered';
       case 'quit':
         return 'quit';
       case 'explain':
-        this.#output.printError(wanted.text);
+        this.#output.printError(parsed.text);
         return 'not-sent';
       case 'partner':
-        return this.#openConversation(wanted);
+        return this.#openConversation(parsed);
       case 'create':
-        return this.#create(wanted.name);
+        return this.#create(parsed.name);
       case 'login':
-        return this.#login(wanted.id, wanted.password);
+        return this.#login(parsed.id, parsed.password);
       case 'delete':
-        return this.#delete(wanted.id, toDelete);
+        return this.#delete(parsed.id, toDelete);
       case 'history':
-        return this.#history(wanted.conversation, wanted.count);
+        return this.#history(parsed.conversation, parsed.count);
       case 'rewrite':
-        return this.#rewrite(wanted.line, wanted.text);
+        return this.#rewrite(parsed.line, parsed.text);
       case 'file':
-        return this.#sendFiles(wanted.typed);
+        return this.#sendFiles(parsed.typed);
       case 'raw':
-        return this.#answered(await this.#ask(wanted.line), 'reply');
+        return this.#printReply(await this.#request(parsed.line), 'reply');
       case 'send':
-        return this.#send(wanted.line, wanted.show);
+        return this.#send(parsed.line, parsed.show);
       default:
-        return wanted satisfies never;
+        return parsed satisfies never;
     }
   }
 
@@ -174,19 +174,19 @@ export class TypedChat {
     }
     if (this.#client.as === 'device') {
       const refusal = await this.#showContext(name);
-      if (refusal !== null) return this.#answered(refusal, 'reply');
+      if (refusal !== null) return this.#printReply(refusal, 'reply');
       this.conversations.clearUnread(name);
     }
     this.conversations.partner = name;
     // After a join or create, the reply has already named the room.
-    if (first === null) this.#output.printHint(`you are talking to ${await this.#described(name)}`);
+    if (first === null) this.#output.printHint(`you are talking to ${await this.#describeUser(name)}`);
     return text === '' ? 'answered' : this.#send(`3|${name}|${text}`, 'delivery');
   }
 
   /** Returns the name with the user's profile, such as an away message. */
-  async #described(name: string): Promise<string> {
+  async #describeUser(name: string): Promise<string> {
     if (name.startsWith('#') || this.#client.as !== 'device') return name;
-    const reply = await this.#ask(`people|@${name}`);
+    const reply = await this.#request(`people|@${name}`);
     return reply?.code === 'ok' && reply.lines.length === 1 ? (presentFields(reply) ?? name) : name;
   }
 
@@ -219,25 +219,25 @@ export class TypedChat {
     // Rooms are checked later, and deleted accounts are called name~number.
     if (this.#output.who === 'script' || /^#|~\d+$/.test(name)) return 'yes';
     if (!NAME.test(name)) return 'no';
-    return (await this.#askForName(name))?.code === 'not-found' ? 'no' : 'yes';
+    return (await this.#lookUpName(name))?.code === 'not-found' ? 'no' : 'yes';
   }
 
   /** Returns the ID of the account with this name or ID; null if there is none, undefined if the lookup fails. */
   async accountId(name: string): Promise<string | null | undefined> {
-    const reply = await this.#askForName(name);
+    const reply = await this.#lookUpName(name);
     if (reply?.code !== 'ok') return reply?.code === 'not-found' ? null : undefined;
     const ids = namesInList(reply.text).map((it) => `${it}123`);
     return ids.find((id) => isSameName(id, `${name}123`)) ?? ids.find((id) => isSameName(id, name)) ?? null;
   }
 
-  #askForName(name: string): Promise<ClientReply | null> {
-    return this.#ask(`2|(?i)${name.replace(/123$/, '').replaceAll('.', '\\.')}(123)?`);
+  #lookUpName(name: string): Promise<ClientReply | null> {
+    return this.#request(`2|(?i)${name.replace(/123$/, '').replaceAll('.', '\\.')}(123)?`);
   }
 
   /** Shows the latest lines and the unread ones, unless they are on the screen. Returns the refusal if the user is not in the room. */
   async #showContext(name: string): Promise<ClientReply | null> {
     const firstUnread = await this.#firstUnread(name);
-    const reply = await this.#ask(`history|${name}|${firstUnread === 0 ? CONTEXT_LINES : UNREAD_LINES}`);
+    const reply = await this.#request(`history|${name}|${firstUnread === 0 ? CONTEXT_LINES : UNREAD_LINES}`);
     if (reply !== null && reply.code !== 'ok' && name.startsWith('#')) return reply;
     if (reply?.code !== 'ok') return null;
     // Start at the first unread line, or earlier if that would show fewer than `CONTEXT_LINES`.
@@ -246,16 +246,16 @@ export class TypedChat {
     const page = { ...reply, lines: reply.lines.slice(from) };
     const [first] = linesIn(page);
     if (first === undefined) return null;
-    const known = await this.#known(page, 'hidden');
+    const context = await this.#loadContext(page, 'hidden');
     const lines = withoutChanges(page).lines.filter((fields) => {
       const line = parseConversationLine(fields);
       return line === undefined || !this.conversations.wasOnScreen(line);
     });
-    if (lines.length > 0) this.#output.print(presentFields({ ...page, lines }, known) ?? '');
+    if (lines.length > 0) this.#output.print(presentFields({ ...page, lines }, context) ?? '');
     // Record both names, because the typed one may be an account ID or the former name of a room.
-    for (const called of new Set([name, first.conversation])) {
-      this.#paged(called, page);
-      this.conversations.recordOpened(called, firstUnread);
+    for (const alias of new Set([name, first.conversation])) {
+      this.#recordPage(alias, page);
+      this.conversations.recordOpened(alias, firstUnread);
     }
     if (this.conversations.seenUpTo(name) === 0)
       this.#output.printHint('earlier messages are still unread; /history shows them');
@@ -268,32 +268,32 @@ export class TypedChat {
     const chat = (await this.#chats()).find((it) => isSameName(it.name, name) || isSameName(`${it.name}123`, name));
     if (chat === undefined || chat.unread === 0) return 0;
     if (chat.unreadFrom !== 0) return chat.unreadFrom;
-    const reply = await this.#ask(`history|${name}|after|${chat.readUpTo}|1`);
+    const reply = await this.#request(`history|${name}|after|${chat.readUpTo}|1`);
     return (reply?.code === 'ok' ? linesIn(reply)[0]?.id : undefined) ?? 0;
   }
 
   /** Moves the account's read mark, but never past a line that was not on the screen. */
-  markRead(name: string, why: 'opened' | 'heard' = 'heard'): void {
-    void this.#background.run(`${why} ${name}`, async () => {
+  markRead(name: string, reason: 'opened' | 'heard' = 'heard'): void {
+    void this.#background.run(`${reason} ${name}`, async () => {
       const upTo = this.conversations.seenUpTo(name);
-      if (upTo > 0) await this.#ask(`read|${name}|${upTo}${why === 'opened' ? '|seen' : ''}`);
+      if (upTo > 0) await this.#request(`read|${name}|${upTo}${reason === 'opened' ? '|seen' : ''}`);
     });
   }
 
   async #history(name: string, count: number): Promise<LineOutcome> {
     const oldest = this.conversations.oldestOf(name);
     const from = oldest === 0 ? '' : `before|${oldest}|`;
-    const reply = await this.#ask(`history|${name}|${from}${count}`);
-    const known = await this.#known(reply, 'shown');
-    const shown = known === undefined || reply === null ? reply : withoutChanges(reply);
-    const outcome = this.#answered(shown, 'reply', known);
+    const reply = await this.#request(`history|${name}|${from}${count}`);
+    const context = await this.#loadContext(reply, 'shown');
+    const shown = context === undefined || reply === null ? reply : withoutChanges(reply);
+    const outcome = this.#printReply(shown, 'reply', context);
     const hadUnread = oldest !== 0 && this.conversations.seenUpTo(name) === 0;
-    if (reply !== null) this.#paged(name, reply);
+    if (reply !== null) this.#recordPage(name, reply);
     if (hadUnread) this.markRead(name, 'opened');
     return outcome;
   }
 
-  #paged(name: string, reply: ClientReply): void {
+  #recordPage(name: string, reply: ClientReply): void {
     this.conversations.extendShownRange(
       name,
       linesIn(reply).map(({ id }) => id),
@@ -301,11 +301,11 @@ export class TypedChat {
   }
 
   /** Fetches the context for showing lines to a person, who may need their IDs to reply. Scripts get the lines without it. */
-  async #known(reply: ClientReply | null, numbers: LineContext['numbers']): Promise<LineContext | undefined> {
+  async #loadContext(reply: ClientReply | null, numbers: LineContext['numbers']): Promise<LineContext | undefined> {
     if (reply?.code !== 'ok' || this.#output.who !== 'person' || this.#client.as !== 'device')
       return undefined;
-    const known = await fetchLineContext(reply, numbers, this.conversations, (line) => this.#ask(line));
-    return { ...known, style: await this.#output.styleFor?.(linesIn(reply).map(({ from }) => from)) };
+    const context = await fetchLineContext(reply, numbers, this.conversations, (line) => this.#request(line));
+    return { ...context, style: await this.#output.styleFor?.(linesIn(reply).map(({ from }) => from)) };
   }
 
   /** Handles a change of reactions, read marks or notification levels. */
@@ -321,9 +321,9 @@ export class TypedChat {
     if (change.kind !== 'reactions') return;
     const { message, reactions, conversation } = change;
     const text = this.conversations.textOf(message);
-    const news = this.conversations.updateReactions(message, reactions, this.#me);
-    if (news.length > 0 && text !== undefined && isSameName(conversation, this.partner))
-      this.#output.printHint(`${news.join(', ')} on ${quoted(text)}`);
+    const newReactions = this.conversations.updateReactions(message, reactions, this.#me);
+    if (newReactions.length > 0 && text !== undefined && isSameName(conversation, this.partner))
+      this.#output.printHint(`${newReactions.join(', ')} on ${quoted(text)}`);
   }
 
   /** Updates the name of the current room after it was renamed. */
@@ -334,7 +334,7 @@ export class TypedChat {
   async #followRoom(): Promise<void> {
     const name = this.partner;
     if (name?.startsWith('#') !== true) return;
-    const reply = await this.#ask(`history|${name}|1`);
+    const reply = await this.#request(`history|${name}|1`);
     const [line] = reply?.code === 'ok' ? linesIn(reply) : [];
     if (line !== undefined && this.partner === name) this.conversations.partner = line.conversation;
   }
@@ -346,8 +346,8 @@ export class TypedChat {
   /** Edits the last message that was typed here, or deletes it if `text` is null. */
   async #rewrite(line: string, text: string | null): Promise<LineOutcome> {
     const { last } = this.conversations;
-    const reply = await this.#askEscaped(line);
-    if (reply?.code !== 'ok') return this.#answered(reply, 'reply');
+    const reply = await this.#requestEscaped(line);
+    if (reply?.code !== 'ok') return this.#printReply(reply, 'reply');
     this.conversations.recordSent(sentId(reply));
     this.conversations.last = text === null || last === null ? null : { ...last, text };
     this.#output.printHint(`${text === null ? 'deleted' : 'changed'}: "${safeLine(last?.text ?? '')}"`);
@@ -369,8 +369,8 @@ export class TypedChat {
 
   /** Joins the default rooms for new users. An older cluster rejects the `welcome` command. */
   async #welcome(): Promise<void> {
-    if ((await this.#ask('welcome'))?.code !== 'ok') return;
-    const reply = await this.#ask('rooms');
+    if ((await this.#request('welcome'))?.code !== 'ok') return;
+    const reply = await this.#request('rooms');
     const rooms = (reply?.code === 'ok' ? reply.lines : []).map(readRoom);
     const joined = rooms.filter(({ rank }) => rank === 'owner' || rank === 'member').map(({ name }) => name);
     if (joined.length > 0)
@@ -387,12 +387,12 @@ export class TypedChat {
       this.#output.printError('Login canceled.');
       return 'not-sent';
     }
-    const reply = await this.#ask(typed === '' ? `0|${id}` : `0|${id}|${typed}`);
+    const reply = await this.#request(typed === '' ? `0|${id}` : `0|${id}|${typed}`);
     if (isPerson && reply?.code === 'not-found') {
       this.#output.printError(`Wrong password, or there is no account ${name}.`);
       return 'refused';
     }
-    const outcome = this.#answered(reply, 'reply');
+    const outcome = this.#printReply(reply, 'reply');
     if (outcome !== 'answered') return outcome;
     this.conversations.name = nameInLogin(reply?.text ?? '') ?? name;
     if (isPerson && this.#client.as === 'device') await this.#printUnread();
@@ -409,7 +409,7 @@ export class TypedChat {
 
   /** Fetches the account's conversations, and records which are muted. */
   async #chats(): Promise<readonly Chat[]> {
-    const reply = await this.#ask('chats');
+    const reply = await this.#request('chats');
     if (reply?.code !== 'ok') return [];
     const chats = reply.lines.map(readChat);
     this.conversations.setMuted(chats.filter(({ notify }) => notify === 'none').map(({ name }) => name));
@@ -428,15 +428,15 @@ export class TypedChat {
       this.#output.printError('This cluster has no rooms and no history.');
       return 'not-sent';
     }
-    const reply = await this.#askEscaped(line);
+    const reply = await this.#requestEscaped(line);
     const id = reply === null ? 0 : sentId(reply);
     this.conversations.recordSent(id);
     const isText = /^(?:3|reply|notice)\|/.test(line);
     if (isText) this.conversations.last = { id, text: line.replace(/^\w+\|[^|]*\|/, '') };
-    const outcome = this.#answered(
+    const outcome = this.#printReply(
       reply,
       line.startsWith('reply|') ? 'delivery' : show,
-      SHOWS_LINES.test(line) ? await this.#known(reply, 'shown') : undefined,
+      SHOWS_LINES.test(line) ? await this.#loadContext(reply, 'shown') : undefined,
     );
     const talk = line.startsWith('talk|') ? parseFields(reply?.lines[0] ?? '').get('room') : undefined;
     if (talk !== undefined)
@@ -454,11 +454,11 @@ export class TypedChat {
     return outcome;
   }
 
-  #askEscaped(line: string): Promise<ClientReply | null> {
-    return this.#ask(this.#client.as === 'device' ? escapeTextField(line) : line);
+  #requestEscaped(line: string): Promise<ClientReply | null> {
+    return this.#request(this.#client.as === 'device' ? escapeTextField(line) : line);
   }
 
-  async #ask(line: string): Promise<ClientReply | null> {
+  async #request(line: string): Promise<ClientReply | null> {
     try {
       return await this.#client.send(line);
     } catch (error) {
@@ -468,11 +468,11 @@ export class TypedChat {
     }
   }
 
-  #answered(reply: ClientReply | null, show: 'reply' | 'delivery', known?: LineContext): LineOutcome {
+  #printReply(reply: ClientReply | null, show: 'reply' | 'delivery', context?: LineContext): LineOutcome {
     if (reply === null) return 'not-sent';
     // A delivery status counts as output too, because a script may need it.
     if (show !== 'delivery' || reply.code !== 'ok')
-      this.#output.print(presentFields(reply, known) ?? this.#inWords(reply));
+      this.#output.print(presentFields(reply, context) ?? this.#formatText(reply));
     else if (this.#shouldShowDelivery(reply)) this.#printDelivery(formatDelivery(reply, this.conversations));
     if (!isAnswered(reply)) return 'unanswered';
     return reply.code === 'ok' ? 'answered' : 'refused';
@@ -487,7 +487,7 @@ export class TypedChat {
     return this.#offline !== null && !isSameName(to, before);
   }
 
-  #inWords(reply: ClientReply): string {
+  #formatText(reply: ClientReply): string {
     // Only this client has the secret of a new webhook or app password, so scripts need it printed too.
     const isForAll = this.#output.who === 'person' || /^(?:hook|app)\|/.test(reply.line);
     return isForAll ? formatReply(reply, this.conversations) : presentReply(reply);
