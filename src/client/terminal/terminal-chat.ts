@@ -57,7 +57,7 @@ export async function interactiveChat(
   const names = new DisplayNames((line) => client.send(line));
   const style: LineStyle = { paint, dim, author: (name) => withDisplayName(name, names.of(name)) };
   /** The style of a line that mentions the user or replies to them. */
-  const calling: LineStyle = {
+  const highlighted: LineStyle = {
     ...style,
     author: (name) => bold(paint?.('yellow', style.author(name)) ?? style.author(name)),
   };
@@ -66,14 +66,14 @@ export async function interactiveChat(
     input,
     output,
     {
-      line: (typed) => void follow(entered(typed)),
-      pasted: (text) => void follow(inTurn(() => chat.sendPasted(text))),
+      line: (typed) => void afterLine(onLine(typed)),
+      pasted: (text) => void afterLine(enqueue(() => chat.sendPasted(text))),
       complete: (line) => completions(line, conversations.partner, (command) => client.send(command)),
       end: () => leaving.abort(),
     },
     NAME_PROMPT,
   );
-  const audience: ChatOutput = {
+  const chatOutput: ChatOutput = {
     who: 'person',
     print: (text) => keyboard.print(text),
     printHint: (text) => keyboard.print(dim(text)),
@@ -81,33 +81,33 @@ export async function interactiveChat(
     askPassword: () => Promise.resolve(password),
     styleFor: (authors) => new Promise((resolve) => names.whenKnown(authors, () => resolve(style))),
   };
-  const news = clientNotices(audience);
+  const statusHandlers = clientNotices(chatOutput);
   const client = createCommandClient({
     ...options,
     as: 'device',
     limits: { maxInFlight: 1 },
-    ...news,
+    ...statusHandlers,
     onNotice(name, text) {
-      news.onNotice?.(name, text);
+      statusHandlers.onNotice?.(name, text);
       const change = readChange(name, text);
       if (change?.kind === 'profile') names.forget(change.name);
       if (change !== null) chat.onChange(change);
       showPrompt();
     },
     onStatus(status) {
-      news.onStatus?.(status);
+      statusHandlers.onStatus?.(status);
       // Nodes do not repeat the notices that a client missed.
       if (status.kind === 'connected') names.reset();
       if (status.kind === 'connected' && client.login !== null) chat.onChange({ kind: 'chats' });
     },
     onExpired(expiry) {
-      news.onExpired?.(expiry);
+      statusHandlers.onExpired?.(expiry);
       showPrompt();
     },
     onMessage: (message) =>
       names.whenKnown(isConversationLine(message) ? [message.from] : [], () => showMessage(message)),
   });
-  const chat = new TypedChat(client, audience, conversations);
+  const chat = new TypedChat(client, chatOutput, conversations);
 
   const me = (): string | null => {
     const login = client.login?.replace(/123$/, '') ?? null;
@@ -117,32 +117,32 @@ export async function interactiveChat(
   showPrompt();
 
   /** Runs an action after all earlier ones, because the meaning of a line depends on the outcome of earlier lines. */
-  function inTurn(act: () => Promise<LineOutcome>): Promise<LineOutcome> {
+  function enqueue(action: () => Promise<LineOutcome>): Promise<LineOutcome> {
     typedUnanswered += 1;
-    const outcome = before.then(act).finally(() => (typedUnanswered -= 1));
+    const outcome = before.then(action).finally(() => (typedUnanswered -= 1));
     before = outcome.catch(() => undefined);
     return outcome;
   }
 
-  async function entered(typed: string): Promise<LineOutcome> {
+  async function onLine(typed: string): Promise<LineOutcome> {
     const isRepeated = typed.trim() === typedBefore;
     typedBefore = typed.trim();
     if (/^\/(help|quit|exit|bye)\s*$/i.test(typed)) return chat.enter(typed);
     // Before a login, a line without a slash is the user's name.
     if (client.login === null && typedUnanswered === 0 && /^\s*[^\s/]/.test(typed))
-      return enteredName(typed.trim());
+      return onName(typed.trim());
     const question = passwordQuestion(typed, { login: client.login, isRepeated });
-    if (question === null) return inTurn(() => chat.enter(typed));
+    if (question === null) return enqueue(() => chat.enter(typed));
     // Hide input immediately, so that the password cannot be sent as a message.
     const answer = await keyboard.askHidden(question);
-    return inTurn(() => {
+    return enqueue(() => {
       password = answer;
       return chat.enter(typed);
     });
   }
 
   /** Logs in, or creates the account if there is none. */
-  async function enteredName(name: string): Promise<LineOutcome> {
+  async function onName(name: string): Promise<LineOutcome> {
     if (/^(help|quit|exit|bye)$/i.test(name)) return chat.enter(`/${name}`);
     const fault = nameFault(name);
     if (fault !== null) {
@@ -160,11 +160,11 @@ export async function interactiveChat(
       ),
     );
     if (answer === null) return 'not-sent';
-    return inTurn(async () => {
+    return enqueue(async () => {
       const id = await found;
       password = answer;
       const outcome = await chat.enter(id === null ? `/create ${name}` : `/login ${id ?? `${name}123`}`);
-      if (id === undefined && outcome === 'refused') audience.printHint(`to sign up, type /create ${name}`);
+      if (id === undefined && outcome === 'refused') chatOutput.printHint(`to sign up, type /create ${name}`);
       return outcome;
     });
   }
@@ -174,7 +174,7 @@ export async function interactiveChat(
     keyboard.setPrompt(me() === null ? NAME_PROMPT : conversations.prompt(me(), keyboard.columns));
   }
 
-  async function follow(outcome: Promise<LineOutcome>): Promise<void> {
+  async function afterLine(outcome: Promise<LineOutcome>): Promise<void> {
     if ((await outcome) === 'quit') leaving.abort();
     showEchoes();
     showPrompt();
@@ -199,12 +199,12 @@ export async function interactiveChat(
   /** Prints a line, unless it was typed here and so is on the screen already. */
   function showLine(line: ConversationLine, where: 'here' | 'elsewhere'): void {
     // Skip the user's own removals and joins. A removal also appears in the room, and the reply to a join has confirmed it.
-    const isTold = ['removal', 'joined'].includes(line.kind) && isSameName(line.from, me());
-    const isKnown = conversations.wasSentHere(line.id) || isTold;
+    const isAlreadyReported = ['removal', 'joined'].includes(line.kind) && isSameName(line.from, me());
+    const isKnown = conversations.wasSentHere(line.id) || isAlreadyReported;
     const isUnwanted = where === 'elsewhere' && conversations.isMuted(line.conversation);
     if (isUnwanted) return conversations.resetShownRange(line.conversation);
     if (!isKnown) {
-      const how = conversations.addressesUser(line, me()) ? calling : style;
+      const how = conversations.addressesUser(line, me()) ? highlighted : style;
       keyboard.print(
         presentConversationLine(line, where === 'here' ? 'here' : 'anywhere', conversations.textOf(line.about), how),
       );
@@ -260,23 +260,23 @@ export async function pipedChat(
   { input, output, errors }: Streams,
   timeouts: Timeouts = TIMEOUTS,
 ): Promise<boolean> {
-  const audience: ChatOutput = {
+  const chatOutput: ChatOutput = {
     who: 'script',
     print: (text) => void output.write(`${text}\n`),
     printHint: (text) => void errors.write(`${text}\n`),
     printError: (text) => void errors.write(`${text}\n`),
     askPassword: () => Promise.resolve(null),
   };
-  const news = clientNotices(audience);
+  const statusHandlers = clientNotices(chatOutput);
   const served = new Set<string>();
   const client = createCommandClient({
     ...options,
     giveUpAfterMs: timeouts.answerMs,
     limits: { maxInFlight: 1 },
-    ...news,
+    ...statusHandlers,
     onStatus(status) {
       if (status.kind === 'connected') served.add(status.node.id);
-      news.onStatus?.(status);
+      statusHandlers.onStatus?.(status);
     },
     // A message that cannot be written, as after `| head -1`, stays in the mailbox.
     acknowledge: 'when-read',
@@ -286,7 +286,7 @@ export async function pipedChat(
       });
     },
   });
-  const chat = new TypedChat(client, audience);
+  const chat = new TypedChat(client, chatOutput);
   const enter = async (line: string): Promise<LineOutcome> => {
     const timer = setTimeout(() => {
       if (served.size === 0) void client.close(0);
@@ -305,7 +305,7 @@ export async function pipedChat(
       served.size > 0
         ? 'This command got no reply'
         : `No node was available within ${timeouts.serveMs / 1_000} s`;
-    audience.printHint(`${why}. The remaining lines were not sent.`);
+    chatOutput.printHint(`${why}. The remaining lines were not sent.`);
   }
   return (await client.close(SCRIPT_CLOSE_WAIT_MS)) === 'all-answered' && outcome === 'answered';
 }
@@ -331,23 +331,23 @@ const REPORT_LOSS_AFTER_MS = 1_500;
 
 /** Returns handlers that print a client's status events. Messages are handled by the caller. */
 function clientNotices(
-  audience: Pick<ChatOutput, 'print' | 'printHint'>,
+  chatOutput: Pick<ChatOutput, 'print' | 'printHint'>,
 ): Pick<ClientOptions, 'onStatus' | 'onNotice' | 'onExpired' | 'onLateReply'> {
-  const teller = new StatusReporter();
+  const reporter = new StatusReporter();
   let lossTimer: NodeJS.Timeout | undefined;
   const say = (line: string | null): void => {
-    if (line !== null) audience.printHint(line);
+    if (line !== null) chatOutput.printHint(line);
   };
   return {
     onStatus(status) {
-      say(teller.tell(status));
+      say(reporter.report(status));
       if (status.kind === 'connecting') return;
       clearTimeout(lossTimer);
       if (status.kind === 'lost')
-        lossTimer = setTimeout(() => say(teller.stillLooking()), REPORT_LOSS_AFTER_MS);
+        lossTimer = setTimeout(() => say(reporter.stillLooking()), REPORT_LOSS_AFTER_MS);
     },
     onNotice(name, why) {
-      if (name === 'logged-out') audience.printHint(`you have been logged out: ${logoutReasonText(why)}`);
+      if (name === 'logged-out') chatOutput.printHint(`you have been logged out: ${logoutReasonText(why)}`);
     },
     onExpired({ uncertain, wasLoggedInAs }) {
       const lost =
@@ -355,10 +355,10 @@ function clientNotices(
           ? 'no command was pending'
           : `${uncertain.length} commands may or may not have run`;
       const again = wasLoggedInAs === null ? '' : `; log in again: /login ${wasLoggedInAs}`;
-      audience.printHint(`the session has expired; ${lost}${again}`);
+      chatOutput.printHint(`the session has expired; ${lost}${again}`);
     },
     onLateReply(reply) {
-      audience.print(presentReply(reply));
+      chatOutput.print(presentReply(reply));
     },
   };
 }
@@ -370,10 +370,10 @@ export class StatusReporter {
   /** How the node was lost, as a phrase for the message. */
   #how = '';
   #connectedBefore: string | null = null;
-  #said: 'nothing' | 'nobody answers' = 'nothing';
+  #reported: 'nothing' | 'nobody answers' = 'nothing';
 
   /** The line to show, or null. */
-  tell(status: ClientStatus): string | null {
+  report(status: ClientStatus): string | null {
     switch (status.kind) {
       case 'connecting':
       case 'resting':
@@ -397,7 +397,7 @@ export class StatusReporter {
 
   /** Returns the line to show when finding another node takes a while; null if none is needed. */
   stillLooking(): string | null {
-    return this.#gone === null || this.#said !== 'nothing'
+    return this.#gone === null || this.#reported !== 'nothing'
       ? null
       : `${this.#gone} ${this.#how}; looking for another node`;
   }
@@ -405,10 +405,10 @@ export class StatusReporter {
   #connected(node: string): string | null {
     const gone = this.#gone;
     const before = this.#connectedBefore;
-    const waited = this.#said === 'nobody answers';
+    const waited = this.#reported === 'nobody answers';
     this.#gone = null;
     this.#connectedBefore = node;
-    this.#said = 'nothing';
+    this.#reported = 'nothing';
     if (before === null) return `connected to ${node}`;
     if (gone === null) return waited ? `connected to ${node}, nothing was lost` : null;
     if (gone === node) return `${node} is back, nothing was lost`;
@@ -416,8 +416,8 @@ export class StatusReporter {
   }
 
   #waiting(why: string): string | null {
-    if (this.#said === 'nobody answers') return null;
-    this.#said = 'nobody answers';
+    if (this.#reported === 'nobody answers') return null;
+    this.#reported = 'nobody answers';
     return `no node is available (${visibleText(why)}); retrying, and your messages will be sent later`;
   }
 }

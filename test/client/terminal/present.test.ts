@@ -79,7 +79,7 @@ describe('the state of the connection', () => {
   const waiting: ClientStatus = { kind: 'waiting', delayMs: 5, why: 'connection refused' };
   const told = (...statuses: readonly ClientStatus[]): readonly string[] => {
     const teller = new StatusReporter();
-    return statuses.map((status) => teller.tell(status)).filter((line) => line !== null);
+    return statuses.map((status) => teller.report(status)).filter((line) => line !== null);
   };
 
   it('is one line for a change of node', () => {
@@ -113,11 +113,11 @@ describe('the state of the connection', () => {
 
   it('tells whoever wonders that another node is being looked for, unless it was told already', () => {
     const teller = new StatusReporter();
-    teller.tell(connected('n1'));
+    teller.report(connected('n1'));
     expect(teller.stillLooking()).toBeNull();
-    teller.tell(lost('n1'));
+    teller.report(lost('n1'));
     expect(teller.stillLooking()).toBe('n1 is gone; looking for another node');
-    teller.tell(waiting);
+    teller.report(waiting);
     expect(teller.stillLooking()).toBeNull();
   });
 
