@@ -40,11 +40,11 @@ export interface ParseContext extends Omit<ArgumentContext, 'find'>, Partial<Pic
 /** Returns the password prompt that must immediately follow this line, or null if the line needs no password. */
 export function passwordQuestion(
   typed: string,
-  situation: Pick<ParseContext, 'login' | 'isRepeated'>,
+  context: Pick<ParseContext, 'login' | 'isRepeated'>,
 ): string | null {
-  const wanted = readTypedLine(typed, { ...situation, who: 'person', partner: null });
-  if (wanted.kind === 'create') return `Password for ${wanted.name} (Enter: none): `;
-  return wanted.kind === 'login' ? `Password for ${wanted.id.replace(/123$/, '')} (Enter: none): ` : null;
+  const parsed = readTypedLine(typed, { ...context, who: 'person', partner: null });
+  if (parsed.kind === 'create') return `Password for ${parsed.name} (Enter: none): `;
+  return parsed.kind === 'login' ? `Password for ${parsed.id.replace(/123$/, '')} (Enter: none): ` : null;
 }
 
 /** Whether `/create NAME` is probably a mistake. A person who is logged in more likely wants a room, and has left out the `#`. */
@@ -57,44 +57,44 @@ const PROTOCOL = /^[0-5]\|/;
  * Parses a typed line as a slash command or a message. In an open conversation, any other line from a person is a message, even if it looks like a
  * protocol line. A script may also send protocol lines.
  */
-export function readTypedLine(typed: string, situation: ParseContext): TypedLine {
-  const { who, partner } = situation;
+export function readTypedLine(typed: string, context: ParseContext): TypedLine {
+  const { who, partner } = context;
   if (typed.trim() === '') return { kind: 'nothing' };
   // `//` escapes a leading slash.
   if (typed.startsWith('//')) return readText(typed.slice(1), partner);
-  if (typed.startsWith('/')) return readSlash(typed, situation);
-  if (who === 'script' && PROTOCOL.test(typed)) return sends(typed);
+  if (typed.startsWith('/')) return readSlash(typed, context);
+  if (who === 'script' && PROTOCOL.test(typed)) return commandLine(typed);
   if (partner !== null) return readText(typed, partner);
   if (typed.trim() === 'bye') return { kind: 'quit' };
   // Lines that look like protocol lines are left to the cluster to validate.
-  if (who === 'script' && (typed === '2' || /^[^\s|]*\|/.test(typed))) return sends(typed);
+  if (who === 'script' && (typed === '2' || /^[^\s|]*\|/.test(typed))) return commandLine(typed);
   if (PROTOCOL.test(typed))
-    return explains(
+    return invalidLine(
       `No conversation is open. Type /to NAME first. To send this as a protocol line, type /raw ${typed}`,
     );
   return readText(typed, null);
 }
 
-function readSlash(typed: string, situation: ParseContext): TypedLine {
+function readSlash(typed: string, context: ParseContext): TypedLine {
   const [, verb = '', rest = ''] = /^(\/\S*)\s*(.*)$/s.exec(typed.trimEnd()) ?? [];
   const form = formOf(verb.toLowerCase(), rest);
   if (form === undefined)
-    return explains(`Unknown command ${verb}. Type /help for a list, or // to start a message with a slash.`);
-  const meaning = readForm(form, rest, { find: byNumber, ...situation });
-  return 'explain' in meaning ? explains(meaning.explain) : readAction(form.does, meaning.parts, situation);
+    return invalidLine(`Unknown command ${verb}. Type /help for a list, or // to start a message with a slash.`);
+  const meaning = readForm(form, rest, { find: byNumber, ...context });
+  return 'explain' in meaning ? invalidLine(meaning.explain) : readAction(form.does, meaning.parts, context);
 }
 
 /** Maps a slash command's action and arguments to a `TypedLine`. */
-function readAction(action: KnownForm['does'], parts: readonly string[], situation: ParseContext): TypedLine {
+function readAction(action: KnownForm['does'], parts: readonly string[], context: ParseContext): TypedLine {
   const [, first = '', second = ''] = parts;
   const line = parts.join('|');
   switch (action) {
     case undefined:
-      return sends(line);
+      return commandLine(line);
     case 'create':
-      if (situation.who === 'script') return sends(line);
-      return mayMeanRoom(situation)
-        ? explains(
+      if (context.who === 'script') return commandLine(line);
+      return mayMeanRoom(context)
+        ? invalidLine(
             `Did you mean /create #${first}, which creates a room? To log out and create another account, repeat /create ${first}`,
           )
         : { kind: 'create', name: first };
@@ -127,15 +127,15 @@ const byNumber: ArgumentContext['find'] = (word) =>
   /^[1-9][0-9]{0,15}$/.test(word ?? '') ? Number(word) : undefined;
 
 function readText(text: string, partner: string | null): TypedLine {
-  if (partner === null) return explains('No conversation is open. Type /to NAME first, or /help.');
+  if (partner === null) return invalidLine('No conversation is open. Type /to NAME first, or /help.');
   return { kind: 'send', line: `3|${partner}|${text}`, show: 'delivery' };
 }
 
-function sends(line: string): TypedLine {
+function commandLine(line: string): TypedLine {
   return { kind: 'send', line, show: 'reply' };
 }
 
-function explains(text: string): TypedLine {
+function invalidLine(text: string): TypedLine {
   return { kind: 'explain', text };
 }
 
@@ -161,21 +161,21 @@ interface ArgumentContext {
 export type FindMessage = (word: string | null, by: 'anybody' | 'others') => number | undefined;
 
 /** Either the fields of the protocol line, to be joined by `|`, or an error message for the user. */
-export type Meaning = { readonly parts: readonly string[] } | { readonly explain: string };
+export type FormResult = { readonly parts: readonly string[] } | { readonly explain: string };
 
 /** An error for a missing argument. The command's usage is appended to `missing`, while `explain` is complete. */
 type Missing = { readonly missing: string } | { readonly explain: string };
 
 /** Reads the value for one placeholder of a command's template; undefined if nothing was typed for it. */
 type ReadPlaceholder = (
-  left: Words,
+  args: TypedArguments,
   context: ArgumentContext,
   /** The placeholders that follow this one. */
-  later: readonly string[],
+  nextPlaceholders: readonly string[],
 ) => string | Missing | undefined;
 
 /** The placeholders that take one typed word, each with the question to show if it is missing. */
-const WORDS: Readonly<Record<string, string>> = {
+const QUESTIONS: Readonly<Record<string, string>> = {
   NAME: 'Who',
   TO: 'To whom',
   NEW: 'Which name, or which #ROOM',
@@ -199,8 +199,8 @@ const IMPLICIT: Readonly<Record<string, ReadPlaceholder>> = {
   WITH: (_, { partner }) => partner ?? { missing: 'No conversation is open. Type /to NAME first, then' },
   /** The default notification level is `mentions` in rooms, and otherwise `all`. Only group conversations have a `~` in their names. */
   USUAL: (_, { partner }) => (/^#[^~]*$/.test(partner ?? '') ? 'mentions' : 'all'),
-  ID: (left, { login }) =>
-    left.take() ?? login ?? { missing: 'You are not logged in. Type /login NAME, or name the account:' },
+  ID: (args, { login }) =>
+    args.take() ?? login ?? { missing: 'You are not logged in. Type /login NAME, or name the account:' },
   CODE: () => newSecretCode(),
   /** The last message that was typed here. */
   MINE: (_, { last }) => {
@@ -210,46 +210,46 @@ const IMPLICIT: Readonly<Record<string, ReadPlaceholder>> = {
       : `${last.id}`;
   },
   /** The named conversation, or else the current one. */
-  WHERE: (left, { partner }) =>
-    (isCount(left.first) ? undefined : left.take()) ??
+  WHERE: (args, { partner }) =>
+    (isCount(args.first) ? undefined : args.take()) ??
     partner ?? { missing: 'No conversation is open. Type /to NAME first, or name one:' },
-  COUNT: (left) => (isCount(left.first) ? left.take() : `${USUAL_COUNT}`),
-  PASSWORD(left, { who }) {
-    if (who === 'script') return left.count === 0 ? undefined : left.takeAll();
-    return left.count === 0
+  COUNT: (args) => (isCount(args.first) ? args.take() : `${DEFAULT_COUNT}`),
+  PASSWORD(args, { who }) {
+    if (who === 'script') return args.count === 0 ? undefined : args.takeAll();
+    return args.count === 0
       ? undefined
       : { missing: 'Leave out the password; a hidden prompt follows. Type only' };
   },
-  IGNORED: (left) => left.takeAll(),
+  IGNORED: (args) => args.takeAll(),
 };
 
 /** The placeholders that need their own parsing. */
 const PLACEHOLDERS: Readonly<Record<string, ReadPlaceholder>> = {
   ...IMPLICIT,
-  TEXT: (left) => left.takeAll(),
-  WORDS: (left) => left.takeSetting(),
-  LINE: (left) => left.takeAll() || { missing: 'Which line of the protocol?' },
-  NAMES: (left) => left.takeAll() || { missing: 'With whom?' },
-  PATH: (left) =>
-    left.takeAll() || {
+  TEXT: (args) => args.takeAll(),
+  WORDS: (args) => args.takeSetting(),
+  LINE: (args) => args.takeAll() || { missing: 'Which line of the protocol?' },
+  NAMES: (args) => args.takeAll() || { missing: 'With whom?' },
+  PATH: (args) =>
+    args.takeAll() || {
       missing: 'Which file? Type its path, or drop the file on the terminal:',
     },
-  EMOJI: (left) => typedEmoji(left.take()),
-  NAME: (left) => bareName(left.take()),
-  TO: (left) => bareName(left.take()),
-  ACCOUNT: (left) => accountId(left.take()),
-  '#ROOM': (left) =>
-    left.count === 0 ? { missing: 'Which room? /rooms shows them:' } : roomName(left.take()),
-  NUMBER(left, { find }) {
-    const found = left.count === 0 ? undefined : find(left.take() ?? null, 'anybody');
+  EMOJI: (args) => typedEmoji(args.take()),
+  NAME: (args) => bareName(args.take()),
+  TO: (args) => bareName(args.take()),
+  ACCOUNT: (args) => accountId(args.take()),
+  '#ROOM': (args) =>
+    args.count === 0 ? { missing: 'Which room? /rooms shows them:' } : roomName(args.take()),
+  NUMBER(args, { find }) {
+    const found = args.count === 0 ? undefined : find(args.take() ?? null, 'anybody');
     return found === undefined ? { missing: 'Which message? /pins shows their numbers:' } : `${found}`;
   },
-  MESSAGE: (left, context, later) => readMessage(left, context, later, 'others'),
-  LATEST: (left, context, later) => readMessage(left, context, later, 'anybody'),
+  MESSAGE: (args, context, nextPlaceholders) => readMessage(args, context, nextPlaceholders, 'others'),
+  LATEST: (args, context, nextPlaceholders) => readMessage(args, context, nextPlaceholders, 'anybody'),
 };
 
 /** The default number of lines for `/history`. */
-const USUAL_COUNT = 20;
+const DEFAULT_COUNT = 20;
 const isCount = (word: string): boolean => /^[1-9][0-9]{0,2}$/.test(word);
 
 /** Builds a protocol line from a command's template and arguments. For example, `/invite ann` in #den becomes `invite|#den|ann`. */
@@ -257,77 +257,77 @@ function readForm(
   { typed, line }: Pick<TerminalForm, 'typed' | 'line'>,
   rest: string,
   context: ArgumentContext,
-): Meaning {
+): FormResult {
   const [word = '', ...placeholders] = line.split('|');
   const asked = placeholders.filter(
     (placeholder) =>
       placeholder === placeholder.toUpperCase() && placeholder !== 'ROOM' && !(placeholder in IMPLICIT),
   );
-  const left = new Words(rest);
+  const args = new TypedArguments(rest);
   const parts: string[] = [word];
   let room: string | null = null;
   // The room is the current one, unless the user typed an extra last word that names another.
   if (placeholders.includes('ROOM')) {
-    const isNamed = !asked.some((placeholder) => TEXTS.has(placeholder)) && left.count > asked.length;
-    const named = isNamed && (asked.length === 0 || left.last.startsWith('#')) ? left.takeLast() : null;
+    const isNamed = !asked.some((placeholder) => TEXTS.has(placeholder)) && args.count > asked.length;
+    const named = isNamed && (asked.length === 0 || args.last.startsWith('#')) ? args.takeLast() : null;
     room = named === null ? context.partner : roomName(named);
     if (room?.startsWith('#') !== true)
       return { explain: `No room is open. Type /to #ROOM first, then ${typed}` };
   }
-  for (const [at, sign] of placeholders.entries()) {
+  for (const [at, token] of placeholders.entries()) {
     const value =
-      room !== null && sign === 'ROOM'
+      room !== null && token === 'ROOM'
         ? room
-        : readPlaceholder(sign, left, context, placeholders.slice(at + 1));
+        : readPlaceholder(token, args, context, placeholders.slice(at + 1));
     if (typeof value === 'object')
       return 'explain' in value ? value : { explain: `${value.missing} ${typed}` };
     // An omitted optional argument ends the line.
     if (value === undefined) {
-      if (sign === 'PASSWORD' || sign.includes('/') || typed.includes(`[${sign}]`)) break;
-      return { explain: `${WORDS[sign] ?? 'What'}? ${typed}` };
+      if (token === 'PASSWORD' || token.includes('/') || typed.includes(`[${token}]`)) break;
+      return { explain: `${QUESTIONS[token] ?? 'What'}? ${typed}` };
     }
-    const isMissing = value === '' && !left.wasCleared && !typed.includes(`[${sign}]`);
-    if (isMissing && sign === 'TEXT') return { explain: `The text is missing: ${typed}` };
-    if (isMissing && sign === 'WORDS')
+    const isMissing = value === '' && !args.wasCleared && !typed.includes(`[${token}]`);
+    if (isMissing && token === 'TEXT') return { explain: `The text is missing: ${typed}` };
+    if (isMissing && token === 'WORDS')
       return { explain: `The text is missing: ${typed}. Use - to clear it.` };
     parts.push(value);
   }
-  return left.count > 0 ? { explain: `Too many arguments: ${typed}` } : { parts };
+  return args.count > 0 ? { explain: `Too many arguments: ${typed}` } : { parts };
 }
 
 function readPlaceholder(
   placeholder: string,
-  left: Words,
+  args: TypedArguments,
   context: ArgumentContext,
-  later: readonly string[],
+  nextPlaceholders: readonly string[],
 ): ReturnType<ReadPlaceholder> {
   const read = PLACEHOLDERS[placeholder];
-  if (read !== undefined) return read(left, context, later);
-  if (placeholder.includes('/')) return readOptions(placeholder.split('/'), left);
+  if (read !== undefined) return read(args, context, nextPlaceholders);
+  if (placeholder.includes('/')) return readOptions(placeholder.split('/'), args);
   // Anything else is a literal, such as `name` in `profile|name|WORDS`.
-  return placeholder in WORDS ? left.take() : placeholder;
+  return placeholder in QUESTIONS ? args.take() : placeholder;
 }
 
 /** Reads any of the known options, in any order. */
-function readOptions(known: readonly string[], left: Words): string | Missing | undefined {
-  if (left.count === 0) return undefined;
-  const options = left.takeAll().split(/\s+/);
+function readOptions(known: readonly string[], args: TypedArguments): string | Missing | undefined {
+  if (args.count === 0) return undefined;
+  const options = args.takeAll().split(/\s+/);
   return options.every((it) => known.includes(it))
     ? options.join('|')
     : { missing: `The options are ${known.join(', ')}:` };
 }
 
 function readMessage(
-  left: Words,
+  args: TypedArguments,
   { find }: ArgumentContext,
-  later: readonly string[],
+  nextPlaceholders: readonly string[],
   by: 'anybody' | 'others',
 ): string | Missing {
   // The first word names a message only if enough words remain for the later arguments. `/reply ann` replies with the text "ann".
-  const named = left.count > later.length ? find(left.first, by) : undefined;
-  if (named !== undefined) left.take();
-  else if (left.count > 0 && later.length === 0)
-    return { missing: `No message by ${left.first} was shown here:` };
+  const named = args.count > nextPlaceholders.length ? find(args.first, by) : undefined;
+  if (named !== undefined) args.take();
+  else if (args.count > 0 && nextPlaceholders.length === 0)
+    return { missing: `No message by ${args.first} was shown here:` };
   const found = named ?? find(null, by);
   return found === undefined
     ? { missing: 'No message was shown here yet. For an older one, type /history first, then' }
@@ -348,7 +348,7 @@ const accountId = (word: string | undefined): string | undefined =>
 const roomName = (word = ''): string => `#${word.replace(/^#/, '')}`;
 
 /** The typed arguments that have not been consumed yet. */
-class Words {
+class TypedArguments {
   #rest: string;
   wasCleared = false;
 
@@ -399,7 +399,7 @@ class Words {
 }
 
 /** Names for emoji, for keyboards that have none. */
-const NAMES: Readonly<Record<string, string>> = {
+const EMOJI_BY_NAME: Readonly<Record<string, string>> = {
   '+1': '👍',
   '-1': '👎',
   heart: '❤️',
@@ -418,4 +418,4 @@ const NAMES: Readonly<Record<string, string>> = {
 
 /** Resolves an emoji name such as `+1` or `:tada:`. Other input is passed on unchanged, for the cluster to validate. */
 const typedEmoji = (typed: string | undefined): string | undefined =>
-  typed === undefined ? undefined : (NAMES[typed.toLowerCase().replaceAll(':', '')] ?? typed);
+  typed === undefined ? undefined : (EMOJI_BY_NAME[typed.toLowerCase().replaceAll(':', '')] ?? typed);
