@@ -74,7 +74,7 @@ export const SENT_WITHIN_MS = UNNAMED_FOR_MS / 2;
  */
 export class FileKeeper {
   readonly #self: NodeId;
-  readonly #act: (task: FileTask) => void;
+  readonly #emitTask: (task: FileTask) => void;
   #members: readonly FileMember[] = [];
   /** The complete files on this disk, and when each arrived. */
   readonly #held = new Map<string, number>();
@@ -94,9 +94,9 @@ export class FileKeeper {
   /** Fetching is paused until this time. */
   #restsUntilMs = 0;
 
-  constructor(self: NodeId, act: (task: FileTask) => void) {
+  constructor(self: NodeId, emitTask: (task: FileTask) => void) {
     this.#self = self;
-    this.#act = act;
+    this.#emitTask = emitTask;
   }
 
   /** Counts the missing files. */
@@ -189,7 +189,7 @@ export class FileKeeper {
     this.#named.delete(id);
     this.#recent.delete(id);
     this.#forgetMissing(id);
-    if (this.#held.delete(id)) this.#act({ kind: 'remove', id });
+    if (this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
   }
 
   // ---- copies ----
@@ -238,7 +238,7 @@ export class FileKeeper {
   fetched(id: string, nowMs: number): void {
     this.#fetching.delete(id);
     // The message was deleted during the fetch.
-    if (!this.#named.has(id) && this.#held.delete(id)) this.#act({ kind: 'remove', id });
+    if (!this.#named.has(id) && this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
     this.#fetch(nowMs);
   }
 
@@ -283,7 +283,7 @@ export class FileKeeper {
     for (const [id, sinceMs] of this.#held) {
       if (this.#named.has(id) || this.#spreads.has(id) || nowMs - sinceMs < UNNAMED_FOR_MS) continue;
       this.#held.delete(id);
-      this.#act({ kind: 'remove', id });
+      this.#emitTask({ kind: 'remove', id });
     }
   }
 
@@ -311,7 +311,7 @@ export class FileKeeper {
       if (role !== 'voter' || spread.stored.has(to) || spread.copying.has(to)) continue;
       if (nowMs < (spread.failed.get(to)?.notBeforeMs ?? 0)) continue;
       spread.copying.add(to);
-      this.#act({ kind: 'copy', id, to });
+      this.#emitTask({ kind: 'copy', id, to });
     }
   }
 
@@ -325,7 +325,7 @@ export class FileKeeper {
 
   #settle(id: string, outcome: 'safe' | 'failed'): void {
     this.#spreads.delete(id);
-    this.#act({ kind: 'settled', id, outcome });
+    this.#emitTask({ kind: 'settled', id, outcome });
   }
 
   /** Starts fetches up to the concurrency limit, urgent files first. Each retry of a file goes to the next node. */
@@ -341,7 +341,7 @@ export class FileKeeper {
         const from = others[miss.tries % others.length];
         if (from === undefined) continue;
         this.#fetching.add(id);
-        this.#act({ kind: 'fetch', id, from: from.id });
+        this.#emitTask({ kind: 'fetch', id, from: from.id });
       }
     }
   }
