@@ -100,7 +100,7 @@ export class FileKeeper {
   }
 
   /** Counts the missing files. */
-  lack(nowMs: number): MissingCounts {
+  countMissing(nowMs: number): MissingCounts {
     for (const [id, untilMs] of this.#recent) if (nowMs >= untilMs) this.#recent.delete(id);
     const missing = this.#missing.size;
     // In a cluster of one node, a missing file is lost.

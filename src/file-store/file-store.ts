@@ -111,9 +111,9 @@ export class FileStore {
   }
 
   /** Counts the files that this node lacks, as of the last applied entry. */
-  lack(): MissingCounts {
+  countMissing(): MissingCounts {
     this.#readLogChanges();
-    return this.#keeper.lack(Date.now());
+    return this.#keeper.countMissing(Date.now());
   }
 
   /** Resolves when all writes have ended. Close the connections that transfer files first. */

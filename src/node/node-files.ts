@@ -100,7 +100,7 @@ export class NodeFiles implements FileService {
     if (views === null) return { count: 0, bytes: 0, missing: 0 };
     const { count, bytes, limits } = views;
     const isCatchingUp = this.#context?.isCurrent() !== true;
-    return { count, bytes, ...this.store.lack(), isCatchingUp, mostBytes: limits.inAll };
+    return { count, bytes, ...this.store.countMissing(), isCatchingUp, mostBytes: limits.inAll };
   }
 
   get site(): string | null {

@@ -246,15 +246,15 @@ describe('a file that a message has', () => {
     for (const node of ['n1', 'n2']) await stores.restart(node);
     await until('n3 was asked', () => stores.asked('n3') > 2);
     // It may have the only copy.
-    expect(stores.at('n1').lack()).toMatchObject({ missing: 1, overdue: 1, lost: 0 });
+    expect(stores.at('n1').countMissing()).toMatchObject({ missing: 1, overdue: 1, lost: 0 });
     stores.connect('n3', true);
     await stores.restart('n3');
-    await until('n1 knows', () => stores.at('n1').lack().lost === 1);
-    expect(stores.at('n1').lack()).toMatchObject({ missing: 1, overdue: 0 });
+    await until('n1 knows', () => stores.at('n1').countMissing().lost === 1);
+    expect(stores.at('n1').countMissing()).toMatchObject({ missing: 1, overdue: 0 });
     writeFileSync(stores.pathAt('n2', ID), BYTES);
     await stores.restart('n2');
-    await until('n1 has it again', () => stores.at('n1').lack().missing === 0);
-    expect(stores.at('n1').lack()).toMatchObject({ overdue: 0, lost: 0 });
+    await until('n1 has it again', () => stores.at('n1').countMissing().missing === 0);
+    expect(stores.at('n1').countMissing()).toMatchObject({ overdue: 0, lost: 0 });
   });
 
   it('is fetched again within seconds when the folder was removed while the node runs', async () => {
@@ -274,10 +274,10 @@ describe('a file that a message has', () => {
     for (const age of [0, 3_600_000]) {
       const id = age === 0 ? 'b'.repeat(32) : 'c'.repeat(32);
       // The store has looked into the log before, so this is new.
-      await until('the store listens', () => stores.at('n2').lack().missing >= 0);
+      await until('the store listens', () => stores.at('n2').countMissing().missing >= 0);
       stores.connect('n1', false);
       stores.name({ ...sent, id }, Date.now() - age);
-      expect(stores.at('n2').lack().overdue).toBe(age === 0 ? 0 : 1);
+      expect(stores.at('n2').countMissing().overdue).toBe(age === 0 ? 0 : 1);
     }
   });
 
@@ -288,7 +288,7 @@ describe('a file that a message has', () => {
     await until('the store has heard of it', async () => !(await stores.at('n1').holdsUnsent(ID, null)));
     vi.spyOn(FileFolder.prototype, 'list').mockResolvedValueOnce([]);
     await stores.at('n1').begin();
-    expect(stores.at('n1').lack()).toEqual({ missing: 0, overdue: 0, lost: 0, recent: 0 });
+    expect(stores.at('n1').countMissing()).toEqual({ missing: 0, overdue: 0, lost: 0, recent: 0 });
   });
 });
 

@@ -215,7 +215,7 @@ export class FileWorld {
           return {
             node: id,
             appliedIndex: applied,
-            files: { count, bytes: 0, ...keeper.lack(this.#nowMs), isCatchingUp: applied < heardFrom },
+            files: { count, bytes: 0, ...keeper.countMissing(this.#nowMs), isCatchingUp: applied < heardFrom },
           };
         }),
     );
@@ -301,7 +301,7 @@ export class FileWorld {
     for (const { id, disk, keeper } of this.#nodes) {
       const lacks = [...this.#named].filter((file) => !disk.has(file));
       if (lacks.length > 0) throw new Error(`${id} never got ${lacks.join(', ')}`);
-      const { missing, lost } = keeper.lack(this.#nowMs);
+      const { missing, lost } = keeper.countMissing(this.#nowMs);
       if (missing + lost > 0) throw new Error(`${id} says that ${missing} files are missing`);
     }
   }
