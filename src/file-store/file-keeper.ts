@@ -16,7 +16,7 @@ export interface FileMember {
 }
 
 /** The progress of copying one file to a majority. */
-interface Spread {
+interface Replication {
   /** Nodes that have the file on disk. */
   readonly stored: Set<NodeId>;
   readonly copying: Set<NodeId>;
@@ -51,7 +51,7 @@ export interface MissingCounts {
 }
 
 /** How long the other nodes may take once this one has the whole file. */
-const SPREAD_WITHIN_MS = 30_000;
+const REPLICATION_TIMEOUT_MS = 30_000;
 const COPY_AGAIN_MS = 250;
 const FETCHES_AT_ONCE = 2;
 /** The pause after a full disk. Without it, the node would try thousands of missing files in a loop. */
@@ -82,7 +82,7 @@ export class FileKeeper {
   #named = new Set<string>();
   /** Files that are being received, and the number of senders of each. */
   readonly #arriving = new Map<string, number>();
-  readonly #spreads = new Map<string, Spread>();
+  readonly #replications = new Map<string, Replication>();
   readonly #missing = new Map<string, MissingFile>();
   /** Missing files that no other node had in the last round. */
   readonly #lost = new Set<string>();
@@ -124,7 +124,7 @@ export class FileKeeper {
       members.length !== this.#members.length || members.some(({ id }, at) => id !== this.#members[at]?.id);
     this.#members = members;
     if (isNew) this.#lost.clear();
-    for (const id of this.#spreads.keys()) this.#settleIfOnMajority(id);
+    for (const id of this.#replications.keys()) this.#settleIfOnMajority(id);
   }
 
   // ---- the disk ----
@@ -148,17 +148,17 @@ export class FileKeeper {
 
   /** A client's upload was interrupted, or could not be stored. */
   uploadFailed(id: string): void {
-    if (this.#spreads.has(id)) this.#settle(id, 'failed');
+    if (this.#replications.has(id)) this.#settle(id, 'failed');
   }
 
   /** The file is complete and durable on this disk. */
   addHeld(id: string, sinceMs: number, nowMs: number): void {
     this.#held.set(id, sinceMs);
     this.#forgetMissing(id);
-    const spread = this.#spreads.get(id);
-    if (spread === undefined) return;
-    spread.dueAtMs ??= nowMs + SPREAD_WITHIN_MS;
-    spread.stored.add(this.#self);
+    const replication = this.#replications.get(id);
+    if (replication === undefined) return;
+    replication.dueAtMs ??= nowMs + REPLICATION_TIMEOUT_MS;
+    replication.stored.add(this.#self);
     this.#settleIfOnMajority(id);
   }
 
@@ -195,32 +195,32 @@ export class FileKeeper {
   // ---- copies ----
 
   /** Starts copying a file to a majority. It must be on this disk, or arriving. */
-  spread(id: string, nowMs: number): void {
-    if (this.#spreads.has(id)) return;
+  replicate(id: string, nowMs: number): void {
+    if (this.#replications.has(id)) return;
     const isHere = this.#held.has(id);
-    this.#spreads.set(id, {
+    this.#replications.set(id, {
       stored: new Set(isHere ? [this.#self] : []),
       copying: new Set(),
       failed: new Map(),
-      dueAtMs: isHere ? nowMs + SPREAD_WITHIN_MS : null,
+      dueAtMs: isHere ? nowMs + REPLICATION_TIMEOUT_MS : null,
     });
     this.#settleIfOnMajority(id);
     this.#copy(id, nowMs);
   }
 
   copied(id: string, to: NodeId): void {
-    const spread = this.#spreads.get(id);
-    spread?.copying.delete(to);
-    spread?.stored.add(to);
+    const replication = this.#replications.get(id);
+    replication?.copying.delete(to);
+    replication?.stored.add(to);
     this.#settleIfOnMajority(id);
   }
 
   notCopied(id: string, to: NodeId, nowMs: number): void {
-    const spread = this.#spreads.get(id);
-    if (spread === undefined) return;
-    spread.copying.delete(to);
-    const tries = (spread.failed.get(to)?.tries ?? 0) + 1;
-    spread.failed.set(to, { tries, notBeforeMs: nowMs + COPY_AGAIN_MS * 2 ** Math.min(tries, 4) });
+    const replication = this.#replications.get(id);
+    if (replication === undefined) return;
+    replication.copying.delete(to);
+    const tries = (replication.failed.get(to)?.tries ?? 0) + 1;
+    replication.failed.set(to, { tries, notBeforeMs: nowMs + COPY_AGAIN_MS * 2 ** Math.min(tries, 4) });
   }
 
   // ---- what is missing ----
@@ -271,8 +271,8 @@ export class FileKeeper {
 
   /** @param isCurrent whether this node has caught up with the log. Until then, its set of named files is incomplete. */
   tick(nowMs: number, isCurrent: boolean): void {
-    for (const [id, spread] of this.#spreads) {
-      if (spread.dueAtMs !== null && nowMs >= spread.dueAtMs) this.#settle(id, 'failed');
+    for (const [id, replication] of this.#replications) {
+      if (replication.dueAtMs !== null && nowMs >= replication.dueAtMs) this.#settle(id, 'failed');
       else this.#copy(id, nowMs);
     }
     if (isCurrent) this.#fetch(nowMs);
@@ -281,7 +281,7 @@ export class FileKeeper {
   /** Removes files that have had no message for a day. Call it periodically. */
   sweep(nowMs: number): void {
     for (const [id, sinceMs] of this.#held) {
-      if (this.#named.has(id) || this.#spreads.has(id) || nowMs - sinceMs < UNNAMED_FOR_MS) continue;
+      if (this.#named.has(id) || this.#replications.has(id) || nowMs - sinceMs < UNNAMED_FOR_MS) continue;
       this.#held.delete(id);
       this.#emitTask({ kind: 'remove', id });
     }
@@ -304,27 +304,27 @@ export class FileKeeper {
   }
 
   #copy(id: string, nowMs: number): void {
-    const spread = this.#spreads.get(id);
-    if (spread === undefined) return;
+    const replication = this.#replications.get(id);
+    if (replication === undefined) return;
     for (const { id: to, role } of this.#others) {
       // Learners fetch the file once a message refers to it.
-      if (role !== 'voter' || spread.stored.has(to) || spread.copying.has(to)) continue;
-      if (nowMs < (spread.failed.get(to)?.notBeforeMs ?? 0)) continue;
-      spread.copying.add(to);
+      if (role !== 'voter' || replication.stored.has(to) || replication.copying.has(to)) continue;
+      if (nowMs < (replication.failed.get(to)?.notBeforeMs ?? 0)) continue;
+      replication.copying.add(to);
       this.#emitTask({ kind: 'copy', id, to });
     }
   }
 
   #settleIfOnMajority(id: string): void {
-    const spread = this.#spreads.get(id);
-    if (spread === undefined) return;
+    const replication = this.#replications.get(id);
+    if (replication === undefined) return;
     const voters = this.#members.filter(({ role }) => role === 'voter');
-    const stored = voters.filter((voter) => spread.stored.has(voter.id)).length;
+    const stored = voters.filter((voter) => replication.stored.has(voter.id)).length;
     if (stored * 2 > voters.length) this.#settle(id, 'safe');
   }
 
   #settle(id: string, outcome: 'safe' | 'failed'): void {
-    this.#spreads.delete(id);
+    this.#replications.delete(id);
     this.#emitTask({ kind: 'settled', id, outcome });
   }
 

@@ -181,7 +181,7 @@ export class FileStore {
       if (arrival.isAborted) await arrival.stopped;
       arrival.begin(file);
       const settled = this.#settlement(id);
-      this.#keeper.spread(id, Date.now());
+      this.#keeper.replicate(id, Date.now());
       await this.#write(file, arrival, { account, body, mostBytes });
       const upload = {
         id,
@@ -269,7 +269,7 @@ export class FileStore {
     if (upload === null || held === null || upload.account !== account) return null;
     if (Date.now() - held.sinceMs > SENT_WITHIN_MS) return null;
     const settled = this.#settlement(id);
-    this.#keeper.spread(id, Date.now());
+    this.#keeper.replicate(id, Date.now());
     return (await settled) === 'safe' ? upload : null;
   }
 

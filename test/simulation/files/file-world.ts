@@ -151,7 +151,7 @@ export class FileWorld {
     const upload: Upload = { id: `f${this.#made}`, at, life: at.life, state: 'arriving' };
     this.#uploads.push(upload);
     at.keeper.beginArrival(upload.id);
-    at.keeper.spread(upload.id, this.#nowMs);
+    at.keeper.replicate(upload.id, this.#nowMs);
     this.#soon(at, () => {
       at.keeper.endArrival(upload.id);
       if (at.isFull || this.#luck.below(5) === 0) at.keeper.uploadFailed(upload.id);
