@@ -226,7 +226,7 @@ export class FileKeeper {
   // ---- what is missing ----
 
   /** Gives a missing file priority, because a download waits for it. */
-  want(id: string, nowMs: number): void {
+  prioritize(id: string, nowMs: number): void {
     const miss = this.#missing.get(id);
     if (miss === undefined) return;
     this.#urgent.add(id);

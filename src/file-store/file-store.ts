@@ -289,7 +289,7 @@ export class FileStore {
     if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
     this.#readLogChanges();
     const here = this.#waiters.wait(id, withinMs);
-    this.#keeper.want(id, Date.now());
+    this.#keeper.prioritize(id, Date.now());
     await here;
     return this.#keeper.has(id) ? path : null;
   }
