@@ -61,10 +61,10 @@ export class Copies {
         const checksum = await folder.storedChecksum(id);
         if (!(await peers.holdsUnsent(to, id, checksum))) await peers.bring(to, id, fromDisk(folder, id));
       }
-      this.#keeper.copied(id, to);
+      this.#keeper.onCopied(id, to);
     } catch {
       // `FileKeeper` retries until its deadline. The peer links already log why a node is unreachable.
-      this.#keeper.notCopied(id, to, Date.now());
+      this.#keeper.onCopyFailed(id, to, Date.now());
     }
   }
 
@@ -72,14 +72,14 @@ export class Copies {
     const { folder, warn } = this.#options;
     try {
       await folder.checkRoom(this.#find(id)?.bytes ?? 0);
-      if (await this.#fetchFrom(from, id)) this.#keeper.fetched(id, Date.now());
-      else this.#keeper.notFetched(id, 'absent', Date.now());
+      if (await this.#fetchFrom(from, id)) this.#keeper.onFetched(id, Date.now());
+      else this.#keeper.onFetchFailed(id, 'absent', Date.now());
     } catch (error) {
       // Only a problem with this node's own disk deserves a warning.
       const isLocalFault = error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
       if (isLocalFault)
         warn(`${error.message}, so some files are missing here. To see how many: npx --no conclave status`);
-      this.#keeper.notFetched(id, isLocalFault ? 'no-room' : 'failed', Date.now());
+      this.#keeper.onFetchFailed(id, isLocalFault ? 'no-room' : 'failed', Date.now());
     }
   }
 

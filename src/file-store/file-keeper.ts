@@ -2,9 +2,9 @@ import type { NodeId } from '../base/ordered-log.ts';
 
 /** A task for `FileStore`, which reports the outcome of each `copy` and `fetch` once. */
 export type FileTask =
-  /** Send the file to a node that lacks it, from the disk or as it arrives. The outcome is `copied` or `notCopied`. */
+  /** Send the file to a node that lacks it, from the disk or as it arrives. The outcome is `onCopied` or `onCopyFailed`. */
   | { readonly kind: 'copy'; readonly id: string; readonly to: NodeId }
-  /** Fetch the file from another node. The outcome is `fetched` or `notFetched`. */
+  /** Fetch the file from another node. The outcome is `onFetched` or `onFetchFailed`. */
   | { readonly kind: 'fetch'; readonly id: string; readonly from: NodeId }
   | { readonly kind: 'remove'; readonly id: string }
   /** Ends a `spread` call, once. The outcome is `safe` if a majority has the file on disk, and `failed` after a timeout or a failed upload. */
@@ -208,14 +208,14 @@ export class FileKeeper {
     this.#copy(id, nowMs);
   }
 
-  copied(id: string, to: NodeId): void {
+  onCopied(id: string, to: NodeId): void {
     const replication = this.#replications.get(id);
     replication?.copying.delete(to);
     replication?.stored.add(to);
     this.#settleIfOnMajority(id);
   }
 
-  notCopied(id: string, to: NodeId, nowMs: number): void {
+  onCopyFailed(id: string, to: NodeId, nowMs: number): void {
     const replication = this.#replications.get(id);
     if (replication === undefined) return;
     replication.copying.delete(to);
@@ -235,7 +235,7 @@ export class FileKeeper {
   }
 
   /** A fetch has succeeded. Call `addHeld` first. */
-  fetched(id: string, nowMs: number): void {
+  onFetched(id: string, nowMs: number): void {
     this.#fetching.delete(id);
     // The message was deleted during the fetch.
     if (!this.#named.has(id) && this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
@@ -243,7 +243,7 @@ export class FileKeeper {
   }
 
   /** A fetch has failed. @param why `absent`: the other node lacks the file. `no-room`: this node cannot store files. */
-  notFetched(id: string, why: 'absent' | 'failed' | 'no-room', nowMs: number): void {
+  onFetchFailed(id: string, why: 'absent' | 'failed' | 'no-room', nowMs: number): void {
     this.#fetching.delete(id);
     if (why === 'no-room') {
       this.#restsUntilMs = nowMs + NO_ROOM_REST_MS;

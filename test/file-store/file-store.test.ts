@@ -333,7 +333,7 @@ describe('a node without room for files', () => {
       keeper.tick(nowMs, true);
       for (const { id } of tasks.splice(0)) {
         looks += 1;
-        keeper.notFetched(id, 'no-room', nowMs);
+        keeper.onFetchFailed(id, 'no-room', nowMs);
       }
     }
     expect(looks).toBeGreaterThan(1);

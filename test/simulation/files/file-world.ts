@@ -235,8 +235,8 @@ export class FileWorld {
           const isThere = upload === undefined || node.disk.has(id);
           if (isThere && this.#reaches(to) && node.disk.has(id)) {
             this.#store(to, id);
-            node.keeper.copied(id, to.id);
-          } else node.keeper.notCopied(id, to.id, this.#nowMs);
+            node.keeper.onCopied(id, to.id);
+          } else node.keeper.onCopyFailed(id, to.id, this.#nowMs);
         });
       }
       case 'fetch': {
@@ -245,10 +245,10 @@ export class FileWorld {
           const isReached = this.#reaches(from);
           if (isReached && from.disk.has(id) && !node.isFull) {
             this.#store(node, id);
-            node.keeper.fetched(id, this.#nowMs);
+            node.keeper.onFetched(id, this.#nowMs);
             return;
           }
-          node.keeper.notFetched(id, isReached && !from.disk.has(id) ? 'absent' : 'failed', this.#nowMs);
+          node.keeper.onFetchFailed(id, isReached && !from.disk.has(id) ? 'absent' : 'failed', this.#nowMs);
         });
       }
       case 'remove':
