@@ -165,7 +165,7 @@ export class FileKeeper {
   /** The file has disappeared from this disk. */
   removeHeld(id: string): void {
     this.#held.delete(id);
-    if (this.#named.has(id)) this.#miss(id);
+    if (this.#named.has(id)) this.#markMissing(id);
   }
 
   // ---- the log ----
@@ -174,14 +174,14 @@ export class FileKeeper {
   setNamed(ids: Iterable<string>): void {
     this.#named = new Set(ids);
     for (const id of this.#missing.keys()) if (!this.#named.has(id)) this.#forgetMissing(id);
-    for (const id of this.#named) this.#miss(id);
+    for (const id of this.#named) this.#markMissing(id);
   }
 
   /** A message refers to the file. @param recentUntilMs set if it was sent recently. */
   addNamed(id: string, recentUntilMs: number | null = null): void {
     this.#named.add(id);
     if (recentUntilMs !== null) this.#recent.set(id, recentUntilMs);
-    this.#miss(id);
+    this.#markMissing(id);
   }
 
   /** The file's message was deleted, or the file was evicted to free space. */
@@ -227,10 +227,10 @@ export class FileKeeper {
 
   /** Gives a missing file priority, because a download waits for it. */
   prioritize(id: string, nowMs: number): void {
-    const miss = this.#missing.get(id);
-    if (miss === undefined) return;
+    const missingFile = this.#missing.get(id);
+    if (missingFile === undefined) return;
     this.#urgent.add(id);
-    miss.notBeforeMs = nowMs;
+    missingFile.notBeforeMs = nowMs;
     this.#fetch(nowMs);
   }
 
@@ -249,22 +249,22 @@ export class FileKeeper {
       this.#restsUntilMs = nowMs + NO_ROOM_REST_MS;
       return;
     }
-    const miss = this.#missing.get(id);
-    if (miss === undefined) return;
-    miss.tries += 1;
-    if (why === 'absent') miss.absent += 1;
+    const missingFile = this.#missing.get(id);
+    if (missingFile === undefined) return;
+    missingFile.tries += 1;
+    if (why === 'absent') missingFile.absent += 1;
     const others = Math.max(1, this.#others.length);
     // Each round asks every other node. The pause between rounds doubles.
-    const rounds = Math.floor(miss.tries / others);
-    if (miss.tries % others === 0) {
-      if (miss.absent >= others) this.#lost.add(id);
+    const rounds = Math.floor(missingFile.tries / others);
+    if (missingFile.tries % others === 0) {
+      if (missingFile.absent >= others) this.#lost.add(id);
       else this.#lost.delete(id);
-      miss.absent = 0;
-      miss.notBeforeMs = nowMs + Math.min(LONGEST_WAIT_MS, 250 * 2 ** Math.min(rounds, 10));
+      missingFile.absent = 0;
+      missingFile.notBeforeMs = nowMs + Math.min(LONGEST_WAIT_MS, 250 * 2 ** Math.min(rounds, 10));
       this.#urgent.delete(id);
       // Moves the file to the end, so that those which can be fetched now come first.
       this.#missing.delete(id);
-      this.#missing.set(id, miss);
+      this.#missing.set(id, missingFile);
     }
     this.#fetch(nowMs);
   }
@@ -292,7 +292,7 @@ export class FileKeeper {
   }
 
   /** Records the file as missing, unless it is on this disk. */
-  #miss(id: string): void {
+  #markMissing(id: string): void {
     if (!this.#held.has(id) && !this.#missing.has(id))
       this.#missing.set(id, { tries: 0, notBeforeMs: 0, absent: 0 });
   }
@@ -335,10 +335,10 @@ export class FileKeeper {
     for (const ids of [this.#urgent, this.#missing.keys()]) {
       for (const id of ids) {
         if (this.#fetching.size >= FETCHES_AT_ONCE) return;
-        const miss = this.#missing.get(id);
-        if (miss === undefined || this.#fetching.has(id) || this.#arriving.has(id)) continue;
-        if (nowMs < miss.notBeforeMs) continue;
-        const from = others[miss.tries % others.length];
+        const missingFile = this.#missing.get(id);
+        if (missingFile === undefined || this.#fetching.has(id) || this.#arriving.has(id)) continue;
+        if (nowMs < missingFile.notBeforeMs) continue;
+        const from = others[missingFile.tries % others.length];
         if (from === undefined) continue;
         this.#fetching.add(id);
         this.#emitTask({ kind: 'fetch', id, from: from.id });
