@@ -55,7 +55,7 @@ const REPLICATION_TIMEOUT_MS = 30_000;
 const COPY_AGAIN_MS = 250;
 const FETCHES_AT_ONCE = 2;
 /** The pause after a full disk. Without it, the node would try thousands of missing files in a loop. */
-const NO_ROOM_REST_MS = 2_000;
+const DISK_FULL_PAUSE_MS = 2_000;
 /** For this long after its message was sent, a file may still be in transit to the last nodes. */
 export const RECENT_MS = 60_000;
 /** The longest pause between two rounds of fetching a missing file. */
@@ -92,7 +92,7 @@ export class FileKeeper {
   /** Missing files that a download is waiting for. */
   readonly #urgent = new Set<string>();
   /** Fetching is paused until this time. */
-  #restsUntilMs = 0;
+  #pausedUntilMs = 0;
 
   constructor(self: NodeId, emitTask: (task: FileTask) => void) {
     this.#self = self;
@@ -246,7 +246,7 @@ export class FileKeeper {
   onFetchFailed(id: string, why: 'absent' | 'failed' | 'no-room', nowMs: number): void {
     this.#fetching.delete(id);
     if (why === 'no-room') {
-      this.#restsUntilMs = nowMs + NO_ROOM_REST_MS;
+      this.#pausedUntilMs = nowMs + DISK_FULL_PAUSE_MS;
       return;
     }
     const missingFile = this.#missing.get(id);
@@ -331,7 +331,7 @@ export class FileKeeper {
   /** Starts fetches up to the concurrency limit, urgent files first. Each retry of a file goes to the next node. */
   #fetch(nowMs: number): void {
     const others = this.#others;
-    if (others.length === 0 || nowMs < this.#restsUntilMs) return;
+    if (others.length === 0 || nowMs < this.#pausedUntilMs) return;
     for (const ids of [this.#urgent, this.#missing.keys()]) {
       for (const id of ids) {
         if (this.#fetching.size >= FETCHES_AT_ONCE) return;
