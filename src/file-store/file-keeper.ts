@@ -242,17 +242,17 @@ export class FileKeeper {
     this.#fetch(nowMs);
   }
 
-  /** A fetch has failed. @param why `absent`: the other node lacks the file. `no-room`: this node cannot store files. */
-  onFetchFailed(id: string, why: 'absent' | 'failed' | 'no-room', nowMs: number): void {
+  /** A fetch has failed. @param reason `absent`: the other node lacks the file. `no-room`: this node cannot store files. */
+  onFetchFailed(id: string, reason: 'absent' | 'failed' | 'no-room', nowMs: number): void {
     this.#fetching.delete(id);
-    if (why === 'no-room') {
+    if (reason === 'no-room') {
       this.#pausedUntilMs = nowMs + DISK_FULL_PAUSE_MS;
       return;
     }
     const missingFile = this.#missing.get(id);
     if (missingFile === undefined) return;
     missingFile.tries += 1;
-    if (why === 'absent') missingFile.absent += 1;
+    if (reason === 'absent') missingFile.absent += 1;
     const others = Math.max(1, this.#others.length);
     // Each round asks every other node. The pause between rounds doubles.
     const rounds = Math.floor(missingFile.tries / others);

@@ -477,8 +477,8 @@ export class FileStore {
   }
 
   /** Aborts an upload that was interrupted or refused. */
-  #breakOff(id: string, arrival: Arrival, why: Error): void {
-    arrival.abort(why);
+  #breakOff(id: string, arrival: Arrival, reason: Error): void {
+    arrival.abort(reason);
     if (this.#arrivals.get(id)?.arrival !== arrival) return;
     this.#arrivals.delete(id);
     this.#keeper.uploadFailed(id);

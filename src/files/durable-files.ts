@@ -105,8 +105,8 @@ function make(folder: string): void {
   } catch (cause) {
     // Another process created it first.
     if (systemCode(cause) === 'EEXIST' && isFolder(folder)) return;
-    const why = `cannot create the folder ${folder} (${systemCode(cause)}). Choose another location for the data`;
-    throw new DiskError(diskErrorCode(cause), folder, why, { cause });
+    const reason = `cannot create the folder ${folder} (${systemCode(cause)}). Choose another location for the data`;
+    throw new DiskError(diskErrorCode(cause), folder, reason, { cause });
   }
 }
 

@@ -85,8 +85,8 @@ function acquire(folder: string, path: string): HeldLock {
     const code = cause instanceof DiskError ? cause.code : diskErrorCode(cause);
     if (code === 'no-space') throw full(folder, path, cause);
     if (cause instanceof DiskError) throw cause;
-    const why = `cannot lock the folder ${resolve(folder)}: ${(cause as Error).message}`;
-    throw new DiskError(code, path, why, { cause });
+    const reason = `cannot lock the folder ${resolve(folder)}: ${(cause as Error).message}`;
+    throw new DiskError(code, path, reason, { cause });
   }
   throw locked(folder, path, null);
 }

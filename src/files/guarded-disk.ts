@@ -226,8 +226,8 @@ export class GuardedDisk implements Disk {
       syncFolder(this.#folder);
       return null;
     } catch (error) {
-      const why = (error as Error).message;
-      return `the data folder ${this.#folder} was deleted and cannot be restored (${why}). Do not stop this node, or its data is lost. It retries every second`;
+      const reason = (error as Error).message;
+      return `the data folder ${this.#folder} was deleted and cannot be restored (${reason}). Do not stop this node, or its data is lost. It retries every second`;
     }
   }
 }

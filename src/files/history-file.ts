@@ -32,9 +32,9 @@ export class HistoryReadError extends Error {
   readonly code = 'HISTORY_UNREADABLE';
 
   constructor(cause: unknown) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const reason = cause instanceof Error ? cause.message : String(cause);
     super(
-      `cannot read old messages from the history file (${why}). Nothing is lost: start the node again, and it rebuilds the file from its snapshot and log. If this happens again, replace the disk.`,
+      `cannot read old messages from the history file (${reason}). Nothing is lost: start the node again, and it rebuilds the file from its snapshot and log. If this happens again, replace the disk.`,
       { cause },
     );
   }

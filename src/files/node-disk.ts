@@ -196,8 +196,8 @@ export class NodeDisk implements Disk {
   /** If the disk is closing, fails `done` with `closed` and returns true. */
   #refuses(verb: string, path: string, done: DiskDone): boolean {
     if (this.#closing === null) return false;
-    const why = `cannot ${verb} ${path}: the disk has been closed`;
-    setImmediate(done, new DiskError('closed', path, why));
+    const reason = `cannot ${verb} ${path}: the disk has been closed`;
+    setImmediate(done, new DiskError('closed', path, reason));
     return true;
   }
 
