@@ -12,7 +12,7 @@ const PARSERS = new Map([
   ['image/apng', png],
   ['image/jpeg', jpeg],
   ['image/gif', gif],
-  ['image/webp', (start: Uint8Array) => webp(start) ?? webp(withoutEnd(start))],
+  ['image/webp', (start: Uint8Array) => webp(start) ?? webp(webpHeaderAsFile(start))],
   ['image/bmp', bmp],
   ['image/avif', avif],
   ['image/heic', avif],
@@ -22,7 +22,7 @@ const PARSERS = new Map([
  * Turns the first 30 bytes of a WebP file, which hold its dimensions, into a complete file. The parser otherwise reads to the end to find the
  * orientation, and only the beginning of a large file is available.
  */
-function withoutEnd(start: Uint8Array): Uint8Array {
+function webpHeaderAsFile(start: Uint8Array): Uint8Array {
   const header = Uint8Array.from(start.subarray(0, 30));
   const lengths = new DataView(header.buffer);
   lengths.setUint32(4, 22, true);
@@ -31,7 +31,7 @@ function withoutEnd(start: Uint8Array): Uint8Array {
 }
 
 /** From this Exif orientation on, width and height are swapped. */
-const FIRST_TURNED = 5;
+const FIRST_ROTATED_ORIENTATION = 5;
 
 /** Detects the type and dimensions from a file's first bytes. Never throws, whatever the content. */
 export async function inspectBytes(start: Uint8Array): Promise<FileInfo> {
@@ -52,7 +52,7 @@ function sizeOf(type: string, start: Uint8Array): Pick<FileInfo, 'width' | 'heig
   try {
     const { width = 0, height = 0, orientation = 0 } = PARSERS.get(type)?.(start) ?? {};
     if (!isSize(width) || !isSize(height)) return { width: null, height: null };
-    return orientation < FIRST_TURNED ? { width, height } : { width: height, height: width };
+    return orientation < FIRST_ROTATED_ORIENTATION ? { width, height } : { width: height, height: width };
   } catch {
     return { width: null, height: null };
   }
@@ -61,5 +61,5 @@ function sizeOf(type: string, start: Uint8Array): Pick<FileInfo, 'width' | 'heig
 const isSize = (pixels: number): boolean => Number.isInteger(pixels) && pixels > 0 && pixels < 1_000_000;
 
 parentPort?.on('message', (start: Uint8Array) => {
-  void inspectBytes(start).then((look) => parentPort?.postMessage(look, []));
+  void inspectBytes(start).then((info) => parentPort?.postMessage(info, []));
 });
