@@ -71,7 +71,7 @@ export class FileStore {
   #tickedAtMs = 0;
   #sweptAtMs = 0;
   #listedAtMs = 0;
-  #lookedAtMs = 0;
+  #polledAtMs = 0;
   /** The identity of the folder at the last listing, to detect its replacement. */
   #folder = '';
   #scrubbedAtMs = 0;
@@ -100,7 +100,7 @@ export class FileStore {
   }
 
   /** Runs the background checks, unless they ran a moment ago. */
-  look(): void {
+  tickIfDue(): void {
     const isAtWork = this.#state === 'open' && this.#ticker !== null;
     if (isAtWork && Date.now() - this.#tickedAtMs >= TICK_MS) this.#tick();
   }
@@ -332,8 +332,8 @@ export class FileStore {
       this.#keeper.sweep(nowMs);
     }
     if (nowMs - this.#listedAtMs >= LIST_EVERY_MS) this.#inBackground(this.#list());
-    if (nowMs - this.#lookedAtMs >= POLL_EVERY_MS) {
-      this.#lookedAtMs = nowMs;
+    if (nowMs - this.#polledAtMs >= POLL_EVERY_MS) {
+      this.#polledAtMs = nowMs;
       this.#inBackground(this.#listIfReplaced());
     }
     if (isCurrent && nowMs - this.#scrubbedAtMs >= SCRUB_EVERY_MS) this.#inBackground(this.#scrub(nowMs));

@@ -92,7 +92,7 @@ export class NodeFiles implements FileService {
 
   /** Call this whenever the node is active. */
   look(): void {
-    this.store.look();
+    this.store.tickIfDue();
   }
 
   get status(): NonNullable<NodeStatus['files']> {
