@@ -218,13 +218,13 @@ export class FileStore {
   }
 
   /** Reads and discards a refused upload, up to `mostBytes`. Closing at once would reset the connection before the client reads the refusal. */
-  async passOver(body: AsyncIterable<Uint8Array>, mostBytes: number): Promise<void> {
-    let passed = 0;
+  async discardBody(body: AsyncIterable<Uint8Array>, mostBytes: number): Promise<void> {
+    let discardedBytes = 0;
     try {
       for await (const { byteLength } of body) {
         await this.#throttle.took(byteLength);
-        passed += byteLength;
-        if (passed > mostBytes) return;
+        discardedBytes += byteLength;
+        if (discardedBytes > mostBytes) return;
       }
     } catch {
       // The client has disconnected.

@@ -235,7 +235,7 @@ async function receive(
   } catch (error) {
     if (!request.raw.destroyed) {
       ownsBody(request.raw);
-      void source.store.passOver(request.raw, mostBytes);
+      void source.store.discardBody(request.raw, mostBytes);
     }
     if (error instanceof UploadError && error.code === 'too-large') return tooLarge(reply, mostBytes);
     if (!(error instanceof UploadError || error instanceof FileFolderError)) throw error;
