@@ -261,7 +261,7 @@ export class FileStore {
    * Ensures that a majority has an upload before its message is submitted, whichever node received it. Returns null if this account cannot send an
    * upload with this ID.
    */
-  async secure(id: string, account: number): Promise<Upload | null> {
+  async ensureReplicated(id: string, account: number): Promise<Upload | null> {
     const { folder } = this.#options;
     if (!this.#keeper.has(id)) await this.#copies.fetchUnsent(id);
     const upload = await folder.readMetadata(id);

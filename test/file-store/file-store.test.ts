@@ -165,7 +165,7 @@ describe('a copy', () => {
     let told: unknown;
     void stores
       .at('n1')
-      .secure(ID, 1)
+      .ensureReplicated(ID, 1)
       .then((upload) => (told = upload ?? 'no'));
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() });
     await until('n1 gives up', () => {
@@ -175,7 +175,7 @@ describe('a copy', () => {
     expect(told).toBe('no');
     vi.useRealTimers();
     stores.connect('n1', true);
-    expect(await stores.at('n1').secure(ID, 1)).toMatchObject({ id: ID });
+    expect(await stores.at('n1').ensureReplicated(ID, 1)).toMatchObject({ id: ID });
   });
 
   it('has its name only once its bytes are on the disk, and keeps it after a power cut', async () => {
