@@ -82,7 +82,7 @@ export class FileStore {
     this.#keeper = new FileKeeper(options.self, (task) => this.#do(task));
     this.#copies = new Copies(options, this.#keeper, {
       arrivalOf: (id) => this.#arrivals.get(id)?.arrival,
-      take: (id, body, known) => this.#take(id, body, known),
+      take: (id, body, known) => this.#receiveCopy(id, body, known),
     });
     this.#scrubber = new Scrubber(
       options.folder,
@@ -232,11 +232,11 @@ export class FileStore {
   }
 
   /** Stores a copy from another node. @param known returns the file's metadata, or null until it has arrived. @throws {UploadError | FileFolderError} */
-  take(id: string, body: AsyncIterable<Uint8Array>, known: () => Upload | null): Promise<void> {
-    return this.#track(this.#take(id, body, known));
+  receiveCopy(id: string, body: AsyncIterable<Uint8Array>, known: () => Upload | null): Promise<void> {
+    return this.#track(this.#receiveCopy(id, body, known));
   }
 
-  async #take(id: string, body: AsyncIterable<Uint8Array>, known: () => Upload | null): Promise<void> {
+  async #receiveCopy(id: string, body: AsyncIterable<Uint8Array>, known: () => Upload | null): Promise<void> {
     const { folder } = this.#options;
     const file = await folder.begin(id, known()?.bytes);
     this.#keeper.beginArrival(id);

@@ -136,7 +136,7 @@ export class Stores {
             yield next.value;
           }
         };
-        await reached(to).take(id, pass(), () => known);
+        await reached(to).receiveCopy(id, pass(), () => known);
       },
       holdsUnsent: async (at, id, checksum) => reached(at).holdsUnsent(id, checksum),
       fetch: async (from, id) => {

@@ -102,7 +102,7 @@ export class PeerFilesServer {
         return end(response, isHere ? 200 : 404);
       }
       case 'PUT':
-        await this.#store.take(id, request, () => uploadIn(request.trailers[UPLOAD_HEADER]));
+        await this.#store.receiveCopy(id, request, () => uploadIn(request.trailers[UPLOAD_HEADER]));
         return end(response, 204);
       default: {
         const file = await this.#store.open(id);
