@@ -29,7 +29,7 @@ interface Incoming {
 }
 
 const TOO_MANY_UNSENT = 'too many files were uploaded but never sent: send them, or try again tomorrow';
-const MANY_UPLOAD = 'too many uploads are in progress: try again in a moment';
+const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a moment';
 const TICK_MS = 250;
 const SWEEP_EVERY_MS = 3_600_000;
 /** How often the folder is listed, to notice files that were removed by hand. */
@@ -140,7 +140,7 @@ export class FileStore {
     if (before !== undefined)
       this.#breakOff(id, before.arrival, new UploadError('broken-off', 'the upload was restarted'));
     if (!this.#unsent.hasRoom(account)) throw new UploadError('too-many', TOO_MANY_UNSENT);
-    if (!this.#makePlaceFor(account)) throw new UploadError('too-many', MANY_UPLOAD);
+    if (!this.#admitUpload(account)) throw new UploadError('too-many', TOO_MANY_UPLOADS);
     const arrival = new Arrival(this.#options.folder.pathOf(id));
     this.#arrivals.set(id, { arrival, account });
     this.#unsent.add(arrival, account, 0);
@@ -156,16 +156,16 @@ export class FileStore {
   }
 
   /** Whether the account may start an upload. At the limit, the oldest upload of the account with the most is aborted. */
-  #makePlaceFor(account: number): boolean {
+  #admitUpload(account: number): boolean {
     const counts = new Map<number, number>();
     for (const { account: owner } of this.#arrivals.values()) counts.set(owner, (counts.get(owner) ?? 0) + 1);
     const own = counts.get(account) ?? 0;
     if (this.#arrivals.size < MAX_ARRIVALS) return own < MAX_ARRIVALS_OF_ACCOUNT;
-    const [greatest, most] = [...counts].reduce((one, other) => (other[1] > one[1] ? other : one));
+    const [busiestAccount, most] = [...counts].reduce((one, other) => (other[1] > one[1] ? other : one));
     if (most <= own + 1) return false;
     for (const [id, { arrival, account: owner }] of this.#arrivals) {
-      if (owner !== greatest) continue;
-      this.#breakOff(id, arrival, new UploadError('too-many', MANY_UPLOAD));
+      if (owner !== busiestAccount) continue;
+      this.#breakOff(id, arrival, new UploadError('too-many', TOO_MANY_UPLOADS));
       return true;
     }
     return false;
