@@ -79,7 +79,7 @@ export class FileStore {
 
   constructor(options: FileStoreOptions) {
     this.#options = options;
-    this.#keeper = new FileKeeper(options.self, (task) => this.#do(task));
+    this.#keeper = new FileKeeper(options.self, (task) => this.#runTask(task));
     this.#copies = new Copies(options, this.#keeper, {
       arrivalOf: (id) => this.#arrivals.get(id)?.arrival,
       take: (id, body, known) => this.#receiveCopy(id, body, known),
@@ -121,7 +121,7 @@ export class FileStore {
     this.#state = 'closed';
     if (this.#ticker !== null) clearInterval(this.#ticker);
     for (const [id, { arrival }] of this.#arrivals)
-      this.#breakOff(id, arrival, new UploadError('not-spread', 'this node is shutting down'));
+      this.#abortUpload(id, arrival, new UploadError('not-spread', 'this node is shutting down'));
     for (const id of this.#settled.keys()) this.#settle(id, 'failed');
     this.#waiters.close();
     await this.#scrubber.close();
@@ -134,11 +134,11 @@ export class FileStore {
    */
   async receive(incoming: Incoming): Promise<Upload> {
     const { id, account } = incoming;
-    if (this.#find(id) !== null) throw new UploadError('sent-already', 'this file was already sent');
+    if (this.#findNamed(id) !== null) throw new UploadError('sent-already', 'this file was already sent');
     // A repeated upload replaces the first attempt.
     const before = this.#arrivals.get(id);
     if (before !== undefined)
-      this.#breakOff(id, before.arrival, new UploadError('broken-off', 'the upload was restarted'));
+      this.#abortUpload(id, before.arrival, new UploadError('broken-off', 'the upload was restarted'));
     if (!this.#unsent.hasRoom(account)) throw new UploadError('too-many', TOO_MANY_UNSENT);
     if (!this.#admitUpload(account)) throw new UploadError('too-many', TOO_MANY_UPLOADS);
     const arrival = new Arrival(this.#options.folder.pathOf(id));
@@ -147,7 +147,7 @@ export class FileStore {
     try {
       return await this.#track(this.#receive(arrival, incoming));
     } catch (error) {
-      this.#breakOff(id, arrival, error as Error);
+      this.#abortUpload(id, arrival, error as Error);
       throw error;
     } finally {
       this.#unsent.forget(arrival);
@@ -165,7 +165,7 @@ export class FileStore {
     if (most <= own + 1) return false;
     for (const [id, { arrival, account: owner }] of this.#arrivals) {
       if (owner !== busiestAccount) continue;
-      this.#breakOff(id, arrival, new UploadError('too-many', TOO_MANY_UPLOADS));
+      this.#abortUpload(id, arrival, new UploadError('too-many', TOO_MANY_UPLOADS));
       return true;
     }
     return false;
@@ -196,7 +196,7 @@ export class FileStore {
       this.#recordUpload(upload);
       if ((await settled) === 'safe') return upload;
       // The upload cannot be sent, and must not count against the account's limit.
-      if (this.#find(id) === null) this.#keeper.removeNamed(id);
+      if (this.#findNamed(id) === null) this.#keeper.removeNamed(id);
       throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
       await file.drop();
@@ -247,7 +247,7 @@ export class FileStore {
       }
       const upload = known();
       if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
-      await file.commit(upload, this.#find(id)?.checksum);
+      await file.commit(upload, this.#findNamed(id)?.checksum);
       this.#recordUpload(upload);
     } catch (error) {
       await file.drop();
@@ -299,14 +299,14 @@ export class FileStore {
     const { folder } = this.#options;
     const held = await folder.statFile(id);
     if (held === null) return null;
-    const known = this.#find(id);
+    const known = this.#findNamed(id);
     const upload = (await folder.readMetadata(id)) ?? (known && { ...known, width: null, height: null, account: 0 });
     if (upload === null || upload.bytes !== held.bytes) return null;
     return { upload, body: createReadStream(folder.pathOf(id)) };
   }
 
   /** Returns the file if a message in the log refers to it, otherwise null. */
-  #find(id: string): NamedFile | null {
+  #findNamed(id: string): NamedFile | null {
     return this.#options.named()?.find(id) ?? null;
   }
 
@@ -315,7 +315,7 @@ export class FileStore {
     // Files that arrive meanwhile are checked in the next round.
     const ids = Array.from(this.#keeper.held);
     for (const id of ids) {
-      const file = this.#find(id);
+      const file = this.#findNamed(id);
       if (file !== null) yield file;
     }
   }
@@ -383,7 +383,7 @@ export class FileStore {
     for (const id of this.#keeper.held)
       if (!there.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
     for (const { id, bytes, sinceMs } of files) {
-      if ((this.#find(id)?.bytes ?? bytes) !== bytes) this.#repair(id);
+      if ((this.#findNamed(id)?.bytes ?? bytes) !== bytes) this.#repair(id);
       if (!this.#keeper.has(id)) this.#recordHeld(id, sinceMs);
     }
     return files;
@@ -392,13 +392,13 @@ export class FileStore {
   /** Counts the unsent uploads that an earlier process left. */
   async #countUnsent(files: readonly HeldFile[]): Promise<void> {
     for (const { id, sinceMs } of files) {
-      if (Date.now() - sinceMs > UNNAMED_FOR_MS || this.#find(id) !== null) continue;
+      if (Date.now() - sinceMs > UNNAMED_FOR_MS || this.#findNamed(id) !== null) continue;
       const notes = await this.#options.folder.readMetadata(id);
       if (notes !== null) this.#unsent.add(id, notes.account, notes.bytes);
     }
   }
 
-  #do(task: FileTask): void {
+  #runTask(task: FileTask): void {
     const { id } = task;
     // No new work starts after `close`.
     if (this.#state === 'closed' && task.kind !== 'settled') return;
@@ -450,7 +450,7 @@ export class FileStore {
 
   /** Records a file that has just been written. */
   #recordUpload({ id, account, bytes }: Upload): void {
-    if (this.#find(id) === null) this.#unsent.add(id, account, bytes);
+    if (this.#findNamed(id) === null) this.#unsent.add(id, account, bytes);
     this.#recordHeld(id, Date.now());
   }
 
@@ -460,7 +460,7 @@ export class FileStore {
   }
 
   #repair(id: string): void {
-    const named = this.#find(id);
+    const named = this.#findNamed(id);
     if (named !== null) this.#inBackground(this.#copies.repair(named));
   }
 
@@ -477,7 +477,7 @@ export class FileStore {
   }
 
   /** Aborts an upload that was interrupted or refused. */
-  #breakOff(id: string, arrival: Arrival, reason: Error): void {
+  #abortUpload(id: string, arrival: Arrival, reason: Error): void {
     arrival.abort(reason);
     if (this.#arrivals.get(id)?.arrival !== arrival) return;
     this.#arrivals.delete(id);
