@@ -60,7 +60,7 @@ export class FileStore {
   /** Client uploads in progress, by file ID. */
   readonly #arrivals = new Map<string, { readonly arrival: Arrival; readonly account: number }>();
   /** Callbacks that wait for a file to reach a majority, by file ID. */
-  readonly #settled = new Map<string, ((outcome: 'safe' | 'failed') => void)[]>();
+  readonly #replicationWaiters = new Map<string, ((outcome: 'safe' | 'failed') => void)[]>();
   readonly #unsent = new UnsentUploads();
   readonly #throttle = new Throttle(BYTES_PER_SECOND);
   readonly #waiters = new FileWaiters();
@@ -73,7 +73,7 @@ export class FileStore {
   #listedAtMs = 0;
   #polledAtMs = 0;
   /** The identity of the folder at the last listing, to detect its replacement. */
-  #folder = '';
+  #folderIdentity = '';
   #scrubbedAtMs = 0;
   #state: 'open' | 'closed' = 'open';
 
@@ -122,7 +122,7 @@ export class FileStore {
     if (this.#ticker !== null) clearInterval(this.#ticker);
     for (const [id, { arrival }] of this.#arrivals)
       this.#abortUpload(id, arrival, new UploadError('not-spread', 'this node is shutting down'));
-    for (const id of this.#settled.keys()) this.#settle(id, 'failed');
+    for (const id of this.#replicationWaiters.keys()) this.#settle(id, 'failed');
     this.#waiters.close();
     await this.#scrubber.close();
     await Promise.allSettled(this.#work);
@@ -180,7 +180,7 @@ export class FileStore {
     try {
       if (arrival.isAborted) await arrival.stopped;
       arrival.begin(file);
-      const settled = this.#settlement(id);
+      const settled = this.#waitForReplication(id);
       this.#keeper.replicate(id, Date.now());
       await this.#write(file, arrival, { account, body, mostBytes });
       const upload = {
@@ -268,7 +268,7 @@ export class FileStore {
     const held = upload === null ? null : await folder.statFile(id);
     if (upload === null || held === null || upload.account !== account) return null;
     if (Date.now() - held.sinceMs > SENT_WITHIN_MS) return null;
-    const settled = this.#settlement(id);
+    const settled = this.#waitForReplication(id);
     this.#keeper.replicate(id, Date.now());
     return (await settled) === 'safe' ? upload : null;
   }
@@ -369,14 +369,14 @@ export class FileStore {
     const folder = await this.#options.folder.identity();
     // The folder may have been created and removed since the last check.
     const isGone = folder === '' && this.#keeper.held.next().done !== true;
-    if (folder !== this.#folder || isGone) await this.#list();
+    if (folder !== this.#folderIdentity || isGone) await this.#list();
   }
 
   /** Lists the folder, updates the record of held files, and repairs files of the wrong size. */
   async #list(): Promise<readonly HeldFile[]> {
     this.#listedAtMs = Date.now();
     const { folder } = this.#options;
-    this.#folder = await folder.identity();
+    this.#folderIdentity = await folder.identity();
     const files = await folder.list();
     const there = new Set(files.map(({ id }) => id));
     // A file that arrived during the listing is not in it, so each is checked again.
@@ -465,14 +465,14 @@ export class FileStore {
   }
 
   /** Resolves with the outcome of copying the file to a majority. */
-  #settlement(id: string): Promise<'safe' | 'failed'> {
+  #waitForReplication(id: string): Promise<'safe' | 'failed'> {
     if (this.#state === 'closed') return Promise.resolve('failed');
-    return new Promise((resolve) => this.#settled.set(id, [...(this.#settled.get(id) ?? []), resolve]));
+    return new Promise((resolve) => this.#replicationWaiters.set(id, [...(this.#replicationWaiters.get(id) ?? []), resolve]));
   }
 
   #settle(id: string, outcome: 'safe' | 'failed'): void {
-    const waiting = this.#settled.get(id) ?? [];
-    this.#settled.delete(id);
+    const waiting = this.#replicationWaiters.get(id) ?? [];
+    this.#replicationWaiters.delete(id);
     for (const settle of waiting) settle(outcome);
   }
 
