@@ -346,18 +346,18 @@ export class FileStore {
   /** Passes the log's new and deleted files to the keeper. */
   #readLogChanges(): void {
     const named = this.#options.named();
-    const news = named?.takeNews();
-    if (named === null || news === undefined) return;
+    const changes = named?.takeChanges();
+    if (named === null || changes === undefined) return;
     // Files sent before this node caught up never count as recent, because the node may lack them after losing its disk.
     const isNew = this.#isCaughtUp;
     this.#isCaughtUp = this.#options.isCurrent();
-    if (news.kind === 'everything') {
+    if (changes.kind === 'everything') {
       const ids = Array.from(named.all(), ({ id }) => id);
       for (const id of ids) this.#unsent.forget(id);
       this.#keeper.setNamed(ids);
     } else {
-      for (const id of news.removed) this.#keeper.removeNamed(id);
-      for (const id of news.added) {
+      for (const id of changes.removed) this.#keeper.removeNamed(id);
+      for (const id of changes.added) {
         this.#unsent.forget(id);
         this.#keeper.addNamed(id, isNew ? recentUntil(named.sentMs(id), Date.now()) : null);
         this.#inBackground(this.#copies.repairIfDifferent(id));

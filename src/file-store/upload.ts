@@ -96,7 +96,7 @@ export interface NamedFiles {
   /** When its message was sent, in milliseconds since 1970; 0 if that is not known. */
   sentMs(id: string): number;
   /** Returns the IDs that were added and removed since the last call. `everything` means that the caller must reread `all`. */
-  takeNews():
+  takeChanges():
     | { readonly kind: 'everything' }
     | { readonly kind: 'some'; readonly added: readonly string[]; readonly removed: readonly string[] };
 }

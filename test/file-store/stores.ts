@@ -105,7 +105,7 @@ export class Stores {
         find: (id) => this.#named.get(id) ?? null,
         all: () => this.#named.values(),
         sentMs: (id) => this.#sentMs.get(id) ?? 0,
-        takeNews: () => {
+        takeChanges: () => {
           const node = this.#node(self);
           const { news } = node;
           node.news = { added: [], removed: [] };

@@ -49,7 +49,7 @@ describe('files over HTTP', () => {
         find: (id) => sent.get(id) ?? null,
         all: () => sent.values(),
         sentMs: () => 0,
-        takeNews: () => ({ kind: 'everything' }),
+        takeChanges: () => ({ kind: 'everything' }),
       }),
       members: () => [{ id: self, role: 'voter' }],
       isCurrent: () => true,
