@@ -101,8 +101,8 @@ export class FileStore {
 
   /** Runs the background checks, unless they ran a moment ago. */
   tickIfDue(): void {
-    const isAtWork = this.#state === 'open' && this.#ticker !== null;
-    if (isAtWork && Date.now() - this.#tickedAtMs >= TICK_MS) this.#tick();
+    const isRunning = this.#state === 'open' && this.#ticker !== null;
+    if (isRunning && Date.now() - this.#tickedAtMs >= TICK_MS) this.#tick();
   }
 
   /** The folder in which each file is stored under its ID. */

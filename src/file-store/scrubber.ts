@@ -13,7 +13,7 @@ export class Scrubber {
   readonly #onDamaged: (file: NamedFile) => void;
   readonly #buffer = Buffer.alloc(STEP_BYTES);
   #round: AsyncGenerator<void, void> | null = null;
-  #isAtWork = false;
+  #isRunning = false;
 
   /**
    * @param named the local files that messages refer to. It is iterated lazily.
@@ -27,15 +27,15 @@ export class Scrubber {
 
   /** Reads the next piece. @returns whether all files have now been read. */
   async step(): Promise<boolean> {
-    if (this.#isAtWork) return false;
-    this.#isAtWork = true;
+    if (this.#isRunning) return false;
+    this.#isRunning = true;
     try {
       this.#round ??= this.#scrub();
       const { done = false } = await this.#round.next();
       if (done) this.#round = null;
       return done;
     } finally {
-      this.#isAtWork = false;
+      this.#isRunning = false;
     }
   }
 
