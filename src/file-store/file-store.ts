@@ -222,7 +222,7 @@ export class FileStore {
     let discardedBytes = 0;
     try {
       for await (const { byteLength } of body) {
-        await this.#throttle.took(byteLength);
+        await this.#throttle.pace(byteLength);
         discardedBytes += byteLength;
         if (discardedBytes > mostBytes) return;
       }
@@ -243,7 +243,7 @@ export class FileStore {
     try {
       for await (const chunk of body) {
         await file.write(chunk);
-        await this.#throttle.took(chunk.byteLength, folder.writeQueue.takeBusyMs());
+        await this.#throttle.pace(chunk.byteLength, folder.writeQueue.takeBusyMs());
       }
       const upload = known();
       if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
@@ -439,7 +439,7 @@ export class FileStore {
         this.#unsent.add(arrival, account, file.bytes);
         if (!this.#unsent.hasRoom(account, arrival)) throw new UploadError('too-many', TOO_MANY_UNSENT);
         arrival.wakeReaders();
-        await this.#throttle.took(byteLength, folder.writeQueue.takeBusyMs());
+        await this.#throttle.pace(byteLength, folder.writeQueue.takeBusyMs());
       }
     } catch (error) {
       if (error instanceof UploadError || error instanceof FileFolderError) throw error;
