@@ -2,7 +2,7 @@
 const MAX_BYTES_OF_ACCOUNT = 250 * 2 ** 20;
 const MAX_BYTES_IN_ALL = 2 ** 30;
 /** Each file counts as at least this many bytes, to cover its metadata file and folder entries. */
-const LEAST_OF_FILE = 8_192;
+const MIN_BYTES_PER_FILE = 8_192;
 /** An account may use this share of the remaining space, so a few accounts cannot take all of it. */
 const SHARE = 1 / 3;
 
@@ -16,33 +16,33 @@ export class UnsentUploads {
   /** Finished uploads are keyed by ID, and unfinished ones by their `Arrival`. */
   readonly #held = new Map<unknown, Held>();
   readonly #byAccount = new Map<number, number>();
-  #all = 0;
+  #totalBytes = 0;
 
-  /** Counts an upload, or updates its size. @param of the file's ID, or its `Arrival`. @param bytes received so far. */
-  add(of: unknown, account: number, bytes: number): void {
-    this.forget(of);
-    const held = { account, bytes: Math.max(bytes, LEAST_OF_FILE) };
-    this.#held.set(of, held);
+  /** Counts an upload, or updates its size. @param key the file's ID, or its `Arrival`. @param bytes received so far. */
+  add(key: unknown, account: number, bytes: number): void {
+    this.forget(key);
+    const held = { account, bytes: Math.max(bytes, MIN_BYTES_PER_FILE) };
+    this.#held.set(key, held);
     this.#count(held, 1);
   }
 
   /** Stops counting an upload that was sent or removed. */
-  forget(of: unknown): void {
-    const held = this.#held.get(of);
+  forget(key: unknown): void {
+    const held = this.#held.get(key);
     if (held === undefined) return;
-    this.#held.delete(of);
+    this.#held.delete(key);
     this.#count(held, -1);
   }
 
-  /** Whether the account may store another upload. @param of an upload in progress, which is not counted. */
-  hasRoom(account: number, of?: unknown): boolean {
-    const part = this.#held.get(of)?.bytes ?? 0;
+  /** Whether the account may store another upload. @param key an upload in progress, which is not counted. */
+  hasRoom(account: number, key?: unknown): boolean {
+    const part = this.#held.get(key)?.bytes ?? 0;
     const own = (this.#byAccount.get(account) ?? 0) - part;
-    return own < Math.min(MAX_BYTES_OF_ACCOUNT, (MAX_BYTES_IN_ALL - (this.#all - part)) * SHARE);
+    return own < Math.min(MAX_BYTES_OF_ACCOUNT, (MAX_BYTES_IN_ALL - (this.#totalBytes - part)) * SHARE);
   }
 
   #count({ account, bytes }: Held, sign: 1 | -1): void {
-    this.#all += sign * bytes;
+    this.#totalBytes += sign * bytes;
     const own = (this.#byAccount.get(account) ?? 0) + sign * bytes;
     if (own === 0) this.#byAccount.delete(account);
     else this.#byAccount.set(account, own);
