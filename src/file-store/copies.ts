@@ -56,10 +56,10 @@ export class Copies {
     const { peers, folder } = this.#options;
     try {
       const arrival = this.#keeper.has(id) ? undefined : this.#uploads.arrivalOf(id);
-      if (arrival !== undefined) await peers.bring(to, id, arrival.read());
+      if (arrival !== undefined) await peers.send(to, id, arrival.read());
       else {
         const checksum = await folder.storedChecksum(id);
-        if (!(await peers.holdsUnsent(to, id, checksum))) await peers.bring(to, id, fromDisk(folder, id));
+        if (!(await peers.holdsUnsent(to, id, checksum))) await peers.send(to, id, fromDisk(folder, id));
       }
       this.#keeper.onCopied(id, to);
     } catch {

@@ -107,7 +107,7 @@ export type FileSource = AsyncGenerator<Uint8Array, Upload>;
 /** File transfers with other nodes. Every method rejects if the node is unreachable or refuses. */
 export interface FilePeers {
   /** Sends a file to another node. Resolves once that node has it on disk. */
-  bring(to: NodeId, id: string, source: FileSource): Promise<void>;
+  send(to: NodeId, id: string, source: FileSource): Promise<void>;
   /** Whether the other node has the file, and no message there refers to it. @param checksum the expected one, if known. */
   holdsUnsent(at: NodeId, id: string, checksum: string | null): Promise<boolean>;
   /** Resolves with null if the other node lacks the file. */

@@ -128,7 +128,7 @@ export class Stores {
       return store;
     };
     return {
-      bring: async (to, id, source) => {
+      send: async (to, id, source) => {
         let known: Upload | null = null;
         const pass = async function* (): AsyncGenerator<Uint8Array, void> {
           for (let next = await source.next(); ; next = await source.next()) {

@@ -180,7 +180,7 @@ export class HttpPeers implements FilePeers {
   }
 
   /** Streams a file to another node. Its metadata follows in a trailer. Rejects unless the node has stored it. */
-  async bring(to: NodeId, id: string, source: FileSource): Promise<void> {
+  async send(to: NodeId, id: string, source: FileSource): Promise<void> {
     const request = await this.#ask(to, 'PUT', id);
     try {
       request.setHeader('trailer', UPLOAD_HEADER);

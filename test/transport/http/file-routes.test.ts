@@ -25,7 +25,7 @@ const MAX_BYTES = 1_000_000;
 const BANNED = 7;
 const self = nodeId('n1');
 const alone: FilePeers = {
-  bring: () => Promise.reject(new Error('nobody')),
+  send: () => Promise.reject(new Error('nobody')),
   holdsUnsent: () => Promise.reject(new Error('nobody')),
   fetch: () => Promise.reject(new Error('nobody')),
 };
