@@ -158,9 +158,9 @@ export function adoptTree(path: string, like: string): void {
 const idsOf = ({ uid, gid }: Owner): [number, number] => [uid, gid];
 
 /** Ignores a refused change of owner. Some file systems have no owners, and on others root has no special rights. */
-function ignoringRefusal(give: () => void): void {
+function ignoringRefusal(changeOwner: () => void): void {
   try {
-    give();
+    changeOwner();
   } catch (error) {
     if (!['EPERM', 'ENOTSUP', 'ENOSYS', 'EINVAL'].includes((error as NodeJS.ErrnoException).code ?? ''))
       throw error;
@@ -213,7 +213,7 @@ export class WatchedFiles {
       this.#known = [];
       return this.#failed(error as Error);
     }
-    if (contents.every((bytes, place) => this.#known[place]?.equals(bytes) === true)) return;
+    if (contents.every((bytes, index) => this.#known[index]?.equals(bytes) === true)) return;
     this.#known = contents;
     this.#changed(contents);
   }
