@@ -83,12 +83,12 @@ function acquire(folder: string, path: string): HeldLock {
     }
   } catch (cause) {
     const code = cause instanceof DiskError ? cause.code : diskErrorCode(cause);
-    if (code === 'no-space') throw full(folder, path, cause);
+    if (code === 'no-space') throw diskFullError(folder, path, cause);
     if (cause instanceof DiskError) throw cause;
     const reason = `cannot lock the folder ${resolve(folder)}: ${(cause as Error).message}`;
     throw new DiskError(code, path, reason, { cause });
   }
-  throw locked(folder, path, null);
+  throw lockedError(folder, path, null);
 }
 
 /** Atomically creates the lock file, already written and locked. @returns its descriptor, or null if a lock file exists. */
@@ -118,9 +118,9 @@ function takeOver(folder: string, path: string, file: number): void {
     const text = readFileSync(file, 'utf8');
     const holder = parseHolder(text);
     const isSeen = holder !== null && isRunning(holder);
-    if (isSeen || (isHeld && holder !== null && isElsewhere(holder))) throw locked(folder, path, holder);
+    if (isSeen || (isHeld && holder !== null && isElsewhere(holder))) throw lockedError(folder, path, holder);
     // Another process is taking over this stale lock.
-    if (isHeld) throw locked(folder, path, null);
+    if (isHeld) throw lockedError(folder, path, null);
     // Only the process that has the file locked removes it. It may have been removed before we locked it.
     if (isStillAt(path, file)) removeStale(path, text);
   } finally {
@@ -159,27 +159,27 @@ function release(path: string, { text, file }: HeldLock): void {
 }
 
 function isStillAt(path: string, file: number): boolean {
-  return ifThere(() => statSync(path))?.ino === fstatSync(file).ino;
+  return nullIfMissing(() => statSync(path))?.ino === fstatSync(file).ino;
 }
 
 function readIfThere(path: string): string | null {
-  return ifThere(() => readFileSync(path, 'utf8'));
+  return nullIfMissing(() => readFileSync(path, 'utf8'));
 }
 
 function openIfThere(path: string): number | null {
-  return ifThere(() => openSync(path, 'r+'));
+  return nullIfMissing(() => openSync(path, 'r+'));
 }
 
-function ifThere<T>(look: () => T): T | null {
+function nullIfMissing<T>(operation: () => T): T | null {
   try {
-    return look();
+    return operation();
   } catch (error) {
     if (isNotFound(error)) return null;
     throw error;
   }
 }
 
-function locked(folder: string, path: string, holder: Holder | null): DiskError {
+function lockedError(folder: string, path: string, holder: Holder | null): DiskError {
   const who = holder === null ? 'another process that is just starting' : nameOf(holder);
   const at = holder?.since ?? null;
   const since = at === null ? '' : `, since ${at.slice(0, 16).replace('T', ' ')} UTC`;
@@ -190,7 +190,7 @@ function locked(folder: string, path: string, holder: Holder | null): DiskError 
   );
 }
 
-function full(folder: string, path: string, cause: unknown): DiskError {
+function diskFullError(folder: string, path: string, cause: unknown): DiskError {
   return new DiskError(
     'no-space',
     path,
