@@ -29,7 +29,7 @@ const THERE: FolderState = { kind: 'there' };
  * A disk that detects when its folder is deleted, moved or replaced while in use. Otherwise that would go unnoticed until the next start, and all
  * data would be lost.
  *
- * `guard` keeps each data file open ("holds" it), so that its content survives deletion. Each `look` then checks the folder and restores deleted
+ * `guard` keeps each data file open ("holds" it), so that its content survives deletion. Each `checkFolder` then checks the folder and restores deleted
  * files.
  */
 export class GuardedDisk implements Disk {
@@ -51,7 +51,7 @@ export class GuardedDisk implements Disk {
   }
 
   /** Checks the folder; call it periodically. Blocks while it restores files. Throws `DiskError` `locked` if another process has taken the folder. */
-  look(): FolderState {
+  checkFolder(): FolderState {
     if (this.#state === 'unguarded') return THERE;
     // Editors save by replacing the file, and that must not be undone.
     if (fs.existsSync(this.pathOf(JOINED_FILE))) this.#hold(JOINED_FILE);
@@ -116,7 +116,7 @@ export class GuardedDisk implements Disk {
   writeInOrder(name: string, parts: readonly FilePart[], done: DiskDone): void {
     this.#disk.writeInOrder(name, parts, (error) => {
       // A segment from an earlier run is opened on first use, so `not-found` means that nothing was written yet.
-      if (error?.code === 'not-found' && this.look().kind === 'written-again')
+      if (error?.code === 'not-found' && this.checkFolder().kind === 'written-again')
         this.#disk.writeInOrder(name, parts, done);
       else done(error);
     });
@@ -191,7 +191,7 @@ export class GuardedDisk implements Disk {
     try {
       this.#lock.renew();
     } catch (error) {
-      // Other errors, such as a full disk, are retried by the next `look`.
+      // Other errors, such as a full disk, are retried by the next `checkFolder`.
       if (error instanceof DiskError && error.code === 'locked') throw error;
     }
   }

@@ -131,7 +131,7 @@ export function releaseRecoveredLog({ recovered }: Pick<RaftFolder, 'recovered'>
 }
 
 interface FolderMonitorOptions {
-  readonly disk: Pick<GuardedDisk, 'look'>;
+  readonly disk: Pick<GuardedDisk, 'checkFolder'>;
   readonly onAlarm: (alarm: DiskAlarm) => void;
   readonly onFailure: (error: DiskError) => void;
 }
@@ -185,7 +185,7 @@ class FolderMonitor {
   /** Returns the folder's state. If another process now writes there, reports a failure and returns null, because continuing would damage the data of both. */
   #look(): FolderState | null {
     try {
-      return this.#options.disk.look();
+      return this.#options.disk.checkFolder();
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#options.onFailure(error);

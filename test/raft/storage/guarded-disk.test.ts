@@ -39,19 +39,19 @@ beforeEach(async () => {
 describe('a data folder under a running process', () => {
   it('is written again when it is removed, with all that was in it, and goes on there', async () => {
     const before = filesIn(folder);
-    expect(disk.look().kind).toBe('there');
+    expect(disk.checkFolder().kind).toBe('there');
     rmSync(join(folder, '..'), { recursive: true });
-    expect(disk.look().kind).toBe('written-again');
+    expect(disk.checkFolder().kind).toBe('written-again');
     expect(filesIn(folder)).toEqual(before);
     expect(readdirSync(folder)).toContain('lock');
     await asked((done) => disk.writeInOrder('log', [{ offset: 4, chunks: [bytes('more')] }], done));
     expect(filesIn(folder)).toEqual({ ...before, log: 'saidmore' });
-    expect(disk.look().kind).toBe('there');
+    expect(disk.checkFolder().kind).toBe('there');
   });
 
   it('gets back the one file that was removed', () => {
     rmSync(join(folder, 'earlier'));
-    expect(disk.look().kind).toBe('written-again');
+    expect(disk.checkFolder().kind).toBe('written-again');
     expect(filesIn(folder)).toHaveProperty('earlier', '0000');
   });
 
@@ -60,9 +60,9 @@ describe('a data folder under a running process', () => {
     disk.replaceFile(IDENTITY_FILE, bytes('{"folderId":"ours","more":1}'));
     await asked((done) => disk.create('part', done));
     await asked((done) => disk.publish('part', 'whole', done));
-    expect(disk.look().kind).toBe('there');
+    expect(disk.checkFolder().kind).toBe('there');
     rmSync(folder, { recursive: true });
-    expect(disk.look().kind).toBe('written-again');
+    expect(disk.checkFolder().kind).toBe('written-again');
     expect(Object.keys(filesIn(folder)).toSorted()).toEqual([IDENTITY_FILE, 'log', 'whole']);
   });
 
@@ -76,7 +76,7 @@ describe('a data folder under a running process', () => {
   it('is not made anew while it only lies elsewhere, and nothing is written in its place until it is back', async () => {
     const elsewhere = `${folder}-moved`;
     renameSync(folder, elsewhere);
-    expect(disk.look()).toEqual({
+    expect(disk.checkFolder()).toEqual({
       kind: 'gone',
       what: `the data folder ${folder} was moved to ${elsewhere}. Move it back. If this node stops before that, do not start it until the folder is back`,
     });
@@ -85,7 +85,7 @@ describe('a data folder under a running process', () => {
     expect([refused?.code, readdirSync(folder)]).toEqual(['not-found', []]);
     rmSync(folder, { recursive: true });
     renameSync(elsewhere, folder);
-    expect(disk.look().kind).toBe('there');
+    expect(disk.checkFolder().kind).toBe('there');
     expect(await asked((done) => disk.reserve('log-2', 8, done))).toBeNull();
   });
 
@@ -93,13 +93,13 @@ describe('a data folder under a running process', () => {
     rmSync(folder, { recursive: true });
     mkdirSync(folder);
     writeFileSync(join(folder, IDENTITY_FILE), '{"folderId":"theirs"}');
-    expect(disk.look()).toMatchObject({
+    expect(disk.checkFolder()).toMatchObject({
       kind: 'gone',
       what: expect.stringContaining('Do not stop this node'),
     });
     expect(filesIn(folder)).toEqual({ [IDENTITY_FILE]: '{"folderId":"theirs"}' });
     rmSync(folder, { recursive: true });
-    expect(disk.look().kind).toBe('written-again');
+    expect(disk.checkFolder().kind).toBe('written-again');
   });
 
   it('is written over a copy of itself that somebody has put back', async () => {
@@ -109,25 +109,25 @@ describe('a data folder under a running process', () => {
     rmSync(folder, { recursive: true });
     renameSync(copy, folder);
     rmSync(join(folder, 'lock'));
-    expect(disk.look().kind).toBe('written-again');
+    expect(disk.checkFolder().kind).toBe('written-again');
     expect(filesIn(folder)).toMatchObject({ log: 'saidmore' });
   });
 
   it('is told of when it cannot be written again, and is as soon as it can', () => {
     rmSync(join(folder, '..'), { recursive: true });
     writeFileSync(join(folder, '..'), 'a file in the way');
-    expect(disk.look()).toMatchObject({
+    expect(disk.checkFolder()).toMatchObject({
       kind: 'gone',
       what: expect.stringContaining('cannot be restored'),
     });
     rmSync(join(folder, '..'));
-    expect(disk.look().kind).toBe('written-again');
+    expect(disk.checkFolder().kind).toBe('written-again');
   });
 
   it('is left to another process that has taken it since its lock was removed', () => {
     rmSync(join(folder, 'lock'));
     const other = lockFolder(folder);
     onTestFinished(() => other.release());
-    expect(() => disk.look()).toThrow(expect.objectContaining({ code: 'locked' }));
+    expect(() => disk.checkFolder()).toThrow(expect.objectContaining({ code: 'locked' }));
   });
 });
