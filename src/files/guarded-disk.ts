@@ -198,12 +198,12 @@ export class GuardedDisk implements Disk {
 
   /** Returns why the folder must not be restored: it was moved, unmounted or replaced. Returns null if it was just deleted. */
   #restoreBlocker(missing: readonly string[]): string | null {
-    const place = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
-    if (place !== undefined) {
+    const currentPath = missing.map((path) => this.#held.currentPath(path)).find((found) => found !== null);
+    if (currentPath !== undefined) {
       const back = 'If this node stops before that, do not start it until the folder is back';
-      return fs.statSync(place, { throwIfNoEntry: false }) === undefined
+      return fs.statSync(currentPath, { throwIfNoEntry: false }) === undefined
         ? `the volume of the data folder ${this.#folder} is no longer mounted. Mount it again. ${back}`
-        : `the data folder ${this.#folder} was moved to ${dirname(place)}. Move it back. ${back}`;
+        : `the data folder ${this.#folder} was moved to ${dirname(currentPath)}. Move it back. ${back}`;
     }
     const identity = this.pathOf(IDENTITY_FILE);
     if (!missing.includes(identity) || !isOtherFolder(identity, this.#held.read(identity))) return null;
@@ -220,7 +220,7 @@ export class GuardedDisk implements Disk {
       for (const path of missing.toSorted(
         (one, other) => Number(one === identity) - Number(other === identity),
       )) {
-        this.#held.writeAgain(path);
+        this.#held.restore(path);
         this.#disk.reopen(basename(path));
       }
       syncFolder(this.#folder);
@@ -286,8 +286,8 @@ class HeldFiles {
     const held = this.#files.get(path);
     if (held === undefined || fs.fstatSync(held.descriptor).nlink === 0) return null;
     try {
-      const place = fs.readlinkSync(`/proc/self/fd/${held.descriptor}`);
-      return place.endsWith(' (deleted)') ? null : place;
+      const currentPath = fs.readlinkSync(`/proc/self/fd/${held.descriptor}`);
+      return currentPath.endsWith(' (deleted)') ? null : currentPath;
     } catch {
       return path;
     }
@@ -301,7 +301,7 @@ class HeldFiles {
   }
 
   /** Durably copies the held file back to its path, and holds the copy. Blocks. Throws the system's error. */
-  writeAgain(path: string): void {
+  restore(path: string): void {
     const held = this.#files.get(path);
     if (held === undefined) return;
     const tempPath = `${path}.again.tmp`;
