@@ -58,7 +58,7 @@ class Extent {
   /** Null once they are written or released. */
   bytes: Uint8Array | null;
   /** The first page; null until a write begins. */
-  first: number | null = null;
+  firstPage: number | null = null;
   /** One checksum for each page. They stay in memory, so they also detect lost and misdirected writes. */
   checksums: readonly number[] = [];
   /** The number of sweeps since the last `retain` call. */
@@ -195,11 +195,11 @@ export class HistoryFile implements ColdStore {
     if (!this.#extents.delete(extent)) return;
     extent.isReleased = true;
     this.#dropBytes(extent);
-    if (extent.first === null) {
+    if (extent.firstPage === null) {
       this.#writes.delete(extent);
       return;
     }
-    for (let page = 0; page < extent.checksums.length; page++) this.#cache.delete(extent.first + page);
+    for (let page = 0; page < extent.checksums.length; page++) this.#cache.delete(extent.firstPage + page);
     this.#writes.add(extent);
     this.#writeNext();
   }
@@ -217,9 +217,9 @@ export class HistoryFile implements ColdStore {
     this.#writes.delete(extent);
     this.#writing = extent;
     const { bytes } = extent;
-    this.#file.write(bytes ?? new Uint8Array(extent.length), this.#place(extent), (error) => {
+    this.#file.write(bytes ?? new Uint8Array(extent.length), this.#allocate(extent), (error) => {
       this.#writing = null;
-      this.#written(extent, bytes === null ? 'zeros' : 'bytes', error);
+      this.#finishWrite(extent, bytes === null ? 'zeros' : 'bytes', error);
       this.#writeNext();
     });
   }
@@ -227,34 +227,34 @@ export class HistoryFile implements ColdStore {
   #writeSync(extent: Extent): void {
     let error: Error | null = null;
     try {
-      if (extent.bytes !== null) this.#file.writeSync(extent.bytes, this.#place(extent));
+      if (extent.bytes !== null) this.#file.writeSync(extent.bytes, this.#allocate(extent));
     } catch (thrown) {
       error = thrown as Error;
     }
-    this.#written(extent, 'bytes', error);
+    this.#finishWrite(extent, 'bytes', error);
   }
 
   /** Allocates pages and computes the checksums, before the first write. Returns the position in the file. */
-  #place(extent: Extent): number {
+  #allocate(extent: Extent): number {
     const size = this.#pageBytes;
-    if (extent.first === null) {
+    if (extent.firstPage === null) {
       const pages = this.#pagesOf(extent.length);
-      extent.first = this.#free.get(pages)?.pop() ?? this.#pages;
-      this.#pages = Math.max(this.#pages, extent.first + pages);
+      extent.firstPage = this.#free.get(pages)?.pop() ?? this.#pages;
+      this.#pages = Math.max(this.#pages, extent.firstPage + pages);
       extent.checksums = Array.from({ length: pages }, (_, page) =>
         crc32(extent.bytes?.subarray(page * size, (page + 1) * size) ?? ''),
       );
     }
-    return extent.first * size;
+    return extent.firstPage * size;
   }
 
-  #written(extent: Extent, what: 'bytes' | 'zeros', error: Error | null): void {
+  #finishWrite(extent: Extent, what: 'bytes' | 'zeros', error: Error | null): void {
     this.#status.writeError = error?.message ?? null;
     if (error !== null) {
       this.#writes.add(extent);
       return;
     }
-    const first = extent.first ?? 0;
+    const first = extent.firstPage ?? 0;
     this.#status.fileBytes = Math.max(this.#status.fileBytes, first * this.#pageBytes + extent.length);
     extent.onFree?.();
     this.#dropBytes(extent);
@@ -284,7 +284,7 @@ export class HistoryFile implements ColdStore {
     return { view: viewOf(joined), start: 0 };
   }
 
-  #cached({ first, isReleased }: Extent, page: number): DataView | undefined {
+  #cached({ firstPage: first, isReleased }: Extent, page: number): DataView | undefined {
     return first === null || isReleased ? undefined : this.#cache.get(first + page);
   }
 
@@ -292,7 +292,7 @@ export class HistoryFile implements ColdStore {
     const cached = this.#cached(extent, page);
     if (cached !== undefined) return cached;
     const view = viewOf(this.#readSync(extent, page, page + 1));
-    this.#cache.set((extent.first ?? 0) + page, view);
+    this.#cache.set((extent.firstPage ?? 0) + page, view);
     return view;
   }
 
@@ -302,7 +302,7 @@ export class HistoryFile implements ColdStore {
     let problem: unknown;
     try {
       this.#file.readSync(into, position);
-      problem = this.#damageIn(extent, from, into);
+      problem = this.#verifyPages(extent, from, into);
     } catch (error) {
       problem = error;
     }
@@ -320,7 +320,7 @@ export class HistoryFile implements ColdStore {
       const cached = this.#cached(extent, page);
       if (cached !== undefined) {
         // Mark the page as recently used, so that this caller's other reads do not evict it.
-        if (cached !== this.#refreshed) this.#cache.set((extent.first ?? 0) + page, cached);
+        if (cached !== this.#refreshed) this.#cache.set((extent.firstPage ?? 0) + page, cached);
         this.#refreshed = cached;
         continue;
       }
@@ -354,9 +354,9 @@ export class HistoryFile implements ColdStore {
   #finishRead({ extent, from, isForCache, waiting }: Read, bytes: Uint8Array, error: Error | null): void {
     // The slab of a prefetch may have been replaced and collected meanwhile.
     if (!isForCache || !extent.isReleased) {
-      const problem = error ?? this.#damageIn(extent, from, bytes);
+      const problem = error ?? this.#verifyPages(extent, from, bytes);
       if (problem !== null) return this.#onFailure(new HistoryReadError(problem));
-      if (isForCache) this.#cachePages((extent.first ?? 0) + from, bytes);
+      if (isForCache) this.#cachePages((extent.firstPage ?? 0) + from, bytes);
     }
     this.#readNext();
     for (const done of waiting) done(bytes);
@@ -370,7 +370,7 @@ export class HistoryFile implements ColdStore {
   }
 
   #prepareRead(
-    { first, length }: Extent,
+    { firstPage: first, length }: Extent,
     from: number,
     to: number,
   ): { readonly into: Uint8Array; readonly position: number } {
@@ -381,7 +381,7 @@ export class HistoryFile implements ColdStore {
   }
 
   /** Verifies the pages. Returns the problem, or null if they match what was written. */
-  #damageIn({ first, checksums, isReleased }: Extent, from: number, bytes: Uint8Array): string | null {
+  #verifyPages({ firstPage: first, checksums, isReleased }: Extent, from: number, bytes: Uint8Array): string | null {
     if (isReleased) return 'they were released before the read';
     const size = this.#pageBytes;
     for (let at = 0, page = from; at < bytes.length; at += size, page += 1)
