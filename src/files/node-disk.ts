@@ -108,18 +108,18 @@ export class NodeDisk implements Disk {
 
   write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void {
     // A write to the page cache takes microseconds, less than a trip through the thread pool. Only the sync uses the pool.
-    this.#run('write', name, done, (file, finish) => {
+    this.#runOnFile('write', name, done, (file, finish) => {
       const error = writeChunks(file, offset, chunks);
       process.nextTick(finish, error);
     });
   }
 
   sync(name: string, done: DiskDone): void {
-    this.#run('sync', name, done, (file, finish) => fs.fdatasync(file, finish));
+    this.#runOnFile('sync', name, done, (file, finish) => fs.fdatasync(file, finish));
   }
 
   writeInOrder(name: string, parts: readonly FilePart[], done: DiskDone): void {
-    this.#run('write', name, done, (file, finish) => {
+    this.#runOnFile('write', name, done, (file, finish) => {
       for (const { offset, chunks } of parts) {
         const error = writeChunks(file, offset, chunks);
         if (error !== null) return process.nextTick(finish, error);
@@ -130,7 +130,7 @@ export class NodeDisk implements Disk {
 
   read(name: string, offset: number, into: Uint8Array, done: DiskReadDone): void {
     let length = 0;
-    this.#run(
+    this.#runOnFile(
       'read',
       name,
       (error) => (error === null ? done(null, into.subarray(0, length)) : done(error, null)),
@@ -144,7 +144,7 @@ export class NodeDisk implements Disk {
 
   create(name: string, done: DiskDone): void {
     const path = this.pathOf(name);
-    this.#enter('create', path, done, (finish) =>
+    this.#runTracked('create', path, done, (finish) =>
       fs.open(path, 'w+', 0o600, (error, descriptor) => {
         if (error !== null) return finish(error);
         this.#handles.adopt(path, descriptor);
@@ -160,7 +160,7 @@ export class NodeDisk implements Disk {
 
   publish(from: string, to: string, done: DiskDone): void {
     const path = this.pathOf(from);
-    this.#enter('rename', path, done, (finish) => {
+    this.#runTracked('rename', path, done, (finish) => {
       this.#handles.forget(path);
       this.#handles.forget(this.pathOf(to));
       fs.rename(path, this.pathOf(to), (error) => {
@@ -174,13 +174,13 @@ export class NodeDisk implements Disk {
     if (this.#closing !== null) return;
     const path = this.pathOf(name);
     this.#handles.forget(path);
-    fs.unlink(path, this.#handles.enter());
+    fs.unlink(path, this.#handles.beginOperation());
   }
 
   reserve(name: string, bytes: number, done: DiskDone): void {
     const path = this.pathOf(name);
     const tempPath = `${path}${TEMP_SUFFIX}`;
-    this.#enter('reserve', path, done, (finish) =>
+    this.#runTracked('reserve', path, done, (finish) =>
       fillWithZeros(tempPath, path, bytes, (error, descriptor) => {
         if (descriptor !== null) this.#handles.adopt(path, descriptor);
         finish(error);
@@ -194,7 +194,7 @@ export class NodeDisk implements Disk {
   }
 
   /** If the disk is closing, fails `done` with `closed` and returns true. */
-  #refuses(verb: string, path: string, done: DiskDone): boolean {
+  #failIfClosing(verb: string, path: string, done: DiskDone): boolean {
     if (this.#closing === null) return false;
     const reason = `cannot ${verb} ${path}: the disk has been closed`;
     setImmediate(done, new DiskError('closed', path, reason));
@@ -202,29 +202,29 @@ export class NodeDisk implements Disk {
   }
 
   /** Runs an asynchronous operation that needs no cached descriptor. */
-  #enter(
+  #runTracked(
     verb: string,
     path: string,
     done: DiskDone,
     operate: (finish: (error: Error | null) => void) => void,
   ): void {
-    if (this.#refuses(verb, path, done)) return;
-    const leave = this.#handles.enter();
+    if (this.#failIfClosing(verb, path, done)) return;
+    const endOperation = this.#handles.beginOperation();
     operate((error) => {
-      leave();
+      endOperation();
       done(error === null ? null : diskError(verb, path, error));
     });
   }
 
   /** Runs an asynchronous operation on the file's cached descriptor, which stays open until the operation ends. */
-  #run(
+  #runOnFile(
     verb: string,
     name: string,
     done: DiskDone,
     operate: (file: number, finish: (error: Error | null) => void) => void,
   ): void {
     const path = this.pathOf(name);
-    if (this.#refuses(verb, path, done)) return;
+    if (this.#failIfClosing(verb, path, done)) return;
     try {
       const { descriptor, release } = this.#handles.borrow(path);
       operate(descriptor, (error) => {
@@ -278,7 +278,7 @@ function writeChunks(file: number, offset: number, chunks: readonly Uint8Array[]
     while (rest.length > 0) {
       const written = fs.writevSync(file, rest, at);
       if (written === 0) return new Error('the system wrote nothing');
-      rest = after(rest, written);
+      rest = remainingChunks(rest, written);
       at += written;
     }
     return null;
@@ -288,7 +288,7 @@ function writeChunks(file: number, offset: number, chunks: readonly Uint8Array[]
 }
 
 /** Returns what remains of the chunks after their first `written` bytes. */
-function after(chunks: readonly Uint8Array[], written: number): readonly Uint8Array[] {
+function remainingChunks(chunks: readonly Uint8Array[], written: number): readonly Uint8Array[] {
   let left = written;
   let at = 0;
   for (const chunk of chunks) {
@@ -413,7 +413,7 @@ class FileHandles {
   }
 
   /** Counts a pending operation. Returns the function to call when it has finished. */
-  enter(): () => void {
+  beginOperation(): () => void {
     this.#inFlight += 1;
     return () => {
       this.#inFlight -= 1;
@@ -450,11 +450,11 @@ class FileHandles {
   }
 
   #releaser(handle: Handle): () => void {
-    const leave = this.enter();
+    const endOperation = this.beginOperation();
     return () => {
       handle.inFlight -= 1;
       if (handle.retired) this.#retire(handle);
-      leave();
+      endOperation();
     };
   }
 
