@@ -14,7 +14,7 @@ interface CertificateListener {
   /** A new certificate is now in use. */
   changed(): void;
   /** Reports a problem for the operator, or null if there is none any more. Called repeatedly. */
-  trouble(sentence: string | null): void;
+  onProblem(sentence: string | null): void;
 }
 
 /** The TLS certificate that a node presents to clients. It is reloaded when its files change. Invalid files leave the previous one in use. */
@@ -43,9 +43,9 @@ export class Certificate {
   }
 
   /** Switches to other files. Their certificate is used as soon as they are valid. */
-  lookAt(files: CertificateFiles): void {
+  switchFiles(files: CertificateFiles): void {
     void this.#watched.close();
-    this.#listener.trouble(null);
+    this.#listener.onProblem(null);
     this.#files = files;
     this.#watched = this.#watch([]);
   }
@@ -54,7 +54,7 @@ export class Certificate {
     const { certFile, keyFile } = this.#files;
     return new WatchedFiles([certFile, keyFile], known, {
       changed: ([cert = Buffer.alloc(0), key = Buffer.alloc(0)]) => this.#reload(cert, key),
-      failed: ({ message }) => this.#listener.trouble(`${message}; the previous certificate is still in use`),
+      failed: ({ message }) => this.#listener.onProblem(`${message}; the previous certificate is still in use`),
     });
   }
 
@@ -69,7 +69,7 @@ export class Certificate {
   }
 
   /** A warning if clients may reject the certificate, depending on which authorities they trust. Otherwise null. */
-  get doubt(): string | null {
+  get chainWarning(): string | null {
     const { missing } = this.#inUse;
     return missing?.fault === 'possible' ? withoutChain(this.#files.certFile, missing) : null;
   }
@@ -84,7 +84,7 @@ export class Certificate {
       this.#inUse = load(this.#files, cert, key);
     } catch (error) {
       // The certificate and the key may be replaced a moment apart.
-      return this.#listener.trouble(`${(error as Error).message} The previous certificate is still in use.`);
+      return this.#listener.onProblem(`${(error as Error).message} The previous certificate is still in use.`);
     }
     this.#listener.changed();
     this.#check();
@@ -97,14 +97,14 @@ export class Certificate {
     const { certFile } = this.#files;
     const uncovered = this.#hosts.find((host) => !this.#inUse.covers(host));
     if (uncovered !== undefined)
-      this.#listener.trouble(
+      this.#listener.onProblem(
         `the certificate ${certFile} is not valid for ${uncovered}, so clients reject it. Install this machine's certificate, or use one of its names in clientTls and ircTls`,
       );
     else if (leftMs > WARNED_BEFORE_MS)
-      this.#listener.trouble(missing?.fault === 'certain' ? withoutChain(certFile, missing) : null);
-    else if (leftMs > 0) this.#listener.trouble(`the certificate ${certFile} expires on ${day}. Renew it`);
+      this.#listener.onProblem(missing?.fault === 'certain' ? withoutChain(certFile, missing) : null);
+    else if (leftMs > 0) this.#listener.onProblem(`the certificate ${certFile} expires on ${day}. Renew it`);
     else
-      this.#listener.trouble(`the certificate ${certFile} expired on ${day}, so clients reject it. Renew it`);
+      this.#listener.onProblem(`the certificate ${certFile} expired on ${day}, so clients reject it. Renew it`);
   }
 }
 

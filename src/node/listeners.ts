@@ -89,17 +89,17 @@ export async function openTlsListeners(
         logger.info(`reloaded the certificate ${certFile}`);
         warnOfDoubt();
       },
-      trouble: (sentence) => alarms.file(certFile, sentence),
+      onProblem: (sentence) => alarms.file(certFile, sentence),
     },
     advertised,
   );
   settings.whenChanged((changed) => {
     if (config.tls === null || config.tls === undefined || !TLS_FILES.some((key) => changed.has(key))) return;
-    certificate.lookAt(config.tls);
+    certificate.switchFiles(config.tls);
     ({ certFile } = config.tls);
   });
   const warnOfDoubt = (): void => {
-    if (certificate.doubt !== null) logger.warn(certificate.doubt);
+    if (certificate.chainWarning !== null) logger.warn(certificate.chainWarning);
   };
   warnOfDoubt();
   const context = () => certificate.context;

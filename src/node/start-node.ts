@@ -239,7 +239,7 @@ async function openServices(
       disk: disk.room,
       slowSyncMs: replication.raftCounts.syncs.slowMs,
       certificateEndsAt: certificate?.endsAt.toISOString() ?? null,
-      certificateDoubt: certificate?.doubt ?? null,
+      certificateDoubt: certificate?.chainWarning ?? null,
       openFiles: { limit: filesLimit, clients: bounds().clients },
       backupAt: backupNotes.lastAt,
       backupsKnownSince: backupNotes.since,

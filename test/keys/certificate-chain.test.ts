@@ -50,12 +50,12 @@ describe('what a node says of its certificate', () => {
       files,
       {
         changed: () => undefined,
-        trouble: (sentence) => (alarm = sentence),
+        onProblem: (sentence) => (alarm = sentence),
       },
       hosts,
     );
     await certificate.close();
-    return [alarm, certificate.doubt];
+    return [alarm, certificate.chainWarning];
   }
 
   it('is an alarm if it belongs to another machine', async () => {
