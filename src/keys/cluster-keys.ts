@@ -200,21 +200,21 @@ export interface Proof {
 /**
  * Runs the server side of the PSK handshake. No application data is read before it succeeds.
  * @param keyOf returns the key for an identity, or null.
- * @param proved called once on success. On failure the socket is closed, and nothing is called.
+ * @param onAuthenticated called once on success. On failure the socket is closed, and nothing is called.
  */
 export function acceptPsk(
   socket: Socket,
   keyOf: (identity: string) => Buffer | null,
-  proved: (proof: Proof) => void,
+  onAuthenticated: (proof: Proof) => void,
 ): void {
-  let named = '';
+  let acceptedIdentity = '';
   const secured = new TLSSocket(socket, {
     isServer: true,
     secureContext: asServer,
     // An exception here would end the process. TLS calls this for each offered identity, and uses the first that has a key.
     pskCallback: (_socket: TLSSocket, identity: string): Buffer | null => {
       const key = keyOf(identity);
-      if (key !== null) named = identity;
+      if (key !== null) acceptedIdentity = identity;
       return key;
     },
   } as ConstructorParameters<typeof TLSSocket>[1]);
@@ -222,7 +222,7 @@ export function acceptPsk(
   secured.on('error', () => socket.destroy());
   secured.once('secure', () => {
     // TLS 1.3 reports a handshake with a pre-shared key as a resumed session.
-    if (secured.isSessionReused()) proved({ socket: secured, identity: named });
+    if (secured.isSessionReused()) onAuthenticated({ socket: secured, identity: acceptedIdentity });
     else secured.destroy();
   });
 }
