@@ -164,11 +164,11 @@ export async function restoreFiles(
   if (files.length > 0) await mkdir(into, { recursive: true, mode: 0o700 });
   const missing: string[] = [];
   let problem: string | null = null;
-  const bring = how === 'linked' ? linkOrCopy : copyDurably;
+  const copy = how === 'linked' ? linkOrCopy : copyDurably;
   for (const { id, name, bytes } of files) {
     const source = join(from, id);
     try {
-      if ((await sizeOf(source)) === bytes) await bring(source, join(into, id));
+      if ((await sizeOf(source)) === bytes) await copy(source, join(into, id));
       else missing.push(name);
     } catch (error) {
       missing.push(name);
