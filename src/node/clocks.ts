@@ -45,7 +45,7 @@ export class CommonClock {
   }
 
   /** Records a reading of a peer's clock. A reading from a connection's greeting replaces earlier ones, because the clock may have been set since. */
-  heard(node: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void {
+  recordReading(node: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void {
     const before = by === 'greeting' ? [] : (this.#readings.get(node) ?? []);
     this.#readings.set(node, [...before, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));
     this.#common.atMs = -Infinity;
@@ -60,7 +60,7 @@ export class CommonClock {
   }
 
   /** How many clocks are known, this node's own included. */
-  get known(): number {
+  get knownCount(): number {
     return this.#readings.size + 1;
   }
 
@@ -133,17 +133,17 @@ export class ClockLog {
   }
 
   /** Call this periodically. */
-  look(): void {
-    const { errors, known } = this.#clock;
+  check(): void {
+    const { errors, knownCount: known } = this.#clock;
     for (const error of errors) {
       if (!this.#reported.has(error.node))
         this.#logger.warn({ of: error.node }, clockTexts([error], known)[0]);
       this.#reported.set(error.node, 0);
     }
-    for (const [node, looks] of this.#reported) {
+    for (const [node, goodChecks] of this.#reported) {
       if (errors.some((error) => error.node === node)) continue;
-      this.#reported.set(node, looks + 1);
-      if (looks + 1 < CLEAR_AFTER_CHECKS) continue;
+      this.#reported.set(node, goodChecks + 1);
+      if (goodChecks + 1 < CLEAR_AFTER_CHECKS) continue;
       this.#reported.delete(node);
       this.#logger.info({ of: node }, `the clock of ${node} is correct again`);
     }

@@ -21,7 +21,7 @@ export interface StatusParts {
   readonly ircConnections: () => number;
   /** The warnings raised by the node's components. */
   readonly alarms: Pick<Alarms, 'list'>;
-  readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'known'>;
+  readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'knownCount'>;
   readonly clusterLog: Pick<MembershipMonitor, 'disagreement' | 'limitsNotTaken' | 'snapshotAt'>;
   readonly unreached: Pick<UnreachedPeers, 'list'>;
   readonly folder: Pick<RaftFolder, 'aside' | 'isGone'>;
@@ -133,7 +133,7 @@ function statusOf(parts: StatusParts): NodeStatus {
       ...memoryWarning(parts.views, snapshot),
       ...undecided(parts.views),
       ...pauses(parts),
-      ...clockTexts(parts.clock.errors, parts.clock.known),
+      ...clockTexts(parts.clock.errors, parts.clock.knownCount),
       ...leftovers(parts.folder.aside()),
     ],
   };

@@ -365,7 +365,7 @@ export class Replication {
     this.#purge.look(nowMs);
     this.#parts.alarms.clients((trouble) => this.#service.has(trouble));
     if (!this.#isLeaving) this.loginsAndMail.look(this.node.core?.role === 'leader' ? 'leader' : 'other');
-    this.#clockLog.look();
+    this.#clockLog.check();
     this.clusterLog.sayIfRemoved();
     if (this.node.core !== null && !this.#isLeaving) this.#raftLog.look(this.node.leader());
   }

@@ -30,23 +30,23 @@ describe('the time by which messages are dated', () => {
 
   it('is not that of one wrong clock among three, be it the own one', () => {
     aheadMs = 400 * DAY_MS;
-    clock.heard(n2, NOON - 20, 'greeting');
-    clock.heard(n3, NOON + 10, 'greeting');
+    clock.recordReading(n2, NOON - 20, 'greeting');
+    clock.recordReading(n3, NOON + 10, 'greeting');
     expect(clock.nowMs()).toBe(NOON + 10);
     expect(clock.errors).toEqual([{ node: n1, aheadMs: 400 * DAY_MS - 10 }]);
   });
 
   it('goes on when the others are gone', () => {
     aheadMs = -400 * DAY_MS;
-    clock.heard(n2, NOON, 'greeting');
-    clock.heard(n3, NOON, 'greeting');
+    clock.recordReading(n2, NOON, 'greeting');
+    clock.recordReading(n3, NOON, 'greeting');
     passedMs = DAY_MS;
     expect(clock.nowMs()).toBe(NOON + DAY_MS);
   });
 
   it('is the earlier one of two clocks, but not earlier than what has been sent', () => {
     aheadMs = DAY_MS;
-    clock.heard(n2, NOON, 'greeting');
+    clock.recordReading(n2, NOON, 'greeting');
     expect(clock.nowMs()).toBe(NOON);
     lastSentMs = NOON + DAY_MS / 2;
     passedMs = 1_000;
@@ -63,11 +63,11 @@ describe('the time by which messages are dated', () => {
   });
 
   it('does not believe a clock to be slow because its word was slow', () => {
-    clock.heard(n2, NOON, 'greeting');
-    clock.heard(n3, NOON, 'greeting');
-    clock.heard(n2, NOON - 9_000, 'receipt');
+    clock.recordReading(n2, NOON, 'greeting');
+    clock.recordReading(n3, NOON, 'greeting');
+    clock.recordReading(n2, NOON - 9_000, 'receipt');
     expect(clock.errors).toEqual([]);
-    for (let words = 0; words < 8; words += 1) clock.heard(n2, NOON - 9_000, 'receipt');
+    for (let words = 0; words < 8; words += 1) clock.recordReading(n2, NOON - 9_000, 'receipt');
     expect(clock.errors).toEqual([{ node: n2, aheadMs: -9_000 }]);
   });
 });

@@ -51,7 +51,7 @@ function source(
     alarms: { list: ['look at this'] },
     clusterLog: { disagreement: null, limitsNotTaken: null, snapshotAt: null },
     watch: { longestPauseMs: 5 },
-    clock: { nowMs: () => 0, errors: [], known: 3 },
+    clock: { nowMs: () => 0, errors: [], knownCount: 3 },
     unreached: { list: [] },
     folder: { aside: () => ({ files: 0, bytes: 0 }), isGone: () => false },
     keys: () => null,
