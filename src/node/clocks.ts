@@ -36,7 +36,7 @@ export class CommonClock {
   readonly #readings = new Map<NodeId, readonly number[]>();
   #latestMs = 0;
   /** The cached offset of the median from the monotonic clock, and when it was computed. */
-  #common = { distance: 0, atMs: -Infinity };
+  #cachedMedian = { distance: 0, atMs: -Infinity };
 
   constructor(self: NodeId, own: OwnClocks, lastSentMs: () => number) {
     this.#self = self;
@@ -48,14 +48,14 @@ export class CommonClock {
   recordReading(node: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void {
     const before = by === 'greeting' ? [] : (this.#readings.get(node) ?? []);
     this.#readings.set(node, [...before, wallMs - this.#own.monotonicMs()].slice(-MAX_READINGS));
-    this.#common.atMs = -Infinity;
+    this.#cachedMedian.atMs = -Infinity;
   }
 
   /** The current time. It never goes back or precedes the last known message, unless an earlier timestamp was far in the future. */
   nowMs(): number {
     const now = Math.floor(this.#own.monotonicMs() + this.#offset());
-    const floor = Math.max(this.#latestMs, this.#lastSentMs());
-    this.#latestMs = floor - now > MAX_STALL_MS ? now : Math.max(floor, now);
+    const earliestMs = Math.max(this.#latestMs, this.#lastSentMs());
+    this.#latestMs = earliestMs - now > MAX_STALL_MS ? now : Math.max(earliestMs, now);
     return this.#latestMs;
   }
 
@@ -68,14 +68,14 @@ export class CommonClock {
   get errors(): readonly ClockError[] {
     const common = this.#offset();
     return [...this.#offsets()]
-      .map(([node, distance]) => ({ node, aheadMs: Math.round(distance - common) }))
+      .map(([node, offsetMs]) => ({ node, aheadMs: Math.round(offsetMs - common) }))
       .filter(({ aheadMs }) => Math.abs(aheadMs) > WRONG_FROM_MS);
   }
 
   #offset(): number {
     const nowMs = this.#own.monotonicMs();
-    if (nowMs - this.#common.atMs > CACHE_MS) this.#common = { distance: this.#median(nowMs), atMs: nowMs };
-    return this.#common.distance;
+    if (nowMs - this.#cachedMedian.atMs > CACHE_MS) this.#cachedMedian = { distance: this.#median(nowMs), atMs: nowMs };
+    return this.#cachedMedian.distance;
   }
 
   #median(nowMs: number): number {
@@ -108,7 +108,7 @@ export function durationText(ms: number): string {
 }
 
 /** Returns a warning for each wrong clock. `known` is the number of known clocks, including this node's. Pure. */
-export function clockTexts(errors: readonly ClockError[], known: number): readonly string[] {
+export function clockWarnings(errors: readonly ClockError[], known: number): readonly string[] {
   return errors.map(({ node, aheadMs }) => {
     const by = `${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
     return known > 2
@@ -137,7 +137,7 @@ export class ClockLog {
     const { errors, knownCount: known } = this.#clock;
     for (const error of errors) {
       if (!this.#reported.has(error.node))
-        this.#logger.warn({ of: error.node }, clockTexts([error], known)[0]);
+        this.#logger.warn({ of: error.node }, clockWarnings([error], known)[0]);
       this.#reported.set(error.node, 0);
     }
     for (const [node, goodChecks] of this.#reported) {

@@ -4,7 +4,7 @@ import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { NodeSnapshot } from '../raft/driver/node-status.ts';
 import type { AsideFiles } from '../raft/storage/folder-identity.ts';
 import type { KeysStatus, NodeStatus, StatusSource, WaitingSetting } from '../transport/http/node-status.ts';
-import { clockTexts, type CommonClock } from './clocks.ts';
+import { clockWarnings, type CommonClock } from './clocks.ts';
 import { removalSentence, type MembershipMonitor } from './members.ts';
 import type { Alarms, UnreachedPeers } from './operator-log.ts';
 import type { EventLoopWatch } from './process-and-disk.ts';
@@ -133,7 +133,7 @@ function statusOf(parts: StatusParts): NodeStatus {
       ...memoryWarning(parts.views, snapshot),
       ...undecided(parts.views),
       ...pauses(parts),
-      ...clockTexts(parts.clock.errors, parts.clock.knownCount),
+      ...clockWarnings(parts.clock.errors, parts.clock.knownCount),
       ...leftovers(parts.folder.aside()),
     ],
   };

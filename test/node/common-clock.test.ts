@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { CommonClock, clockTexts } from '../../src/node/clocks.ts';
+import { CommonClock, clockWarnings } from '../../src/node/clocks.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
@@ -74,10 +74,10 @@ describe('the time by which messages are dated', () => {
 
 describe('a wrong clock', () => {
   it('is told with the name of its node and the difference', () => {
-    const [three] = clockTexts([{ node: n2, aheadMs: 400 * DAY_MS }], 3);
+    const [three] = clockWarnings([{ node: n2, aheadMs: 400 * DAY_MS }], 3);
     expect(three).toBe(
       "the clock of n2 is 400 days ahead. Correct it. Messages are timestamped by the other nodes' clocks",
     );
-    expect(clockTexts([{ node: n2, aheadMs: -90_000 }], 2)[0]).toContain('n2 is 90 seconds behind');
+    expect(clockWarnings([{ node: n2, aheadMs: -90_000 }], 2)[0]).toContain('n2 is 90 seconds behind');
   });
 });
