@@ -76,7 +76,7 @@ export class ClusterEvents implements EventStream {
   }
 
   /** Handles an event from the Raft observer. */
-  tell(event: RaftEvent): void {
+  onEvent(event: RaftEvent): void {
     this.#watching?.watch.measure(event);
     const happening = happeningOf(event, () => this.#lastMoments());
     if (happening !== null) this.#happened(happening);

@@ -16,7 +16,7 @@ export class RaftCounts {
     this.syncs = new SyncTimes(nowMs);
   }
 
-  tell(event: RaftEvent): void {
+  onEvent(event: RaftEvent): void {
     switch (event.kind) {
       case 'persisted':
         return this.syncs.took(event.tookMs);

@@ -90,7 +90,7 @@ export class MembershipMonitor {
   }
 
   /** Handles an event from the Raft driver. */
-  tell(event: RaftEvent): void {
+  onEvent(event: RaftEvent): void {
     if (event.kind === 'cluster-founded' && event.by === this.#parts.self) this.#adviseAgainstEven();
     if (event.kind === 'snapshot-taken' || event.kind === 'snapshot-installed')
       this.#snapshotAt = new Date().toISOString();

@@ -153,7 +153,7 @@ export class PeerLog {
     this.unreached = new UnreachedPeers(logger);
   }
 
-  tell(event: PeerLinkEvent): void {
+  onEvent(event: PeerLinkEvent): void {
     const logger = this.#logger;
     switch (event.kind) {
       case 'connected':
@@ -303,7 +303,7 @@ export class RaftLogLines {
     this.#logger = logger;
   }
 
-  tell(event: RaftEvent): void {
+  onEvent(event: RaftEvent): void {
     // An incarnation is one run of a node, as recorded in the log. Entries after this run's record are new.
     if (event.kind === 'incarnation-began') this.#log = 'read';
     if (this.#log === 'being-read' && IN_THE_LOG.has(event.kind)) return;

@@ -390,9 +390,9 @@ export class Replication {
   }
 
   #observe(event: RaftEvent): void {
-    this.raftCounts.tell(event);
-    this.#raftLog.tell(event);
-    this.events.tell(event);
+    this.raftCounts.onEvent(event);
+    this.#raftLog.onEvent(event);
+    this.events.onEvent(event);
     switch (event.kind) {
       case 'membership-changed':
       case 'incarnation-began':
@@ -403,10 +403,10 @@ export class Replication {
       case 'cluster-founded':
         this.#members = 'to-be-looked-at';
         this.#newest.founded();
-        return this.clusterLog.tell(event);
+        return this.clusterLog.onEvent(event);
       case 'snapshot-taken':
       case 'snapshot-installed':
-        return this.clusterLog.tell(event);
+        return this.clusterLog.onEvent(event);
       default:
       // The other events are only logged.
     }

@@ -167,7 +167,7 @@ async function openServices(
     serveHttp: files.peerServer.serve,
     maxFrameBytes: config.limits.peerFrameBytes,
     maxQueueBytes: config.limits.peerQueueBytes,
-    observe: (event) => peerLog.tell(event),
+    observe: (event) => peerLog.onEvent(event),
     credentials: () => keys?.credentials ?? PLAIN,
     clocks: {
       ownMs: () => Date.now(),

@@ -35,7 +35,7 @@ function streamOf(lab: LabNode): ClusterEvents {
     nowMs: () => Date.now(),
   });
   lab.events.push = (...events) => {
-    for (const event of events) stream.tell(event);
+    for (const event of events) stream.onEvent(event);
     return 0;
   };
   return stream;

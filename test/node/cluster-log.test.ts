@@ -43,7 +43,7 @@ function newsOf(
 
 function warningsAtFounding(count: number, by: string): readonly string[] {
   const { news, warnings } = newsOf(count, { members: () => [], isCurrent: () => true });
-  news.tell({ kind: 'cluster-founded', clusterId: 'c', by: nodeId(by) });
+  news.onEvent({ kind: 'cluster-founded', clusterId: 'c', by: nodeId(by) });
   return warnings;
 }
 

@@ -13,16 +13,16 @@ describe('the log of a node', () => {
   it('tells of a change once, and not again when the node starts anew and reads it', () => {
     const { news, lines } = newsWithLines();
     const added = { kind: 'member-added', node: nodeId('n4') } as const;
-    news.tell(added);
+    news.onEvent(added);
     expect(lines).toEqual([]);
-    news.tell({ kind: 'incarnation-began', incarnation: 2 });
-    news.tell(added);
+    news.onEvent({ kind: 'incarnation-began', incarnation: 2 });
+    news.onEvent(added);
     expect(lines).toEqual(['n4 joined the cluster']);
   });
 
   it('names another node with a full disk; its own raises an alarm', () => {
     const { news, lines } = newsWithLines();
-    for (const id of ['n1', 'n2']) news.tell({ kind: 'disk-room', node: nodeId(id), room: 'short' });
+    for (const id of ['n1', 'n2']) news.onEvent({ kind: 'disk-room', node: nodeId(id), room: 'short' });
     expect(lines).toEqual(['the disk of n2 is full']);
   });
 

@@ -57,7 +57,7 @@ describe('each bound that the manual gives for what operators read holds when it
     const { lines, logger } = logged();
     const log = new PeerLog(logger, new Alarms(logger));
     for (let at = 0; at < 2_000; at += 1)
-      log.tell({ kind: 'refused', peer: nodeId(`stranger${at}`), why: 'no member' });
+      log.onEvent({ kind: 'refused', peer: nodeId(`stranger${at}`), why: 'no member' });
     expect(lines.filter(({ level }) => level === WARN)).toHaveLength(16);
   });
 
