@@ -46,9 +46,9 @@ export class ClusterEvents implements EventStream {
   readonly #parts: ClusterEventsParts;
   readonly #startedAtMs: number;
   readonly #recent = new RecentEvents();
-  readonly #readers = new Set<StreamListener>();
+  readonly #subscribers = new Set<StreamListener>();
   /** Null while there are no subscribers. */
-  #watching: { readonly watch: EventAggregator; readonly timer: NodeJS.Timeout } | null = null;
+  #sampling: { readonly watch: EventAggregator; readonly timer: NodeJS.Timeout } | null = null;
   #seq = 0;
   /** The last known leader. When a role change is reported, the core already has the new state. */
   #leader: string | null = null;
@@ -62,24 +62,24 @@ export class ClusterEvents implements EventStream {
     this.#startedAtMs = parts.nowMs();
   }
 
-  subscribe(take: StreamListener): () => void {
-    this.#watching ??= this.#beginToWatch();
-    this.#readers.add(take);
-    take(JSON.stringify(this.#about()), 'needed');
-    for (const happened of this.#recent.all) take(JSON.stringify(happened), 'needed');
+  subscribe(listener: StreamListener): () => void {
+    this.#sampling ??= this.#startSampling();
+    this.#subscribers.add(listener);
+    listener(JSON.stringify(this.#about()), 'needed');
+    for (const happened of this.#recent.all) listener(JSON.stringify(happened), 'needed');
     return () => {
-      this.#readers.delete(take);
-      if (this.#readers.size > 0) return;
-      clearInterval(this.#watching?.timer);
-      this.#watching = null;
+      this.#subscribers.delete(listener);
+      if (this.#subscribers.size > 0) return;
+      clearInterval(this.#sampling?.timer);
+      this.#sampling = null;
     };
   }
 
   /** Handles an event from the Raft observer. */
   onEvent(event: RaftEvent): void {
-    this.#watching?.watch.measure(event);
+    this.#sampling?.watch.measure(event);
     const happening = happeningOf(event, () => this.#lastMoments());
-    if (happening !== null) this.#happened(happening);
+    if (happening !== null) this.#publish(happening);
     switch (event.kind) {
       case 'role-changed':
         this.#leader = event.leader ?? this.#leader;
@@ -88,7 +88,7 @@ export class ClusterEvents implements EventStream {
       case 'commit':
         if (this.#leaderTerm === 'other') return;
         this.#leaderTerm = 'other';
-        return this.#happened({
+        return this.#publish({
           kind: 'first-commit',
           term: this.#parts.core()?.term ?? 0,
           index: event.index,
@@ -100,7 +100,7 @@ export class ClusterEvents implements EventStream {
     }
   }
 
-  #beginToWatch() {
+  #startSampling() {
     const { nowMs, core, appliedIndex, countCommands } = this.#parts;
     this.#members = 'told';
     const watch = new EventAggregator({ nowMs, core, appliedIndex: appliedIndex(), countCommands });
@@ -108,14 +108,14 @@ export class ClusterEvents implements EventStream {
   }
 
   #lastMoments(): LastMoments {
-    const watch = this.#watching?.watch;
+    const watch = this.#sampling?.watch;
     return {
       leaderHeardAtMs: (this.#leader === null ? null : watch?.heardAtMs.get(this.#leader)) ?? null,
       committedAtMs: watch?.committedAtMs ?? null,
     };
   }
 
-  #happened(what: Happening): void {
+  #publish(what: Happening): void {
     this.#seq += 1;
     const { node, nowMs } = this.#parts;
     const happened = { kind: 'happened', node, seq: this.#seq, atMs: nowMs(), what } as const;
@@ -146,10 +146,10 @@ export class ClusterEvents implements EventStream {
   }
 
   /** Sends a message to all subscribers. Samples are `replaceable`, because the next one supersedes them. */
-  #send(message: StreamMessage, worth: 'needed' | 'replaceable'): void {
-    if (this.#readers.size === 0) return;
+  #send(message: StreamMessage, priority: 'needed' | 'replaceable'): void {
+    if (this.#subscribers.size === 0) return;
     const json = JSON.stringify(message);
-    for (const take of this.#readers) take(json, worth);
+    for (const listener of this.#subscribers) listener(json, priority);
   }
 
   #about(): StreamMessage {
@@ -318,8 +318,8 @@ function sampleOf(sources: SampleSources): Sample {
 
 function logEndOf({ log }: Raft): readonly StreamEntry[] {
   const from = Math.max(log.firstIndex, log.lastIndex - LOG_END + 1);
-  return Array.from({ length: log.lastIndex - from + 1 }, (_, place) => {
-    const { term, kind } = log.entryAt(logIndex(from + place));
+  return Array.from({ length: log.lastIndex - from + 1 }, (_, index) => {
+    const { term, kind } = log.entryAt(logIndex(from + index));
     return { term, kind };
   });
 }
