@@ -61,7 +61,7 @@ export class EventAggregator {
         this.#appliedIndex = event.index;
         return;
       case 'role-changed':
-        if (event.role !== 'leader') this.meters.ledNoLonger();
+        if (event.role !== 'leader') this.meters.onSteppedDown();
         return;
       default:
     }
@@ -78,7 +78,7 @@ export class EventAggregator {
 }
 
 /** The most uncommitted appends that are tracked. The limit is only reached when nothing commits. */
-const MAX_AWAITED = 1_000;
+const MAX_PENDING_APPENDS = 1_000;
 
 /** Measures rates, commit latency and disk latency between two samples. */
 class Meters {
@@ -87,7 +87,7 @@ class Meters {
   #committed = 0;
   #commitIndex: number;
   /** The last index and the time of each uncommitted append of this leader. */
-  #awaited: { readonly index: number; readonly atMs: number }[] = [];
+  #pendingAppends: { readonly index: number; readonly atMs: number }[] = [];
   #commits: number[] = [];
   #syncs: number[] = [];
 
@@ -98,22 +98,22 @@ class Meters {
 
   appended(lastIndex: number, commands: number, as: 'leader' | 'other', nowMs: number): void {
     this.#commands += commands;
-    if (as === 'leader' && this.#awaited.length < MAX_AWAITED)
-      this.#awaited.push({ index: lastIndex, atMs: nowMs });
+    if (as === 'leader' && this.#pendingAppends.length < MAX_PENDING_APPENDS)
+      this.#pendingAppends.push({ index: lastIndex, atMs: nowMs });
   }
 
   committed(index: number, nowMs: number): void {
     this.#committed += Math.max(0, index - this.#commitIndex);
     this.#commitIndex = Math.max(this.#commitIndex, index);
-    const done = this.#awaited.filter((append) => append.index <= index);
+    const done = this.#pendingAppends.filter((append) => append.index <= index);
     if (done.length === 0) return;
     this.#commits.push(...done.map(({ atMs }) => nowMs - atMs));
-    this.#awaited = this.#awaited.slice(done.length);
+    this.#pendingAppends = this.#pendingAppends.slice(done.length);
   }
 
   /** Stops timing the pending appends, because this node is no longer the leader. */
-  ledNoLonger(): void {
-    this.#awaited = [];
+  onSteppedDown(): void {
+    this.#pendingAppends = [];
   }
 
   synced(tookMs: number): void {
