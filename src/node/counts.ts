@@ -10,7 +10,7 @@ export class RaftCounts {
   snapshots = 0;
   snapshotsFailed = 0;
   #campaignTerm = 0;
-  #ledTerm = 0;
+  #lastTermWithLeader = 0;
 
   constructor(nowMs: () => number) {
     this.syncs = new SyncTimes(nowMs);
@@ -19,7 +19,7 @@ export class RaftCounts {
   onEvent(event: RaftEvent): void {
     switch (event.kind) {
       case 'persisted':
-        return this.syncs.took(event.tookMs);
+        return this.syncs.record(event.tookMs);
       case 'role-changed':
         return this.#roleChanged(event);
       case 'snapshot-taken':
@@ -38,8 +38,8 @@ export class RaftCounts {
       this.#campaignTerm = term;
       this.elections += 1;
     }
-    if (leader !== null && term > this.#ledTerm) {
-      this.#ledTerm = term;
+    if (leader !== null && term > this.#lastTermWithLeader) {
+      this.#lastTermWithLeader = term;
       this.leaders += 1;
     }
   }
@@ -63,16 +63,16 @@ export class SyncTimes {
     this.#nowMs = nowMs;
   }
 
-  took(ms: number): void {
+  record(ms: number): void {
     this.#rotateWindow();
     this.all.observe(ms / 1_000);
   }
 
   /** The 99th percentile of the syncs in the last five to ten minutes. Null if there were too few. */
-  get slowMs(): number | null {
+  get p99Ms(): number | null {
     this.#rotateWindow();
     const before = this.#windowBefore.counts;
-    const recent = this.all.counts.map((count, place) => count - (before[place] ?? 0));
+    const recent = this.all.counts.map((count, bucket) => count - (before[bucket] ?? 0));
     const total = recent.reduce((sum, count) => sum + count, 0);
     if (total < MIN_SAMPLES) return null;
     let covered = 0;
@@ -105,9 +105,9 @@ export class BucketCounts {
   }
 
   observe(value: number): void {
-    let place = 0;
-    while (place < this.bounds.length && value > (this.bounds[place] ?? 0)) place += 1;
-    this.counts[place] = (this.counts[place] ?? 0) + 1;
+    let bucket = 0;
+    while (bucket < this.bounds.length && value > (this.bounds[bucket] ?? 0)) bucket += 1;
+    this.counts[bucket] = (this.counts[bucket] ?? 0) + 1;
     this.sum += value;
   }
 }

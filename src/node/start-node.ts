@@ -237,7 +237,7 @@ async function openServices(
     electionTimeoutMs: config.timings.electionTimeoutMs,
     health: () => ({
       disk: disk.room,
-      slowSyncMs: replication.raftCounts.syncs.slowMs,
+      slowSyncMs: replication.raftCounts.syncs.p99Ms,
       certificateEndsAt: certificate?.endsAt.toISOString() ?? null,
       certificateDoubt: certificate?.chainWarning ?? null,
       openFiles: { limit: filesLimit, clients: bounds().clients },
