@@ -33,7 +33,7 @@ export class HistoryKeeper {
   }
 
   /** Call this about once a second. A busy node prepares no searches, because that would take CPU time from messages. */
-  look(nowMs: number, load: 'idle' | 'busy'): void {
+  poll(nowMs: number, load: 'idle' | 'busy'): void {
     const { file, messages, sweepEveryMs, isSnapshotOpen } = this.#parts;
     this.#load = load;
     file.retry();

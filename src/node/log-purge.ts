@@ -30,7 +30,7 @@ export class LogPurge {
   }
 
   /** Call this about once a second. */
-  look(nowMs: number): void {
+  poll(nowMs: number): void {
     const { store, node, jitter } = this.#parts;
     this.#dueAtMs ??= nowMs + HOUR_MS * (1 + jitter);
     if (nowMs < this.#dueAtMs) return;

@@ -77,7 +77,7 @@ export class LoginsAndMail {
   }
 
   /** Call this periodically. */
-  look(role: 'leader' | 'other'): void {
+  poll(role: 'leader' | 'other'): void {
     const people = this.#parts.views.people();
     if (role === 'other' || people === null || people.mailServer === null) this.#missed.rest();
     else this.#missed.look();

@@ -91,7 +91,7 @@ export class NodeFiles implements FileService {
   }
 
   /** Call this whenever the node is active. */
-  look(): void {
+  poll(): void {
     this.store.tickIfDue();
   }
 

@@ -86,10 +86,10 @@ export class NodeHistory {
   }
 
   /** Call this about once a second. */
-  look(nowMs: number): void {
+  poll(nowMs: number): void {
     const { machine, alarms, folderPath } = this.#parts;
     const last = machine().conversations()?.last ?? 0;
-    this.#keeper.look(nowMs, last - this.#lastMessage > BUSY_MESSAGES ? 'busy' : 'idle');
+    this.#keeper.poll(nowMs, last - this.#lastMessage > BUSY_MESSAGES ? 'busy' : 'idle');
     this.#lastMessage = last;
     const { writeError } = this.file.status;
     alarms.history(

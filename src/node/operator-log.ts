@@ -313,7 +313,7 @@ export class RaftLogLines {
   }
 
   /** Call this about once a second while the node takes part in a cluster. */
-  look(leader: string | null): void {
+  checkLeader(leader: string | null): void {
     this.#pollsWithoutLeader = leader === null ? this.#pollsWithoutLeader + 1 : 0;
     if (this.#pollsWithoutLeader === NO_LEADER_POLLS)
       this.#logger.warn(

@@ -39,7 +39,7 @@ import { Ticker, Turns } from '../raft/runtime/ticks-and-turns.ts';
 
 interface ReplicationParts {
   readonly settings: Pick<SettingsFile, 'inForce' | 'whenChanged'>;
-  readonly shared: Pick<SharedSettings, 'look'>;
+  readonly shared: Pick<SharedSettings, 'poll'>;
   readonly self: NodeConfig;
   readonly folder: RaftFolder;
   readonly folderPath: string;
@@ -51,7 +51,7 @@ interface ReplicationParts {
   readonly randomBytes: (count: number) => Uint8Array;
   readonly network: PeerNetwork;
   readonly peers: ResetPeers;
-  readonly files: FileService & { readonly status: FilesStatus; look(): void };
+  readonly files: FileService & { readonly status: FilesStatus; poll(): void };
   /** Called whenever the node has done work. */
   readonly watch: EventLoopWatch;
   /** The current limit for client connections. */
@@ -351,23 +351,23 @@ export class Replication {
     if (this.#parts.halt.halted) return;
     const nowMs = performance.now();
     this.#parts.watch.look();
-    this.#newest.look(nowMs);
+    this.#newest.poll(nowMs);
     if (nowMs - this.#noticesAtMs < NOTICES_EVERY_MS) return;
     this.#noticesAtMs = nowMs;
     if (!this.#isLeaving) this.#pushNotices.look();
     if (!this.#isLeaving) this.#service.nodeCommands.continueDepartures();
-    this.#parts.files.look();
-    this.#parts.shared.look(settingsReplica(this), nowMs);
+    this.#parts.files.poll();
+    this.#parts.shared.poll(settingsReplica(this), nowMs);
     if (nowMs - this.#lookedAtMs < POLL_EVERY_MS) return;
     this.#lookedAtMs = nowMs;
     this.#parts.folder.tend();
-    this.history.look(nowMs);
-    this.#purge.look(nowMs);
+    this.history.poll(nowMs);
+    this.#purge.poll(nowMs);
     this.#parts.alarms.clients((trouble) => this.#service.has(trouble));
-    if (!this.#isLeaving) this.loginsAndMail.look(this.node.core?.role === 'leader' ? 'leader' : 'other');
+    if (!this.#isLeaving) this.loginsAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
     this.#clockLog.check();
     this.clusterLog.sayIfRemoved();
-    if (this.node.core !== null && !this.#isLeaving) this.#raftLog.look(this.node.leader());
+    if (this.node.core !== null && !this.#isLeaving) this.#raftLog.checkLeader(this.node.leader());
   }
 
   #turn(): void {
@@ -461,7 +461,7 @@ class InitialUpgrade {
   }
 
   /** Call this whenever the node is active. */
-  look(nowMs: number): void {
+  poll(nowMs: number): void {
     if (this.#phase !== 'to-be-raised' || this.#node.core?.role !== 'leader') return;
     if (nowMs - this.#askedAtMs < RETRY_MS) return;
     this.#askedAtMs = nowMs;

@@ -118,7 +118,7 @@ export class SharedSettings {
   }
 
   /** Call this several times a second. */
-  look(replica: SettingsReplica, nowMs: number): void {
+  poll(replica: SettingsReplica, nowMs: number): void {
     if (this.#seen === null && !replica.hasCaughtUp()) return;
     const { stored } = replica;
     const missing = this.#missing(replica);

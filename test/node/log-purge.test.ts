@@ -44,7 +44,7 @@ class QuietNode {
       this.#nowMs < endMs;
       this.#nowMs += 10 * MINUTE_MS
     ) {
-      this.#purge.look(this.#nowMs);
+      this.#purge.poll(this.#nowMs);
       this.#work();
     }
   }

@@ -59,7 +59,7 @@ test('a reminder is in the log before the mail server confirms it', async () => 
   try {
     for (let minute = 0; minute <= 61; minute += 1) {
       clock.mockReturnValue(minute * 60_000);
-      node.look('leader');
+      node.poll('leader');
     }
     clock.mockRestore();
     await expect

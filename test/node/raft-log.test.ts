@@ -29,7 +29,7 @@ describe('the log of a node', () => {
   it('warns once when there is no leader for longer than an election takes', () => {
     const { news, lines } = newsWithLines();
     const look = (leader: string | null, times: number): void => {
-      for (let i = 0; i < times; i += 1) news.look(leader);
+      for (let i = 0; i < times; i += 1) news.checkLeader(leader);
     };
     look(null, 4);
     look('n2', 1);

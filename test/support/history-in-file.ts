@@ -26,7 +26,7 @@ export class SmallHistory {
     });
     for (let hour = 0; hour <= hours; hour++) {
       this.raw.settle();
-      keeper.look(hour * 3_600_000, 'idle');
+      keeper.poll(hour * 3_600_000, 'idle');
     }
     this.raw.settle();
   }

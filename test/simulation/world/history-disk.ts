@@ -60,7 +60,7 @@ export class HistoryDisk {
   }
 
   look(nowMs: number): void {
-    this.#keeper?.look(nowMs, 'idle');
+    this.#keeper?.poll(nowMs, 'idle');
   }
 
   #takeMisread(): Misread | null {
