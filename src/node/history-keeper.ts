@@ -50,20 +50,20 @@ export class HistoryKeeper {
 
   #work(): void {
     this.#isWorking = true;
-    if (!this.#begin()) this.#isWorking = false;
+    if (!this.#startNextSlab()) this.#isWorking = false;
   }
 
   /** Begins the work on one slab. Returns false if there is none to do now. */
-  #begin(): boolean {
+  #startNextSlab(): boolean {
     const { file, messages, prepare } = this.#parts;
     // Erasing and preparing searches both add bytes that stay in memory until they are written.
     const { writeError, unwrittenBytes } = file.status;
     if (writeError !== null || unwrittenBytes > MAX_UNWRITTEN_BYTES) return false;
-    const goOn = (number: number): void => {
+    const onErased = (number: number): void => {
       this.#erasedUpTo = number;
       this.#work();
     };
-    if (this.#erasedUpTo !== null && messages().eraseAfter(this.#erasedUpTo, goOn)) return true;
+    if (this.#erasedUpTo !== null && messages().eraseAfter(this.#erasedUpTo, onErased)) return true;
     this.#erasedUpTo = null;
     return this.#load === 'idle' && messages().prepareSearch(prepare, () => this.#work());
   }
