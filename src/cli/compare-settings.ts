@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../config/cluster-config.ts';
 import { KEEP_HISTORY } from '../config/limits-schema.ts';
 import { ADVERTISED } from '../config/load-config.ts';
 import type { IgnoredSetting } from '../config/shared-settings.ts';
-import { inWords } from '../node/in-words.ts';
+import { joinWithAnd } from '../node/in-words.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import type { ClusterAnswers } from './query-cluster.ts';
 import { requestHttp, type NodeAnswer } from './query-node.ts';
@@ -56,7 +56,7 @@ export function redundantSettings(all: readonly SettingsReport[]): readonly stri
   const names = [...new Set(found.map(({ name }) => name))];
   const nodes = [...new Set(found.map(({ of }) => of))];
   return [
-    `You can remove ${inWords(names)} from the ${nodes.length === 1 ? 'file' : 'files'} of ${inWords(nodes)}. The cluster stores these settings, and npx --no conclave settings changes them`,
+    `You can remove ${joinWithAnd(names)} from the ${nodes.length === 1 ? 'file' : 'files'} of ${joinWithAnd(nodes)}. The cluster stores these settings, and npx --no conclave settings changes them`,
   ];
 }
 

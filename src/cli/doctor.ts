@@ -30,7 +30,7 @@ import {
 } from './status.ts';
 import { secretHints } from './status-hints.ts';
 import { filesText, lackingText } from '../transport/http/stream-message.ts';
-import { inWords } from '../node/in-words.ts';
+import { joinWithAnd } from '../node/in-words.ts';
 
 /** Long, because the node itself waits for external services. */
 const EXTERNAL_TIMEOUT_MS = 30_000;
@@ -257,8 +257,8 @@ function outdatedFile(examination: Examination): readonly string[] {
   const missing = members.filter(({ id }) => !named.has(id)).map(({ id }) => id);
   const gone = [...named].filter((id) => members.every((member) => member.id !== id));
   const fixes = [
-    ...(missing.length === 0 ? [] : [`add ${inWords(missing)}`]),
-    ...(gone.length === 0 ? [] : [`remove ${inWords(gone)}`]),
+    ...(missing.length === 0 ? [] : [`add ${joinWithAnd(missing)}`]),
+    ...(gone.length === 0 ? [] : [`remove ${joinWithAnd(gone)}`]),
   ];
   return fixes.length === 0 ? [] : [`${config.file} is out of date: ${fixes.join(', ')}`];
 }
@@ -315,7 +315,7 @@ function checkDisks(up: readonly NodeStatus[]): Findings {
   return {
     toDo: groupByMessage(up, (status) => (status.disk ? lowDiskSpace(status.disk, status) : [])),
     unknown:
-      young.length === 0 ? [] : [`when the disks of ${inWords(young)} will be full (needs an hour of data)`],
+      young.length === 0 ? [] : [`when the disks of ${joinWithAnd(young)} will be full (needs an hour of data)`],
   };
 }
 
@@ -427,7 +427,7 @@ function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
     const without = config.nodes.filter((node) => node[key] === undefined).map(({ id }) => id);
     if (without.length === 0 || without.length === config.nodes.length) return [];
     return [
-      `${inWords(without)}: no IRC port for ${CLIENTS[key]}, although other nodes have one. Add ${key} to the configuration and restart the node`,
+      `${joinWithAnd(without)}: no IRC port for ${CLIENTS[key]}, although other nodes have one. Add ${key} to the configuration and restart the node`,
     ];
   });
 }

@@ -15,7 +15,7 @@ import { isTimedOut, type NodeAnswer } from './query-node.ts';
 import { keysStatusOf } from '../node/node-keys.ts';
 import { isThisMachine } from './preflight.ts';
 import { programFile } from '../config/folders.ts';
-import { inWords } from '../node/in-words.ts';
+import { joinWithAnd } from '../node/in-words.ts';
 
 /* `conclave secret` manages the cluster's shared secret. `conclave keys` manages the operator keys that are derived from it. */
 const ABOUT =
@@ -106,7 +106,7 @@ export function showSecret({ config }: SecretOptions): number {
   const { file, keys } = loadLocalKeys(config);
   const [newest = '', ...older] = keys.secrets.map(secretId);
   return answer(
-    `${file} contains the secret ${newest}${older.length === 0 ? '' : `, and still accepts ${inWords(older)}`}.`,
+    `${file} contains the secret ${newest}${older.length === 0 ? '' : `, and still accepts ${joinWithAnd(older)}`}.`,
     keys.plainPeers === 'taken'
       ? 'Nodes without a secret can still connect. Once all nodes have it, run: npx --no conclave secret finish'
       : 'Nodes without it cannot connect.',
@@ -130,7 +130,7 @@ async function refuseIfSecretLost({ secretFile, nodes }: ClusterConfig): Promise
   const holders = answers.filter((it) => it.kind === 'up' && it.status.keys).map(({ node }) => node);
   if (holders.length > 0)
     throw new CliError(
-      `${secretFile} is missing, but the secret is in use on ${inWords(holders)}. Copy the file from another machine. If no machine has it, stop all nodes and run this again.`,
+      `${secretFile} is missing, but the secret is in use on ${joinWithAnd(holders)}. Copy the file from another machine. If no machine has it, stop all nodes and run this again.`,
     );
 }
 
@@ -225,7 +225,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   if (up.length === 0) throw new CliError('no node responds. Start the nodes first.');
   if (behind.length > 0)
     throw new CliError(
-      `not all nodes have the new secret yet: ${file} is not in use on ${inWords(behind)}. For the next step: npx --no conclave status`,
+      `not all nodes have the new secret yet: ${file} is not in use on ${joinWithAnd(behind)}. For the next step: npx --no conclave status`,
     );
   const down = answers.flatMap((answer) => (answer.kind === 'down' ? [answer.node] : []));
   // Operator keys are derived from the old secret, so they are revoked with it.
@@ -238,7 +238,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
       : []),
     ...(down.length === 0
       ? []
-      : [`${inWords(down)} did not respond. Copy the file there before the next start.`]),
+      : [`${joinWithAnd(down)} did not respond. Copy the file there before the next start.`]),
     '',
     ...steps([['Copy the file to the other machines:', copyCommands(nodes, [file])]]),
   );
@@ -258,7 +258,7 @@ async function queryWithRetries(
     if (silent.length === 0) return answers;
     if (tried === TRIES)
       throw new CliError(
-        `${inWords(silent)} did not respond in time. A node that still has the old secret would be cut off, so try again. If the machine is down, run: npx --no conclave secret finish --without ${[...without, ...silent].join()}`,
+        `${joinWithAnd(silent)} did not respond in time. A node that still has the old secret would be cut off, so try again. If the machine is down, run: npx --no conclave secret finish --without ${[...without, ...silent].join()}`,
       );
   }
 }

@@ -23,7 +23,7 @@ import { isLoopback } from '../transport/http/admin-guard.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import { queryNode } from './query-node.ts';
 import { tryToListen } from '../node/start-check.ts';
-import { inWords } from '../node/in-words.ts';
+import { joinWithAnd } from '../node/in-words.ts';
 
 export interface StartOptions {
   /** The file that `--config` names. */
@@ -259,13 +259,13 @@ export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readon
 
 /** Returns a message that lists the running nodes and how to stop them. Pure. */
 export function howToStop(running: readonly StillRunning[]): string {
-  const names = inWords(running.map(({ id }) => id));
+  const names = joinWithAnd(running.map(({ id }) => id));
   const pids = running.map(({ pid }) => String(pid));
   const isOne = running.length === 1;
   const units = running.flatMap(({ unit = [] }) => unit);
   if (units.length === running.length)
     return `${names} ${isOne ? 'is' : 'are'} still running. To stop ${isOne ? 'it' : 'them'}, run: systemctl stop ${units.map((unit) => unit.replace(/\.service$/, '')).join(' ')}`;
-  return `${names} ${isOne ? 'is' : 'are'} still running (process${isOne ? '' : 'es'} ${inWords(pids)}), perhaps in another terminal. To stop ${isOne ? 'it' : 'them'}, press Ctrl-C there, or run: kill ${pids.join(' ')}`;
+  return `${names} ${isOne ? 'is' : 'are'} still running (process${isOne ? '' : 'es'} ${joinWithAnd(pids)}), perhaps in another terminal. To stop ${isOne ? 'it' : 'them'}, press Ctrl-C there, or run: kill ${pids.join(' ')}`;
 }
 
 /** The ports to try are below most systems' ephemeral range, so outgoing connections will not take them. */

@@ -38,7 +38,7 @@ import type { NodeAnswer } from './query-node.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { DiskError } from '../files/disk.ts';
 import { lockFolder } from '../files/folder-lock.ts';
-import { inWords } from '../node/in-words.ts';
+import { joinWithAnd } from '../node/in-words.ts';
 
 interface RestoreOptions extends StartOptions {
   readonly node?: string;
@@ -90,7 +90,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const running = answers.filter((answer) => answer.kind === 'up' && answer.status.clusterId !== null);
   if (running.length > 0)
     printError(
-      `warning: the old cluster is still running (${inWords(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one.`,
+      `warning: the old cluster is still running (${joinWithAnd(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one.`,
     );
   return EXIT.ok;
 }
@@ -236,7 +236,7 @@ function commandFor(
 
 function withoutFlagWarning(rivals: readonly Rival[]): readonly string[] {
   if (rivals.length === 0) return [];
-  const names = inWords(rivals.map(({ node }) => node));
+  const names = joinWithAnd(rivals.map(({ node }) => node));
   return [
     `--without confirms that ${names} will never return with the old data. Check those machines first. If they are only unreachable, the old cluster ` +
       'keeps running next to the new one, and users are split between the two.',
@@ -359,6 +359,6 @@ function founderIn(config: ClusterConfig, named: string | undefined): NodeId {
 function nextSteps(config: ClusterConfig, founder: NodeId): string {
   const others = config.nodes.filter(({ id }) => id !== founder);
   if (others.every(({ peer }) => isThisMachine(peer.host))) return 'Now start the nodes as usual.';
-  const names = inWords(others.map(({ id }) => id));
+  const names = joinWithAnd(others.map(({ id }) => id));
   return `Now start ${founder} here. Then start ${names} with empty data folders, and they will copy everything from ${founder}. Until then, this is the only copy.`;
 }

@@ -3,7 +3,7 @@
 import { parseAddress } from '../config/address.ts';
 import { isLoopback } from '../transport/http/admin-guard.ts';
 import { DO_NOT_RESTART } from '../node/start-check.ts';
-import { inWords } from '../node/in-words.ts';
+import { joinWithAnd } from '../node/in-words.ts';
 import type { KeysStatus, NodeStatus, WaitingSetting } from '../transport/http/node-status.ts';
 import { membersOf, type NodeAnswer } from './query-node.ts';
 import { commandToRestart } from './output.ts';
@@ -55,10 +55,10 @@ const isChanging = ({ secrets, plainPeers }: KeysStatus): boolean => secrets > 1
 
 function secretMismatchText(files: ReadonlyMap<string, readonly string[]>): string {
   const without = files.get('') ?? [];
-  const others = [...files].filter(([file]) => file !== '').map(([, nodes]) => inWords(nodes));
+  const others = [...files].filter(([file]) => file !== '').map(([, nodes]) => joinWithAnd(nodes));
   if (without.length > 0 && others.length === 1)
-    return `${inWords(without)} ${without.length === 1 ? 'has' : 'have'} no secret yet, but ${others.join()} ${others[0]?.includes(' and ') === true ? 'have' : 'has'} one. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
-  return `cluster.secret.json differs between machines (${[...files.values()].map((nodes) => inWords(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
+    return `${joinWithAnd(without)} ${without.length === 1 ? 'has' : 'have'} no secret yet, but ${others.join()} ${others[0]?.includes(' and ') === true ? 'have' : 'has'} one. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
+  return `cluster.secret.json differs between machines (${[...files.values()].map((nodes) => joinWithAnd(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
 }
 
 /** Suggests which way to copy the secret if nodes reject this command's key: from the majority to the others. Pure. */
@@ -72,7 +72,7 @@ export function secretHints(answers: readonly NodeAnswer[]): readonly string[] {
     ? [
         `this command's key is probably the wrong one. On a machine of the cluster, copy cluster.secret.json here from the machine of ${rejecting[0]}. Elsewhere, ask for a new operator key`,
       ]
-    : [`copy cluster.secret.json from the machine of ${accepting[0]} to that of ${inWords(rejecting)}`];
+    : [`copy cluster.secret.json from the machine of ${accepting[0]} to that of ${joinWithAnd(rejecting)}`];
 }
 
 /** How many settings are listed by name. The rest are only counted. */
@@ -88,7 +88,7 @@ export function restartHints(up: readonly NodeStatus[]): readonly string[] {
   }
   return [...nodesBy].map(([why, nodes]) => {
     const [first = ''] = nodes;
-    const which = nodes.length === 1 ? first : `${inWords(nodes)}, one at a time`;
+    const which = nodes.length === 1 ? first : `${joinWithAnd(nodes)}, one at a time`;
     return `restart ${which}: ${why}. On the machine of ${first}: ${commandToRestart(first, up)}`;
   });
 }
@@ -133,9 +133,9 @@ export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] 
       `all nodes support data format ${newestFormat}, but still use format ${formatInUse}. To switch, run npx --no conclave upgrade`,
     ];
   const progress = [
-    `${inWords(done)} ${done.length === 1 ? 'supports' : 'support'} data format ${newestFormat}`,
-    ...(behind.length === 0 ? [] : [`${inWords(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),
-    ...(silent.length === 0 ? [] : [`${inWords(silent)} ${silent.length === 1 ? 'is' : 'are'} down`]),
+    `${joinWithAnd(done)} ${done.length === 1 ? 'supports' : 'support'} data format ${newestFormat}`,
+    ...(behind.length === 0 ? [] : [`${joinWithAnd(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),
+    ...(silent.length === 0 ? [] : [`${joinWithAnd(silent)} ${silent.length === 1 ? 'is' : 'are'} down`]),
   ];
   return [
     `an upgrade is in progress: ${progress.join(', ')}. Once all nodes support it, run npx --no conclave upgrade`,

@@ -6,7 +6,7 @@ import { membersOf, type NodeAnswer } from './query-node.ts';
 import { historyReport } from './history.ts';
 import { quorumOf } from '../config/cluster-config.ts';
 import { LOG_RESERVE_BYTES } from '../file-store/file-folder.ts';
-import { inWords } from '../node/in-words.ts';
+import { joinWithAnd } from '../node/in-words.ts';
 import { compareSecrets, restartHints, secretHints, upgradeHints } from './status-hints.ts';
 
 export { compareSecrets, restartHints, upgradeHints };
@@ -196,7 +196,7 @@ function rejectedKeyLine(answers: readonly NodeAnswer[]): string | null {
     answer.kind === 'down' && answer.isUnproved === true ? [answer.node] : [],
   );
   if (nodes.length === 0) return null;
-  return `${inWords(nodes)} rejected this command's key`;
+  return `${joinWithAnd(nodes)} rejected this command's key`;
 }
 
 /** Returns a hint with the cluster time, if the nodes' clocks disagree. */
@@ -222,7 +222,7 @@ export function splitClusterAdvice(up: readonly NodeStatus[]): string | null {
     return `npx --no conclave backup ${node}.backup --ask ${members.find((it) => it.id === node)?.http ?? 'ADDRESS'}`;
   });
   const emptied = others.flatMap(nodesOf);
-  return `there are ${leaders.size} clusters, led by ${inWords([...leaders.values()])}. Keep that of ${inWords(nodesOf(kept))}, and change nothing there. Back up the other (${backups.join('; ')}). Then, on the ${emptied.length === 1 ? 'machine' : 'machines'} of ${inWords(emptied)}, stop the node, move its data folder away, and start it`;
+  return `there are ${leaders.size} clusters, led by ${joinWithAnd([...leaders.values()])}. Keep that of ${joinWithAnd(nodesOf(kept))}, and change nothing there. Back up the other (${backups.join('; ')}). Then, on the ${emptied.length === 1 ? 'machine' : 'machines'} of ${joinWithAnd(emptied)}, stop the node, move its data folder away, and start it`;
 }
 
 /** Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet. */
@@ -294,8 +294,8 @@ function unwritableReason(
     .map((status) => status.node);
   const spare = followers.length - full.length - gone.length - quorum;
   if (spare < 0 && gone.length > 0)
-    return `leader ${node}, term ${term}, but the data folder of ${inWords(gone)} is missing, so new messages can be lost`;
-  return spare < 0 ? `leader ${node}, term ${term}, read-only: disk full on ${inWords(full)}` : null;
+    return `leader ${node}, term ${term}, but the data folder of ${joinWithAnd(gone)} is missing, so new messages can be lost`;
+  return spare < 0 ? `leader ${node}, term ${term}, read-only: disk full on ${joinWithAnd(full)}` : null;
 }
 
 function lineWithoutLeader(voters: ReadonlySet<string>, running: readonly NodeStatus[]): string {
@@ -351,7 +351,7 @@ export function groupByMessage(
   for (const status of up)
     for (const sentence of sentencesOf(status))
       nodesByMessage.set(sentence, [...(nodesByMessage.get(sentence) ?? []), status.node]);
-  return [...nodesByMessage].map(([sentence, nodes]) => `${inWords(nodes)}: ${sentence}`);
+  return [...nodesByMessage].map(([sentence, nodes]) => `${joinWithAnd(nodes)}: ${sentence}`);
 }
 
 /** Returns why this node cannot reach peers that are up. Peers that are down already show as such in the table. */
@@ -370,7 +370,7 @@ function differentClusters(up: readonly NodeStatus[]): readonly string[] {
   for (const { clusterId, node } of up)
     if (clusterId !== null) nodesOf.set(clusterId, [...(nodesOf.get(clusterId) ?? []), node]);
   if (nodesOf.size < 2) return [];
-  const groups = [...nodesOf.values()].map((nodes) => inWords(nodes));
+  const groups = [...nodesOf.values()].map((nodes) => joinWithAnd(nodes));
   return [
     `the nodes belong to different clusters (${groups.join('; ')}). A data folder is misplaced, or predates a recover or restore`,
   ];
@@ -386,6 +386,6 @@ function differentStates(up: readonly NodeStatus[]): readonly string[] {
     .filter(([, statuses]) => new Set(statuses.map((status) => status.stateHash)).size > 1)
     .map(
       ([index, statuses]) =>
-        `the states of ${inWords(statuses.map((status) => status.node))} differ at applied index ${index}`,
+        `the states of ${joinWithAnd(statuses.map((status) => status.node))} differ at applied index ${index}`,
     );
 }

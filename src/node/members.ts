@@ -8,7 +8,7 @@ import type { NodeId } from '../base/ordered-log.ts';
 import type { RaftEvent } from '../raft/driver/node-status.ts';
 import { limitsNotTaken } from './settings.ts';
 import type { StreamMember } from '../transport/http/stream-message.ts';
-import { inWords } from './in-words.ts';
+import { joinWithAnd } from './in-words.ts';
 
 /**
  * A node's addresses as the cluster's log records them. A wildcard host is replaced by the host of the peer address. An address with port 0 is not
@@ -160,7 +160,7 @@ export function disagreementWith(
   const orMove =
     elsewhere.length === 0
       ? ''
-      : ` To move ${inWords(elsewhere)} to the addresses in the file instead, restart ${elsewhere.length === 1 ? 'that node' : 'those nodes'}.`;
+      : ` To move ${joinWithAnd(elsewhere)} to the addresses in the file instead, restart ${elsewhere.length === 1 ? 'that node' : 'those nodes'}.`;
   return `${config.file} is out of date: ${corrections.join('; ')}. Not urgent: the node works without this change.${orMove}`;
 }
 

@@ -9,7 +9,7 @@ import { removalSentence, type MembershipMonitor } from './members.ts';
 import type { Alarms, UnreachedPeers } from './operator-log.ts';
 import type { EventLoopWatch } from './process-and-disk.ts';
 import type { RaftFolder } from '../raft/runtime/raft-folder.ts';
-import { inWords } from './in-words.ts';
+import { joinWithAnd } from './in-words.ts';
 
 export interface StatusParts {
   /** The version of the program, such as `0.5.0`. */
@@ -170,11 +170,11 @@ function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly strin
   if (others.length === 0) return [];
   const voters = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
   const withRoom = voters.filter((id) => !shortOfRoom.includes(id)).length;
-  const whose = `${others.length === 1 ? 'the disk' : 'the disks'} of ${inWords(others)}`;
+  const whose = `${others.length === 1 ? 'the disk' : 'the disks'} of ${joinWithAnd(others)}`;
   return [
     withRoom * 2 > voters.length
       ? `${whose} ${others.length === 1 ? 'is' : 'are'} full`
-      : `the disks of ${inWords(shortOfRoom)} are full. The cluster is read-only until a majority has free space`,
+      : `the disks of ${joinWithAnd(shortOfRoom)} are full. The cluster is read-only until a majority has free space`,
   ];
 }
 

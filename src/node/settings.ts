@@ -6,7 +6,7 @@ import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../config/l
 import type { RaftSettings } from '../raft/driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../raft/driver/frames.ts';
 import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../transport/pipe/pipe-context.ts';
-import { inWords } from './in-words.ts';
+import { joinWithAnd } from './in-words.ts';
 
 const STOP_PHASE_MS = 1_000;
 /** The most bytes of entries that are deferred for a follower that the majority does not need. */
@@ -215,7 +215,7 @@ export async function validateMemoryLimit(
   const asked = await Promise.allSettled(others.map((id) => heapOf(id)));
   const silent = others.filter((_, place) => asked[place]?.status === 'rejected');
   if (silent.length > 0)
-    return `every node must hold the chat in memory, but ${inWords(silent)} did not report how much is available. Try again when all nodes are running`;
+    return `every node must hold the chat in memory, but ${joinWithAnd(silent)} did not report how much is available. Try again when all nodes are running`;
   const heaps = [
     { id: self, bytes: ownBytes },
     ...asked.flatMap((it, place) =>

@@ -11,7 +11,7 @@ import { nodeId } from '../../base/ordered-log.ts';
 import { formatAddress, formatHost, isWildcardHost, type Address } from '../../config/address.ts';
 import type { CertificateFiles, NodeConfig } from '../../config/cluster-config.ts';
 import { checkCertificate } from '../../keys/certificate.ts';
-import { inWords } from '../../node/in-words.ts';
+import { joinWithAnd } from '../../node/in-words.ts';
 import { isLoopback } from '../../transport/http/admin-guard.ts';
 import { CliError } from '../output.ts';
 import { canListenOn } from '../preflight.ts';
@@ -124,7 +124,7 @@ export class OwnCertificate {
 
   #refusal(wanted: string, fix: string): CliError {
     return new CliError(
-      `the certificate ${this.#file} is for ${inWords(this.#names())}, not for ${wanted}, so clients would reject it. ${fix}`,
+      `the certificate ${this.#file} is for ${joinWithAnd(this.#names())}, not for ${wanted}, so clients would reject it. ${fix}`,
     );
   }
 }
