@@ -87,7 +87,7 @@ export async function openTlsListeners(
     {
       changed: () => {
         logger.info(`reloaded the certificate ${certFile}`);
-        warnOfDoubt();
+        warnOfChain();
       },
       onProblem: (sentence) => alarms.file(certFile, sentence),
     },
@@ -98,10 +98,10 @@ export async function openTlsListeners(
     certificate.switchFiles(config.tls);
     ({ certFile } = config.tls);
   });
-  const warnOfDoubt = (): void => {
+  const warnOfChain = (): void => {
     if (certificate.chainWarning !== null) logger.warn(certificate.chainWarning);
   };
-  warnOfDoubt();
+  warnOfChain();
   const context = () => certificate.context;
   const listeners: TlsListener[] = [];
   try {
@@ -109,21 +109,21 @@ export async function openTlsListeners(
       const hosts = await listenHosts(clientTls);
       const reach = hosts.every(isLoopback) ? 'loopback' : 'network';
       const listener = { reach, framing: 'lines', by: 'tls' } as const;
-      const entered = (stream: Socket, tcp: Socket): void =>
+      const onConnection = (stream: Socket, tcp: Socket): void =>
         pipe.accept({ stream, tcp, listener, remoteAddress: tcp.remoteAddress ?? 'unknown' });
-      listeners.push(await openTlsListener({ address: clientTls, listenHosts: hosts, context, entered }));
+      listeners.push(await openTlsListener({ address: clientTls, listenHosts: hosts, context, onConnection }));
     }
     if (ircTls !== undefined) {
       const hosts = await listenHosts(ircTls);
       const reach = hosts.every(isLoopback) ? 'loopback' : 'network';
       const entered = (stream: Socket, tcp: Socket): void =>
         irc.accept({ stream, tcp, reach, remoteAddress: tcp.remoteAddress ?? 'unknown' });
-      listeners.push(await openTlsListener({ address: ircTls, listenHosts: hosts, context, entered }));
+      listeners.push(await openTlsListener({ address: ircTls, listenHosts: hosts, context, onConnection: entered }));
     }
     if (https !== undefined) {
       const entered = (socket: Socket): void => http.accept(socket);
       listeners.push(
-        await openTlsListener({ address: https, listenHosts: await listenHosts(https), context, entered }),
+        await openTlsListener({ address: https, listenHosts: await listenHosts(https), context, onConnection: entered }),
       );
     }
   } catch (error) {
@@ -145,7 +145,7 @@ interface TlsListenerOptions {
   /** Called for each connection, as the certificate may have been renewed. */
   readonly context: () => SecureContext;
   /** Called after the handshake with the decrypted stream and the underlying TCP socket. */
-  readonly entered: (socket: TLSSocket, tcp: Socket) => void;
+  readonly onConnection: (socket: TLSSocket, tcp: Socket) => void;
 }
 
 /** A port for connections with TLS. It only does the handshake, and passes the connections to `entered`. */
@@ -158,7 +158,7 @@ interface TlsListener {
 
 /** @throws {ListenError} if the address cannot be listened on. */
 async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener> {
-  const { address, listenHosts, context, entered } = options;
+  const { address, listenHosts, context, onConnection } = options;
   const handshaking = new Set<Socket>();
   const servers: Server[] = [];
   const accept = (tcp: Socket): void => {
@@ -177,7 +177,7 @@ async function openTlsListener(options: TlsListenerOptions): Promise<TlsListener
     socket.on('error', () => tcp.destroy());
     socket.once('secure', () => {
       endHandshake();
-      entered(socket, tcp);
+      onConnection(socket, tcp);
     });
   };
   const close = async (): Promise<void> => {
@@ -227,8 +227,8 @@ export async function hostsToListenOn(host: string, others: readonly string[]): 
   if (isIP(host) !== 0) return { hosts: [host], notice: null };
   const own = (await lookUp(host)).map(({ address }) => address).filter(isOfThisMachine);
   if (own.length === 0) return { hosts: [host], notice: null };
-  const isOnlyHere = host.toLowerCase() !== 'localhost' && own.every(isLoopback);
-  if (!isOnlyHere || !(await areElsewhere(others))) return { hosts: own, notice: null };
+  const isLoopbackOnly = host.toLowerCase() !== 'localhost' && own.every(isLoopback);
+  if (!isLoopbackOnly || !(await areElsewhere(others))) return { hosts: own, notice: null };
   return {
     hosts: [hasIPv6() ? '::' : '0.0.0.0'],
     notice: `${host} resolves to ${own.join(' and ')} here, which other machines cannot reach. Listening on all addresses instead`,
@@ -253,9 +253,9 @@ async function lookUp(name: string): Promise<readonly LookupAddress[]> {
 
 /** Whether an address belongs to this machine. All of 127.0.0.0/8 does, though the interfaces list only 127.0.0.1. */
 const isOfThisMachine = (address: string): boolean =>
-  address.startsWith('127.') || listed().includes(address);
+  address.startsWith('127.') || interfaceAddresses().includes(address);
 
-const hasIPv6 = (): boolean => listed().some((address) => isIP(address) === 6);
+const hasIPv6 = (): boolean => interfaceAddresses().some((address) => isIP(address) === 6);
 
-const listed = (): readonly string[] =>
+const interfaceAddresses = (): readonly string[] =>
   Object.values(networkInterfaces()).flatMap((addresses = []) => addresses.map(({ address }) => address));
