@@ -23,7 +23,7 @@ export class LogPurge {
   readonly #parts: LogPurgeParts;
   #dueAtMs: number | null = null;
   /** The last index in the ended segments; null if the next step is to end one. */
-  #endedAt: number | null = null;
+  #endedUpToIndex: number | null = null;
 
   constructor(parts: LogPurgeParts) {
     this.#parts = parts;
@@ -36,16 +36,16 @@ export class LogPurge {
     if (nowMs < this.#dueAtMs) return;
     // A step that fails or never calls back is retried.
     this.#dueAtMs = nowMs + HOUR_MS;
-    if (this.#endedAt === null) {
+    if (this.#endedUpToIndex === null) {
       store.endSegment?.((index) => {
-        this.#endedAt = index;
+        this.#endedUpToIndex = index;
         this.#dueAtMs = nowMs + SETTLE_MS;
       });
       return;
     }
-    node.administer({ kind: 'take-snapshot', dropLogUpTo: this.#endedAt }, ({ kind }) => {
+    node.administer({ kind: 'take-snapshot', dropLogUpTo: this.#endedUpToIndex }, ({ kind }) => {
       if (kind !== 'done') return;
-      this.#endedAt = null;
+      this.#endedUpToIndex = null;
       this.#dueAtMs = nowMs + EVERY_MS;
     });
   }
