@@ -38,7 +38,7 @@ export class LoginsAndMail {
   readonly #missed: MissedMail;
   readonly #parts: LoginsAndMailParts;
   #expireAtMs = 0;
-  #keyAgainMs = 0;
+  #keyRetryAtMs = 0;
   readonly #warnedAtMs = new Map<Warning, number>();
 
   constructor(parts: LoginsAndMailParts) {
@@ -62,7 +62,7 @@ export class LoginsAndMail {
       site,
       mailer: this.#mailer,
       nowMs,
-      warn: (why, letter) => this.#warn(why, letter),
+      warn: (reason, letter) => this.#warn(reason, letter),
       peers: parts.peers,
     });
     this.#missed = new MissedMail({
@@ -97,14 +97,14 @@ export class LoginsAndMail {
    * browser may request `/login` earlier.
    */
   #makeKey(nowMs: number): void {
-    if (this.#parts.views.files()?.uploadKey !== null || nowMs < this.#keyAgainMs) return;
-    this.#keyAgainMs = nowMs + MORE_AFTER_MS;
+    if (this.#parts.views.files()?.uploadKey !== null || nowMs < this.#keyRetryAtMs) return;
+    this.#keyRetryAtMs = nowMs + MORE_AFTER_MS;
     const key = randomBytes(32).toString('base64url');
     this.#parts.submit({ kind: 'sign-uploads', key }, () => undefined);
   }
 
   /** Submits the command of a confirmed email link. */
-  tell(body: OutsideCommand, done: TaskDone): void {
+  submitLinkCommand(body: OutsideCommand, done: TaskDone): void {
     if (body.kind !== 'set-mail') {
       this.#parts.submit(body, done);
       return;
@@ -122,7 +122,7 @@ export class LoginsAndMail {
    * Returns the confirmation page and the command for an email link, or null if the link is invalid or expired. A `confirm` link confirms an address,
    * and an `end` link unsubscribes.
    */
-  linked(what: 'confirm' | 'end', ticket: string, words: MailWords) {
+  resolveLink(what: 'confirm' | 'end', ticket: string, words: MailWords) {
     if (what === 'end') {
       const account = this.accountMail.ended(ticket);
       return account === null
@@ -156,7 +156,7 @@ export class LoginsAndMail {
       checks.push(
         failureOf(
           this.logins.check(),
-          (why) => `single sign-on with ${provider.name || provider.issuer} fails: ${why}`,
+          (reason) => `single sign-on with ${provider.name || provider.issuer} fails: ${reason}`,
         ),
       );
     if (mailServer !== null)
@@ -167,7 +167,7 @@ export class LoginsAndMail {
             : this.#mailer.send(mailServer, testEmail(mailTo, this.#parts.node, site), {
                 withinMs: CHECK_MS,
               }),
-          (why) => `cannot send email through ${mailServer.server}: ${why}`,
+          (reason) => `cannot send email through ${mailServer.server}: ${reason}`,
         ),
       );
     else if (mailTo !== '')
@@ -177,23 +177,23 @@ export class LoginsAndMail {
     return (await Promise.all(checks)).filter((it) => it !== null);
   }
 
-  #warn(why: string, kind: Warning): void {
+  #warn(reason: string, kind: Warning): void {
     const nowMs = performance.now();
     if (nowMs - (this.#warnedAtMs.get(kind) ?? Number.NEGATIVE_INFINITY) < WARN_AGAIN_MS[kind]) return;
     this.#warnedAtMs.set(kind, nowMs);
-    this.#parts.logger.warn(why);
+    this.#parts.logger.warn(reason);
   }
 }
 
-const failureOf = (attempt: Promise<void>, says: (why: string) => string): Promise<string | null> =>
+const failureOf = (attempt: Promise<void>, describe: (reason: string) => string): Promise<string | null> =>
   attempt.then(
     () => null,
-    (error: Error) => says(`${error.message}${certificateHint(error.message)}`),
+    (error: Error) => describe(`${error.message}${certificateHint(error.message)}`),
   );
 
 /** Returns a hint for certificate errors. A company may run its own certificate authority, and Node.js trusts only public ones. */
-const certificateHint = (why: string): string =>
-  /self-signed certificate|first certificate|issuer certificate/.test(why)
+const certificateHint = (reason: string): string =>
+  /self-signed certificate|first certificate|issuer certificate/.test(reason)
     ? ". If your company's own certificate authority issued it, set NODE_EXTRA_CA_CERTS for the node"
     : '';
 

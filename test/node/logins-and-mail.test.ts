@@ -25,7 +25,7 @@ test('who gets mail at an address hears there that it goes to another one', () =
   chat.person('ann');
   const account = chat.cluster.machine.people()!.byName('ann')!.account;
   const gives = (mail: string): void => {
-    node.tell({ kind: 'set-mail', account, mail }, () => undefined);
+    node.submitLinkCommand({ kind: 'set-mail', account, mail }, () => undefined);
     chat.settle();
   };
   gives('ann@example.com');
@@ -42,7 +42,7 @@ test('a reminder is in the log before the mail server confirms it', async () => 
   server.confirms = false;
   const chat = new PipeHarness({}, {}, NEXT_RULES);
   const parts = { node: 'n1', logger: pino({ enabled: false }), wallTimeMs: () => 0 };
-  const submit: LoginsAndMail['tell'] = (body, done) => {
+  const submit: LoginsAndMail['submitLinkCommand'] = (body, done) => {
     chat.n1.service.nodeCommands.submit(body, done);
     chat.settle();
   };
