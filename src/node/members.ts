@@ -57,7 +57,7 @@ export interface MembershipMonitorParts {
   /** Whether the log is known to be up to date. A log that is behind may list old members. */
   readonly isCurrent: () => boolean;
   /** Sends the nodes' addresses to the clients. */
-  readonly tellClients: (members: readonly MemberAddresses[]) => void;
+  readonly notifyClients: (members: readonly MemberAddresses[]) => void;
 }
 
 /** Follows the membership in the Raft log, warns if the configuration disagrees with it, and records the time of the last snapshot. */
@@ -65,7 +65,7 @@ export class MembershipMonitor {
   readonly #parts: MembershipMonitorParts;
   #disagreement: string | null = null;
   #wasCurrent = false;
-  #toldOfLimits: string | null = null;
+  #lastLimitsWarning: string | null = null;
   #belongs: 'to-it' | 'no-more' = 'to-it';
   #snapshotAt: string | null = null;
 
@@ -100,18 +100,18 @@ export class MembershipMonitor {
    * Compares the configuration with the log, warns of new differences, and sends the members' addresses to the clients. Call it at startup, after a
    * membership or configuration change, when a peer connects, and when the log may have caught up.
    */
-  look(): void {
-    const { config, self, logger, members, places, isCurrent, tellClients } = this.#parts;
+  check(): void {
+    const { config, self, logger, members, places, isCurrent, notifyClients } = this.#parts;
     const now = members();
     const disagreement = isCurrent() ? disagreementWith(config, self, now, places()) : null;
     if (disagreement !== null && disagreement !== this.#disagreement) logger.warn(disagreement);
     this.#disagreement = disagreement;
     this.#wasCurrent ||= isCurrent();
     const { limitsNotTaken: notTaken } = this;
-    if (notTaken !== null && notTaken !== this.#toldOfLimits) logger.warn(notTaken);
-    this.#toldOfLimits = notTaken;
-    this.sayIfRemoved();
-    if (now.length > 0) tellClients(now);
+    if (notTaken !== null && notTaken !== this.#lastLimitsWarning) logger.warn(notTaken);
+    this.#lastLimitsWarning = notTaken;
+    this.warnIfRemoved();
+    if (now.length > 0) notifyClients(now);
   }
 
   /** Warns a new cluster about an even number of nodes. It is not an error, because every cluster has an even number during membership changes. */
@@ -125,7 +125,7 @@ export class MembershipMonitor {
   }
 
   /** Warns once if this node was removed. Peers may report a removal that never reaches this node's log. */
-  sayIfRemoved(): void {
+  warnIfRemoved(): void {
     const { self, logger, isRemoved } = this.#parts;
     const before = this.#belongs;
     this.#belongs = isRemoved() ? 'no-more' : 'to-it';

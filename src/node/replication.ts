@@ -227,7 +227,7 @@ export class Replication {
       limits: () => this.machine.limits,
       canLimit: () => this.chatLimits !== null,
       isCurrent: () => this.isCurrent,
-      tellClients: (members) => this.#service.nodesChanged(reachableNodes(members, config.nodes)),
+      notifyClients: (members) => this.#service.nodesChanged(reachableNodes(members, config.nodes)),
     });
   }
 
@@ -366,7 +366,7 @@ export class Replication {
     this.#parts.alarms.clients((trouble) => this.#service.has(trouble));
     if (!this.#isLeaving) this.loginsAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
     this.#clockLog.check();
-    this.clusterLog.sayIfRemoved();
+    this.clusterLog.warnIfRemoved();
     if (this.node.core !== null && !this.#isLeaving) this.#raftLog.checkLeader(this.node.leader());
   }
 
@@ -382,7 +382,7 @@ export class Replication {
     }
     if (this.#members === 'to-be-looked-at') {
       this.#members = 'seen';
-      this.clusterLog.look();
+      this.clusterLog.check();
     }
     if (this.#awaited?.isSo() === true) this.#awaited.resolve();
     this.#poll();

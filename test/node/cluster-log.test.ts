@@ -35,7 +35,7 @@ function newsOf(
     ),
     places: () => [],
     isRemoved: () => false,
-    tellClients: () => undefined,
+    notifyClients: () => undefined,
     ...log,
   });
   return { news, warnings, config };
@@ -52,10 +52,10 @@ describe('a file that differs from the log', () => {
     let isCurrent = false;
     const members = [{ id: nodeId('n1'), peer: '192.0.2.1:7001', client: '', http: '' }];
     const { news, warnings } = newsOf(2, { members: () => members, isCurrent: () => isCurrent });
-    news.look();
+    news.check();
     expect([news.disagreement, warnings]).toEqual([null, []]);
     isCurrent = true;
-    news.look();
+    news.check();
     expect(news.disagreement).toContain('remove n2');
     expect(warnings).toEqual([news.disagreement]);
   });
@@ -67,8 +67,8 @@ describe('a limit of the chat that was changed in the file', () => {
     const { config } = newsOf(3, { members: () => members, isCurrent: () => true });
     const limits = () => ({ ...chatLimits(config, 0), accounts: 2 });
     const { news, warnings } = newsOf(3, { members: () => members, isCurrent: () => true, limits });
-    news.look();
-    news.look();
+    news.check();
+    news.check();
     expect(news.limitsNotTaken).toBe(
       '/srv/cluster.config.json changes limits that were fixed when the cluster was created: limits.accounts is 2, not 200000',
     );
@@ -81,7 +81,7 @@ describe('a limit of the chat that was changed in the file', () => {
       const limits = () => ({ ...chatLimits(config, 0), ...changes });
       const parts = { members: () => [], isCurrent: () => true, limits, canLimit: () => true };
       const told = newsOf(1, parts).news;
-      told.look();
+      told.check();
       return told.limitsNotTaken;
     };
     expect(news({ accounts: 2 })).toBeNull();
@@ -107,10 +107,10 @@ describe('a node that was removed', () => {
     let isRemoved = false;
     const log = { members: () => [], isCurrent: () => false, isRemoved: () => isRemoved };
     const { news, warnings } = newsOf(3, log);
-    news.sayIfRemoved();
+    news.warnIfRemoved();
     isRemoved = true;
-    news.sayIfRemoved();
-    news.look();
+    news.warnIfRemoved();
+    news.check();
     expect(warnings).toEqual([
       'n1 is no longer in the cluster. Stop it, then delete its data folder when you no longer need it',
     ]);
