@@ -49,7 +49,7 @@ export interface MembershipMonitorParts {
   /** Whether this node has been removed, according to its log or its peers. */
   readonly isRemoved: () => boolean;
   /** The addresses that connected peers report for themselves. */
-  readonly places: () => readonly MemberAddresses[];
+  readonly reportedAddresses: () => readonly MemberAddresses[];
   /** The limits of the chat that are in force. */
   readonly limits: () => ChatLimits;
   /** Whether operators can change most limits at run time. If so, the configured limits only apply to new clusters, and may differ from those in force. */
@@ -101,9 +101,9 @@ export class MembershipMonitor {
    * membership or configuration change, when a peer connects, and when the log may have caught up.
    */
   check(): void {
-    const { config, self, logger, members, places, isCurrent, notifyClients } = this.#parts;
+    const { config, self, logger, members, reportedAddresses, isCurrent, notifyClients } = this.#parts;
     const now = members();
-    const disagreement = isCurrent() ? disagreementWith(config, self, now, places()) : null;
+    const disagreement = isCurrent() ? disagreementWith(config, self, now, reportedAddresses()) : null;
     if (disagreement !== null && disagreement !== this.#disagreement) logger.warn(disagreement);
     this.#disagreement = disagreement;
     this.#wasCurrent ||= isCurrent();
@@ -146,17 +146,17 @@ export function disagreementWith(
   config: Pick<ClusterConfig, 'file' | 'nodes' | 'origin'>,
   self: NodeId,
   members: readonly MemberAddresses[],
-  places: readonly MemberAddresses[],
+  reportedAddresses: readonly MemberAddresses[],
 ): string | null {
   if (config.origin === 'joined' || !members.some(({ id }) => id === self)) return null;
   const configured = config.nodes.map(memberAddresses);
   const corrections = [
     ...members.filter((member) => !isAmong(configured, member)).map(addition),
     ...configured.filter((node) => !isAmong(members, node)).map(({ id }) => `remove ${id}`),
-    ...configured.flatMap((node) => moves(node, places)),
+    ...configured.flatMap((node) => addressMismatches(node, reportedAddresses)),
   ];
   if (corrections.length === 0) return null;
-  const elsewhere = configured.filter((node) => moves(node, places).length > 0).map(({ id }) => id);
+  const elsewhere = configured.filter((node) => addressMismatches(node, reportedAddresses).length > 0).map(({ id }) => id);
   const orMove =
     elsewhere.length === 0
       ? ''
@@ -175,12 +175,12 @@ const isAmong = (nodes: readonly MemberAddresses[], node: MemberAddresses): bool
 const addition = ({ id, peer }: MemberAddresses): string => `add ${id}${peer === '' ? '' : ` (${peer})`}`;
 
 /** Describes each configured address of a node that differs from the one that the node reports. */
-function moves(node: MemberAddresses, places: readonly MemberAddresses[]): readonly string[] {
-  const place = places.find(({ id }) => id === node.id);
-  if (place === undefined) return [];
+function addressMismatches(node: MemberAddresses, reportedAddresses: readonly MemberAddresses[]): readonly string[] {
+  const reported = reportedAddresses.find(({ id }) => id === node.id);
+  if (reported === undefined) return [];
   return ENDPOINTS.filter(
-    (endpoint) => node[endpoint] !== '' && place[endpoint] !== '' && node[endpoint] !== place[endpoint],
-  ).map((endpoint) => `${node.id}.${endpoint} is ${place[endpoint]}, not ${node[endpoint]}`);
+    (endpoint) => node[endpoint] !== '' && reported[endpoint] !== '' && node[endpoint] !== reported[endpoint],
+  ).map((endpoint) => `${node.id}.${endpoint} is ${reported[endpoint]}, not ${node[endpoint]}`);
 }
 
 /** The members according to the log. The configuration is the fallback while the log has none, and for missing addresses. Pure. */

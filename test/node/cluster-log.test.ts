@@ -33,7 +33,7 @@ function newsOf(
       { level: 'warn' },
       { write: (line) => warnings.push((JSON.parse(line) as { msg: string }).msg) },
     ),
-    places: () => [],
+    reportedAddresses: () => [],
     isRemoved: () => false,
     notifyClients: () => undefined,
     ...log,
