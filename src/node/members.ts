@@ -6,7 +6,7 @@ import type { ReachableNode } from '../transport/pipe/redirect.ts';
 import type { ChatLimits } from '../chat/state/records.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { RaftEvent } from '../raft/driver/node-status.ts';
-import { limitsNotTaken } from './settings.ts';
+import { ignoredLimitsWarning } from './settings.ts';
 import type { StreamMember } from '../transport/http/stream-message.ts';
 import { joinWithAnd } from './in-words.ts';
 
@@ -79,9 +79,9 @@ export class MembershipMonitor {
   }
 
   /** Describes configured limits that the cluster ignores; null if there are none, or the log is not known to be up to date. */
-  get limitsNotTaken(): string | null {
+  get ignoredLimits(): string | null {
     const { config, limits, canLimit } = this.#parts;
-    return this.#wasCurrent ? limitsNotTaken(config, limits(), canLimit?.() === true) : null;
+    return this.#wasCurrent ? ignoredLimitsWarning(config, limits(), canLimit?.() === true) : null;
   }
 
   /** When this process took or received its newest snapshot, ISO 8601; null if it has not. */
@@ -107,7 +107,7 @@ export class MembershipMonitor {
     if (disagreement !== null && disagreement !== this.#disagreement) logger.warn(disagreement);
     this.#disagreement = disagreement;
     this.#wasCurrent ||= isCurrent();
-    const { limitsNotTaken: notTaken } = this;
+    const { ignoredLimits: notTaken } = this;
     if (notTaken !== null && notTaken !== this.#lastLimitsWarning) logger.warn(notTaken);
     this.#lastLimitsWarning = notTaken;
     this.warnIfRemoved();

@@ -22,7 +22,7 @@ export interface StatusParts {
   /** The warnings raised by the node's components. */
   readonly alarms: Pick<Alarms, 'list'>;
   readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'knownCount'>;
-  readonly clusterLog: Pick<MembershipMonitor, 'disagreement' | 'limitsNotTaken' | 'snapshotAt'>;
+  readonly clusterLog: Pick<MembershipMonitor, 'disagreement' | 'ignoredLimits' | 'snapshotAt'>;
   readonly unreached: Pick<UnreachedPeers, 'list'>;
   readonly folder: Pick<RaftFolder, 'aside' | 'isGone'>;
   readonly watch: Pick<EventLoopWatch, 'longestPauseMs'>;
@@ -122,7 +122,7 @@ function statusOf(parts: StatusParts): NodeStatus {
     waitingSettings: parts.settings?.waiting ?? [],
     alarms: [
       ...parts.alarms.list,
-      ...sentences(parts.clusterLog.limitsNotTaken),
+      ...sentences(parts.clusterLog.ignoredLimits),
       ...sentences(parts.settings?.toType ?? null),
       ...removal(snapshot),
       ...damagedSnapshot(snapshot),

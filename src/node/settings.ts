@@ -168,7 +168,7 @@ export function limitsCommandHint(
  * The memory limit is excluded, because it does not depend on the file alone, and has its own warning when it is nearly reached.
  * `canChange` means that `conclave limits` can change most of them. Pure.
  */
-export function limitsNotTaken(
+export function ignoredLimitsWarning(
   { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
   inForce: ChatLimits,
   canChange: boolean,

@@ -69,10 +69,10 @@ describe('a limit of the chat that was changed in the file', () => {
     const { news, warnings } = newsOf(3, { members: () => members, isCurrent: () => true, limits });
     news.check();
     news.check();
-    expect(news.limitsNotTaken).toBe(
+    expect(news.ignoredLimits).toBe(
       '/srv/cluster.config.json changes limits that were fixed when the cluster was created: limits.accounts is 2, not 200000',
     );
-    expect(warnings).toEqual([news.limitsNotTaken]);
+    expect(warnings).toEqual([news.ignoredLimits]);
   });
 
   it('is nothing to tell of once operators change that limit by a command', () => {
@@ -82,7 +82,7 @@ describe('a limit of the chat that was changed in the file', () => {
       const parts = { members: () => [], isCurrent: () => true, limits, canLimit: () => true };
       const told = newsOf(1, parts).news;
       told.check();
-      return told.limitsNotTaken;
+      return told.ignoredLimits;
     };
     expect(news({ accounts: 2 })).toBeNull();
     expect(news({ clientsPerAccount: 2 })).toContain('limits.clientsPerAccount is 2');
