@@ -8,9 +8,9 @@ import { quorumOf } from '../config/cluster-config.ts';
 import type { MetricsSource } from '../transport/http/http-server.ts';
 
 /** Renders the current values of these metrics in Prometheus' text format. */
-export async function expose(
+export async function renderMetrics(
   definitions: readonly Definition[],
-  facts: Facts,
+  inputs: MetricInputs,
 ): Promise<{ readonly type: string; readonly text: string }> {
   // A new registry for each scrape, so all values are from one moment and nothing is kept in between.
   const registry = new Registry();
@@ -19,19 +19,19 @@ export async function expose(
     const options = { name, help, registers: [registry] };
     switch (definition.kind) {
       case 'gauge':
-        setPlain(new Gauge<string>(options), registry, name, definition.read(facts));
+        setPlain(new Gauge<string>(options), registry, name, definition.read(inputs));
         break;
       case 'counter':
-        setPlain(new Counter<string>(options), registry, name, definition.read(facts));
+        setPlain(new Counter<string>(options), registry, name, definition.read(inputs));
         break;
       case 'labelled-gauge':
-        setLabelled(new Gauge<string>({ ...options, labelNames: [definition.label] }), definition, facts);
+        setLabelled(new Gauge<string>({ ...options, labelNames: [definition.label] }), definition, inputs);
         break;
       case 'labelled-counter':
-        setLabelled(new Counter<string>({ ...options, labelNames: [definition.label] }), definition, facts);
+        setLabelled(new Counter<string>({ ...options, labelNames: [definition.label] }), definition, inputs);
         break;
       case 'histogram':
-        registry.registerMetric(counted(name, help, definition.read(facts)));
+        registry.registerMetric(histogramFromCounts(name, help, definition.read(inputs)));
         break;
       default:
         definition satisfies never;
@@ -54,29 +54,29 @@ function setPlain(metric: Settable, registry: Registry, name: string, value: num
 function setLabelled(
   metric: Settable,
   { label, read }: Extract<Definition, { label: string }>,
-  facts: Facts,
+  inputs: MetricInputs,
 ): void {
-  for (const [value, count] of read(facts)) metric.inc({ [label]: value }, count);
+  for (const [value, count] of read(inputs)) metric.inc({ [label]: value }, count);
 }
 
 /** Wraps existing bucket counts as a histogram, because the library's histogram only accepts single observations. */
-function counted(name: string, help: string, { bounds, counts, sum }: BucketCounts): Metric {
-  let below = 0;
-  const buckets = [...bounds, '+Inf'].map((le, place) => {
-    below += counts[place] ?? 0;
-    return { metricName: `${name}_bucket`, labels: { le }, value: below };
+function histogramFromCounts(name: string, help: string, { bounds, counts, sum }: BucketCounts): Metric {
+  let cumulative = 0;
+  const buckets = [...bounds, '+Inf'].map((le, bucket) => {
+    cumulative += counts[bucket] ?? 0;
+    return { metricName: `${name}_bucket`, labels: { le }, value: cumulative };
   });
   const values = [
     ...buckets,
     { metricName: `${name}_sum`, labels: {}, value: sum },
-    { metricName: `${name}_count`, labels: {}, value: below },
+    { metricName: `${name}_count`, labels: {}, value: cumulative },
   ];
   const metric = { name, get: async () => ({ name, help, type: 'histogram', values }) };
   return metric as unknown as Metric;
 }
 
 /** The inputs of all metrics, gathered once per scrape. */
-export interface Facts {
+export interface MetricInputs {
   readonly status: NodeStatus;
   readonly raft: RaftCounts;
   readonly pipe: PipeCounts;
@@ -96,22 +96,22 @@ interface Named {
 
 /** One metric, and how to read it. If `read` returns null, the value is unknown and the metric is omitted. */
 export type Definition =
-  | (Named & { readonly kind: 'gauge' | 'counter'; readonly read: (facts: Facts) => number | null })
+  | (Named & { readonly kind: 'gauge' | 'counter'; readonly read: (inputs: MetricInputs) => number | null })
   | (Named & {
       readonly kind: 'labelled-gauge' | 'labelled-counter';
       readonly label: string;
-      readonly read: (facts: Facts) => ReadonlyMap<string, number>;
+      readonly read: (inputs: MetricInputs) => ReadonlyMap<string, number>;
     })
-  | (Named & { readonly kind: 'histogram'; readonly read: (facts: Facts) => BucketCounts });
+  | (Named & { readonly kind: 'histogram'; readonly read: (inputs: MetricInputs) => BucketCounts });
 
-export const gauge = (name: string, help: string, read: (facts: Facts) => number | null): Definition => ({
+export const gauge = (name: string, help: string, read: (inputs: MetricInputs) => number | null): Definition => ({
   kind: 'gauge',
   name,
   help,
   read,
 });
 
-export const counter = (name: string, help: string, read: (facts: Facts) => number | null): Definition => ({
+export const counter = (name: string, help: string, read: (inputs: MetricInputs) => number | null): Definition => ({
   kind: 'counter',
   name,
   help,
@@ -431,7 +431,7 @@ export class NodeMetrics implements MetricsSource {
   async scrape(): Promise<{ readonly type: string; readonly text: string }> {
     const { status, raft, pipe, irc, passwordHashes, disk } = this.#parts;
     const [process, folderBytes] = await Promise.all([processFacts(), disk.folderBytes()]);
-    const facts = {
+    const inputs = {
       status: status(),
       raft,
       pipe,
@@ -442,7 +442,7 @@ export class NodeMetrics implements MetricsSource {
       folderBytes,
       process,
     };
-    return expose(METRICS, facts);
+    return renderMetrics(METRICS, inputs);
   }
 
   answered(status: number): void {

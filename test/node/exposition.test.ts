@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { BucketCounts } from '../../src/node/counts.ts';
-import { METRICS, counter, expose, gauge, type Definition, type Facts } from '../../src/node/metrics.ts';
+import { METRICS, counter, renderMetrics, gauge, type Definition, type MetricInputs } from '../../src/node/metrics.ts';
 
 const textOf = async (...definitions: readonly Definition[]): Promise<string> =>
-  (await expose(definitions, {} as Facts)).text;
+  (await renderMetrics(definitions, {} as MetricInputs)).text;
 
 describe('the answer to Prometheus', () => {
   it('has a line for each value, with its help and its type', async () => {
