@@ -57,7 +57,7 @@ export class NodeFiles implements FileService {
   readonly store: FileStore;
   readonly peerServer: PeerFilesServer;
   readonly peers: HttpPeers;
-  readonly #looker = new FileInspector(startInspector);
+  readonly #inspector = new FileInspector(startInspector);
   readonly #logger: Logger;
   readonly #warned = new Map<string, number>();
   #context: NodeFilesContext | null = null;
@@ -78,7 +78,7 @@ export class NodeFiles implements FileService {
       named: () => this.#context?.views.files() ?? null,
       members,
       isCurrent: () => this.#context?.isCurrent() ?? false,
-      inspect: (path) => this.#looker.inspect(path),
+      inspect: (path) => this.#inspector.inspect(path),
       warn: (sentence) => this.#warn(sentence),
       lookEveryMs: POLL_EVERY_MS,
     });
@@ -144,7 +144,7 @@ export class NodeFiles implements FileService {
   async close(): Promise<void> {
     await this.peerServer.close();
     this.peers.close();
-    await this.#looker.close();
+    await this.#inspector.close();
     await this.store.close();
   }
 
