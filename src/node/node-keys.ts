@@ -30,7 +30,7 @@ class NodeKeys {
   #status: KeysStatus;
   #operators: ClusterKeys['operators'];
   /** Called when the credentials for peer connections have changed. */
-  onWays: () => void = () => undefined;
+  onCredentialsChanged: () => void = () => undefined;
 
   /** @throws {ConfigError} if the file cannot be used. */
   constructor(file: string, logger: Logger, alarms: Alarms) {
@@ -38,17 +38,17 @@ class NodeKeys {
     const bytes = readSecretBytes(file);
     const keys = parseSecretFile(bytes, file);
     this.#find = operatorFinder(keys);
-    this.#credentials = waysOf(keys);
+    this.#credentials = peerCredentialsOf(keys);
     this.#status = keysStatusOf(keys);
     this.#operators = keys.operators;
-    this.#checkRights(alarms);
+    this.#checkPermissions(alarms);
     this.#watched = new WatchedFiles([file], [bytes], {
       changed: ([written]) => {
         if (written === undefined) return;
         try {
-          this.#take(parseSecretFile(written, file));
+          this.#useKeys(parseSecretFile(written, file));
           logger.info(`reloaded ${file}`);
-          this.#checkRights(alarms);
+          this.#checkPermissions(alarms);
         } catch (error) {
           alarms.file(file, `${(error as Error).message} The previous keys are still in use.`);
         }
@@ -82,15 +82,15 @@ class NodeKeys {
     return this.#watched.close();
   }
 
-  #take(keys: ClusterKeys): void {
+  #useKeys(keys: ClusterKeys): void {
     this.#find = operatorFinder(keys);
-    this.#credentials = waysOf(keys);
+    this.#credentials = peerCredentialsOf(keys);
     this.#status = keysStatusOf(keys);
     this.#operators = keys.operators;
-    this.onWays();
+    this.onCredentialsChanged();
   }
 
-  #checkRights(alarms: Alarms): void {
+  #checkPermissions(alarms: Alarms): void {
     alarms.file(this.#file, permissionWarning(this.#file));
   }
 }
@@ -118,7 +118,7 @@ const isOpenToOthers = ({ peer, client, http, clientTls, https, publicUrl }: Nod
       address !== undefined && address.host.toLowerCase() !== 'localhost' && !isLoopback(address.host),
   );
 
-const waysOf = ({ secrets, plainPeers }: ClusterKeys): readonly Credentials[] =>
+const peerCredentialsOf = ({ secrets, plainPeers }: ClusterKeys): readonly Credentials[] =>
   credentialsFor(secrets.map(peerKey), plainPeers);
 
 /** Summarizes the keys for `/status`. `file` is a fingerprint for comparing the secret files of nodes without revealing them. */
@@ -138,15 +138,15 @@ export class FolderKey {
   readonly #file: string;
   readonly #secret: string;
   readonly #find: FindOperator;
-  readonly #looking: NodeJS.Timeout;
+  readonly #timer: NodeJS.Timeout;
 
   /** @param nodeFolder the data folder of the node, which must exist. */
   constructor(nodeFolder: string) {
     this.#file = folderKeyFile(nodeFolder);
     this.#secret = readFolderKey(this.#file) ?? newSecret();
     this.#find = operatorFinder({ secrets: [this.#secret], plainPeers: 'refused', operators: [] });
-    this.#keep();
-    this.#looking = setInterval(() => this.#keep(), POLL_EVERY_MS).unref();
+    this.#writeIfMissing();
+    this.#timer = setInterval(() => this.#writeIfMissing(), POLL_EVERY_MS).unref();
   }
 
   readonly findOperator: FindOperator = (identity) => {
@@ -155,10 +155,10 @@ export class FolderKey {
   };
 
   async close(): Promise<void> {
-    clearInterval(this.#looking);
+    clearInterval(this.#timer);
   }
 
-  #keep(): void {
+  #writeIfMissing(): void {
     if (existsSync(this.#file)) return;
     try {
       const folder = dirname(this.#file);
