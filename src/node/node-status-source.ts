@@ -22,7 +22,7 @@ export interface StatusParts {
   /** The warnings raised by the node's components. */
   readonly alarms: Pick<Alarms, 'list'>;
   readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'knownCount'>;
-  readonly clusterLog: Pick<MembershipMonitor, 'disagreement' | 'ignoredLimits' | 'snapshotAt'>;
+  readonly membershipMonitor: Pick<MembershipMonitor, 'disagreement' | 'ignoredLimits' | 'snapshotAt'>;
   readonly unreached: Pick<UnreachedPeers, 'list'>;
   readonly folder: Pick<RaftFolder, 'aside' | 'isGone'>;
   readonly watch: Pick<EventLoopWatch, 'longestPauseMs'>;
@@ -31,7 +31,7 @@ export interface StatusParts {
   readonly settings?: {
     readonly waiting: readonly WaitingSetting[];
     /** A sentence with the command that applies the edited limits. Null if none is needed. */
-    readonly toType: string | null;
+    readonly commandHint: string | null;
   };
   readonly tickMs: number;
   readonly electionTimeoutMs: number;
@@ -92,13 +92,13 @@ function statusOf(parts: StatusParts): NodeStatus {
     lastIndex: snapshot.lastIndex,
     durableIndex: snapshot.durableIndex,
     firstIndex: snapshot.firstIndex,
-    snapshot: snapshot.snapshot === null ? null : { ...snapshot.snapshot, at: parts.clusterLog.snapshotAt },
+    snapshot: snapshot.snapshot === null ? null : { ...snapshot.snapshot, at: parts.membershipMonitor.snapshotAt },
     versions: snapshot.versions,
     stateHash: snapshot.stateHash,
     incarnation: snapshot.incarnation,
     members: snapshot.members,
     membershipCommitted: snapshot.membershipCommitted,
-    disagreement: parts.clusterLog.disagreement,
+    disagreement: parts.membershipMonitor.disagreement,
     unreached: parts.unreached.list,
     peers: snapshot.peers.map(({ id, connected, matchIndex, ticksSinceHeard }) => ({
       id,
@@ -122,12 +122,12 @@ function statusOf(parts: StatusParts): NodeStatus {
     waitingSettings: parts.settings?.waiting ?? [],
     alarms: [
       ...parts.alarms.list,
-      ...sentences(parts.clusterLog.ignoredLimits),
-      ...sentences(parts.settings?.toType ?? null),
+      ...sentences(parts.membershipMonitor.ignoredLimits),
+      ...sentences(parts.settings?.commandHint ?? null),
       ...removal(snapshot),
       ...damagedSnapshot(snapshot),
       ...damagedLog(snapshot),
-      ...snapshot.lagging.map(lags),
+      ...snapshot.lagging.map(laggingWarning),
       ...snapshot.twins,
       ...fullDisks(snapshot),
       ...memoryWarning(parts.views, snapshot),
@@ -161,7 +161,7 @@ function damagedLog({ unreadableLogAt }: NodeSnapshot): readonly string[] {
       ];
 }
 
-const lags = (id: string): string =>
+const laggingWarning = (id: string): string =>
   `${id} cannot become a voter yet: ten attempts to catch up took longer than an election timeout. Check its machine and network, or remove it: npx --no conclave members remove ${id}`;
 
 /** Warns about other nodes whose disks are full. The log store reports this node's own disk. */
@@ -184,11 +184,11 @@ function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly s
   // Before the cluster is founded there is no limit yet.
   const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
   if (percent < NEARLY_FULL_PERCENT) return [];
-  const cure =
+  const advice =
     versions.behaviour < limitChat.since
       ? 'The limit was fixed when the cluster was created. Neither more memory nor limits.stateHeapPercent changes it'
       : `To raise the limit of ${shownMB(limitBytes)} MB: npx --no conclave limits memoryMB=${shownMB(1.5 * limitBytes)}`;
-  return [`the chat uses ${percent}% of its memory limit; at 100%, new messages are rejected. ${cure}`];
+  return [`the chat uses ${percent}% of its memory limit; at 100%, new messages are rejected. ${advice}`];
 }
 
 const shownMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);

@@ -74,7 +74,7 @@ export class Replication {
   readonly machine: ChatMachine;
   readonly history: NodeHistory;
   readonly node: ClusterNode<ChatResult>;
-  readonly clusterLog: MembershipMonitor;
+  readonly membershipMonitor: MembershipMonitor;
   /** For web pages. */
   readonly events: ClusterEvents;
   readonly pipe: PipeServer;
@@ -217,7 +217,7 @@ export class Replication {
     this.#newest = new InitialUpgrade(this.node, () =>
       this.#service.nodeCommands.limitConversations(conversationLimits(config), () => undefined),
     );
-    this.clusterLog = new MembershipMonitor({
+    this.membershipMonitor = new MembershipMonitor({
       config,
       self: self.id,
       logger,
@@ -366,7 +366,7 @@ export class Replication {
     this.#parts.alarms.clients((trouble) => this.#service.has(trouble));
     if (!this.#isLeaving) this.loginsAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
     this.#clockLog.check();
-    this.clusterLog.warnIfRemoved();
+    this.membershipMonitor.warnIfRemoved();
     if (this.node.core !== null && !this.#isLeaving) this.#raftLog.checkLeader(this.node.leader());
   }
 
@@ -382,7 +382,7 @@ export class Replication {
     }
     if (this.#members === 'to-be-looked-at') {
       this.#members = 'seen';
-      this.clusterLog.check();
+      this.membershipMonitor.check();
     }
     if (this.#awaited?.isSo() === true) this.#awaited.resolve();
     this.#poll();
@@ -403,10 +403,10 @@ export class Replication {
       case 'cluster-founded':
         this.#members = 'to-be-looked-at';
         this.#newest.founded();
-        return this.clusterLog.onEvent(event);
+        return this.membershipMonitor.onEvent(event);
       case 'snapshot-taken':
       case 'snapshot-installed':
-        return this.clusterLog.onEvent(event);
+        return this.membershipMonitor.onEvent(event);
       default:
       // The other events are only logged.
     }

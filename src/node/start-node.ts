@@ -219,7 +219,7 @@ async function openServices(
     ircConnections: () => irc?.connections ?? 0,
     alarms,
     clock: replication.clock,
-    clusterLog: replication.clusterLog,
+    membershipMonitor: replication.membershipMonitor,
     unreached: peerLog.unreached,
     folder,
     watch,
@@ -228,7 +228,7 @@ async function openServices(
       get waiting() {
         return settings.waiting;
       },
-      get toType() {
+      get commandHint() {
         const inForce = { ...replication.machine.conversations()?.limits, ...replication.chatLimits };
         return limitsCommandHint(config, settings.started.limits, inForce);
       },

@@ -49,7 +49,7 @@ function source(
     connections: () => 3,
     ircConnections: () => 1,
     alarms: { list: ['look at this'] },
-    clusterLog: { disagreement: null, ignoredLimits: null, snapshotAt: null },
+    membershipMonitor: { disagreement: null, ignoredLimits: null, snapshotAt: null },
     watch: { longestPauseMs: 5 },
     clock: { nowMs: () => 0, errors: [], knownCount: 3 },
     unreached: { list: [] },
