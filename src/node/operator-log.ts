@@ -8,7 +8,7 @@ import type { Doubt } from '../raft/storage/folder-identity.ts';
 import type { RecoveredLog } from '../raft/storage/stores.ts';
 import { echo } from '../chat/text/visible-text.ts';
 
-const CLIENTS: Readonly<Record<Problem, string>> = {
+const CLIENT_WARNINGS: Readonly<Record<Problem, string>> = {
   crowded:
     'the connection limit is reached, so some clients are refused (limits.connections, limits.connectionsPerAddress). To see where they connect from: ss -tn',
   'slow-readers':
@@ -17,7 +17,7 @@ const CLIENTS: Readonly<Record<Problem, string>> = {
     'more than 100 wrong passwords in two minutes: someone may be guessing. To see where clients connect from: ss -tn',
 };
 
-const CLIENTS_AGAIN: Readonly<Record<Problem, string>> = {
+const CLIENT_RECOVERIES: Readonly<Record<Problem, string>> = {
   crowded: 'connections are below the limit again',
   'slow-readers': 'buffered output for clients is back to normal',
   'wrong-password': 'the rate of wrong passwords is back to normal',
@@ -59,8 +59,8 @@ export class Alarms {
   /** Updates the warnings about clients. Call it periodically. */
   clients(has: (problem: Problem) => boolean): void {
     for (const problem of ['crowded', 'slow-readers', 'wrong-password'] as const) {
-      if (has(problem)) this.#raise(problem, CLIENTS[problem]);
-      else this.#clear(problem, CLIENTS_AGAIN[problem]);
+      if (has(problem)) this.#raise(problem, CLIENT_WARNINGS[problem]);
+      else this.#clear(problem, CLIENT_RECOVERIES[problem]);
     }
   }
 
@@ -179,7 +179,7 @@ export class PeerLog {
         return;
       case 'accepted':
         this.#refused.delete(event.peer);
-        this.unreached.cameIn(event.peer);
+        this.unreached.onIncoming(event.peer);
         logger.debug({ peer: event.peer }, `accepted a connection from ${event.peer}`);
         return;
       case 'closed-incoming':
@@ -201,9 +201,9 @@ export class PeerLog {
 
   #logRefused(peer: NodeId, why: string): void {
     const isKnown = this.#refused.get(peer) === why;
-    const hasPlace = this.#refused.has(peer) || this.#refused.size < MAX_REFUSED;
-    if (hasPlace) this.#refused.set(peer, why);
-    this.#logger[isKnown || !hasPlace ? 'debug' : 'warn']({ peer }, `refused ${peer}: ${why}`);
+    const isTracked = this.#refused.has(peer) || this.#refused.size < MAX_REFUSED;
+    if (isTracked) this.#refused.set(peer, why);
+    this.#logger[isKnown || !isTracked ? 'debug' : 'warn']({ peer }, `refused ${peer}: ${why}`);
   }
 }
 
@@ -213,8 +213,8 @@ const LOG_AFTER_MS = 5_000;
 /** The failed attempts to reach one node. */
 interface FailedAttempts {
   /** The last error for each address. */
-  readonly places: Map<string, string>;
-  isTold: boolean;
+  readonly errorsByAddress: Map<string, string>;
+  isLogged: boolean;
   readonly timer: NodeJS.Timeout;
 }
 
@@ -223,7 +223,7 @@ export class UnreachedPeers {
   readonly #logger: Logger;
   readonly #tried = new Map<NodeId, FailedAttempts>();
   /** Peers that have connected to this node since they last went down. */
-  readonly #cameIn = new Set<NodeId>();
+  readonly #connectedInbound = new Set<NodeId>();
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -231,14 +231,14 @@ export class UnreachedPeers {
 
   /** The peers that have been unreachable for several seconds. */
   get list(): readonly { readonly node: NodeId; readonly why: string }[] {
-    return [...this.#tried].flatMap(([node, { isTold, places }]) =>
-      isTold ? [{ node, why: this.#describe(node, places) }] : [],
+    return [...this.#tried].flatMap(([node, { isLogged, errorsByAddress }]) =>
+      isLogged ? [{ node, why: this.#describe(node, errorsByAddress) }] : [],
     );
   }
 
   failed(peer: NodeId, at: string, why: string): void {
     const tried = this.#tried.get(peer) ?? this.#begin(peer);
-    tried.places.set(at, why);
+    tried.errorsByAddress.set(at, why);
   }
 
   reached(peer: NodeId): void {
@@ -246,19 +246,19 @@ export class UnreachedPeers {
     this.#tried.delete(peer);
   }
 
-  cameIn(peer: NodeId): void {
-    this.#cameIn.add(peer);
+  onIncoming(peer: NodeId): void {
+    this.#connectedInbound.add(peer);
   }
 
   /** Records that a peer's process has ended, so its earlier incoming connection no longer suggests a wrong address. */
   gone(peer: NodeId): void {
-    this.#cameIn.delete(peer);
+    this.#connectedInbound.delete(peer);
   }
 
   #begin(peer: NodeId): FailedAttempts {
     const timer = setTimeout(() => this.#report(peer), LOG_AFTER_MS);
     timer.unref();
-    const tried: FailedAttempts = { places: new Map(), isTold: false, timer };
+    const tried: FailedAttempts = { errorsByAddress: new Map(), isLogged: false, timer };
     this.#tried.set(peer, tried);
     return tried;
   }
@@ -266,16 +266,16 @@ export class UnreachedPeers {
   #report(peer: NodeId): void {
     const tried = this.#tried.get(peer);
     if (tried === undefined) return;
-    tried.isTold = true;
-    this.#logger.info({ peer }, this.#describe(peer, tried.places));
+    tried.isLogged = true;
+    this.#logger.info({ peer }, this.#describe(peer, tried.errorsByAddress));
   }
 
-  #describe(peer: NodeId, places: ReadonlyMap<string, string>): string {
-    const tries = [...places].map(([at, why]) => `${at} (${why})`).join(' or ');
-    const but = this.#cameIn.has(peer)
+  #describe(peer: NodeId, errorsByAddress: ReadonlyMap<string, string>): string {
+    const tries = [...errorsByAddress].map(([at, why]) => `${at} (${why})`).join(' or ');
+    const hint = this.#connectedInbound.has(peer)
       ? `, although ${peer} has connected to this node. Compare the peer address of ${peer} in both configurations`
       : '';
-    return `cannot reach ${peer} at ${tries}${but}`;
+    return `cannot reach ${peer} at ${tries}${hint}`;
   }
 }
 

@@ -30,7 +30,7 @@ describe('a node that cannot be reached', () => {
   });
 
   it('and has connected itself, has another address in one of two configurations', () => {
-    peers.cameIn(c);
+    peers.onIncoming(c);
     vi.advanceTimersByTime(10_000);
     expect(lines).toEqual([
       `${nowhere}, although c has connected to this node. Compare the peer address of c in both configurations`,
