@@ -20,19 +20,19 @@ const PROBE_EVERY_MS = 1_000;
 const MAX_OFFERED_THREADS = 64;
 
 /** A request without a job only asks how many threads the node offers. */
-const Request = z.object({
+const HashRequest = z.object({
   job: z.object({ password: z.string(), salt: z.base64(), cost: z.unknown() }).optional(),
 });
 /** `key` is missing if the job was declined. */
-const Response = z.object({ threads: z.int().min(0), key: z.base64().optional() });
-type Response = z.infer<typeof Response>;
+const HashResponse = z.object({ threads: z.int().min(0), key: z.base64().optional() });
+type HashResponse = z.infer<typeof HashResponse>;
 
 /** Offers this node's idle threads to the other nodes, and lets it use theirs. */
 export function sharePasswordHashing(self: NodeId, { node, scrypt }: Replication, files: NodeFiles): void {
   files.peerServer.confidential.set(SCRYPT_PATH, (body) => hashForPeer(scrypt, body));
   scrypt.remote = new PeerThreads({
     others: () => node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id)),
-    ask: (to, body) => files.peers.askConfidentially(to, SCRYPT_PATH, body),
+    send: (to, body) => files.peers.askConfidentially(to, SCRYPT_PATH, body),
     nowMs: () => performance.now(),
   });
 }
@@ -42,27 +42,27 @@ export function sharePasswordHashing(self: NodeId, { node, scrypt }: Replication
  * memory.
  */
 export async function hashForPeer(pool: ScryptPool, body: string): Promise<string> {
-  const { job } = Request.parse(JSON.parse(body));
+  const { job } = HashRequest.parse(JSON.parse(body));
   const key = await new Promise<Buffer | null>((resolve) => {
     if (job === undefined || !isDeepStrictEqual(job.cost, SCRYPT_COST)) return resolve(null);
     const salt = Buffer.from(job.salt, 'base64');
     if (!pool.runForPeer({ password: job.password, salt, keyBytes: HASH_BYTES, cost: SCRYPT_COST }, resolve))
       resolve(null);
   });
-  return JSON.stringify({ threads: pool.spareThreads, key: key?.toString('base64') } satisfies Response);
+  return JSON.stringify({ threads: pool.spareThreads, key: key?.toString('base64') } satisfies HashResponse);
 }
 
 interface PeerThreadsOptions {
   readonly others: () => readonly NodeId[];
   /** Calls `hashForPeer` on a node. Rejects if the node is down, is too old, or has no encrypted connection. */
-  readonly ask: (node: NodeId, body: string) => Promise<string>;
+  readonly send: (node: NodeId, body: string) => Promise<string>;
   readonly nowMs: () => number;
 }
 
 interface Peer {
   readonly id: NodeId;
   offered: number;
-  heardAtMs: number;
+  offeredAtMs: number;
   /** Requests that are not answered yet. */
   pending: number;
 }
@@ -86,12 +86,12 @@ export class PeerThreads implements RemoteThreads {
     if (keyBytes !== HASH_BYTES || !isDeepStrictEqual(cost, SCRYPT_COST)) return false;
     const peer = this.#peers.find((it) => it.pending < this.#threadsOf(it));
     if (peer === undefined) return false;
-    void this.#ask(peer, { job: { password, salt: salt.toString('base64'), cost } }).then(done);
+    void this.#request(peer, { job: { password, salt: salt.toString('base64'), cost } }).then(done);
     return true;
   }
 
-  #threadsOf({ offered, heardAtMs }: Peer): number {
-    return this.#options.nowMs() - heardAtMs < OFFER_VALID_MS ? offered : 0;
+  #threadsOf({ offered, offeredAtMs }: Peer): number {
+    return this.#options.nowMs() - offeredAtMs < OFFER_VALID_MS ? offered : 0;
   }
 
   #probe(): void {
@@ -100,22 +100,22 @@ export class PeerThreads implements RemoteThreads {
     this.#probedAtMs = nowMs;
     this.#peers = this.#options
       .others()
-      .map((id) => this.#peers.find((it) => it.id === id) ?? { id, offered: 0, heardAtMs: 0, pending: 0 });
+      .map((id) => this.#peers.find((it) => it.id === id) ?? { id, offered: 0, offeredAtMs: 0, pending: 0 });
     for (const peer of this.#peers)
-      if (peer.pending === 0 && this.#threadsOf(peer) === 0) void this.#ask(peer, {});
+      if (peer.pending === 0 && this.#threadsOf(peer) === 0) void this.#request(peer, {});
   }
 
   /** Resolves with the key, or with null. A node that fails or declines a job gets no other until it makes a new offer. */
-  async #ask(peer: Peer, request: z.infer<typeof Request>): Promise<Buffer | null> {
+  async #request(peer: Peer, request: z.infer<typeof HashRequest>): Promise<Buffer | null> {
     peer.pending += 1;
     const response = await this.#options
-      .ask(peer.id, JSON.stringify(request))
-      .then((text) => Response.parse(JSON.parse(text)))
-      .catch((): Response => ({ threads: 0 }));
+      .send(peer.id, JSON.stringify(request))
+      .then((text) => HashResponse.parse(JSON.parse(text)))
+      .catch((): HashResponse => ({ threads: 0 }));
     const key = Buffer.from(response.key ?? '', 'base64');
     const hasKey = key.length === HASH_BYTES;
     peer.pending -= 1;
-    peer.heardAtMs = this.#options.nowMs();
+    peer.offeredAtMs = this.#options.nowMs();
     peer.offered = hasKey || request.job === undefined ? Math.min(response.threads, MAX_OFFERED_THREADS) : 0;
     return hasKey ? key : null;
   }

@@ -29,7 +29,7 @@ class TwoNodes {
   respond = (body: string): Promise<string> => hashForPeer(this.peerPool, body);
   readonly remote = new PeerThreads({
     others: () => [n2],
-    ask: (_node, body) => (this.sent.push(body), this.respond(body)),
+    send: (_node, body) => (this.sent.push(body), this.respond(body)),
     nowMs: () => this.nowMs,
   });
 
