@@ -3,7 +3,7 @@ import type { PipeCounts } from '../transport/pipe/pipe-service.ts';
 import type { BucketCounts, RaftCounts } from './counts.ts';
 import type { DiskStatus, NodeStatus } from '../transport/http/node-status.ts';
 import type { IrcCounts } from '../transport/irc/irc-counts.ts';
-import { processFacts, type DiskWatch, type ProcessFacts } from './process-and-disk.ts';
+import { processUsage, type DiskWatch, type ProcessUsage } from './process-and-disk.ts';
 import { quorumOf } from '../config/cluster-config.ts';
 import type { MetricsSource } from '../transport/http/http-server.ts';
 
@@ -86,7 +86,7 @@ export interface MetricInputs {
   readonly http: ReadonlyMap<string, number>;
   readonly disk: DiskStatus | null;
   readonly folderBytes: number | null;
-  readonly process: ProcessFacts;
+  readonly process: ProcessUsage;
 }
 
 interface Named {
@@ -416,7 +416,7 @@ interface NodeMetricsParts {
   readonly pipe: PipeCounts;
   readonly irc: IrcCounts;
   readonly passwordHashes: ReadonlyMap<string, number>;
-  readonly disk: Pick<DiskWatch, 'room' | 'folderBytes'>;
+  readonly disk: Pick<DiskWatch, 'status' | 'folderBytes'>;
 }
 
 /** Serves a node's `/metrics`. Between scrapes it only counts requests. */
@@ -430,7 +430,7 @@ export class NodeMetrics implements MetricsSource {
 
   async scrape(): Promise<{ readonly type: string; readonly text: string }> {
     const { status, raft, pipe, irc, passwordHashes, disk } = this.#parts;
-    const [process, folderBytes] = await Promise.all([processFacts(), disk.folderBytes()]);
+    const [process, folderBytes] = await Promise.all([processUsage(), disk.folderBytes()]);
     const inputs = {
       status: status(),
       raft,
@@ -438,7 +438,7 @@ export class NodeMetrics implements MetricsSource {
       irc,
       passwordHashes,
       http: this.#http,
-      disk: disk.room,
+      disk: disk.status,
       folderBytes,
       process,
     };

@@ -14,17 +14,17 @@ const WINDOW_MS = 60_000;
  * Instead, active code calls `look`. The loop's active time since the previous call is an upper bound for the longest pause.
  */
 export class EventLoopWatch {
-  #lookedAtMs = performance.now();
+  #measuredAtMs = performance.now();
   #workedMs = workedMs();
-  #window = { sinceMs: this.#lookedAtMs, longestMs: 0, beforeMs: 0 };
+  #window = { sinceMs: this.#measuredAtMs, longestMs: 0, beforeMs: 0 };
 
   /** Call this whenever the node has done work. `lateMs` is how late its timer fired because the process was stalled. */
-  look(lateMs = 0): void {
+  measure(lateMs = 0): void {
     const nowMs = performance.now();
-    if (nowMs - this.#lookedAtMs < POLL_EVERY_MS && lateMs === 0) return;
+    if (nowMs - this.#measuredAtMs < POLL_EVERY_MS && lateMs === 0) return;
     const worked = workedMs();
     const pauseMs = Math.max(worked - this.#workedMs, lateMs);
-    this.#lookedAtMs = nowMs;
+    this.#measuredAtMs = nowMs;
     this.#workedMs = worked;
     if (nowMs - this.#window.sinceMs >= WINDOW_MS)
       this.#window = { sinceMs: nowMs, longestMs: 0, beforeMs: this.#window.longestMs };
@@ -33,15 +33,15 @@ export class EventLoopWatch {
 
   /** The longest pause in the last one to two minutes, in whole milliseconds. */
   get longestPauseMs(): number {
-    this.look();
+    this.measure();
     return Math.round(Math.max(this.#window.beforeMs, this.#window.longestMs));
   }
 
   /** Resets the measurement, so that startup does not count as a pause. */
   begin(): void {
-    this.#lookedAtMs = performance.now();
+    this.#measuredAtMs = performance.now();
     this.#workedMs = workedMs();
-    this.#window = { sinceMs: this.#lookedAtMs, longestMs: 0, beforeMs: 0 };
+    this.#window = { sinceMs: this.#measuredAtMs, longestMs: 0, beforeMs: 0 };
   }
 }
 
@@ -73,11 +73,11 @@ export function connectionBounds(configured: number, openFiles: number | null): 
 
 /** This process's open-file limit; null if unlimited or unknown. */
 export function openFilesLimit(): number | null {
-  const limit = Number(ofLinux() ?? ofShell());
+  const limit = Number(limitFromProc() ?? limitFromShell());
   return Number.isSafeInteger(limit) && limit > 0 ? limit : null;
 }
 
-function ofLinux(): string | null {
+function limitFromProc(): string | null {
   try {
     return /^Max open files\s+(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? null;
   } catch {
@@ -86,7 +86,7 @@ function ofLinux(): string | null {
 }
 
 /** A shell that this process starts has the same limit. */
-function ofShell(): string | null {
+function limitFromShell(): string | null {
   try {
     return execFileSync('/bin/sh', ['-c', 'ulimit -n'], {
       encoding: 'utf8',
@@ -114,7 +114,7 @@ export const unitIn = (cgroup: string): string | null =>
   /\/([A-Za-z0-9:_.-]+@[A-Za-z0-9:_.-]+\.service)$/m.exec(cgroup)?.[1] ?? null;
 
 /** The resource usage of this process. */
-export interface ProcessFacts {
+export interface ProcessUsage {
   readonly cpuSeconds: number;
   readonly startSeconds: number;
   readonly memory: NodeJS.MemoryUsage;
@@ -122,7 +122,7 @@ export interface ProcessFacts {
   readonly openFiles: number | null;
 }
 
-export async function processFacts(): Promise<ProcessFacts> {
+export async function processUsage(): Promise<ProcessUsage> {
   const { user, system } = process.cpuUsage();
   return {
     cpuSeconds: (user + system) / 1e6,
@@ -166,11 +166,11 @@ export class DiskWatch {
 
   constructor(folder: string) {
     this.#folder = folder;
-    void this.#look();
+    void this.#takeSample();
   }
 
   /** Null while nothing is known. */
-  get room(): DiskStatus | null {
+  get status(): DiskStatus | null {
     return this.#newest === null ? null : diskStatusOf(this.#samples, this.#newest);
   }
 
@@ -192,25 +192,25 @@ export class DiskWatch {
   }
 
   /** Takes a sample, and only then schedules the next, so that calls to a hung disk don't pile up. */
-  async #look(): Promise<void> {
+  async #takeSample(): Promise<void> {
     try {
       const { bavail, blocks, bsize } = await statfs(this.#folder);
-      const look = { atMs: performance.now(), freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
-      this.#newest = look;
-      if (look.atMs >= this.#steadyFromMs) this.#samples = withSample(this.#samples, look);
+      const sample = { atMs: performance.now(), freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
+      this.#newest = sample;
+      if (sample.atMs >= this.#steadyFromMs) this.#samples = withSample(this.#samples, sample);
     } catch {
       // A missing folder has its own warning.
       this.#newest = null;
     }
-    if (this.#state === 'open') this.#timer = setTimeout(() => void this.#look(), DISK_EVERY_MS).unref();
+    if (this.#state === 'open') this.#timer = setTimeout(() => void this.#takeSample(), DISK_EVERY_MS).unref();
   }
 }
 
 /** Adds a sample to the history, which keeps one per ten minutes for a day. Pure. */
-export function withSample(samples: readonly DiskSample[], look: DiskSample): readonly DiskSample[] {
+export function withSample(samples: readonly DiskSample[], sample: DiskSample): readonly DiskSample[] {
   const last = samples.at(-1);
-  if (last !== undefined && look.atMs - last.atMs < KEEP_EVERY_MS) return samples;
-  return [...samples.filter(({ atMs }) => look.atMs - atMs <= KEPT_FOR_MS), look];
+  if (last !== undefined && sample.atMs - last.atMs < KEEP_EVERY_MS) return samples;
+  return [...samples.filter(({ atMs }) => sample.atMs - atMs <= KEPT_FOR_MS), sample];
 }
 
 /** The disk's status, with the trend since the oldest sample. Pure. */

@@ -340,7 +340,7 @@ export class Replication {
   }
 
   #tick(): void {
-    this.#parts.watch.look(this.#ticker?.lateMs);
+    this.#parts.watch.measure(this.#ticker?.lateMs);
     this.node.tick();
     this.#turns.runNow();
     this.#poll();
@@ -350,7 +350,7 @@ export class Replication {
   #poll(): void {
     if (this.#parts.halt.halted) return;
     const nowMs = performance.now();
-    this.#parts.watch.look();
+    this.#parts.watch.measure();
     this.#newest.poll(nowMs);
     if (nowMs - this.#noticesAtMs < NOTICES_EVERY_MS) return;
     this.#noticesAtMs = nowMs;

@@ -236,7 +236,7 @@ async function openServices(
     tickMs: config.timings.tickMs,
     electionTimeoutMs: config.timings.electionTimeoutMs,
     health: () => ({
-      disk: disk.room,
+      disk: disk.status,
       slowSyncMs: replication.raftCounts.syncs.p99Ms,
       certificateEndsAt: certificate?.endsAt.toISOString() ?? null,
       certificateDoubt: certificate?.chainWarning ?? null,

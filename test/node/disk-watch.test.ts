@@ -38,7 +38,7 @@ describe('the room on a disk', () => {
     writeFileSync(join(folder, 'log'), 'twelve bytes');
     const watch = new DiskWatch(folder);
     try {
-      const room = await until('the disk was looked at', () => watch.room ?? undefined);
+      const room = await until('the disk was looked at', () => watch.status ?? undefined);
       expect(room.sizeBytes).toBeGreaterThan(room.freeBytes);
       expect(await watch.folderBytes()).toBe(12);
     } finally {

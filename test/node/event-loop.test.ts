@@ -15,6 +15,6 @@ it('a process that attended to nothing for a while knows it', async () => {
 it('a process that stood still knows it from its timer', () => {
   const watch = new EventLoopWatch();
   watch.begin();
-  watch.look(700);
+  watch.measure(700);
   expect(watch.longestPauseMs).toBe(700);
 });
