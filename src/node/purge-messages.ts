@@ -35,12 +35,12 @@ export async function purgeMessages(parts: Parts, by: string, order: PurgeMessag
   if (!(await parts.isCurrentWithin(CURRENT_WITHIN_MS))) return ['refused'];
   let written = await find(parts, order);
   const found = written.reduce((sum, { texts }) => sum + texts, 0);
-  const [outcome, noted] = await outcomeOf((done) =>
+  const [outcome, orderResult] = await outcomeOf((done) =>
     parts.service.nodeCommands.operate(by, { ...order, found }, done),
   );
-  if (outcome !== 'done' || noted?.kind !== 'ordered') return [outcome, noted];
-  const account = parts.machine.people()?.byName(noted.subject)?.account;
-  if (account === undefined) return ['done', noted];
+  if (outcome !== 'done' || orderResult?.kind !== 'ordered') return [outcome, orderResult];
+  const account = parts.machine.people()?.byName(orderResult.subject)?.account;
+  if (account === undefined) return ['done', orderResult];
   let count = 0;
   for (let round = 1; written.length > 0 && round <= MAX_ROUNDS; round += 1) {
     if (round > 1) await sleep(parts.pauseMs ?? PAUSE_MS);
@@ -52,7 +52,7 @@ export async function purgeMessages(parts: Parts, by: string, order: PurgeMessag
     }
     written = await find(parts, order);
   }
-  return ['done', { ...noted, count }];
+  return ['done', { ...orderResult, count }];
 }
 
 /** Returns the number of removed texts, or null if the cluster does not respond. The command is idempotent, so it is retried across leader changes. */
@@ -65,9 +65,9 @@ async function remove(parts: Parts, command: Removal): Promise<number | null> {
   return null;
 }
 
-const outcomeOf = (ask: (done: TaskDone) => void): Promise<Outcome> =>
+const outcomeOf = (submit: (done: TaskDone) => void): Promise<Outcome> =>
   new Promise((resolve) => {
-    ask((...outcome) => resolve(outcome));
+    submit((...outcome) => resolve(outcome));
   });
 
 async function find({ machine }: Parts, { name, room, sinceMs }: PurgeMessages): Promise<readonly AuthoredLines[]> {
@@ -95,10 +95,10 @@ export function* commandsFor(
       const { conversation, texts, received } = it;
       const ids = it[which].toReversed();
       const isLast = which === 'received' || received.length === 0;
-      for (const [place, id] of ids.entries()) {
+      for (const [index, id] of ids.entries()) {
         messages.push(id);
         // Add the history line with the conversation's final ID. A later round that only finds leftovers of in-flight messages adds no second line.
-        if (isLast && (texts > 0 || round === 1) && place === ids.length - 1) {
+        if (isLast && (texts > 0 || round === 1) && index === ids.length - 1) {
           const first = messageId(Math.min(id, it.waiting[0] ?? id));
           ended.push({ conversation, first, last, isSeen: received.length > 0 });
         }
