@@ -13,12 +13,12 @@ export function replayPage({ file, dataDir }: ClusterConfig): Promise<string> {
   const args = [programFile('bin/conclave.js'), 'replay', '-', '--config', file, '--data', dataDir];
   const options = { timeout: TIMEOUT_MS, maxBuffer: MAX_BYTES, env: { ...process.env, CONCLAVE_KEY: '' } };
   return new Promise((resolve, reject) => {
-    execFile(process.execPath, args, options, (error, page, complaints) => {
+    execFile(process.execPath, args, options, (error, page, stderr) => {
       // The command exits with an error if a recorded step violates Raft's rules, but still prints a page that shows the step.
       if (page.endsWith('</html>\n')) resolve(page);
       else
         reject(
-          new Error(complaints || 'The replay did not finish. Run "conclave replay" in a terminal.', {
+          new Error(stderr || 'The replay did not finish. Run "conclave replay" in a terminal.', {
             cause: error,
           }),
         );
