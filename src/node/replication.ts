@@ -89,16 +89,16 @@ export class Replication {
   /** Single sign-on and email. */
   readonly loginsAndMail: LoginsAndMail;
   readonly #parts: ReplicationParts;
-  readonly #newest: InitialUpgrade;
+  readonly #initialUpgrade: InitialUpgrade;
   readonly #purge: LogPurge;
   readonly #turns = new Turns(() => this.#turn());
   /** Created together with `node`, because each needs the other. */
   #service!: PipeService;
   #ticker: Ticker | null = null;
   #noticesAtMs = 0;
-  #lookedAtMs = 0;
+  #polledAtMs = 0;
   #isLeaving = false;
-  #awaited: { readonly isSo: () => boolean; readonly resolve: () => void } | null = null;
+  #awaited: { readonly condition: () => boolean; readonly resolve: () => void } | null = null;
   /** Whether to check the members after this turn. It is set at startup, on a membership change, and when this node has caught up. */
   #members: 'to-be-looked-at' | 'seen' = 'to-be-looked-at';
 
@@ -133,7 +133,7 @@ export class Replication {
       machine: () => this.machine,
       isSnapshotOpen: () => this.node.isSnapshotOpen,
       alarms: parts.alarms,
-      halt: (error) => parts.halt.because(error),
+      halt: (error) => parts.halt.trigger(error),
     });
     this.machine = new ChatMachine({ rules: release.rules, cold: this.history.file });
     const ownClocks = { wallMs: () => Date.now(), monotonicMs: () => performance.now() };
@@ -214,7 +214,7 @@ export class Replication {
     );
     releaseRecoveredLog(folder);
     this.#purge = new LogPurge({ store: folder.store, node: this.node, jitter: random.below(1_000) / 1_000 });
-    this.#newest = new InitialUpgrade(this.node, () =>
+    this.#initialUpgrade = new InitialUpgrade(this.node, () =>
       this.#service.nodeCommands.limitConversations(conversationLimits(config), () => undefined),
     );
     this.membershipMonitor = new MembershipMonitor({
@@ -248,19 +248,19 @@ export class Replication {
       const settle = (isCurrent: boolean): void => {
         isOver = true;
         clearTimeout(timeIsUp);
-        clearInterval(again);
+        clearInterval(retryTimer);
         resolve(isCurrent);
       };
-      const ask = (): void => {
+      const requestRead = (): void => {
         this.#service.whenCurrent(
           () => isOver,
           () => settle(true),
         );
       };
       // Retry, because without a leader no response may come, and a leader change drops pending reads.
-      const again = setInterval(ask, ASK_AGAIN_MS);
+      const retryTimer = setInterval(requestRead, ASK_AGAIN_MS);
       const timeIsUp = setTimeout(settle, ms, false);
-      ask();
+      requestRead();
     });
   }
 
@@ -290,7 +290,7 @@ export class Replication {
     await handOver(this.#asLeader(), this.#handOverWithinMs);
     this.#parts.logger.info({ connections: this.#service.connections }, 'closing connections');
     await this.pipe.close();
-    const stopped = this.#once(() => this.node.stopped);
+    const stopped = this.#waitUntil(() => this.node.stopped);
     this.node.stop();
     await Promise.race([stopped, this.#parts.halt.reason]);
   }
@@ -298,7 +298,7 @@ export class Replication {
   #asLeader(): HandoverSource {
     const { node } = this;
     return {
-      get leads() {
+      get isLeader() {
         return node.core?.role === 'leader';
       },
       // The callback runs in the turn that handles the request, which may not be the next. A former leader may be waiting for the new one.
@@ -308,7 +308,7 @@ export class Replication {
             resolve(kind === 'refused' ? 'none-to-ask' : 'asked'),
           );
         }),
-      tried: () => this.#once(() => this.#transferIsOver),
+      waitForTransfer: () => this.#waitUntil(() => this.#transferIsOver),
     };
   }
 
@@ -325,9 +325,9 @@ export class Replication {
   }
 
   /** Resolves after the first turn in which the condition holds. */
-  #once(isSo: () => boolean): Promise<void> {
+  #waitUntil(condition: () => boolean): Promise<void> {
     return new Promise((resolve) => {
-      this.#awaited = { isSo, resolve };
+      this.#awaited = { condition, resolve };
     });
   }
 
@@ -351,15 +351,15 @@ export class Replication {
     if (this.#parts.halt.halted) return;
     const nowMs = performance.now();
     this.#parts.watch.measure();
-    this.#newest.poll(nowMs);
+    this.#initialUpgrade.poll(nowMs);
     if (nowMs - this.#noticesAtMs < NOTICES_EVERY_MS) return;
     this.#noticesAtMs = nowMs;
     if (!this.#isLeaving) this.#pushNotices.look();
     if (!this.#isLeaving) this.#service.nodeCommands.continueDepartures();
     this.#parts.files.poll();
     this.#parts.shared.poll(settingsReplica(this), nowMs);
-    if (nowMs - this.#lookedAtMs < POLL_EVERY_MS) return;
-    this.#lookedAtMs = nowMs;
+    if (nowMs - this.#polledAtMs < POLL_EVERY_MS) return;
+    this.#polledAtMs = nowMs;
     this.#parts.folder.tend();
     this.history.poll(nowMs);
     this.#purge.poll(nowMs);
@@ -378,13 +378,13 @@ export class Replication {
       this.pipe.flush();
     } catch (error) {
       // An invariant is broken or the log is unreadable, so continuing is unsafe. Or the disk failed during startup.
-      return halt.because(error);
+      return halt.trigger(error);
     }
     if (this.#members === 'to-be-looked-at') {
       this.#members = 'seen';
       this.membershipMonitor.check();
     }
-    if (this.#awaited?.isSo() === true) this.#awaited.resolve();
+    if (this.#awaited?.condition() === true) this.#awaited.resolve();
     this.#poll();
     this.#ticker?.look();
   }
@@ -402,7 +402,7 @@ export class Replication {
         return;
       case 'cluster-founded':
         this.#members = 'to-be-looked-at';
-        this.#newest.founded();
+        this.#initialUpgrade.founded();
         return this.membershipMonitor.onEvent(event);
       case 'snapshot-taken':
       case 'snapshot-installed':
@@ -421,19 +421,19 @@ function ircAddressOf({ irc, ircTls }: NodeConfig): string | null {
 
 /** What `handOver` needs from a node that may be the leader. */
 export interface HandoverSource {
-  readonly leads: boolean;
+  readonly isLeader: boolean;
   /** Asks another node to take over. Resolves once the request is sent, or if there is no candidate. */
   transfer(): Promise<'asked' | 'none-to-ask'>;
   /** Resolves when there is another leader, or the transfer has been abandoned. */
-  tried(): Promise<void>;
+  waitForTransfer(): Promise<void>;
 }
 
 /** Tries to transfer leadership within the timeout. A target that does not take over within an election timeout is abandoned, and another is tried. */
 export async function handOver(node: HandoverSource, withinMs: number): Promise<void> {
   const timeIsUp = sleep(withinMs, 'time-is-up' as const, { ref: false });
-  while (node.leads) {
+  while (node.isLeader) {
     if ((await Promise.race([node.transfer(), timeIsUp])) !== 'asked') return;
-    if ((await Promise.race([node.tried(), timeIsUp])) === 'time-is-up') return;
+    if ((await Promise.race([node.waitForTransfer(), timeIsUp])) === 'time-is-up') return;
   }
 }
 
@@ -489,7 +489,7 @@ export class Halt {
     return this.#halted;
   }
 
-  because(reason: unknown): void {
+  trigger(reason: unknown): void {
     this.#halted = true;
     this.#resolve(reason instanceof Error ? reason : new Error(String(reason)));
   }

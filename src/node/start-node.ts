@@ -85,7 +85,7 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
     configured: config.nodes.map(({ id }) => id),
     onAlarm: (alarm, message) => alarms.disk(diskAlarm(alarm, message)),
     onFolder: (alarm) => alarms.disk(alarm),
-    onFailure: (error) => halt.because(error),
+    onFailure: (error) => halt.trigger(error),
   });
   logRecovered(logger, folder);
   const watch = new EventLoopWatch();

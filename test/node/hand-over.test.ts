@@ -8,7 +8,7 @@ const never = new Promise<never>(() => undefined);
 function leader(...attempts: readonly ('taken-over' | 'given-up' | 'none-to-ask' | 'no-answer')[]) {
   const asked: string[] = [];
   const node: HandoverSource = {
-    get leads() {
+    get isLeader() {
       return asked.at(-1) !== 'taken-over';
     },
     transfer: () => {
@@ -16,7 +16,7 @@ function leader(...attempts: readonly ('taken-over' | 'given-up' | 'none-to-ask'
       asked.push(attempt);
       return Promise.resolve(attempt === 'none-to-ask' ? attempt : 'asked');
     },
-    tried: () => (asked.at(-1) === 'no-answer' ? never : Promise.resolve()),
+    waitForTransfer: () => (asked.at(-1) === 'no-answer' ? never : Promise.resolve()),
   };
   return { node, asked };
 }
