@@ -39,7 +39,7 @@ export function adminSource(
   const { config, self, logger, replication, files, site, nodesOfSite } = parts;
   const { node, service } = replication;
   return {
-    administer: (wish, done) => node.administer(wish, done),
+    administer: (request, done) => node.administer(request, done),
     recording: () => node.recording,
     replayPage: () => replayPage(config),
     httpOf: (id) => httpOf(id, node.snapshot().members, config),
