@@ -51,7 +51,7 @@ export class SettingsFile {
   /** The last valid contents of the file if some of them need a restart, otherwise null. */
   #next: ClusterConfig | null = null;
   /** Contents to retry, because they name a key file that may not have been copied yet. */
-  #readAgain: Uint8Array | null = null;
+  #bytesToRetry: Uint8Array | null = null;
   #restartCheck: Promise<void> = Promise.resolve();
 
   constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: FileAlarms) {
@@ -85,7 +85,7 @@ export class SettingsFile {
   }
 
   /** Overrides the file's settings with the shared settings from the log. Null means that the log has none. */
-  share(shared: SharedValues | null, how?: 'silently'): void {
+  applyShared(shared: SharedValues | null, how?: 'silently'): void {
     if (shared === null && this.#shared === null) return;
     this.#shared = shared;
     if (how === 'silently') Object.assign(this.inForce, withShared(this.#written, shared));
@@ -106,7 +106,7 @@ export class SettingsFile {
     const saved = savedSettingsFile(nodeDataDir(this.started, this.#self));
     this.#timer = setInterval(() => {
       if (!this.#isSaved || !existsSync(saved)) this.#save();
-      if (this.#readAgain !== null) this.read(this.#readAgain);
+      if (this.#bytesToRetry !== null) this.read(this.#bytesToRetry);
       this.#checkRestart();
     }, CHECK_EVERY_MS).unref();
     this.#save();
@@ -140,14 +140,14 @@ export class SettingsFile {
   read(bytes: Uint8Array): void {
     const { file } = this.inForce;
     this.#failures = 0;
-    this.#readAgain = null;
+    this.#bytesToRetry = null;
     let written: ClusterConfig;
     try {
       written = reloadConfig(this.inForce, bytes);
       if (!written.nodes.some(({ id }) => id === this.#self)) throw missingNodeError(file, this.#self);
       const unusable = movedKeyFileError(this.inForce, written);
       if (unusable !== null) {
-        this.#readAgain = bytes;
+        this.#bytesToRetry = bytes;
         throw unusable;
       }
     } catch (error) {
@@ -186,26 +186,26 @@ export class SettingsFile {
     const changes = differences(this.inForce, next, this.#self);
     // Other nodes' addresses are not reported as pending. They are only held back while a change of this node's own address is pending.
     const waiting = differences(next, written, this.#self).filter(
-      ({ key }) => !isOfOther(key, next, this.#self),
+      ({ key }) => !isOtherNodesKey(key, next, this.#self),
     );
-    const isNews = ({ key, inFile }: WaitingSetting): boolean =>
+    const isNewlyPending = ({ key, inFile }: WaitingSetting): boolean =>
       !this.#waiting.some((known) => known.key === key && known.inFile === inFile);
-    const tell = (): void => {
+    const logChanges = (): void => {
       for (const change of changes)
-        this.#logger.info({ setting: change.key }, changeWords(change, written.file));
-      for (const setting of waiting.filter(isNews))
+        this.#logger.info({ setting: change.key }, describeChange(change, written.file));
+      for (const setting of waiting.filter(isNewlyPending))
         this.#logger.warn(
           { setting: setting.key },
-          `${whatFileSays(setting, written.file)}. Restart this node to apply it`,
+          `${describeEdit(setting, written.file)}. Restart this node to apply it`,
         );
     };
     // A change of `log.level` itself is logged at the more verbose of the two levels.
-    const isToldBefore = this.#logger.isLevelEnabled('info');
-    if (isToldBefore) tell();
+    const isLoggedBefore = this.#logger.isLevelEnabled('info');
+    if (isLoggedBefore) logChanges();
     this.#waiting = waiting;
     Object.assign(this.inForce, next);
     if (changes.some(({ key }) => key === 'log.level')) this.#logger.level = next.log.level;
-    if (!isToldBefore) tell();
+    if (!isLoggedBefore) logChanges();
     if (changes.length === 0) return;
     const keys = new Set(changes.map(({ key }) => key));
     for (const listener of this.#listeners) listener(keys);
@@ -223,7 +223,7 @@ export class SettingsFile {
 }
 
 /** The limits for traffic between nodes. They depend on each other, so they change only at startup. */
-const AMONG_NODES = [
+const PEER_LIMITS = [
   'uncommittedBytes',
   'appendBytes',
   'inflightBytes',
@@ -235,8 +235,8 @@ const ADVERTISED_ENDPOINTS = ['clientTls', 'https'] as const;
 
 /** Returns the effective configuration of a running node whose file changed to `written`. Pure. */
 function effectiveConfig(now: ClusterConfig, written: ClusterConfig, self: NodeId): ClusterConfig {
-  const ofNow = Object.fromEntries(AMONG_NODES.map((key) => [key, now.limits[key]]));
-  const limits = { ...written.limits, ...ofNow };
+  const peerLimits = Object.fromEntries(PEER_LIMITS.map((key) => [key, now.limits[key]]));
+  const limits = { ...written.limits, ...peerLimits };
   if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = now.limits.lineBytes;
   const { openAccounts, strangers, log, shared } = written;
   // Enabling TLS needs a restart, because its ports are opened at startup.
@@ -272,15 +272,15 @@ function effectiveNodes(now: ClusterConfig, written: ClusterConfig, self: NodeId
 const textOf = (address: Address | undefined): string | null =>
   address === undefined ? null : formatAddress(address);
 
-function changeWords(change: WaitingSetting, file: string): string {
+function describeChange(change: WaitingSetting, file: string): string {
   const { key, inForce, inFile } = change;
   if (isForNewClustersOnly(key))
-    return `${whatFileSays(change, file)}. This applies only to new clusters, so nothing changed here`;
+    return `${describeEdit(change, file)}. This applies only to new clusters, so nothing changed here`;
   if (inFile === null) return `${key} was removed (it was ${inForce})`;
   return inForce === null ? `${key} was set to ${inFile}` : `${key} changed from ${inForce} to ${inFile}`;
 }
 
-function whatFileSays({ key, inForce, inFile }: WaitingSetting, file: string): string {
+function describeEdit({ key, inForce, inFile }: WaitingSetting, file: string): string {
   if (inFile === null) return `${key} was removed from ${file}`;
   return `${key} ${inForce === null ? 'was set' : `changed from ${inForce}`} to ${inFile} in ${file}`;
 }
@@ -294,7 +294,7 @@ function differences(from: ClusterConfig, to: ClusterConfig, self: NodeId): read
   });
 }
 
-const isOfOther = (key: string, { nodes }: ClusterConfig, self: NodeId): boolean =>
+const isOtherNodesKey = (key: string, { nodes }: ClusterConfig, self: NodeId): boolean =>
   nodes.some(({ id }) => id !== self && key.startsWith(`${id}.`));
 
 /** All settings that are set, by their keys. */

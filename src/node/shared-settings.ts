@@ -32,7 +32,7 @@ interface SharedSettingsParts {
   readonly node: string;
   /** The node's data folder. */
   readonly folder: string;
-  readonly file: Pick<SettingsFile, 'written' | 'share'>;
+  readonly file: Pick<SettingsFile, 'written' | 'applyShared'>;
   readonly logger: Logger;
 }
 
@@ -114,7 +114,7 @@ export class SharedSettings {
     this.#path = join(parts.folder, NOTES_FOLDER, 'shared-settings.json');
     this.#values = this.#load();
     this.#isNew = this.#values === null;
-    parts.file.share(this.#values, 'silently');
+    parts.file.applyShared(this.#values, 'silently');
   }
 
   /** Call this several times a second. */
@@ -130,7 +130,7 @@ export class SharedSettings {
     if (seen !== this.#seen) {
       this.#seen = seen;
       this.#values = valuesOfStored(stored);
-      this.#parts.file.share(this.#values);
+      this.#parts.file.applyShared(this.#values);
       this.#saveAtMs = nowMs;
     }
     if (nowMs >= this.#saveAtMs) this.#saveAtMs = this.#save() ? Infinity : nowMs + SAVE_AGAIN_MS;
