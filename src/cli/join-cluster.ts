@@ -4,7 +4,7 @@ import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { SettingsSchema, saveJoined, loadJoined, type NodeSettings } from '../config/load-config.ts';
 import { PLAIN, type Credentials } from '../keys/cluster-keys.ts';
-import { heapAdvice, mostChatBytes } from '../node/settings.ts';
+import { heapAdvice, maxChatBytes } from '../node/settings.ts';
 import { nodeId, type NodeId } from '../base/ordered-log.ts';
 import type { VersionRange } from '../raft/driver/peers.ts';
 import { formatRange } from '../raft/driver/payloads.ts';
@@ -104,7 +104,7 @@ function heapTooSmallText(
 ): string | null {
   // Under older rules, the limit could not be lowered.
   if (versions.behaviour < limitChat.since) return null;
-  const most = mostChatBytes(heapBytes, limits.stateHeapPercent);
+  const most = maxChatBytes(heapBytes, limits.stateHeapPercent);
   if (room.limitBytes <= most) return null;
   const [wanted, here] = [room.limitBytes, most].map((bytes) => Math.floor(bytes / 2 ** 20));
   return `${self} has too little memory to join: the chat may use ${wanted} MB, but this process can hold only ${here} MB. ${heapAdvice(room.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${here}`;

@@ -134,14 +134,14 @@ const EARLIER_DEFAULTS = {
   storedMessages: 2_000_000,
 };
 
-const OF_NEW_CLUSTERS = new Set(
+const NEW_CLUSTER_KEYS = new Set(
   [...FIXED_LIMITS, ...CHANGED_LATER, 'stateHeapPercent', ...CHANGED_BY_COMMAND].map(
     (key) => `limits.${key}`,
   ),
 );
 
 /** Whether a setting, given by a key such as `limits.rooms`, applies only to new clusters. */
-export const isForNewClustersOnly = (key: string): boolean => OF_NEW_CLUSTERS.has(key);
+export const isForNewClustersOnly = (key: string): boolean => NEW_CLUSTER_KEYS.has(key);
 
 /**
  * Returns a sentence with the command that applies the limits edited in the file; null if none is needed. `inForce` holds the current limits, as far
@@ -188,14 +188,14 @@ const MEGABYTE = 2 ** 20;
 const MAX_PERCENT = 45;
 
 /** The largest chat that fits into a heap with this limit. `percent` is the configured share, which is used if it exceeds `MAX_PERCENT`. */
-export const mostChatBytes = (heapBytes: number, percent = 0): number =>
+export const maxChatBytes = (heapBytes: number, percent = 0): number =>
   Math.floor((heapBytes * Math.max(MAX_PERCENT, percent)) / 100);
 
 /** Advice for the operator on giving a node enough memory for a chat of this size. */
 export const heapAdvice = (chatBytes: number): string =>
   `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / MAX_PERCENT / MEGABYTE)}`;
 
-interface HeapsToAsk {
+interface HeapSources {
   readonly self: NodeId;
   readonly ownBytes: number;
   readonly members: readonly { readonly id: string }[];
@@ -209,21 +209,21 @@ interface HeapsToAsk {
  */
 export async function validateMemoryLimit(
   chatBytes: number,
-  { self, ownBytes, members, heapOf }: HeapsToAsk,
+  { self, ownBytes, members, heapOf }: HeapSources,
 ): Promise<string | null> {
   const others = members.map(({ id }) => id as NodeId).filter((id) => id !== self);
-  const asked = await Promise.allSettled(others.map((id) => heapOf(id)));
-  const silent = others.filter((_, place) => asked[place]?.status === 'rejected');
+  const responses = await Promise.allSettled(others.map((id) => heapOf(id)));
+  const silent = others.filter((_, index) => responses[index]?.status === 'rejected');
   if (silent.length > 0)
     return `every node must hold the chat in memory, but ${joinWithAnd(silent)} did not report how much is available. Try again when all nodes are running`;
   const heaps = [
     { id: self, bytes: ownBytes },
-    ...asked.flatMap((it, place) =>
-      it.status === 'fulfilled' ? [{ id: others[place] ?? self, bytes: it.value }] : [],
+    ...responses.flatMap((it, index) =>
+      it.status === 'fulfilled' ? [{ id: others[index] ?? self, bytes: it.value }] : [],
     ),
   ];
   const smallest = heaps.reduce((least, heap) => (heap.bytes < least.bytes ? heap : least));
-  const most = Math.floor(mostChatBytes(smallest.bytes) / MEGABYTE);
+  const most = Math.floor(maxChatBytes(smallest.bytes) / MEGABYTE);
   return chatBytes <= most * MEGABYTE
     ? null
     : `a node holds the chat twice while it loads a snapshot, so ${smallest.id} can hold only ${most} MB. ${heapAdvice(chatBytes)}, or choose a lower limit`;
