@@ -21,7 +21,7 @@ import type { Release } from './release.ts';
 import type { Replication } from './replication.ts';
 import type { SettingsFile } from './settings-file.ts';
 
-const MOVE_AGAIN_MS = 1_000;
+const COPY_RETRY_MS = 1_000;
 /** The longer retry interval after the log has rejected the settings, because the file must be edited first. */
 const AFTER_REFUSAL_MS = 60_000;
 const SAVE_AGAIN_MS = 5_000;
@@ -105,7 +105,7 @@ export class SharedSettings {
   #seen: string | null = null;
   #values: SharedValues | null;
   #saveAtMs = Infinity;
-  #moveAtMs = 0;
+  #copyAtMs = 0;
   /** Whether the node has yet to use the cluster's settings for the first time. */
   #isNew: boolean;
 
@@ -122,7 +122,7 @@ export class SharedSettings {
     if (this.#seen === null && !replica.hasCaughtUp()) return;
     const { stored } = replica;
     const missing = this.#missing(replica);
-    if (missing !== null && nowMs >= this.#moveAtMs) this.#move(missing, replica, nowMs);
+    if (missing !== null && nowMs >= this.#copyAtMs) this.#copyIntoLog(missing, replica, nowMs);
     // The file stays in force until the cluster has stored what it lacks.
     if (missing !== null && this.#isNew) return;
     if (stored?.has(MOVED_FROM) === true) this.#isNew = false;
@@ -146,13 +146,13 @@ export class SharedSettings {
     return values !== null && publicUrlIn(values, node) === undefined ? { [`${node}.publicUrl`]: url } : null;
   }
 
-  #move(missing: SharedValues, { operate }: SettingsReplica, nowMs: number): void {
+  #copyIntoLog(missing: SharedValues, { operate }: SettingsReplica, nowMs: number): void {
     const { node, file, logger } = this.#parts;
     const values = Object.entries(missing).map(([name, value]) => ({ name, value: JSON.stringify(value) }));
-    this.#moveAtMs = Infinity;
+    this.#copyAtMs = Infinity;
     operate(node, { kind: 'settings', values }, (outcome, result) => {
       const isRefused = outcome === 'done' && result?.kind !== 'ordered';
-      this.#moveAtMs = nowMs + (isRefused ? AFTER_REFUSAL_MS : MOVE_AGAIN_MS);
+      this.#copyAtMs = nowMs + (isRefused ? AFTER_REFUSAL_MS : COPY_RETRY_MS);
       if (isRefused && !(MOVED_FROM in missing)) this.#isNew = false;
       else if (isRefused)
         logger.warn(
