@@ -118,14 +118,14 @@ const IRC_NEWS_PATH = '/irc-news';
 const FEW_CONNECTIONS = 1_000;
 
 async function openServices(
-  { config: read, logger, release, recentLog = [] }: StartNodeOptions,
+  { config: initialConfig, logger, release, recentLog = [] }: StartNodeOptions,
   self: NodeConfig,
   { folder, halt, alarms, watch, open }: Opened,
 ): Promise<RunningNode> {
   // Settings, keys and connection limits.
-  const settings = new SettingsFile(read, self.id, logger, alarms);
+  const settings = new SettingsFile(initialConfig, self.id, logger, alarms);
   open.push(settings);
-  const folderPath = nodeDataDir(read, self.id);
+  const folderPath = nodeDataDir(initialConfig, self.id);
   const shared = new SharedSettings({ node: self.id, folder: folderPath, file: settings, logger });
   // This object is updated in place when the file changes.
   const config = settings.inForce;
@@ -135,16 +135,16 @@ async function openServices(
   const others = config.nodes.filter(({ id }) => id !== self.id);
   const filesLimit = openFilesLimit();
   const bounds = () => connectionBounds(config.limits.connections, filesLimit);
-  const tellOfFewFiles = (): void => {
+  const warnOfFileLimit = (): void => {
     const { clients } = bounds();
     if (clients < config.limits.connections)
       logger[clients < FEW_CONNECTIONS ? 'warn' : 'debug'](
         `accepting at most ${clients} client connections instead of ${config.limits.connections} (limits.connections), because of the limit on open files (ulimit -n)`,
       );
   };
-  tellOfFewFiles();
+  warnOfFileLimit();
   settings.whenChanged((changed) => {
-    if (changed.has('limits.connections')) tellOfFewFiles();
+    if (changed.has('limits.connections')) warnOfFileLimit();
     if (changed.has('strangers.httpProxies')) alarms.proxiesChanged();
     if (keys === null) warnIfOpen(config, alarms);
   });
