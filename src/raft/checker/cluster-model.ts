@@ -23,20 +23,20 @@ export class ClusterModel {
   }
 
   /** Records a term's leader, and checks Election Safety (at most one leader per term). */
-  isLedBy(line: TraceLine, term: number, leader: string): void {
+  recordLeader(line: TraceLine, term: number, leader: string): void {
     const other = this.#leaders.get(term) ?? leader;
     if (other !== leader) reject(line, `Election Safety: both ${other} and ${leader} lead term ${term}`);
     this.#leaders.set(term, leader);
   }
 
   /** Records an election, and checks Leader Completeness. Each commit repeats the check, so the order of different nodes' steps does not matter. */
-  elects({ log, term }: NodeModel, line: TraceLine): void {
+  recordElection({ log, term }: NodeModel, line: TraceLine): void {
     this.#elected.set(term, log);
     for (const [inTerm, entry] of this.#committedIn) if (inTerm < term) assertHas(line, term, log, entry);
   }
 
   /** Checks Log Matching. One leader appends all entries of a term, so it is enough that each term starts at the same position in all logs. */
-  hasLog({ log }: NodeModel, line: TraceLine): void {
+  checkLogMatching({ log }: NodeModel, line: TraceLine): void {
     for (const [place, [term]] of log.runs.entries()) {
       const before = log.runs[place - 1];
       if (before === undefined) continue;
@@ -51,7 +51,7 @@ export class ClusterModel {
    * Records the commit of the entries after `after` up to the node's commit index, and checks State Machine Safety. `inTerm` is the term in which
    * they were committed, or null if unknown.
    */
-  commits({ log, commit }: NodeModel, line: TraceLine, after: number, inTerm: number | null): void {
+  recordCommit({ log, commit }: NodeModel, line: TraceLine, after: number, inTerm: number | null): void {
     let from = Math.max(after + 1, log.base);
     for (const [term, end] of log.runs) {
       const upTo = Math.min(end, commit);
@@ -74,7 +74,7 @@ export class ClusterModel {
     for (const [term, elected] of this.#elected) if (term > inTerm) assertHas(line, term, elected, entry);
   }
 
-  sends(message: TraceMessage): void {
+  recordSent(message: TraceMessage): void {
     const [key, terms] = keyOf(message);
     const known = this.#sent.get(key) ?? [];
     if (!known.includes(terms)) this.#sent.set(key, [...known, terms]);

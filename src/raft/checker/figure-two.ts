@@ -50,7 +50,7 @@ export class TraceChecker {
       node.reads.checks(node, event, cause, leads);
       if (event.msg === undefined) continue;
       checkSend(node, event, event.msg, leads);
-      if (this.#isComplete) this.#cluster.sends(event.msg);
+      if (this.#isComplete) this.#cluster.recordSent(event.msg);
     }
   }
 
@@ -69,9 +69,9 @@ export class TraceChecker {
       if (line.durable !== line.log) reject(line, 'all entries that it starts with are on its disk');
     }
     if (line.log !== log.lastIndex) reject(line, `its log ends at ${log.lastIndex}`);
-    if (typeof line.leader === 'string') this.#cluster.isLedBy(line, term, line.leader);
-    this.#cluster.hasLog(node, line);
-    this.#cluster.commits(node, line, 0, null);
+    if (typeof line.leader === 'string') this.#cluster.recordLeader(line, term, line.leader);
+    this.#cluster.checkLogMatching(node, line);
+    this.#cluster.recordCommit(node, line, 0, null);
   }
 
   /** Checks and records the step's changes of term, vote and role (§5.1, §5.2). */
@@ -99,16 +99,16 @@ export class TraceChecker {
     node.term = term;
     node.vote = vote;
     node.role = cause.role;
-    if (typeof cause.leader === 'string') this.#cluster.isLedBy(cause, term, cause.leader);
+    if (typeof cause.leader === 'string') this.#cluster.recordLeader(cause, term, cause.leader);
   }
 
   #isElected(node: NodeModel, line: TraceLine): void {
-    this.#cluster.isLedBy(line, node.term, node.nid);
+    this.#cluster.recordLeader(line, node.term, node.nid);
     if (node.vote !== node.nid || !node.isVoteDurable) reject(line, 'its own vote is not on its disk');
     const votes = node.voters.filter((voter) => voter === node.nid || node.votes.has(voter)).length;
     if (2 * votes <= node.voters.length)
       reject(line, `it leads with ${votes} votes of ${node.voters.length}`);
-    this.#cluster.elects(node, line);
+    this.#cluster.recordElection(node, line);
   }
 
   /** Checks and records the step's log changes. `expected` is the log that Raft's rules for receivers require, see `checkReceive`. */
@@ -119,7 +119,7 @@ export class TraceChecker {
         reject(change, "a follower's log changes on its own");
       if (change.name === 'InstallSnapshot') installs(node, change, cause.voters ?? []);
       else appends(node, change);
-      this.#cluster.hasLog(node, change);
+      this.#cluster.checkLogMatching(node, change);
     }
     for (const event of events) if (event.name === 'Persist') node.writes(event, changes.length > 0);
     const { log, durable, voters } = node;
@@ -155,7 +155,7 @@ export class TraceChecker {
         `it commits up to ${commit}; the leader announced ${cause.msg?.commit}, and ${node.verified} are verified`,
       );
     node.commit = commit;
-    this.#cluster.commits(node, cause, before, node.term);
+    this.#cluster.recordCommit(node, cause, before, node.term);
   }
 
   /** Only committed entries go into a snapshot, and only a snapshot replaces entries (§7). */
