@@ -23,10 +23,10 @@ export function judge(replays: readonly Replayed[]): Judgement {
     for (const { start, steps } of stretches) {
       let step: Step | null = null;
       try {
-        checker.take(tracer.start(server, start));
+        checker.checkStep(tracer.start(server, start));
         for (step of steps) {
           const traced = tracer.step(server, step);
-          if (traced !== null) checker.take(traced);
+          if (traced !== null) checker.checkStep(traced);
           legal.add(step);
         }
       } catch (error) {

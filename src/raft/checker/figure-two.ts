@@ -20,11 +20,11 @@ export class TraceChecker {
   }
 
   /** Checks the next step, and updates the models. Throws `TraceRejected` if Raft does not allow the step. */
-  take(step: TraceStep): void {
+  checkStep(step: TraceStep): void {
     const { cause, events, nid } = step;
     for (const event of events)
       if (stateOf(event) !== stateOf(cause)) reject(event, 'it has another state than its step');
-    if (cause.name === 'InitState') return this.#starts(cause);
+    if (cause.name === 'InitState') return this.#checkStart(cause);
     const node = this.#nodes.get(nid);
     if (node?.isRunning !== true) return reject(cause, 'it does not run');
     if (cause.name === 'Crash') {
@@ -33,19 +33,19 @@ export class TraceChecker {
     }
     const ledBefore = node.role === 'leader' && node.term === cause.state.term;
     const leads = ledBefore || cause.role === 'leader';
-    this.#changesRole(node, step);
+    this.#checkRoleChange(node, step);
     const expected = checkReceive(node, cause);
     if (cause.msg !== undefined && this.#isComplete && !this.#cluster.wasSent(cause.msg))
       reject(cause, 'nobody has sent that');
     node.reads.takes(node, cause);
     if (events.some(({ name }) => name === 'BecomeCandidate')) mayCampaign(node, cause);
     if (cause.name === 'Ready') node.confirms(cause.ticket ?? 0);
-    if (leads && !ledBefore) this.#isElected(node, cause);
-    this.#changesLog(node, step, expected);
-    if (cause.state.commit !== node.commit) this.#commits(node, cause, leads);
+    if (leads && !ledBefore) this.#checkElection(node, cause);
+    this.#checkLogChange(node, step, expected);
+    if (cause.state.commit !== node.commit) this.#checkCommit(node, cause, leads);
     if (node.role === 'leader' && node.isConfCommitted && !node.voters.includes(nid))
       reject(cause, 'it still leads after its removal was committed (dissertation §4.2.2)');
-    this.#compacts(node, cause);
+    this.#checkCompaction(node, cause);
     for (const event of events) {
       node.reads.checks(node, event, cause, leads);
       if (event.msg === undefined) continue;
@@ -55,7 +55,7 @@ export class TraceChecker {
   }
 
   /** Handles `InitState`. Either a process starts from its disk, or the trace begins while it runs and its state is taken as given. */
-  #starts(line: TraceLine): void {
+  #checkStart(line: TraceLine): void {
     const node = new NodeModel(line);
     const before = this.#nodes.get(line.nid);
     const { log, term, commit } = node;
@@ -75,7 +75,7 @@ export class TraceChecker {
   }
 
   /** Checks and records the step's changes of term, vote and role (§5.1, §5.2). */
-  #changesRole(node: NodeModel, { cause, events }: TraceStep): void {
+  #checkRoleChange(node: NodeModel, { cause, events }: TraceStep): void {
     const { term, vote } = cause.state;
     const campaigns = events.some(({ name }) => name === 'BecomeCandidate');
     if (term < node.term) reject(cause, 'its term falls');
@@ -102,7 +102,7 @@ export class TraceChecker {
     if (typeof cause.leader === 'string') this.#cluster.recordLeader(cause, term, cause.leader);
   }
 
-  #isElected(node: NodeModel, line: TraceLine): void {
+  #checkElection(node: NodeModel, line: TraceLine): void {
     this.#cluster.recordLeader(line, node.term, node.nid);
     if (node.vote !== node.nid || !node.isVoteDurable) reject(line, 'its own vote is not on its disk');
     const votes = node.voters.filter((voter) => voter === node.nid || node.votes.has(voter)).length;
@@ -112,7 +112,7 @@ export class TraceChecker {
   }
 
   /** Checks and records the step's log changes. `expected` is the log that Raft's rules for receivers require, see `checkReceive`. */
-  #changesLog(node: NodeModel, { cause, events }: TraceStep, expected: TermLog | null): void {
+  #checkLogChange(node: NodeModel, { cause, events }: TraceStep, expected: TermLog | null): void {
     const changes = events.filter(({ name }) => CHANGES.has(name));
     for (const change of changes) {
       if (change.name !== 'Replicate' && expected === null)
@@ -133,7 +133,7 @@ export class TraceChecker {
   }
 
   /** Checks a new commit index. A leader needs a majority, and a follower needs a snapshot or the leader's announcement. */
-  #commits(node: NodeModel, cause: TraceLine, leads: boolean): void {
+  #checkCommit(node: NodeModel, cause: TraceLine, leads: boolean): void {
     const { commit } = cause.state;
     const { log, voters, commit: before } = node;
     if (commit < before) reject(cause, 'its commit index falls');
@@ -159,7 +159,7 @@ export class TraceChecker {
   }
 
   /** Only committed entries go into a snapshot, and only a snapshot replaces entries (§7). */
-  #compacts(node: NodeModel, line: TraceLine): void {
+  #checkCompaction(node: NodeModel, line: TraceLine): void {
     const { name, base, index = 0 } = line;
     if (name === 'SnapshotTaken' && index > node.commit)
       reject(line, `its snapshot has the uncommitted entry ${index}`);

@@ -34,7 +34,7 @@ function judge(lines: readonly TraceLine[]): void {
     else step.events.push(line);
   }
   const checker = new TraceChecker('complete');
-  for (const step of steps.values()) checker.take(step);
+  for (const step of steps.values()) checker.checkStep(step);
 }
 
 describe('the trace of a run, read by a stranger who knows Figure 2', () => {

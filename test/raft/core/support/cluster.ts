@@ -253,7 +253,7 @@ export class Cluster {
 
   #check(traced: () => TraceStep | null): void {
     const step = this.#checker === null ? null : traced();
-    if (step !== null) this.#checker?.take(step);
+    if (step !== null) this.#checker?.checkStep(step);
   }
 
   #post(from: NodeId, to: NodeId, message: Letter['message']): void {
