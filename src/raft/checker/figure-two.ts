@@ -38,7 +38,7 @@ export class TraceChecker {
     if (cause.msg !== undefined && this.#isComplete && !this.#cluster.wasSent(cause.msg))
       reject(cause, 'nobody has sent that');
     node.reads.takes(node, cause);
-    if (events.some(({ name }) => name === 'BecomeCandidate')) mayCampaign(node, cause);
+    if (events.some(({ name }) => name === 'BecomeCandidate')) checkCampaign(node, cause);
     if (cause.name === 'Ready') node.confirms(cause.ticket ?? 0);
     if (leads && !ledBefore) this.#checkElection(node, cause);
     this.#checkLogChange(node, step, expected);
@@ -81,8 +81,8 @@ export class TraceChecker {
     if (term < node.term) reject(cause, 'its term falls');
     if (term === node.term && node.vote !== null && vote !== node.vote)
       reject(cause, 'it votes again in one term');
-    const heard = cause.msg?.term ?? cause.ofTerm ?? 0;
-    if (term > node.term && term !== heard && !(campaigns && term === Math.max(node.term, heard) + 1))
+    const receivedTerm = cause.msg?.term ?? cause.ofTerm ?? 0;
+    if (term > node.term && term !== receivedTerm && !(campaigns && term === Math.max(node.term, receivedTerm) + 1))
       reject(cause, `it goes from term ${node.term} to ${term}`);
     if (campaigns && vote !== node.nid) reject(cause, 'a candidate votes for itself');
     // Until its removal is committed, a node may be needed to commit it (dissertation §4.2.2).
@@ -117,8 +117,8 @@ export class TraceChecker {
     for (const change of changes) {
       if (change.name !== 'Replicate' && expected === null)
         reject(change, "a follower's log changes on its own");
-      if (change.name === 'InstallSnapshot') installs(node, change, cause.voters ?? []);
-      else appends(node, change);
+      if (change.name === 'InstallSnapshot') installSnapshot(node, change, cause.voters ?? []);
+      else checkAppend(node, change);
       this.#cluster.checkLogMatching(node, change);
     }
     for (const event of events) if (event.name === 'Persist') node.writes(event, changes.length > 0);
@@ -139,9 +139,9 @@ export class TraceChecker {
     if (commit < before) reject(cause, 'its commit index falls');
     if (commit > log.lastIndex) reject(cause, `it commits up to ${commit}, past the end of its log`);
     if (leads) {
-      const has = (voter: string): number =>
+      const matchIndexOf = (voter: string): number =>
         voter === node.nid ? node.durable : (node.match.get(voter) ?? 0);
-      const holders = voters.filter((voter) => has(voter) >= commit).length;
+      const holders = voters.filter((voter) => matchIndexOf(voter) >= commit).length;
       if (2 * holders <= voters.length)
         reject(cause, `it commits entry ${commit}, which ${holders} of ${voters.length} voters hold`);
       if (log.termAt(commit) !== node.term)
@@ -171,20 +171,20 @@ export class TraceChecker {
 }
 
 /** An election needs a majority of pre-votes, or the leader's request (dissertation §9.6, §3.10). */
-function mayCampaign({ nid, voters, preVotes, term }: NodeModel, cause: TraceLine): void {
+function checkCampaign({ nid, voters, preVotes, term }: NodeModel, cause: TraceLine): void {
   const { length } = voters.filter((voter) => voter === nid || preVotes.has(`${voter}@${term}`));
   if (cause.name !== 'ReceiveTimeoutNow' && 2 * length <= voters.length)
     reject(cause, `it campaigns with ${length} pre-votes of ${voters.length}`);
 }
 
 /** A snapshot replaces the whole log and its memberships (Figure 13, rules 7 and 8). */
-function installs(node: NodeModel, { index = 0, logTerm = 0 }: TraceLine, voters: readonly string[]): void {
+function installSnapshot(node: NodeModel, { index = 0, logTerm = 0 }: TraceLine, voters: readonly string[]): void {
   node.truncates(0);
   node.log = TermLog.after(index, logTerm);
   node.confs = [{ index, voters }];
 }
 
-function appends(node: NodeModel, change: TraceLine): void {
+function checkAppend(node: NodeModel, change: TraceLine): void {
   const { keep = 0, entries = [] } = change;
   const isOwn = change.name === 'Replicate';
   if (keep > node.log.lastIndex || keep < node.commit) reject(change, `it keeps ${keep} entries of its log`);
@@ -196,7 +196,7 @@ function appends(node: NodeModel, change: TraceLine): void {
     if (isOwn && term !== node.term)
       reject(change, `a leader of term ${node.term} appends an entry of term ${term}`);
     if (voters === undefined) continue;
-    if (isOwn) proposesVoters(node, change, voters);
+    if (isOwn) checkVoterChange(node, change, voters);
     node.confs = [...node.confs, { index, voters }];
   }
   const terms = entries.map(({ term }) => term);
@@ -204,7 +204,7 @@ function appends(node: NodeModel, change: TraceLine): void {
 }
 
 /** One voter at a time, one change at a time, and none before an entry of the leader's term is committed (dissertation §4.1). */
-function proposesVoters(node: NodeModel, line: TraceLine, voters: readonly string[]): void {
+function checkVoterChange(node: NodeModel, line: TraceLine, voters: readonly string[]): void {
   if (!node.isConfCommitted) reject(line, 'it changes the membership before the last change is committed');
   if (node.log.termAt(node.commit) !== node.term)
     reject(line, 'it changes the membership before an entry of its term is committed');
