@@ -39,7 +39,7 @@ export class TraceChecker {
       reject(cause, 'nobody has sent that');
     node.reads.takes(node, cause);
     if (events.some(({ name }) => name === 'BecomeCandidate')) checkCampaign(node, cause);
-    if (cause.name === 'Ready') node.confirms(cause.ticket ?? 0);
+    if (cause.name === 'Ready') node.confirmWrites(cause.ticket ?? 0);
     if (leads && !ledBefore) this.#checkElection(node, cause);
     this.#checkLogChange(node, step, expected);
     if (cause.state.commit !== node.commit) this.#checkCommit(node, cause, leads);
@@ -95,7 +95,7 @@ export class TraceChecker {
     const isWritten = events.some(({ hardState }) => hardState?.term === term && hardState.vote === vote);
     if ((term !== node.term || vote !== node.vote) && !isWritten)
       reject(cause, `it does not write term ${term} and the vote for ${vote} to its disk`);
-    if (term > node.term) node.entersTerm();
+    if (term > node.term) node.enterTerm();
     node.term = term;
     node.vote = vote;
     node.role = cause.role;
@@ -121,7 +121,7 @@ export class TraceChecker {
       else checkAppend(node, change);
       this.#cluster.checkLogMatching(node, change);
     }
-    for (const event of events) if (event.name === 'Persist') node.writes(event, changes.length > 0);
+    for (const event of events) if (event.name === 'Persist') node.recordWrite(event, changes.length > 0);
     const { log, durable, voters } = node;
     if (expected !== null && !expected.isSameAs(log))
       reject(cause, `its log should have ${expected.toString()}, and has ${log.toString()}`);
@@ -179,7 +179,7 @@ function checkCampaign({ nid, voters, preVotes, term }: NodeModel, cause: TraceL
 
 /** A snapshot replaces the whole log and its memberships (Figure 13, rules 7 and 8). */
 function installSnapshot(node: NodeModel, { index = 0, logTerm = 0 }: TraceLine, voters: readonly string[]): void {
-  node.truncates(0);
+  node.truncate(0);
   node.log = TermLog.after(index, logTerm);
   node.confs = [{ index, voters }];
 }
@@ -189,7 +189,7 @@ function checkAppend(node: NodeModel, change: TraceLine): void {
   const isOwn = change.name === 'Replicate';
   if (keep > node.log.lastIndex || keep < node.commit) reject(change, `it keeps ${keep} entries of its log`);
   if (isOwn && keep !== node.log.lastIndex) reject(change, 'a leader overwrites entries');
-  node.truncates(keep);
+  node.truncate(keep);
   node.confs = node.confs.filter(({ index }) => index <= keep);
   for (const [place, { index, term, voters }] of entries.entries()) {
     if (index !== keep + place + 1) reject(change, `entry ${index} is at ${keep + place + 1}`);

@@ -70,7 +70,7 @@ export class NodeModel {
     this.verified = resumes?.verified ?? 0;
     this.upToDate = new Set(resumes?.granted);
     this.#writes = resumes?.writes.map(({ ticket, upTo }) => ({ ticket, upTo, disk: null })) ?? [];
-    this.#disk = this.#writes.length === 0 ? this.#now : null;
+    this.#disk = this.#writes.length === 0 ? this.#currentState : null;
     this.#voteTicket = resumes?.voteTicket ?? 0;
   }
 
@@ -96,7 +96,7 @@ export class NodeModel {
     return [this.#disk, ...this.#writes.map(({ disk }) => disk)];
   }
 
-  entersTerm(): void {
+  enterTerm(): void {
     this.votes.clear();
     this.match.clear();
     this.verified = 0;
@@ -105,22 +105,22 @@ export class NodeModel {
   }
 
   /** Entries after `keep` are no longer durable, whatever the disk confirms. */
-  truncates(keep: number): void {
+  truncate(keep: number): void {
     this.durable = Math.min(this.durable, keep);
     for (const write of this.#writes) write.upTo = Math.min(write.upTo, keep);
   }
 
   /** Records an unconfirmed write of the node's state after this step. */
-  writes({ ticket = 0, hardState }: TraceLine, changesLog: boolean): void {
+  recordWrite({ ticket = 0, hardState }: TraceLine, changesLog: boolean): void {
     const upTo = changesLog ? this.log.lastIndex : (this.#writes.at(-1)?.upTo ?? this.durable);
-    this.#writes.push({ ticket, upTo, disk: this.#now });
+    this.#writes.push({ ticket, upTo, disk: this.#currentState });
     if (hardState === undefined) return;
     this.#voteTicket = ticket;
     this.#termTicket ??= ticket;
   }
 
   /** Records that the disk has confirmed all writes up to this ticket. */
-  confirms(ticket: number): void {
+  confirmWrites(ticket: number): void {
     const last = this.#writes.findLast((write) => write.ticket <= ticket);
     if (last === undefined) return;
     this.#writes = this.#writes.filter((write) => write.ticket > ticket);
@@ -130,7 +130,7 @@ export class NodeModel {
     if ((this.#termTicket ?? Infinity) <= ticket) this.#termTicket = 0;
   }
 
-  get #now(): OnDisk {
+  get #currentState(): OnDisk {
     return { log: this.log, term: this.term, vote: this.vote };
   }
 }
