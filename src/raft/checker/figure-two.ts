@@ -37,7 +37,7 @@ export class TraceChecker {
     const expected = checkReceive(node, cause);
     if (cause.msg !== undefined && this.#isComplete && !this.#cluster.wasSent(cause.msg))
       reject(cause, 'nobody has sent that');
-    node.reads.takes(node, cause);
+    node.reads.recordInput(node, cause);
     if (events.some(({ name }) => name === 'BecomeCandidate')) checkCampaign(node, cause);
     if (cause.name === 'Ready') node.confirmWrites(cause.ticket ?? 0);
     if (leads && !ledBefore) this.#checkElection(node, cause);
@@ -47,7 +47,7 @@ export class TraceChecker {
       reject(cause, 'it still leads after its removal was committed (dissertation §4.2.2)');
     this.#checkCompaction(node, cause);
     for (const event of events) {
-      node.reads.checks(node, event, cause, leads);
+      node.reads.checkEvent(node, event, cause, leads);
       if (event.msg === undefined) continue;
       checkSend(node, event, event.msg, leads);
       if (this.#isComplete) this.#cluster.recordSent(event.msg);

@@ -12,7 +12,7 @@ interface Reader {
 }
 
 /** A read that a leader has received, with the leader's commit index and last read round at that moment. */
-interface Asked {
+interface ReadRequest {
   readonly commit: number;
   readonly round: number;
 }
@@ -23,35 +23,35 @@ interface Asked {
  */
 export class ReadModel {
   /** The received reads, keyed by `node/id`. A repeated request counts from its first arrival. */
-  readonly #asked = new Map<string, Asked>();
+  readonly #requests = new Map<string, ReadRequest>();
   /** The newest round that each node has confirmed. */
   readonly #confirmed = new Map<string, number>();
   #round = 0;
 
   /** `waiting`: the keys of reads that arrived before the trace began. */
   constructor(waiting: readonly string[] = []) {
-    for (const key of waiting) this.#asked.set(key, { commit: 0, round: -1 });
+    for (const key of waiting) this.#requests.set(key, { commit: 0, round: -1 });
   }
 
   /** Records the read request or heartbeat response that caused a step. */
-  takes(node: Reader, { name, msg, readId }: TraceLine): void {
+  recordInput(node: Reader, { name, msg, readId }: TraceLine): void {
     if (node.role !== 'leader') return;
-    if (name === 'ReadRequest') this.#ask(`${node.nid}/${readId}`, node);
+    if (name === 'ReadRequest') this.#recordRequest(`${node.nid}/${readId}`, node);
     if (msg?.term !== node.term) return;
-    if (name === 'ReceiveReadIndexRequest') this.#ask(`${msg.from}/${msg.readId}`, node);
+    if (name === 'ReceiveReadIndexRequest') this.#recordRequest(`${msg.from}/${msg.readId}`, node);
     if (name === 'ReceiveHeartbeatResponse')
       this.#confirmed.set(msg.from, Math.max(this.#confirmed.get(msg.from) ?? 0, msg.readSeq ?? 0));
   }
 
   /** Checks one event that followed from `cause`. `leads` is true if the node is the leader at some moment of this step. */
-  checks(node: Reader, line: TraceLine, cause: TraceLine, leads: boolean): void {
+  checkEvent(node: Reader, line: TraceLine, cause: TraceLine, leads: boolean): void {
     const { name, msg } = line;
     if (name === 'SendHeartbeatRequest') this.#round = Math.max(this.#round, msg?.readSeq ?? 0);
     else if (name === 'SendReadIndexResponse' && msg?.reject === false) {
       if (!leads) reject(line, 'it gives a read index and does not lead');
-      this.#serves(node, line, `${msg.to}/${msg.readId}`, msg.index ?? 0);
+      this.#checkServed(node, line, `${msg.to}/${msg.readId}`, msg.index ?? 0);
     } else if (name === 'ReadReady' && leads)
-      this.#serves(node, line, `${node.nid}/${line.readId}`, line.index ?? 0);
+      this.#checkServed(node, line, `${node.nid}/${line.readId}`, line.index ?? 0);
     else if (
       name === 'ReadReady' &&
       (cause.name !== 'ReceiveReadIndexResponse' || cause.msg?.index !== line.index)
@@ -59,18 +59,18 @@ export class ReadModel {
       reject(line, 'it serves a read without a read index from its leader');
   }
 
-  #ask(key: string, { commit }: Reader): void {
-    if (!this.#asked.has(key)) this.#asked.set(key, { commit, round: this.#round });
+  #recordRequest(key: string, { commit }: Reader): void {
+    if (!this.#requests.has(key)) this.#requests.set(key, { commit, round: this.#round });
   }
 
-  #serves({ nid, voters, log, term }: Reader, line: TraceLine, key: string, index: number): void {
+  #checkServed({ nid, voters, log, term }: Reader, line: TraceLine, key: string, index: number): void {
     if ((log.termAt(index) ?? term) !== term)
       reject(line, `its read index ${index} is an entry of an earlier term`);
-    const asked = this.#asked.get(key);
-    if (asked === undefined) return;
-    if (index < asked.commit)
-      reject(line, `its read index is ${index}, and ${asked.commit} was committed before the read`);
-    const { length } = voters.filter((id) => id === nid || (this.#confirmed.get(id) ?? 0) > asked.round);
+    const request = this.#requests.get(key);
+    if (request === undefined) return;
+    if (index < request.commit)
+      reject(line, `its read index is ${index}, and ${request.commit} was committed before the read`);
+    const { length } = voters.filter((id) => id === nid || (this.#confirmed.get(id) ?? 0) > request.round);
     if (2 * length <= voters.length)
       reject(line, `it serves a read after ${length} of ${voters.length} voters confirmed its leadership`);
   }
