@@ -8,7 +8,7 @@ import { reject, type TraceLine, type TraceMessage } from './trace-file.ts';
  */
 export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
   const { name, msg } = line;
-  if (name === 'ReceiveSnapshot') return installed(node, line);
+  if (name === 'ReceiveSnapshot') return logAfterSnapshot(node, line);
   if (msg === undefined || !name.startsWith('Receive')) return null;
   if (msg.to !== node.nid) reject(line, `it receives what was sent to ${msg.to}`);
   const { log } = node;
@@ -29,7 +29,7 @@ export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
       if (msg.reject === false) node.preVotes.add(`${msg.from}@${msg.nextTerm}`);
       return null;
     case 'ReceiveAppendEntriesRequest':
-      return isCurrent ? appended(node, msg) : log;
+      return isCurrent ? logAfterAppend(node, msg) : log;
     case 'ReceiveHeartbeatRequest':
       // A heartbeat's commit index never exceeds what this node has accepted, so the logs match up to there.
       if (isCurrent) node.verified = Math.max(node.verified, msg.commit ?? 0);
@@ -47,7 +47,7 @@ export function checkReceive(node: NodeModel, line: TraceLine): TermLog | null {
 }
 
 /** Returns the log after AppendEntries (Figure 2, rules 2 to 4). Entries that a snapshot covers are committed, so they match. */
-function appended(node: NodeModel, { index = 0, logTerm = 0, entries = [] }: TraceMessage): TermLog {
+function logAfterAppend(node: NodeModel, { index = 0, logTerm = 0, entries = [] }: TraceMessage): TermLog {
   const { log, base } = node;
   if (index >= base && log.termAt(index) !== logTerm) return log;
   node.verified = Math.max(node.verified, index + entries.length);
@@ -58,7 +58,7 @@ function appended(node: NodeModel, { index = 0, logTerm = 0, entries = [] }: Tra
 }
 
 /** Returns the log after InstallSnapshot (Figure 13, rules 6 and 7). */
-function installed({ log, commit, role }: NodeModel, { index = 0, logTerm = 0 }: TraceLine): TermLog {
+function logAfterSnapshot({ log, commit, role }: NodeModel, { index = 0, logTerm = 0 }: TraceLine): TermLog {
   const isRetained = role === 'leader' || index <= commit || log.termAt(index) === logTerm;
   return isRetained ? log : TermLog.after(index, logTerm);
 }
