@@ -37,8 +37,8 @@ export class ClusterModel {
 
   /** Checks Log Matching. One leader appends all entries of a term, so it is enough that each term starts at the same position in all logs. */
   checkLogMatching({ log }: NodeModel, line: TraceLine): void {
-    for (const [place, [term]] of log.runs.entries()) {
-      const before = log.runs[place - 1];
+    for (const [position, [term]] of log.runs.entries()) {
+      const before = log.runs[position - 1];
       if (before === undefined) continue;
       const start = `after entry ${before[1]} of term ${before[0]}`;
       const known = this.#starts.get(term) ?? start;

@@ -191,8 +191,8 @@ function checkAppend(node: NodeModel, change: TraceLine): void {
   if (isOwn && keep !== node.log.lastIndex) reject(change, 'a leader overwrites entries');
   node.truncate(keep);
   node.confs = node.confs.filter(({ index }) => index <= keep);
-  for (const [place, { index, term, voters }] of entries.entries()) {
-    if (index !== keep + place + 1) reject(change, `entry ${index} is at ${keep + place + 1}`);
+  for (const [position, { index, term, voters }] of entries.entries()) {
+    if (index !== keep + position + 1) reject(change, `entry ${index} is at ${keep + position + 1}`);
     if (isOwn && term !== node.term)
       reject(change, `a leader of term ${node.term} appends an entry of term ${term}`);
     if (voters === undefined) continue;

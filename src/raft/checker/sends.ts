@@ -31,10 +31,10 @@ export function checkSend(node: NodeModel, line: TraceLine, msg: TraceMessage, l
     case 'SendAppendEntriesRequest':
       if (!leads) reject(line, 'it does not lead');
       if (commit > node.commit) reject(line, `it announces commit index ${commit}, and has ${node.commit}`);
-      for (const [place, entry] of [{ index, term: logTerm }, ...(msg.entries ?? [])].entries()) {
+      for (const [position, entry] of [{ index, term: logTerm }, ...(msg.entries ?? [])].entries()) {
         // After sending a snapshot, a leader may probe at its last index, even if it has compacted that entry away since.
-        if (place === 0 && index < node.base && msg.entries?.length === 0) continue;
-        if (entry.index !== index + place || log.termAt(entry.index) !== entry.term)
+        if (position === 0 && index < node.base && msg.entries?.length === 0) continue;
+        if (entry.index !== index + position || log.termAt(entry.index) !== entry.term)
           reject(line, `its log has no entry ${entry.index} of term ${entry.term}`);
       }
       return;

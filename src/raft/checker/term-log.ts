@@ -34,9 +34,9 @@ export class TermLog {
   changed(keep: number, terms: readonly number[]): TermLog {
     const runs = this.runs.filter(([, upTo]) => upTo < keep);
     runs.push([this.termAt(keep) ?? 0, keep]);
-    for (const [place, term] of terms.entries()) {
+    for (const [position, term] of terms.entries()) {
       if (runs.at(-1)?.[0] === term) runs.pop();
-      runs.push([term, keep + place + 1]);
+      runs.push([term, keep + position + 1]);
     }
     return new TermLog(this.base, runs);
   }

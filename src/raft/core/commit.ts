@@ -20,6 +20,6 @@ export function advanceCommitIndex(state: RaftState, role: Leader): void {
   if (state.log.termAt(durableOnMajority) === role.term) state.commitTo(durableOnMajority);
   // Remember which voters formed this majority. Sending to the others may be deferred.
   role.quickest = state.membership.inForce.voters.filter(
-    (_, place) => (durable[place] ?? NO_INDEX) >= durableOnMajority,
+    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority,
   );
 }

@@ -49,12 +49,12 @@ export class EntryChunks {
 
   push(entry: Entry): void {
     const bytesUpTo = this.#bytesUpTo(this.#last) + sizeOf(entry);
-    const place = entry.index - 1;
+    const position = entry.index - 1;
     let chunk = this.#chunks.at(-1);
-    if (chunk === undefined || chunk.number !== Math.floor(place / CHUNK)) {
+    if (chunk === undefined || chunk.number !== Math.floor(position / CHUNK)) {
       // Chunks start at multiples of `CHUNK`, so pad the slots before the very first entry.
-      chunk = { number: Math.floor(place / CHUNK), entries: [], bytesUpTo: [] };
-      for (let empty = 0; empty < place % CHUNK; empty += 1) {
+      chunk = { number: Math.floor(position / CHUNK), entries: [], bytesUpTo: [] };
+      for (let empty = 0; empty < position % CHUNK; empty += 1) {
         chunk.entries.push(null);
         chunk.bytesUpTo.push(0);
       }
@@ -79,9 +79,9 @@ export class EntryChunks {
   release(index: number): void {
     for (let next = this.#released + 1; next <= index; next += 1) {
       const { entries } = this.#chunkOf(next);
-      const place = (next - 1) % CHUNK;
-      const entry = entries[place];
-      if (entry?.kind === 'commands') entries[place] = stored(entry);
+      const position = (next - 1) % CHUNK;
+      const entry = entries[position];
+      if (entry?.kind === 'commands') entries[position] = stored(entry);
     }
     this.#released = Math.max(this.#released, index);
   }

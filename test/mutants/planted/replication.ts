@@ -151,8 +151,8 @@ export const replicationBugs: readonly Mutant[] = [
     breaks:
       'A leader puts entries off for a follower without which there is no majority, because its own disk is slow.',
     file: 'src/raft/core/commit.ts',
-    find: '    (_, place) => (durable[place] ?? NO_INDEX) >= durableOnMajority,\n',
-    replace: '    (_, place) => (durable[place] ?? NO_INDEX) >= durableOnMajority && place < 2,\n',
+    find: "    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority,\n",
+    replace: "    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority && position < 2,\n",
     heldBy: 'test/raft/core/put-off.test.ts',
   },
   {
