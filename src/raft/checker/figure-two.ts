@@ -200,7 +200,7 @@ function checkAppend(node: NodeModel, change: TraceLine): void {
     node.confs = [...node.confs, { index, voters }];
   }
   const terms = entries.map(({ term }) => term);
-  node.log = node.log.changed(keep, terms);
+  node.log = node.log.truncatedAndAppended(keep, terms);
 }
 
 /** One voter at a time, one change at a time, and none before an entry of the leader's term is committed (dissertation §4.1). */

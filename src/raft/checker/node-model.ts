@@ -59,7 +59,7 @@ export class NodeModel {
     this.vote = state.vote;
     this.commit = state.commit;
     this.role = role;
-    this.log = TermLog.after(base, baseTerm).changed(base, terms);
+    this.log = TermLog.after(base, baseTerm).truncatedAndAppended(base, terms);
     this.base = base;
     this.durable = durable;
     this.confs = confs;

@@ -54,7 +54,7 @@ function logAfterAppend(node: NodeModel, { index = 0, logTerm = 0, entries = [] 
   const conflict = entries.findIndex((entry) => entry.index > base && log.termAt(entry.index) !== entry.term);
   if (conflict === -1) return log;
   const terms = entries.slice(conflict).map(({ term }) => term);
-  return log.changed(index + conflict, terms);
+  return log.truncatedAndAppended(index + conflict, terms);
 }
 
 /** Returns the log after InstallSnapshot (Figure 13, rules 6 and 7). */

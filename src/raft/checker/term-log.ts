@@ -31,7 +31,7 @@ export class TermLog {
   }
 
   /** Returns a new log that keeps the entries up to `keep`, followed by entries of these terms. */
-  changed(keep: number, terms: readonly number[]): TermLog {
+  truncatedAndAppended(keep: number, terms: readonly number[]): TermLog {
     const runs = this.runs.filter(([, upTo]) => upTo < keep);
     runs.push([this.termAt(keep) ?? 0, keep]);
     for (const [position, term] of terms.entries()) {
