@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/ordered-log.ts';
 import {
-  factsOf,
+  observedStateOf,
   startOf,
-  type CoreFacts,
+  type ObservedState,
   type CoreStart,
   type CoreStep,
 } from '../../raft/checker/core-facts.ts';
@@ -19,7 +19,7 @@ export interface Step extends CoreStep {
   readonly node: NodeId;
   /** The time on this node's wall clock. */
   readonly atMs: number;
-  readonly before: CoreFacts;
+  readonly before: ObservedState;
 }
 
 /** A node's consecutive steps, without a gap in the recording. */
@@ -92,13 +92,13 @@ class Player {
     const { server, clockMs, error } = this.#recording;
     const tape = new TapeReader(recorded);
     const steps: Step[] = [];
-    let before = factsOf(this.#core);
+    let before = observedStateOf(this.#core);
     while (!tape.isAtEnd) {
       const input = tape.input();
       this.#tape = tape;
       try {
         const effects = this.#core.step(input);
-        const after = factsOf(this.#core);
+        const after = observedStateOf(this.#core);
         steps.push({ node: nodeOf(server), atMs: clockMs + tape.atMs, input, effects, before, after });
         before = after;
       } catch (thrown) {

@@ -8,7 +8,7 @@ import type { Raft } from '../core/raft.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
 /** The observable state of a Raft core between two steps. `Tracer` turns it into the trace that `TraceChecker` verifies. */
-export interface CoreFacts {
+export interface ObservedState {
   readonly term: number;
   readonly vote: NodeId | null;
   readonly commit: number;
@@ -29,10 +29,10 @@ export interface CoreFacts {
 export interface CoreStep {
   readonly input: Input;
   readonly effects: readonly Effect[];
-  readonly after: CoreFacts;
+  readonly after: ObservedState;
 }
 
-export function factsOf(core: Raft): CoreFacts {
+export function observedStateOf(core: Raft): ObservedState {
   const { term, votedFor: vote, commitIndex: commit, role, leader, durableIndex: durable, standing } = core;
   const { lastIndex: log, baseIndex: base, baseTerm } = core.log;
   const voters = votersOf(core.membership);
@@ -41,7 +41,7 @@ export function factsOf(core: Raft): CoreFacts {
 
 /** A core's state at the start of its trace. */
 export interface CoreStart {
-  readonly facts: CoreFacts;
+  readonly facts: ObservedState;
   /** The server ID, which identifies both the node and its data folder. */
   readonly server: NodeId;
   /** The terms of the entries after the log's base. */
@@ -64,7 +64,7 @@ export function startOf(core: Raft, age: 'new' | 'running'): CoreStart {
   for (const [term, upTo] of log.terms) while (log.base.index + terms.length < upTo) terms.push(term);
   const confs = membership.map(({ index, voters }) => ({ index, voters }));
   const start = {
-    facts: factsOf(core),
+    facts: observedStateOf(core),
     server: settings.id,
     terms,
     snapshot: core.snapshot?.index ?? 0,

@@ -4,7 +4,7 @@ import type { NodeId } from '../core/ids.ts';
 import type { Input } from '../core/input.ts';
 import { votersOf, type ReadMembership } from '../core/membership.ts';
 import type { Message } from '../core/messages.ts';
-import type { CoreFacts, CoreStart, CoreStep } from './core-facts.ts';
+import type { ObservedState, CoreStart, CoreStep } from './core-facts.ts';
 import type { TraceLine, TraceStep } from './trace-file.ts';
 
 /** One line of a trace, without its node and state. */
@@ -17,7 +17,7 @@ interface TraceEvent {
 export class Tracer {
   readonly #readMembership: ReadMembership;
   readonly #nameOf: (server: NodeId) => NodeId;
-  readonly #last = new Map<string, CoreFacts>();
+  readonly #last = new Map<string, ObservedState>();
   #steps = 0;
 
   /** `nameOf` maps a server ID to its node's name, for cores that report names but store server IDs. */
@@ -58,7 +58,7 @@ export class Tracer {
     return this.#step(nid, after, { ...causeOf(nid, input), ...voters }, events);
   }
 
-  #writes(effect: Extract<Effect, { kind: 'persist' }>, before: CoreFacts, after: CoreFacts): TraceEvent[] {
+  #writes(effect: Extract<Effect, { kind: 'persist' }>, before: ObservedState, after: ObservedState): TraceEvent[] {
     const { ticket, hardState, reset, truncateFrom, entries } = effect;
     const events: TraceEvent[] = [];
     if (reset !== null) events.push({ name: 'InstallSnapshot', index: reset.index, logTerm: reset.term });
@@ -67,7 +67,7 @@ export class Tracer {
         name: after.role === 'leader' ? 'Replicate' : 'Append',
         keep: truncateFrom === null ? (reset?.index ?? before.log) : truncateFrom - 1,
         entries: entries.map((entry) => ({
-          ...short(entry),
+          ...summarizeEntry(entry),
           ...(entry.kind === 'members' ? this.#voters(entry.payload) : {}),
         })),
       });
@@ -82,7 +82,7 @@ export class Tracer {
   }
 
   /** Builds a step's lines. A step is atomic, so every line carries the state after the whole step. */
-  #step(nid: string, facts: CoreFacts, cause: TraceEvent, events: readonly TraceEvent[] = []): TraceStep {
+  #step(nid: string, facts: ObservedState, cause: TraceEvent, events: readonly TraceEvent[] = []): TraceStep {
     this.#steps += 1;
     this.#last.set(nid, facts);
     const { term, vote, commit, role, leader, log, durable, base, standing, voters } = facts;
@@ -110,7 +110,7 @@ const ALWAYS_TRACED = new Set<Input['kind']>([
   'snapshot-received',
 ]);
 
-const isSame = (a: CoreFacts, b: CoreFacts): boolean =>
+const isSame = (a: ObservedState, b: ObservedState): boolean =>
   a.term === b.term && a.vote === b.vote && a.commit === b.commit && a.role === b.role && a.log === b.log;
 
 function causeOf(node: string, input: Input): TraceEvent {
@@ -182,7 +182,7 @@ const NAMES: Readonly<Record<Message['kind'], string>> = {
   'timeout-now': 'TimeoutNow',
 };
 
-const short = ({ term, index, kind }: Entry) => ({ term, index, kind });
+const summarizeEntry = ({ term, index, kind }: Entry) => ({ term, index, kind });
 
 /** The message's fields under the names that the traces of etcd's specification use. */
 function fieldsOf(message: Message): object {
@@ -214,7 +214,7 @@ function fieldsOf(message: Message): object {
         term,
         logTerm: message.prevLogTerm,
         index: message.prevLogIndex,
-        entries: message.entries.map(short),
+        entries: message.entries.map(summarizeEntry),
         commit: message.leaderCommit,
       };
     case 'append-entries-accepted':

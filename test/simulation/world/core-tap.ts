@@ -1,4 +1,4 @@
-import { factsOf, type CoreStep } from '../../../src/raft/checker/core-facts.ts';
+import { observedStateOf, type CoreStep } from '../../../src/raft/checker/core-facts.ts';
 import type { Input } from '../../../src/raft/core/input.ts';
 import type { Raft } from '../../../src/raft/core/raft.ts';
 
@@ -15,7 +15,7 @@ export function tapCore(
   core.step = (input) => {
     takes(input);
     const effects = step(input);
-    stepped?.({ input, effects, after: factsOf(core) });
+    stepped?.({ input, effects, after: observedStateOf(core) });
     return effects;
   };
 }

@@ -1,4 +1,4 @@
-import { factsOf, startOf } from '../../../../src/raft/checker/core-facts.ts';
+import { observedStateOf, startOf } from '../../../../src/raft/checker/core-facts.ts';
 import { TraceChecker } from '../../../../src/raft/checker/figure-two.ts';
 import type { TraceStep } from '../../../../src/raft/checker/trace-file.ts';
 import { Tracer } from '../../../../src/raft/checker/tracer.ts';
@@ -95,7 +95,7 @@ export class Cluster {
     if (!node.up) return [];
     const { ticksUntilDue, transferTarget } = node.core;
     const effects = node.core.step(input);
-    this.#check(() => this.#tracer.step(id, { input, effects, after: factsOf(node.core) }));
+    this.#check(() => this.#tracer.step(id, { input, effects, after: observedStateOf(node.core) }));
     const hasActed = effects.length > 0 || node.core.transferTarget !== transferTarget;
     if (input.kind === 'tick' && ticksUntilDue > 1 && hasActed)
       throw new Error(`${id} acted on a tick, but had said that nothing is due for ${ticksUntilDue}`);
