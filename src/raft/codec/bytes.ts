@@ -44,33 +44,33 @@ export class ByteWriter {
   }
 
   u8(value: number): this {
-    const at = this.#claim(1);
+    const at = this.#reserve(1);
     this.#view.setUint8(at, value);
     return this;
   }
 
   u32(value: number): this {
-    const at = this.#claim(4);
+    const at = this.#reserve(4);
     this.#view.setUint32(at, value, true);
     return this;
   }
 
   /** A whole number from 0 to 2^53 - 1, in 8 bytes. Throws `CodecError` for any other. */
   u64(value: number): this {
-    const at = this.#claim(8);
+    const at = this.#reserve(8);
     putU64(this.#view, at, value);
     return this;
   }
 
   f64(value: number): this {
-    const at = this.#claim(8);
+    const at = this.#reserve(8);
     this.#view.setFloat64(at, value, true);
     return this;
   }
 
   /** The bytes as they are, without a length. */
   raw(bytes: Uint8Array): this {
-    const at = this.#claim(bytes.byteLength);
+    const at = this.#reserve(bytes.byteLength);
     this.#bytes.set(bytes, at);
     return this;
   }
@@ -90,7 +90,7 @@ export class ByteWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  #claim(count: number): number {
+  #reserve(count: number): number {
     const at = this.#length;
     this.#length += count;
     if (this.#length > this.#bytes.byteLength) {

@@ -292,8 +292,8 @@ function readAppendEntries(term: Term, reader: ByteReader, memory: Allocator): A
         `entry ${entry.index} has term ${entry.term}; from ${before.term} to ${term} is possible here`,
       );
     }
-    const isOwn = entry.kind === 'commands' || memory === receivedEntries;
-    entries.push(isOwn ? entry : decodeEntry(receivedEntries.copy(entry.bytes), 0));
+    const canStayInPlace = entry.kind === 'commands' || memory === receivedEntries;
+    entries.push(canStayInPlace ? entry : decodeEntry(receivedEntries.copy(entry.bytes), 0));
     offset += entry.bytes.byteLength;
     before = entry;
   }

@@ -224,8 +224,8 @@ export const replicationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A follower forgets who the members are when the memory of old commands is used again.',
     file: 'src/raft/codec/entries-and-messages.ts',
-    find: "const isOwn = entry.kind === 'commands' || memory === receivedEntries;",
-    replace: 'const isOwn = entry.index > 0;',
+    find: "const canStayInPlace = entry.kind === 'commands' || memory === receivedEntries;",
+    replace: "const canStayInPlace = entry.index > 0;",
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
   {
