@@ -120,7 +120,7 @@ export class Durability {
     const staged = this.#stage();
     if (staged.entries.length > 0) broken('one step appended entries and then cut the log');
     staged.truncateFrom = from;
-    this.#lower(logIndex(from - 1));
+    this.#capDurableAt(logIndex(from - 1));
   }
 
   /** Stages a reset of the log (Figure 13, step 7). No entry counts as durable until this write is confirmed. Then the log is durable up to `base`. */
@@ -129,7 +129,7 @@ export class Durability {
     if (staged.entries.length > 0 || staged.truncateFrom !== null)
       broken('one step changed the log and then reset it');
     staged.reset = base;
-    this.#lower(NO_INDEX);
+    this.#capDurableAt(NO_INDEX);
     staged.write.upTo = base.index;
   }
 
@@ -173,7 +173,7 @@ export class Durability {
   }
 
   /** Caps the durable index, and the `upTo` of every open write, at `kept`. */
-  #lower(kept: LogIndex): void {
+  #capDurableAt(kept: LogIndex): void {
     if (this.#durableIndex > kept) this.#durableIndex = kept;
     for (const write of this.#open) if (write.upTo > kept) write.upTo = kept;
   }
