@@ -29,7 +29,7 @@ export function drawRetryTimer(options: RaftOptions, roundsBefore: number): Elec
  * Returns a candidate's timer while the leader is suspected to be down. It starts short, so that a split vote between two candidates is retried
  * quickly. Each failed election doubles it, up to an election timeout, because with distant voters or slow disks a short election is never won.
  */
-export function drawHintedTimer(options: RaftOptions, electionsBefore: number): ElectionTimer {
+export function drawSuspicionTimer(options: RaftOptions, electionsBefore: number): ElectionTimer {
   const { heartbeatTicks, electionTicks, random } = options;
   const ticks = heartbeatTicks * 2 ** electionsBefore;
   if (ticks >= electionTicks) return drawElectionTimer(options);

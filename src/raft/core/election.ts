@@ -1,4 +1,4 @@
-import { drawElectionTimer, drawHintedTimer, type ElectionTimer } from './election-timer.ts';
+import { drawElectionTimer, drawSuspicionTimer, type ElectionTimer } from './election-timer.ts';
 import { term, type NodeId } from './ids.ts';
 import { becomeLeader } from './leader.ts';
 import type { RequestVote, RequestVoteResponse } from './messages.ts';
@@ -83,7 +83,7 @@ export function giveUpIfRemoved(state: RaftState, role: Follower | PreCandidate 
 /** Returns a candidate's timer, which starts shorter while the leader is suspected to be down. */
 function drawCampaignTimer({ suspectedLeader, term, options }: RaftState): ElectionTimer {
   if (suspectedLeader === null) return drawElectionTimer(options);
-  return drawHintedTimer(options, term - suspectedLeader.term - 1);
+  return drawSuspicionTimer(options, term - suspectedLeader.term - 1);
 }
 
 function countVote(state: RaftState, role: Candidate, voter: NodeId): void {
