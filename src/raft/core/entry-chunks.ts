@@ -1,4 +1,4 @@
-import { sizeOf, stored, type Entry } from './entry.ts';
+import { sizeOf, withoutContent, type Entry } from './entry.ts';
 import { broken } from './errors.ts';
 
 /** Entries per chunk. Dropping the front of the log clears at most this many entries one by one. */
@@ -81,7 +81,7 @@ export class EntryChunks {
       const { entries } = this.#chunkOf(next);
       const position = (next - 1) % CHUNK;
       const entry = entries[position];
-      if (entry?.kind === 'commands') entries[position] = stored(entry);
+      if (entry?.kind === 'commands') entries[position] = withoutContent(entry);
     }
     this.#released = Math.max(this.#released, index);
   }

@@ -31,7 +31,7 @@ export interface Entry {
 const NO_BYTES = new Uint8Array(0);
 
 /** Returns a copy of the entry without its content. */
-export const stored = (entry: Entry): Entry => ({
+export const withoutContent = (entry: Entry): Entry => ({
   term: entry.term,
   index: entry.index,
   kind: entry.kind,

@@ -3,7 +3,7 @@ import { NO_INDEX, NO_TERM, logIndex, type LogIndex, type Term } from '../core/i
 import { RaftInvariantError } from '../core/errors.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
 import type { HardState } from '../core/effect.ts';
-import { stored, type Entry } from '../core/entry.ts';
+import { withoutContent, type Entry } from '../core/entry.ts';
 import {
   NO_HARD_STATE,
   RECORD_HEADER_BYTES,
@@ -150,7 +150,7 @@ const detached = (entry: Entry): Entry =>
   entry.kind === 'commands' ? entry : decodeEntry(entry.bytes.slice(), 0);
 
 const withoutCommands = (entry: Entry): Entry =>
-  entry.kind === 'commands' ? stored(entry) : detached(entry);
+  entry.kind === 'commands' ? withoutContent(entry) : detached(entry);
 
 /** Returns `after`. Throws if the term has decreased, or the vote has changed within a term (§5.2). */
 function successor(before: HardState, after: HardState): HardState {

@@ -1,4 +1,4 @@
-import { stored } from '../../../src/raft/core/entry.ts';
+import { withoutContent } from '../../../src/raft/core/entry.ts';
 import { encodeGenesis } from '../../../src/chat/command-codec.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { LogListener, NodeId, OrderedLog } from '../../../src/base/ordered-log.ts';
@@ -214,6 +214,6 @@ function withoutOldCommands(recovered: RecoveredLog): RecoveredLog {
   const keptFrom = (entries.length * (entries.length % 3)) / 2;
   return {
     ...recovered,
-    entries: entries.map((it, at) => (at < keptFrom && it.kind === 'commands' ? stored(it) : it)),
+    entries: entries.map((it, at) => (at < keptFrom && it.kind === 'commands' ? withoutContent(it) : it)),
   };
 }
