@@ -1,5 +1,5 @@
 import type { Entry } from './entry.ts';
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
 /** A log that is consistent with its snapshot. */
@@ -22,7 +22,7 @@ export function alignLogWithSnapshot(
 ): AlignedLog {
   const covered = snapshot?.index ?? 0;
   if (base.index > covered) {
-    broken(
+    invariantViolated(
       `the log on disk begins after entry ${base.index}, and the newest snapshot ends at ${covered}: the entries between are gone`,
     );
   }

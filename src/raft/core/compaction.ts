@@ -1,4 +1,4 @@
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 import type { Input } from './input.ts';
 import type { RaftState } from './state.ts';
 
@@ -8,17 +8,17 @@ export function onSnapshotTaken(
   { meta, dropUpTo }: Extract<Input, { kind: 'snapshot-taken' }>,
 ): void {
   if (meta.index > state.commitIndex) {
-    broken(`a snapshot was taken at ${meta.index}, but only ${state.commitIndex} is committed`);
+    invariantViolated(`a snapshot was taken at ${meta.index}, but only ${state.commitIndex} is committed`);
   }
   const termThere = state.log.termAt(meta.index);
   if (termThere !== undefined && termThere !== meta.term) {
-    broken(
+    invariantViolated(
       `a snapshot was taken at ${meta.index} in term ${meta.term}, but that entry is of term ${termThere}`,
     );
   }
   if (meta.index > (state.snapshot?.index ?? -1)) state.snapshot = meta;
   if (dropUpTo > (state.snapshot?.index ?? 0)) {
-    broken(
+    invariantViolated(
       `the log is to be dropped up to ${dropUpTo}, beyond the newest snapshot at ${state.snapshot?.index}`,
     );
   }

@@ -1,7 +1,7 @@
 import type { Effect, HardState } from './effect.ts';
 import type { Entry } from './entry.ts';
 import { logIndex, NO_INDEX, ticket, type LogIndex, type Ticket } from './ids.ts';
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 import type { LogPosition } from './snapshot-meta.ts';
 
 type Persist = Extract<Effect, { kind: 'persist' }>;
@@ -104,7 +104,7 @@ export class Durability {
   ticketFor(index: LogIndex): Ticket {
     if (index <= this.#durableIndex) return NO_TICKET;
     const write = this.#open.find((write) => write.upTo >= index);
-    return write?.ticket ?? broken(`the disk was never asked for entry ${index}`);
+    return write?.ticket ?? invariantViolated(`the disk was never asked for entry ${index}`);
   }
 
   stageHardState(hardState: HardState): void {
@@ -118,7 +118,7 @@ export class Durability {
   /** Stages a truncation. Entries from `from` on stop counting as durable immediately, though the disk still holds them. */
   stageTruncation(from: LogIndex): void {
     const staged = this.#stage();
-    if (staged.entries.length > 0) broken('one step appended entries and then cut the log');
+    if (staged.entries.length > 0) invariantViolated('one step appended entries and then cut the log');
     staged.truncateFrom = from;
     this.#capDurableAt(logIndex(from - 1));
   }
@@ -127,7 +127,7 @@ export class Durability {
   stageReset(base: LogPosition): void {
     const staged = this.#stage();
     if (staged.entries.length > 0 || staged.truncateFrom !== null)
-      broken('one step changed the log and then reset it');
+      invariantViolated('one step changed the log and then reset it');
     staged.reset = base;
     this.#capDurableAt(NO_INDEX);
     staged.write.upTo = base.index;
@@ -153,7 +153,7 @@ export class Durability {
   /** The disk has confirmed everything up to this ticket. A late or repeated confirmation changes nothing. */
   confirm(upTo: Ticket): void {
     if (upTo > this.#issued)
-      broken(`the disk confirmed ticket ${upTo}, but only ${this.#issued} were issued`);
+      invariantViolated(`the disk confirmed ticket ${upTo}, but only ${this.#issued} were issued`);
     if (upTo <= this.#confirmed) return;
     this.#confirmed = upTo;
     const waiting = this.#open.findIndex((write) => write.ticket > upTo);

@@ -1,5 +1,5 @@
 import { sizeOf, withoutContent, type Entry } from './entry.ts';
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 
 /** Entries per chunk. Dropping the front of the log clears at most this many entries one by one. */
 const CHUNK = 1024;
@@ -98,9 +98,9 @@ export class EntryChunks {
   /** Drops every entry above this index. */
   dropAbove(index: number): void {
     if (index < this.#base)
-      broken(`entries above ${index} are to be dropped, but the log begins after ${this.#base}`);
+      invariantViolated(`entries above ${index} are to be dropped, but the log begins after ${this.#base}`);
     if (index < this.#released)
-      broken(`entries above ${index} are to be dropped, but ${this.#released} has left memory`);
+      invariantViolated(`entries above ${index} are to be dropped, but ${this.#released} has left memory`);
     if (index >= this.#last) return;
     this.#last = index;
     for (let chunk = this.#chunks.at(-1); chunk !== undefined; chunk = this.#chunks.at(-1)) {
@@ -118,7 +118,7 @@ export class EntryChunks {
   dropUpTo(index: number): void {
     if (index <= this.#base) return;
     if (index > this.#last)
-      broken(`entries up to ${index} are to be dropped, but the log ends at ${this.#last}`);
+      invariantViolated(`entries up to ${index} are to be dropped, but the log ends at ${this.#last}`);
     this.#bytesUpToBase = this.#bytesUpTo(index);
     const whole = this.#chunks.findIndex((chunk) => (chunk.number + 1) * CHUNK > index);
     this.#chunks.splice(0, whole === -1 ? this.#chunks.length : whole);
@@ -140,6 +140,6 @@ export class EntryChunks {
 
   #chunkOf(index: number): Chunk {
     const first = this.#chunks[0]?.number ?? 0;
-    return this.#chunks[Math.floor((index - 1) / CHUNK) - first] ?? broken(`no chunk holds entry ${index}`);
+    return this.#chunks[Math.floor((index - 1) / CHUNK) - first] ?? invariantViolated(`no chunk holds entry ${index}`);
   }
 }

@@ -27,6 +27,6 @@ export function forgotten(what: string): never {
 }
 
 /** Throws `RaftInvariantError`. `what` describes the violated invariant. */
-export function broken(what: string): never {
+export function invariantViolated(what: string): never {
   throw new RaftInvariantError(what);
 }

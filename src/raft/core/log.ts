@@ -1,7 +1,7 @@
 import type { Entry } from './entry.ts';
 import type { LogOutline } from './copy.ts';
 import { EntryChunks } from './entry-chunks.ts';
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 import { logIndex, NO_INDEX, NO_TERM, term, type LogIndex, type Term } from './ids.ts';
 import type { LogView } from './log-view.ts';
 import type { LogPosition } from './snapshot-meta.ts';
@@ -76,13 +76,13 @@ export class Log implements LogView {
   }
 
   entryAt(index: LogIndex): Entry {
-    return this.#entries.at(index) ?? broken(`no entry at ${index}: ${this.#extent()}`);
+    return this.#entries.at(index) ?? invariantViolated(`no entry at ${index}: ${this.#extent()}`);
   }
 
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (from > to) return [];
     if (from <= this.#base.index || to > this.lastIndex)
-      broken(`no entries ${from} to ${to}: ${this.#extent()}`);
+      invariantViolated(`no entries ${from} to ${to}: ${this.#extent()}`);
     let last: number = from;
     while (last < to && this.#entries.bytesBetween(from - 1, last + 1) <= maxBytes) last += 1;
     last = this.#measured(last);
@@ -120,8 +120,8 @@ export class Log implements LogView {
   append(entries: readonly Entry[]): void {
     let { index, term }: LogPosition = { index: this.lastIndex, term: this.lastTerm };
     for (const entry of entries) {
-      if (entry.index !== index + 1) broken(`entry ${entry.index} cannot follow ${index}`);
-      if (entry.term < term) broken(`entry ${entry.index}: term ${entry.term} after ${term}`);
+      if (entry.index !== index + 1) invariantViolated(`entry ${entry.index} cannot follow ${index}`);
+      if (entry.term < term) invariantViolated(`entry ${entry.index}: term ${entry.term} after ${term}`);
       this.#entries.push(entry);
       ({ index, term } = entry);
     }
@@ -129,7 +129,7 @@ export class Log implements LogView {
 
   /** Drops every entry from `from` on. What is committed is never dropped (§5.4). */
   truncateFrom(from: LogIndex, commitIndex: LogIndex): void {
-    if (from <= commitIndex) broken(`entry ${from} is to be dropped, but ${commitIndex} is committed`);
+    if (from <= commitIndex) invariantViolated(`entry ${from} is to be dropped, but ${commitIndex} is committed`);
     this.#entries.dropAbove(from - 1);
   }
 

@@ -1,4 +1,4 @@
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 import { NO_INDEX } from './ids.ts';
 import type { RaftOptions } from './options.ts';
 
@@ -6,16 +6,16 @@ import type { RaftOptions } from './options.ts';
 export function assertOptions(options: RaftOptions): void {
   const { electionTicks, heartbeatTicks, hardState, log } = options;
   if (!Number.isSafeInteger(heartbeatTicks) || heartbeatTicks < 1) {
-    broken(`heartbeatTicks must be a whole number of at least 1, not ${heartbeatTicks}`);
+    invariantViolated(`heartbeatTicks must be a whole number of at least 1, not ${heartbeatTicks}`);
   }
   if (!Number.isSafeInteger(electionTicks) || electionTicks < 3 * heartbeatTicks) {
-    broken(`electionTicks must be at least 3 * heartbeatTicks = ${3 * heartbeatTicks}, not ${electionTicks}`);
+    invariantViolated(`electionTicks must be at least 3 * heartbeatTicks = ${3 * heartbeatTicks}, not ${electionTicks}`);
   }
   if (hardState.standing === 'recovering')
-    broken('this server may have lost data, and must rejoin under a new identity');
+    invariantViolated('this server may have lost data, and must rejoin under a new identity');
   const lastTerm = log.at(-1)?.term ?? 0;
   if (lastTerm > hardState.term) {
-    broken(`the log on disk ends in term ${lastTerm}, but the saved term is ${hardState.term}`);
+    invariantViolated(`the log on disk ends in term ${lastTerm}, but the saved term is ${hardState.term}`);
   }
   assertSnapshotFits(options);
 }
@@ -23,11 +23,11 @@ export function assertOptions(options: RaftOptions): void {
 /** Throws unless the log continues from the snapshot or overlaps it. `alignLogWithSnapshot` ensures that beforehand. */
 function assertSnapshotFits({ snapshot, base, log }: RaftOptions): void {
   const covered = snapshot?.index ?? NO_INDEX;
-  if (base.index > covered) broken(`the log begins after ${base.index}, beyond the snapshot at ${covered}`);
+  if (base.index > covered) invariantViolated(`the log begins after ${base.index}, beyond the snapshot at ${covered}`);
   if (snapshot === null) return;
   const termThere = covered === base.index ? base.term : log[covered - base.index - 1]?.term;
   if (termThere !== snapshot.term) {
-    broken(
+    invariantViolated(
       `the snapshot ends with entry ${covered} of term ${snapshot.term}; the log has ${termThere ?? 'none'} there`,
     );
   }

@@ -1,4 +1,4 @@
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 
 /** How many of `members` make a majority. */
 export const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
@@ -7,6 +7,6 @@ export const majorityOf = (members: number): number => Math.floor(members / 2) +
 export function reachedByMajority<T extends number>(values: readonly T[]): T {
   const descending = values.toSorted((a, b) => b - a);
   return (
-    descending[majorityOf(values.length) - 1] ?? broken('cannot compute the majority of an empty membership')
+    descending[majorityOf(values.length) - 1] ?? invariantViolated('cannot compute the majority of an empty membership')
   );
 }

@@ -1,5 +1,5 @@
 import type { ReadId } from '../../base/ordered-log.ts';
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 import type { LogIndex, NodeId } from './ids.ts';
 
 /** Who requested a ReadIndex from the leader: its own driver, or a follower with that follower's request ID. */
@@ -70,7 +70,7 @@ export class ReadRounds {
   /** Records that a majority confirmed this round. Removes and returns the reads that may now be served. */
   confirm(seq: number): readonly PendingRead[] {
     if (seq > this.#newestSeq)
-      broken(`read round ${seq} was confirmed, but the newest is ${this.#newestSeq}`);
+      invariantViolated(`read round ${seq} was confirmed, but the newest is ${this.#newestSeq}`);
     if (seq <= this.#confirmedSeq) return [];
     this.#confirmedSeq = seq;
     const waiting = this.#pending.findIndex((read) => read.seq > seq);

@@ -1,6 +1,6 @@
 import { drawElectionTimer } from './election-timer.ts';
 import type { Entry } from './entry.ts';
-import { broken, differentHistory, forgotten } from './errors.ts';
+import { invariantViolated, differentHistory, forgotten } from './errors.ts';
 import { logIndex, NO_TERM, type LogIndex, type NodeId } from './ids.ts';
 import type { AppendEntries, AppendEntriesRejected, Heartbeat } from './messages.ts';
 import { becomeFollower } from './role-change.ts';
@@ -65,11 +65,11 @@ export function followLeader(state: RaftState, from: NodeId): Follower {
 
 function followerOf(state: RaftState, from: NodeId): Follower {
   const { role } = state;
-  if (role.kind === 'leader') broken(`${from} leads term ${state.term}, and so does this node (§5.2)`);
+  if (role.kind === 'leader') invariantViolated(`${from} leads term ${state.term}, and so does this node (§5.2)`);
   if (role.kind !== 'follower' || role.leader === null) {
     return becomeFollower(state, state.term, from, 'leader-found');
   }
-  if (role.leader !== from) broken(`${from} leads term ${state.term}, and so does ${role.leader} (§5.2)`);
+  if (role.leader !== from) invariantViolated(`${from} leads term ${state.term}, and so does ${role.leader} (§5.2)`);
   return role;
 }
 
@@ -108,7 +108,7 @@ function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendE
  */
 function lacksCommitted({ term, log, membership, id }: RaftState, index: LogIndex): never {
   const what = `the leader of term ${term} lacks the committed entry ${index} of term ${log.termAt(index)}`;
-  if (membership.isVoter(id)) broken(`${what} (§5.4)`);
+  if (membership.isVoter(id)) invariantViolated(`${what} (§5.4)`);
   differentHistory(`${what}, which this learner has: the voters' disks have lost it`);
 }
 
@@ -116,7 +116,7 @@ function assertWellFormed({ term, prevLogIndex, prevLogTerm, entries }: AppendEn
   let previous = { index: prevLogIndex, term: prevLogTerm };
   for (const entry of entries) {
     if (entry.index !== previous.index + 1 || entry.term < previous.term || entry.term > term) {
-      broken(
+      invariantViolated(
         `an AppendEntries of term ${term} has entry ${entry.index} of term ${entry.term} after ${previous.index} of term ${previous.term}`,
       );
     }

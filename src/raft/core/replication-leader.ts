@@ -1,6 +1,6 @@
 import { advanceCommitIndex } from './commit.ts';
 import type { Entry, Proposal } from './entry.ts';
-import { broken, differentHistory } from './errors.ts';
+import { invariantViolated, differentHistory } from './errors.ts';
 import { logIndex, type LogIndex, type NodeId } from './ids.ts';
 import type { AppendEntriesAccepted, AppendEntriesRejected } from './messages.ts';
 import { acknowledge, backtrack, hasInflight, inflightBytes, isStalled, type Peer } from './progress.ts';
@@ -34,7 +34,7 @@ export function propose(
 ): void {
   const { role } = state;
   if (proposals.some(({ kind }) => kind === 'members'))
-    broken('a membership was proposed like any other entry');
+    invariantViolated('a membership was proposed like any other entry');
   if (role.kind !== 'leader') {
     state.emit({ kind: 'proposal-refused', reason: 'not-leader', leader: state.leader });
   } else if (role.transfer !== null) {
@@ -101,7 +101,7 @@ export function hurry(state: RaftState, to: NodeId | null): void {
 
 /** Appends to the leader's own log, in the term that it was elected in. Cluster time never decreases. */
 export function appendToOwnLog(state: RaftState, role: Leader, proposals: readonly Proposal[]): void {
-  if (role.term !== state.term) broken(`a leader of term ${role.term} cannot append in term ${state.term}`);
+  if (role.term !== state.term) invariantViolated(`a leader of term ${role.term} cannot append in term ${state.term}`);
   let index = state.log.lastIndex;
   let clusterTimeMs = state.log.lastClusterTimeMs;
   const entries = proposals.map(({ kind, payload, clusterTimeMs: wantedMs }) => {
@@ -193,7 +193,7 @@ function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
   // A removed node need not catch up again.
   if (peer.leavingAt !== null) return;
   const meta =
-    state.snapshot ?? broken(`entries up to ${state.log.baseIndex} were dropped without a snapshot`);
+    state.snapshot ?? invariantViolated(`entries up to ${state.log.baseIndex} were dropped without a snapshot`);
   peer.progress = { kind: 'snapshot', sent: { index: meta.index, term: meta.term } };
   state.emit({ kind: 'send-snapshot', to: peer.id, term: role.term, meta });
 }
@@ -206,7 +206,7 @@ function nextEntries({ log }: RaftState, peer: Peer, maxBytes: number): readonly
 /** Returns prevLogIndex and prevLogTerm for the next AppendEntries. */
 function prevLogPosition({ log }: RaftState, { nextIndex }: Peer): LogPosition {
   const index = logIndex(nextIndex - 1);
-  return { index, term: log.termAt(index) ?? broken(`no entry ${index} to append after`) };
+  return { index, term: log.termAt(index) ?? invariantViolated(`no entry ${index} to append after`) };
 }
 
 function sendAppend(

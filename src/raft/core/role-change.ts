@@ -1,6 +1,6 @@
 import type { RoleChangeReason } from './effect.ts';
 import { drawElectionTimer } from './election-timer.ts';
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 import type { NodeId, Term } from './ids.ts';
 import { abandonReads } from './reads.ts';
 import { newFollower, type Follower, type Role } from './role.ts';
@@ -24,7 +24,7 @@ export function becomeFollower(
   leader: NodeId | null,
   reason: RoleChangeReason,
 ): Follower {
-  if (term < state.term) broken(`cannot follow in term ${term}: the current one is ${state.term}`);
+  if (term < state.term) invariantViolated(`cannot follow in term ${term}: the current one is ${state.term}`);
   if (term > state.term) state.enterTerm(term, null);
   const timer = state.role.kind === 'leader' ? drawElectionTimer(state.options) : state.role.timer;
   const follower = newFollower(leader, timer);

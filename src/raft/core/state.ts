@@ -2,7 +2,7 @@ import { Durability } from './durability.ts';
 import type { Effect, RoleChangeReason } from './effect.ts';
 import { drawElectionTimer } from './election-timer.ts';
 import type { Entry } from './entry.ts';
-import { broken } from './errors.ts';
+import { invariantViolated } from './errors.ts';
 import { Gate, requiredTicket } from './gate.ts';
 import { NO_INDEX, type LogIndex, type NodeId, type Term } from './ids.ts';
 import { Log } from './log.ts';
@@ -116,7 +116,7 @@ export class RaftState {
 
   /** Enters a later term (§5.1), and discards the earlier term's messages that still wait for the disk. */
   enterTerm(term: Term, votedFor: NodeId | null): void {
-    if (term <= this.#term) broken(`cannot enter term ${term} from term ${this.#term}`);
+    if (term <= this.#term) invariantViolated(`cannot enter term ${term} from term ${this.#term}`);
     this.#term = term;
     this.#votedFor = votedFor;
     this.gate.clear();
@@ -127,7 +127,7 @@ export class RaftState {
   voteFor(candidate: NodeId): void {
     if (this.#votedFor === candidate) return;
     if (this.#votedFor !== null) {
-      broken(`the vote of term ${this.#term} is ${this.#votedFor}'s, not ${candidate}'s`);
+      invariantViolated(`the vote of term ${this.#term} is ${this.#votedFor}'s, not ${candidate}'s`);
     }
     this.#votedFor = candidate;
     this.#stageHardState();
@@ -149,7 +149,7 @@ export class RaftState {
   resetTo(snapshot: SnapshotMeta): void {
     const { index, term, clusterTimeMs } = snapshot;
     if (index <= this.commitIndex)
-      broken(`a snapshot at ${index} is to replace what is committed up to ${this.commitIndex}`);
+      invariantViolated(`a snapshot at ${index} is to replace what is committed up to ${this.commitIndex}`);
     this.log.reset({ index, term }, clusterTimeMs);
     this.membership.reset(snapshot);
     this.durability.stageReset({ index, term });
@@ -159,7 +159,7 @@ export class RaftState {
 
   commitTo(index: LogIndex): void {
     if (index > this.log.lastIndex)
-      broken(`${index} is committed, but the log ends at ${this.log.lastIndex}`);
+      invariantViolated(`${index} is committed, but the log ends at ${this.log.lastIndex}`);
     if (index > this.commitIndex) this.commitIndex = index;
   }
 
