@@ -17,12 +17,12 @@ export class DiskForgotError extends RaftInvariantError {}
 export class DifferentHistoryError extends DiskForgotError {}
 
 /** Throws `DifferentHistoryError`. `what` is the evidence that this log differs from the cluster's. */
-export function differentHistory(what: string): never {
+export function throwDifferentHistory(what: string): never {
   throw new DifferentHistoryError(what);
 }
 
 /** Throws `DiskForgotError`. `what` describes the confirmed data that this node lost. */
-export function forgotten(what: string): never {
+export function throwDiskForgot(what: string): never {
   throw new DiskForgotError(what);
 }
 

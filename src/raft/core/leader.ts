@@ -1,5 +1,5 @@
 import { broadcastHeartbeats } from './heartbeat.ts';
-import { differentHistory } from './errors.ts';
+import { throwDifferentHistory } from './errors.ts';
 import { logIndex, type NodeId } from './ids.ts';
 import type { HeartbeatResponse } from './messages.ts';
 import { awaitsFirstAnswer, hasInflight, newPeer, newVoter, tickPeer, type Peer } from './progress.ts';
@@ -76,7 +76,7 @@ export function onHeartbeatResponse(
 ): void {
   const { newestSeq } = role.reads;
   if (readSeq > newestSeq) {
-    differentHistory(
+    throwDifferentHistory(
       `${peer.id} has heard of read round ${readSeq} of term ${role.term}, whose leader has begun only ${newestSeq}: it has led this term before, and the disk has lost entries`,
     );
   }

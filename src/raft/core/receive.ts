@@ -5,7 +5,7 @@ import {
   onTimeoutNow,
   ignoresVoteRequest,
 } from './election.ts';
-import { forgotten } from './errors.ts';
+import { throwDiskForgot } from './errors.ts';
 import type { NodeId } from './ids.ts';
 import { heardFrom, onHeartbeatResponse } from './leader.ts';
 import type { Message } from './messages.ts';
@@ -60,7 +60,7 @@ export function onArriving(state: RaftState, from: NodeId): void {
  */
 function assertTermNotForgotten(state: RaftState, from: NodeId, message: Message): void {
   if (message.kind !== 'append-entries-accepted') return;
-  forgotten(
+  throwDiskForgot(
     `${from} has entries of term ${message.term} from this node, which led it, but whose disk knows only term ${state.term}: the disk has lost entries, and the term itself`,
   );
 }

@@ -1,6 +1,6 @@
 import { drawElectionTimer } from './election-timer.ts';
 import type { Entry } from './entry.ts';
-import { invariantViolated, differentHistory, forgotten } from './errors.ts';
+import { invariantViolated, throwDifferentHistory, throwDiskForgot } from './errors.ts';
 import { logIndex, NO_TERM, type LogIndex, type NodeId } from './ids.ts';
 import type { AppendEntries, AppendEntriesRejected, Heartbeat } from './messages.ts';
 import { becomeFollower } from './role-change.ts';
@@ -45,7 +45,7 @@ export function accept(state: RaftState, leader: NodeId, matchIndex: LogIndex): 
 export function onHeartbeat(state: RaftState, from: NodeId, { commitIndex, readSeq }: Heartbeat): void {
   const follower = followLeader(state, from);
   if (commitIndex > state.log.lastIndex) {
-    forgotten(
+    throwDiskForgot(
       `the leader ${from} knows that this node had entry ${commitIndex} on disk, but its log ends at ${state.log.lastIndex}: the disk has lost entries`,
     );
   }
@@ -83,7 +83,7 @@ function takeFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[
 /** Throws if the log differs at an index that this node had already acknowledged to this leader. That means that the disk was rolled back. */
 function assertNotForgotten({ leader, knownIndex }: Follower, differsAt: LogIndex): void {
   if (differsAt > knownIndex) return;
-  forgotten(
+  throwDiskForgot(
     `the leader ${leader} knows that this node had its entry ${differsAt} on disk, but another one is there: the disk has lost entries`,
   );
 }
@@ -109,7 +109,7 @@ function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendE
 function lacksCommitted({ term, log, membership, id }: RaftState, index: LogIndex): never {
   const what = `the leader of term ${term} lacks the committed entry ${index} of term ${log.termAt(index)}`;
   if (membership.isVoter(id)) invariantViolated(`${what} (§5.4)`);
-  differentHistory(`${what}, which this learner has: the voters' disks have lost it`);
+  throwDifferentHistory(`${what}, which this learner has: the voters' disks have lost it`);
 }
 
 function assertWellFormed({ term, prevLogIndex, prevLogTerm, entries }: AppendEntries): void {

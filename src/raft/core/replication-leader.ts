@@ -1,6 +1,6 @@
 import { advanceCommitIndex } from './commit.ts';
 import type { Entry, Proposal } from './entry.ts';
-import { invariantViolated, differentHistory } from './errors.ts';
+import { invariantViolated, throwDifferentHistory } from './errors.ts';
 import { logIndex, type LogIndex, type NodeId } from './ids.ts';
 import type { AppendEntriesAccepted, AppendEntriesRejected } from './messages.ts';
 import { acknowledge, backtrack, hasInflight, inflightBytes, isStalled, type Peer } from './progress.ts';
@@ -155,7 +155,7 @@ export function onAppendEntriesAccepted(
   { matchIndex }: AppendEntriesAccepted,
 ): void {
   if (matchIndex > state.log.lastIndex) {
-    differentHistory(
+    throwDifferentHistory(
       `${peer.id} has entry ${matchIndex} from this node, which leads term ${role.term} and has none beyond ${state.log.lastIndex}: it has led this term before, and the disk has lost entries`,
     );
   }

@@ -6,7 +6,7 @@ import type { RaftOptions } from '../core/options.ts';
 import { Raft, type PeerProgress } from '../core/raft.ts';
 import type { Entry, SealEntry } from '../core/entry.ts';
 import { FlightRecorder } from './flight-recorder.ts';
-import { DifferentHistoryError, DiskForgotError, differentHistory } from '../core/errors.ts';
+import { DifferentHistoryError, DiskForgotError, throwDifferentHistory } from '../core/errors.ts';
 import { logIndex, type Term } from '../core/ids.ts';
 import type { LogView } from '../core/log-view.ts';
 import type { Message } from '../core/messages.ts';
@@ -326,7 +326,7 @@ function assertSame(log: LogView, term: Term, leader: NodeId): void {
 }
 
 function ledTwice(term: Term, known: NodeId, other: NodeId): never {
-  differentHistory(
+  throwDifferentHistory(
     `term ${term} was led by ${known}, whose entries this node has, and by ${other}, whose entries the others have: another node's disk has lost its vote`,
   );
 }
