@@ -21,14 +21,14 @@ export class Gate {
 
   withhold(ticket: Ticket, to: NodeId, message: Message): void {
     if (isAboutRead(message) && this.#withheld.length >= MAX_WITHHELD_WITH_READS) return;
-    const rival = isAboutRead(message)
+    const duplicateIndex = isAboutRead(message)
       ? -1
       : this.#withheld.findIndex(
           (held) => held.ticket === ticket && held.to === to && held.message.kind === message.kind,
         );
     // Keep one message per kind, peer and ticket, so that a stalled disk does not accumulate a response for every heartbeat.
-    if (rival === -1) this.#withheld.push({ ticket, to, message });
-    else this.#withheld[rival] = { ticket, to, message: theLater(this.#withheld[rival]?.message, message) };
+    if (duplicateIndex === -1) this.#withheld.push({ ticket, to, message });
+    else this.#withheld[duplicateIndex] = { ticket, to, message: supersedingMessage(this.#withheld[duplicateIndex]?.message, message) };
   }
 
   /** Returns the withheld messages. They contain no entries, because a leader's term is durable and its messages never wait. */
@@ -50,7 +50,7 @@ export class Gate {
     const released = this.#withheld.filter((held) => durability.isConfirmed(held.ticket));
     if (released.length === 0) return released;
     this.#withheld = this.#withheld.filter((held) => !durability.isConfirmed(held.ticket));
-    const accepted = released.reduce<Withheld | null>(furthest, null);
+    const accepted = released.reduce<Withheld | null>(highestAcceptance, null);
     return released.filter((held) => held.message.kind !== 'append-entries-accepted' || held === accepted);
   }
 }
@@ -88,13 +88,13 @@ export function requiredTicket(message: Message, durability: Durability): Ticket
 const isAboutRead = ({ kind }: Message): boolean =>
   kind === 'read-index-request' || kind === 'read-index-response';
 
-function theLater(held: Message | undefined, message: Message): Message {
+function supersedingMessage(held: Message | undefined, message: Message): Message {
   if (held?.kind !== 'append-entries-accepted' || message.kind !== 'append-entries-accepted') return message;
   return held.matchIndex > message.matchIndex ? held : message;
 }
 
 /** Returns the acceptance with the higher `matchIndex`, or the later one if they are equal. */
-function furthest(best: Withheld | null, held: Withheld): Withheld | null {
+function highestAcceptance(best: Withheld | null, held: Withheld): Withheld | null {
   if (held.message.kind !== 'append-entries-accepted') return best;
-  return best === null || theLater(best.message, held.message) === held.message ? held : best;
+  return best === null || supersedingMessage(best.message, held.message) === held.message ? held : best;
 }
