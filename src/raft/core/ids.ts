@@ -13,16 +13,16 @@ export type LogIndex = number & { readonly [logIndexBrand]: true };
 /** The strictly increasing number of a write that the core requests. Confirming a ticket also confirms all earlier ones. */
 export type Ticket = number & { readonly [ticketBrand]: true };
 
-const whole = (what: string, n: number): number => {
+const checkWholeNumber = (what: string, n: number): number => {
   if (!Number.isSafeInteger(n) || n < 0)
     throw new RaftInvariantError(`${what} must be a whole number from 0 to 2^53 - 1, not ${n}`);
   return n;
 };
 
 /** `term`, `logIndex` and `ticket` throw `RaftInvariantError` unless `n` is a non-negative safe integer. */
-export const term = (n: number): Term => whole('a term', n) as Term;
-export const logIndex = (n: number): LogIndex => whole('a log index', n) as LogIndex;
-export const ticket = (n: number): Ticket => whole('a ticket', n) as Ticket;
+export const term = (n: number): Term => checkWholeNumber('a term', n) as Term;
+export const logIndex = (n: number): LogIndex => checkWholeNumber('a log index', n) as LogIndex;
+export const ticket = (n: number): Ticket => checkWholeNumber('a ticket', n) as Ticket;
 
 /** Before the first election. */
 export const NO_TERM = term(0);
