@@ -47,18 +47,18 @@ export function tickLeader(state: RaftState, role: Leader): void {
     becomeFollower(state, state.term, null, 'quorum-lost');
     return;
   }
-  if (diskStalls(state)) {
+  if (isDiskStalled(state)) {
     becomeFollower(state, state.term, null, 'disk-stalled');
     return;
   }
   tickTransfer(state, role);
   sendDeferred(state, role);
   role.ticksSinceHeartbeat += 1;
-  if (role.ticksSinceHeartbeat >= state.options.heartbeatTicks) beat(state, role);
+  if (role.ticksSinceHeartbeat >= state.options.heartbeatTicks) onHeartbeatInterval(state, role);
 }
 
 /** Records that a follower is alive. Any message in the current term counts. */
-export function heardFrom(role: Leader, from: NodeId): Peer | undefined {
+export function recordContact(role: Leader, from: NodeId): Peer | undefined {
   const peer = role.peers.get(from);
   if (peer !== undefined) {
     peer.ticksSinceHeard = 0;
@@ -87,17 +87,17 @@ export function onHeartbeatResponse(
 }
 
 /** Runs once per heartbeat interval. Sends heartbeats, and probes followers whose entries have gone unacknowledged for two intervals. */
-function beat(state: RaftState, role: Leader): void {
+function onHeartbeatInterval(state: RaftState, role: Leader): void {
   role.ticksSinceHeartbeat = 0;
   beginWaitingRound(role);
   broadcastHeartbeats(state, role);
   continueTransfer(state, role);
-  const patience = 2 * state.options.heartbeatTicks;
+  const ackTimeoutTicks = 2 * state.options.heartbeatTicks;
   for (const peer of role.peers.values()) {
     const { progress } = peer;
     probeAfterSnapshot(state, role, peer);
     if (progress.kind !== 'replicate' || !hasInflight(peer)) continue;
-    if (progress.ticksWithoutAck >= patience) probeAgain(state, role, peer);
+    if (progress.ticksWithoutAck >= ackTimeoutTicks) probeAgain(state, role, peer);
   }
 }
 
@@ -111,7 +111,7 @@ function hasQuorum(state: RaftState, role: Leader): boolean {
  * Whether a write has been pending for the longest election timeout. The leader then steps down, because its heartbeats would keep a healthy node
  * from leading. A sole voter stays leader.
  */
-function diskStalls(state: RaftState): boolean {
+function isDiskStalled(state: RaftState): boolean {
   return (
     state.membership.otherVoters.length > 0 &&
     state.durability.oldestWaitTicks >= 2 * state.options.electionTicks

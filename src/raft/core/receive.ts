@@ -7,7 +7,7 @@ import {
 } from './election.ts';
 import { throwDiskForgot } from './errors.ts';
 import type { NodeId } from './ids.ts';
-import { heardFrom, onHeartbeatResponse } from './leader.ts';
+import { recordContact, onHeartbeatResponse } from './leader.ts';
 import type { Message } from './messages.ts';
 import { onPreVote, onPreVoteResponse } from './pre-vote.ts';
 import { onReadIndexRequest, onReadIndexResponse } from './reads.ts';
@@ -81,7 +81,7 @@ function receiveOfThisTerm(
   message: Exclude<Message, { kind: 'pre-vote' }>,
 ): void {
   const { role } = state;
-  const peer = role.kind === 'leader' ? heardFrom(role, from) : undefined;
+  const peer = role.kind === 'leader' ? recordContact(role, from) : undefined;
   switch (message.kind) {
     case 'request-vote':
       onRequestVote(state, from, message);

@@ -105,8 +105,8 @@ export const replicationBugs: readonly Mutant[] = [
     origin: knownFrom('etcd, test replicate_pause'),
     breaks: 'What was lost on its way is never asked for: the window stays full.',
     file: 'src/raft/core/leader.ts',
-    find: '    if (progress.ticksWithoutAck >= patience) probeAgain(state, role, peer);\n',
-    replace: '    if (progress.ticksWithoutAck >= patience * 1e9) probeAgain(state, role, peer);\n',
+    find: "    if (progress.ticksWithoutAck >= ackTimeoutTicks) probeAgain(state, role, peer);\n",
+    replace: "    if (progress.ticksWithoutAck >= ackTimeoutTicks * 1e9) probeAgain(state, role, peer);\n",
   },
   {
     name: 'uncommitted-unbounded',
