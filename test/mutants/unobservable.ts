@@ -57,8 +57,8 @@ export const UNOBSERVABLE: readonly Unobservable[] = [
     origin: knownFrom('dissertation §4.1'),
     breaks: 'The core appends a membership in which more than one voter came or went.',
     file: 'src/raft/core/membership-leader.ts',
-    find: "if (comeOrGo.length > 1) return 'too-many-at-once';",
-    replace: "if (comeOrGo.length > before.length + after.length) return 'too-many-at-once';",
+    find: "if (changedVoters.length > 1) return 'too-many-at-once';",
+    replace: "if (changedVoters.length > before.length + after.length) return 'too-many-at-once';",
     proof:
       'Nobody asks for such a change. All memberships that are proposed are made by the policy (membership-policy.ts), from the one that is in force and committed: an addition adds a learner, a removal takes one member out, a promotion makes one voter of one learner, and whoever was replaced goes in an entry of its own; a readmission changes no role. Between the making and the asking nothing else happens (leader-duties.ts). The refusal in the core is the second of two.',
   },

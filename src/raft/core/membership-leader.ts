@@ -27,7 +27,7 @@ export function changeMembers(
     return;
   }
   appendToOwnLog(state, role, [{ kind: 'members', clusterTimeMs, payload }]);
-  followMembership(state, role);
+  updatePeers(state, role);
   replicateToAll(state, role);
   // The current read round may be waiting only for the voter that was just removed.
   confirmReads(state, role);
@@ -37,7 +37,7 @@ export function changeMembers(
  * Sets the guests: future members that receive the log in advance, so that a node with an empty log never becomes a voter. Like a learner, a guest
  * counts in no majority. Unlike a learner, it is not in the membership.
  */
-export function receiveGuests(state: RaftState, ids: readonly NodeId[]): void {
+export function setGuests(state: RaftState, ids: readonly NodeId[]): void {
   const { role } = state;
   if (role.kind !== 'leader') return;
   for (const { id, isGuest } of role.peers.values()) if (isGuest && !ids.includes(id)) role.peers.delete(id);
@@ -85,20 +85,20 @@ function refusalOf(state: RaftState, role: Leader, payload: Uint8Array): ChangeR
   const before = state.membership.inForce.voters;
   const after = votersOf(state.options.readMembership(payload));
   if (after.length === 0) return 'nobody-left';
-  const comeOrGo = [
+  const changedVoters = [
     ...after.filter((id) => !before.includes(id)),
     ...before.filter((id) => !after.includes(id)),
   ];
-  if (comeOrGo.length > 1) return 'too-many-at-once';
+  if (changedVoters.length > 1) return 'too-many-at-once';
   const needed = majorityOf(after.length);
   if (countHeard(state, role, after) < needed) return 'too-few-would-count';
   // A new leader counts every peer as recently seen, even one that was down before the election. So require an actual response.
-  const areThere = after.filter((id) => id === state.id || role.peers.get(id)?.hasAnswered === true);
-  return areThere.length < needed ? 'leader-too-new' : null;
+  const responsiveVoters = after.filter((id) => id === state.id || role.peers.get(id)?.hasAnswered === true);
+  return responsiveVoters.length < needed ? 'leader-too-new' : null;
 }
 
 /** Updates the peers after a membership change. Removed nodes stay peers until they have learned of their removal. */
-function followMembership(state: RaftState, role: Leader): void {
+function updatePeers(state: RaftState, role: Leader): void {
   // Forget which voters formed the last majority, because the voters have changed.
   role.quickest = [];
   const { others, inForce } = state.membership;

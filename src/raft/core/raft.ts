@@ -11,7 +11,7 @@ import { onSnapshotReceived } from './install-snapshot.ts';
 import { assertStep, observe } from './invariants.ts';
 import { tickLeader } from './leader.ts';
 import type { LogView } from './log-view.ts';
-import { changeMembers, dropRemovedPeers, receiveGuests, stepDownIfRemoved } from './membership-leader.ts';
+import { changeMembers, dropRemovedPeers, setGuests, stepDownIfRemoved } from './membership-leader.ts';
 import type { Membership, Standing } from './membership.ts';
 import type { RaftOptions } from './options.ts';
 import { assertOptions } from './options-check.ts';
@@ -251,7 +251,7 @@ export class Raft {
         onSnapshotNotSent(this.#state, input.to);
         return;
       case 'guests':
-        receiveGuests(this.#state, input.ids);
+        setGuests(this.#state, input.ids);
         return;
       case 'leader-suspected':
         onLeaderSuspected(this.#state, input.leader);
