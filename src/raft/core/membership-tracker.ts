@@ -38,7 +38,7 @@ export class MembershipTracker {
   }
 
   recall(configurations: readonly Configuration[]): void {
-    this.#keep([...configurations]);
+    this.#setConfigurations([...configurations]);
   }
 
   /** The current membership. It is empty until the log or snapshot has one. */
@@ -74,12 +74,12 @@ export class MembershipTracker {
 
   /** Rolls back the memberships whose entries were truncated. */
   truncated(from: LogIndex): void {
-    this.#keep(this.#configurations.filter(({ index }) => index < from));
+    this.#setConfigurations(this.#configurations.filter(({ index }) => index < from));
   }
 
   /** The log was replaced by this snapshot, or is empty. */
   reset(snapshot: SnapshotMeta | null): void {
-    this.#keep([]);
+    this.#setConfigurations([]);
     if (snapshot !== null) this.#add(snapshot.index, this.#read(snapshot.members));
   }
 
@@ -92,10 +92,10 @@ export class MembershipTracker {
 
   #add(index: LogIndex, membership: Membership): void {
     const { members } = membership;
-    this.#keep([...this.#configurations, { index, members, voters: votersOf(membership) }]);
+    this.#setConfigurations([...this.#configurations, { index, members, voters: votersOf(membership) }]);
   }
 
-  #keep(configurations: Configuration[]): void {
+  #setConfigurations(configurations: Configuration[]): void {
     this.#configurations = configurations;
     this.#others = this.inForce.members.map(({ id }) => id).filter((id) => id !== this.#self);
   }
