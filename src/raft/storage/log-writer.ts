@@ -1,4 +1,4 @@
-import { alignLogWithSnapshot } from '../core/align-found.ts';
+import { alignLogWithSnapshot } from '../core/align-log.ts';
 import type { HardState } from '../core/effect.ts';
 import { NO_TERM, term, type LogIndex, type Term } from '../core/ids.ts';
 import {

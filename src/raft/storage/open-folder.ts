@@ -47,7 +47,7 @@ import {
   type StoredDoubt,
 } from './folder-identity.ts';
 import { endOfData, nextMark, segmentFileName, sequenceOf } from './segments.ts';
-import { alignLogWithSnapshot } from '../core/align-found.ts';
+import { alignLogWithSnapshot } from '../core/align-log.ts';
 import type { Entry } from '../core/entry.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
 import { BEGINNING } from './log-reader.ts';

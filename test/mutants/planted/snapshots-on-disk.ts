@@ -86,7 +86,7 @@ export const snapshotFileBugs: readonly Mutant[] = [
     origin: shippedBy('hashicorp/raft', '#697'),
     breaks:
       'A crash between the snapshot and the reset of the log: the next start keeps the log that conflicts.',
-    file: 'src/raft/core/align-found.ts',
+    file: 'src/raft/core/align-log.ts',
     find: 'if (termThere === term) return { base, log, reset: null };',
     replace: 'if (termThere !== undefined) return { base, log, reset: null };',
   },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { alignLogWithSnapshot } from '../../../src/raft/core/align-found.ts';
+import { alignLogWithSnapshot } from '../../../src/raft/core/align-log.ts';
 import { RaftInvariantError } from '../../../src/raft/core/errors.ts';
 import { logIndex, term, type NodeId } from '../../../src/raft/core/ids.ts';
 import type { SnapshotMeta } from '../../../src/raft/core/snapshot-meta.ts';

@@ -1,4 +1,4 @@
-import { alignLogWithSnapshot } from '../../../../src/raft/core/align-found.ts';
+import { alignLogWithSnapshot } from '../../../../src/raft/core/align-log.ts';
 import type { HardState } from '../../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../../src/raft/core/entry.ts';
 import { logIndex, NO_TERM, term } from '../../../../src/raft/core/ids.ts';

@@ -1,5 +1,5 @@
 import { decodeEntry } from '../../../../src/raft/codec/entries-and-messages.ts';
-import { alignLogWithSnapshot } from '../../../../src/raft/core/align-found.ts';
+import { alignLogWithSnapshot } from '../../../../src/raft/core/align-log.ts';
 import type { HardState } from '../../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../../src/raft/core/entry.ts';
 import { NO_INDEX, NO_TERM, type LogIndex } from '../../../../src/raft/core/ids.ts';
