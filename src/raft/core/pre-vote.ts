@@ -51,13 +51,13 @@ export function onPreVote(state: RaftState, from: NodeId, message: PreVote): voi
   const { role } = state;
   if (role.kind !== 'pre-candidate' || !state.membership.otherVoters.includes(from)) return;
   // The sender is a competing pre-candidate.
-  if (!granted) askAgain(state, role, from);
+  if (!granted) repeatPreVoteRequest(state, role, from);
   else if (goesFirst(state, from, message)) becomeFollower(state, state.term, null, 'election-lost');
 }
 
 /** Repeats the pre-vote request to a voter that has started its own pre-vote. That voter has given up on its leader, so it may now agree. */
-function askAgain(state: RaftState, role: PreCandidate, voter: NodeId): void {
-  if (!role.votes.has(voter)) ask(state, role, voter);
+function repeatPreVoteRequest(state: RaftState, role: PreCandidate, voter: NodeId): void {
+  if (!role.votes.has(voter)) requestPreVote(state, role, voter);
 }
 
 /**
@@ -93,11 +93,11 @@ function startPreVote(state: RaftState): void {
     votes: new Set(),
   };
   changeRole(state, role, state.leader === null ? 'election-timeout' : 'leader-lost');
-  for (const to of state.membership.otherVoters) ask(state, role, to);
+  for (const to of state.membership.otherVoters) requestPreVote(state, role, to);
   countPreVote(state, role, state.id);
 }
 
-function ask(state: RaftState, { nextTerm }: PreCandidate, to: NodeId): void {
+function requestPreVote(state: RaftState, { nextTerm }: PreCandidate, to: NodeId): void {
   state.send(to, {
     kind: 'pre-vote',
     term: state.term,
