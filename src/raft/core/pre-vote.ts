@@ -52,7 +52,7 @@ export function onPreVote(state: RaftState, from: NodeId, message: PreVote): voi
   if (role.kind !== 'pre-candidate' || !state.membership.otherVoters.includes(from)) return;
   // The sender is a competing pre-candidate.
   if (!granted) repeatPreVoteRequest(state, role, from);
-  else if (goesFirst(state, from, message)) becomeFollower(state, state.term, null, 'election-lost');
+  else if (winsTie(state, from, message)) becomeFollower(state, state.term, null, 'election-lost');
 }
 
 /** Repeats the pre-vote request to a voter that has started its own pre-vote. That voter has given up on its leader, so it may now agree. */
@@ -65,7 +65,7 @@ function repeatPreVoteRequest(state: RaftState, role: PreCandidate, voter: NodeI
  * up-to-date log wins, or the lower ID if the logs are equal. The other node waits for its timer.
  * Called only after the pre-vote was granted, so a log that differs from this node's is more up to date.
  */
-function goesFirst(state: RaftState, from: NodeId, { lastLogTerm, lastLogIndex }: PreVote): boolean {
+function winsTie(state: RaftState, from: NodeId, { lastLogTerm, lastLogIndex }: PreVote): boolean {
   const { lastTerm, lastIndex } = state.log;
   return lastLogTerm !== lastTerm || lastLogIndex !== lastIndex || from < state.id;
 }
