@@ -15,7 +15,7 @@ import { isElectedBy, mayCampaign } from './voters.ts';
 export function tickElectionTimer(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   if (role.kind === 'follower') tickForwardedReads(state, role);
   role.timer.elapsedTicks += 1;
-  if (!isOver(role.timer)) return;
+  if (!hasExpired(role.timer)) return;
   if (!mayCampaign(state)) stopWaiting(state, role);
   else if (diskKeepsUp(state)) startPreVote(state);
 }
@@ -119,7 +119,7 @@ function stopWaiting(state: RaftState, role: Follower | PreCandidate | Candidate
   follower.timer = drawElectionTimer(state.options);
 }
 
-const isOver = (timer: ElectionTimer): boolean => timer.elapsedTicks >= timer.timeoutTicks;
+const hasExpired = (timer: ElectionTimer): boolean => timer.elapsedTicks >= timer.timeoutTicks;
 
 /**
  * Whether this node's vote is durable, and no write has been pending for an election timeout. A node with a stalled disk could not lead, so it waits
