@@ -16,7 +16,7 @@ export function tickElectionTimer(state: RaftState, role: Follower | PreCandidat
   if (role.kind === 'follower') tickForwardedReads(state, role);
   role.timer.elapsedTicks += 1;
   if (!hasExpired(role.timer)) return;
-  if (!mayCampaign(state)) stopWaiting(state, role);
+  if (!mayCampaign(state)) clearLeaderAndRestartTimer(state, role);
   else if (diskKeepsUp(state)) startPreVote(state);
 }
 
@@ -113,7 +113,7 @@ function countPreVote(state: RaftState, role: PreCandidate, voter: NodeId): void
 }
 
 /** Handles the election timeout of a node that may not campaign. The node clears its leader, and restarts the timer. */
-function stopWaiting(state: RaftState, role: Follower | PreCandidate | Candidate): void {
+function clearLeaderAndRestartTimer(state: RaftState, role: Follower | PreCandidate | Candidate): void {
   const idle = role.kind === 'follower' && role.leader === null;
   const follower = idle ? role : becomeFollower(state, state.term, null, 'leader-lost');
   follower.timer = drawElectionTimer(state.options);
