@@ -17,7 +17,7 @@ export function tickElectionTimer(state: RaftState, role: Follower | PreCandidat
   role.timer.elapsedTicks += 1;
   if (!hasExpired(role.timer)) return;
   if (!mayCampaign(state)) clearLeaderAndRestartTimer(state, role);
-  else if (diskKeepsUp(state)) startPreVote(state);
+  else if (isDiskResponsive(state)) startPreVote(state);
 }
 
 /**
@@ -30,7 +30,7 @@ export function onLeaderSuspected(state: RaftState, leader: NodeId): void {
   if (role.kind !== 'follower' || role.leader !== leader) return;
   state.suspectedLeader = { id: leader, term: state.term, rounds: 0 };
   role.timer = drawRetryTimer(state.options, 0);
-  if (mayCampaign(state) && diskKeepsUp(state)) startPreVote(state);
+  if (mayCampaign(state) && isDiskResponsive(state)) startPreVote(state);
 }
 
 /**
@@ -125,7 +125,7 @@ const hasExpired = (timer: ElectionTimer): boolean => timer.elapsedTicks >= time
  * Whether this node's vote is durable, and no write has been pending for an election timeout. A node with a stalled disk could not lead, so it waits
  * instead of raising the term again and again.
  */
-function diskKeepsUp(state: RaftState): boolean {
+function isDiskResponsive(state: RaftState): boolean {
   const { durability } = state;
   const voteIsDurable = durability.isConfirmed(durability.voteTicket);
   return voteIsDurable && durability.oldestWaitTicks < state.options.electionTicks;

@@ -25,8 +25,8 @@ export const hintBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that suspects its leader campaigns without asking first whether it could win.',
     file: 'src/raft/core/pre-vote.ts',
-    find: '  if (mayCampaign(state) && diskKeepsUp(state)) startPreVote(state);',
-    replace: "  if (mayCampaign(state) && diskKeepsUp(state)) campaign(state, 'timeout');",
+    find: "  if (mayCampaign(state) && isDiskResponsive(state)) startPreVote(state);",
+    replace: "  if (mayCampaign(state) && isDiskResponsive(state)) campaign(state, 'timeout');",
   },
   {
     name: 'hint-never-cleared',
