@@ -2,7 +2,7 @@ import { broadcastHeartbeats } from './heartbeat.ts';
 import { throwDifferentHistory } from './errors.ts';
 import { logIndex, type NodeId } from './ids.ts';
 import type { HeartbeatResponse } from './messages.ts';
-import { awaitsFirstAnswer, hasInflight, newPeer, newVoter, tickPeer, type Peer } from './progress.ts';
+import { awaitsFirstAnswer, hasInflight, newPeer, newOptimisticPeer, tickPeer, type Peer } from './progress.ts';
 import { ReadRounds } from './read-rounds.ts';
 import { beginWaitingRound, confirmReads } from './reads.ts';
 import {
@@ -23,7 +23,7 @@ import { countHeard } from './voters.ts';
 /** Becomes leader, appends the term's noop (§8) and sends it to all peers, which also announces the new leader. */
 export function becomeLeader(state: RaftState, votes: ReadonlySet<NodeId>): void {
   const next = logIndex(state.log.lastIndex + 1);
-  const peerOf = (id: NodeId): Peer => (votes.has(id) ? newVoter(id, next) : newPeer(id, next));
+  const peerOf = (id: NodeId): Peer => (votes.has(id) ? newOptimisticPeer(id, next) : newPeer(id, next));
   const role: Leader = {
     kind: 'leader',
     term: state.term,

@@ -68,7 +68,7 @@ export function newPeer(
 }
 
 /** Creates the peer for a follower that has just voted for this leader. */
-export function newVoter(id: NodeId, nextIndex: LogIndex): Peer {
+export function newOptimisticPeer(id: NodeId, nextIndex: LogIndex): Peer {
   const peer = newPeer(id, nextIndex, { kind: 'optimistic', from: logIndex(nextIndex - 1) });
   peer.hasAnswered = true;
   return peer;
