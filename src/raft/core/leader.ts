@@ -2,7 +2,7 @@ import { broadcastHeartbeats } from './heartbeat.ts';
 import { throwDifferentHistory } from './errors.ts';
 import { logIndex, type NodeId } from './ids.ts';
 import type { HeartbeatResponse } from './messages.ts';
-import { awaitsFirstAnswer, hasInflight, newPeer, newOptimisticPeer, tickPeer, type Peer } from './progress.ts';
+import { awaitsFirstResponse, hasInflight, newPeer, newOptimisticPeer, tickPeer, type Peer } from './progress.ts';
 import { ReadRounds } from './read-rounds.ts';
 import { beginWaitingRound, confirmReads } from './reads.ts';
 import {
@@ -82,7 +82,7 @@ export function onHeartbeatResponse(
   }
   if (readSeq > peer.readSeq) peer.readSeq = readSeq;
   confirmReads(state, role);
-  if (awaitsFirstAnswer(peer)) probeAgain(state, role, peer);
+  if (awaitsFirstResponse(peer)) probeAgain(state, role, peer);
   else replicateTo(state, role, peer);
 }
 

@@ -75,7 +75,7 @@ export function newOptimisticPeer(id: NodeId, nextIndex: LogIndex): Peer {
 }
 
 /** Whether the leader is waiting for the response that shows where the logs diverge. */
-export const awaitsFirstAnswer = ({ progress }: Peer): boolean =>
+export const awaitsFirstResponse = ({ progress }: Peer): boolean =>
   progress.kind === 'optimistic' || (progress.kind === 'probe' && progress.awaitsAnswer);
 
 /** The index after which the unacknowledged entries start. */

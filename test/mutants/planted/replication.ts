@@ -97,7 +97,7 @@ export const replicationBugs: readonly Mutant[] = [
     origin: knownFrom('etcd, test heartbeat_resp_recovers_from_probing'),
     breaks: 'A probe that was lost is never sent again: its follower gets nothing any more.',
     file: 'src/raft/core/leader.ts',
-    find: 'if (awaitsFirstAnswer(peer)) probeAgain(state, role, peer);\n  else replicateTo',
+    find: "if (awaitsFirstResponse(peer)) probeAgain(state, role, peer);\n  else replicateTo",
     replace: "if (peer.progress.kind === 'replicate') replicateTo",
   },
   {
