@@ -67,7 +67,7 @@ export class Raft {
     const before = observe(state);
     this.#dispatch(input);
     if (state.role.kind === 'leader') broadcastCommit(state, state.role);
-    if (state.commitIndex > before.commitIndex) this.#committed();
+    if (state.commitIndex > before.commitIndex) this.#onCommitAdvanced();
     if (state.role.kind === 'leader') dropRemovedPeers(state, state.role);
     state.announceMembership();
     assertStep(before, state);
@@ -228,7 +228,7 @@ export class Raft {
         hurry(this.#state, input.to);
         return;
       case 'persisted':
-        this.#persisted(input.ticket);
+        this.#onPersisted(input.ticket);
         return;
       case 'read':
         read(this.#state, input.id);
@@ -262,7 +262,7 @@ export class Raft {
   }
 
   /** Called when the commit index has advanced, which may also commit a membership change. */
-  #committed(): void {
+  #onCommitAdvanced(): void {
     const state = this.#state;
     state.emit({ kind: 'commit', index: state.commitIndex });
     state.membership.forgetBefore(state.commitIndex);
@@ -277,7 +277,7 @@ export class Raft {
     else tickElectionTimer(this.#state, role);
   }
 
-  #persisted(ticket: Ticket): void {
+  #onPersisted(ticket: Ticket): void {
     const state = this.#state;
     state.durability.confirm(ticket);
     state.sendReleased();
