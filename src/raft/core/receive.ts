@@ -68,11 +68,11 @@ function assertTermNotForgotten(state: RaftState, from: NodeId, message: Message
 function followTerm(state: RaftState, from: NodeId, message: Message): void {
   assertTermNotForgotten(state, from, message);
   const target = state.role.kind === 'leader' ? state.role.transfer?.target : undefined;
-  const handedOver = message.kind === 'request-vote' && from === target;
-  const speaksAsLeader =
+  const isTransfer = message.kind === 'request-vote' && from === target;
+  const isFromLeader =
     message.kind === 'append-entries' || message.kind === 'heartbeat' || message.kind === 'timeout-now';
-  if (speaksAsLeader) becomeFollower(state, message.term, from, 'leader-found');
-  else becomeFollower(state, message.term, null, handedOver ? 'handed-over' : 'higher-term-seen');
+  if (isFromLeader) becomeFollower(state, message.term, from, 'leader-found');
+  else becomeFollower(state, message.term, null, isTransfer ? 'handed-over' : 'higher-term-seen');
 }
 
 function receiveOfThisTerm(
