@@ -35,8 +35,8 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
     answerStale(state, from, message);
     return;
   }
-  if (message.term > state.term) followTerm(state, from, message);
-  receiveOfThisTerm(state, from, message);
+  if (message.term > state.term) adoptHigherTerm(state, from, message);
+  receiveInCurrentTerm(state, from, message);
 }
 
 /**
@@ -65,7 +65,7 @@ function assertTermNotForgotten(state: RaftState, from: NodeId, message: Message
   );
 }
 
-function followTerm(state: RaftState, from: NodeId, message: Message): void {
+function adoptHigherTerm(state: RaftState, from: NodeId, message: Message): void {
   assertTermNotForgotten(state, from, message);
   const target = state.role.kind === 'leader' ? state.role.transfer?.target : undefined;
   const isTransfer = message.kind === 'request-vote' && from === target;
@@ -75,7 +75,7 @@ function followTerm(state: RaftState, from: NodeId, message: Message): void {
   else becomeFollower(state, message.term, null, isTransfer ? 'handed-over' : 'higher-term-seen');
 }
 
-function receiveOfThisTerm(
+function receiveInCurrentTerm(
   state: RaftState,
   from: NodeId,
   message: Exclude<Message, { kind: 'pre-vote' }>,
