@@ -58,7 +58,7 @@ export function onArriving(state: RaftState, from: NodeId): void {
  * durable before it led. So an acceptance with a higher term is such a proof, and this node must not vote in that term.
  * A vote received for a lost term is harmless, because that candidacy is over.
  */
-function assertTermNotForgotten(state: RaftState, from: NodeId, message: Message): void {
+function assertTermNotLost(state: RaftState, from: NodeId, message: Message): void {
   if (message.kind !== 'append-entries-accepted') return;
   throwDiskForgot(
     `${from} has entries of term ${message.term} from this node, which led it, but whose disk knows only term ${state.term}: the disk has lost entries, and the term itself`,
@@ -66,7 +66,7 @@ function assertTermNotForgotten(state: RaftState, from: NodeId, message: Message
 }
 
 function adoptHigherTerm(state: RaftState, from: NodeId, message: Message): void {
-  assertTermNotForgotten(state, from, message);
+  assertTermNotLost(state, from, message);
   const target = state.role.kind === 'leader' ? state.role.transfer?.target : undefined;
   const isTransfer = message.kind === 'request-vote' && from === target;
   const isFromLeader =
