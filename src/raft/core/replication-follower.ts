@@ -23,7 +23,7 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
   const conflict = state.log.findConflict(entries);
   if (conflict !== null) {
     assertNotForgotten(follower, conflict);
-    takeFrom(state, conflict, entries);
+    overwriteFrom(state, conflict, entries);
   }
   // Commit only as far as this message verified the log. Later entries may be left over from an earlier leader.
   const verified = logIndex(prevLogIndex + entries.length);
@@ -74,7 +74,7 @@ function followerOf(state: RaftState, from: NodeId): Follower {
 }
 
 /** Truncates the log at `conflict`, and appends the leader's entries from there. Matching and committed entries are never changed. */
-function takeFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[]): void {
+function overwriteFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[]): void {
   if (conflict <= state.commitIndex && !state.membership.isVoter(state.id)) lacksCommitted(state, conflict);
   if (conflict <= state.log.lastIndex) state.truncateFrom(conflict);
   state.append(entries.filter((entry) => entry.index >= conflict));
