@@ -15,14 +15,14 @@ export function onAppendEntries(state: RaftState, from: NodeId, message: AppendE
   // Entries covered by a snapshot are committed, so they match every leader's, even though their terms are no longer known.
   const isCovered = prevLogIndex < state.log.baseIndex;
   if (!isCovered && state.log.termAt(prevLogIndex) !== prevLogTerm) {
-    assertNotForgotten(follower, prevLogIndex);
+    assertNoEntriesLost(follower, prevLogIndex);
     state.send(from, rejectionOf(state, message));
     return;
   }
   assertWellFormed(message);
   const conflict = state.log.findConflict(entries);
   if (conflict !== null) {
-    assertNotForgotten(follower, conflict);
+    assertNoEntriesLost(follower, conflict);
     overwriteFrom(state, conflict, entries);
   }
   // Commit only as far as this message verified the log. Later entries may be left over from an earlier leader.
@@ -75,13 +75,13 @@ function followerOf(state: RaftState, from: NodeId): Follower {
 
 /** Truncates the log at `conflict`, and appends the leader's entries from there. Matching and committed entries are never changed. */
 function overwriteFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[]): void {
-  if (conflict <= state.commitIndex && !state.membership.isVoter(state.id)) lacksCommitted(state, conflict);
+  if (conflict <= state.commitIndex && !state.membership.isVoter(state.id)) throwLeaderLacksCommitted(state, conflict);
   if (conflict <= state.log.lastIndex) state.truncateFrom(conflict);
   state.append(entries.filter((entry) => entry.index >= conflict));
 }
 
 /** Throws if the log differs at an index that this node had already acknowledged to this leader. That means that the disk was rolled back. */
-function assertNotForgotten({ leader, knownIndex }: Follower, differsAt: LogIndex): void {
+function assertNoEntriesLost({ leader, knownIndex }: Follower, differsAt: LogIndex): void {
   if (differsAt > knownIndex) return;
   throwDiskForgot(
     `the leader ${leader} knows that this node had its entry ${differsAt} on disk, but another one is there: the disk has lost entries`,
@@ -91,7 +91,7 @@ function assertNotForgotten({ leader, knownIndex }: Follower, differsAt: LogInde
 function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendEntriesRejected {
   const ours = state.log.termAt(prevLogIndex);
   if (prevLogIndex <= state.commitIndex) {
-    lacksCommitted(state, prevLogIndex);
+    throwLeaderLacksCommitted(state, prevLogIndex);
   }
   const kind = 'append-entries-rejected';
   if (ours === undefined) {
@@ -106,7 +106,7 @@ function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendE
  * Throws because the leader lacks a committed entry. That is impossible (§5.4) unless disks have lost the entry, as when a sole voter keeps leading
  * after data loss. A learner that still has the entry restarts from scratch, because no majority depends on it. A voter stops permanently.
  */
-function lacksCommitted({ term, log, membership, id }: RaftState, index: LogIndex): never {
+function throwLeaderLacksCommitted({ term, log, membership, id }: RaftState, index: LogIndex): never {
   const what = `the leader of term ${term} lacks the committed entry ${index} of term ${log.termAt(index)}`;
   if (membership.isVoter(id)) invariantViolated(`${what} (§5.4)`);
   throwDifferentHistory(`${what}, which this learner has: the voters' disks have lost it`);
