@@ -50,8 +50,8 @@ export function onHeartbeat(state: RaftState, from: NodeId, { commitIndex, readS
     );
   }
   if (commitIndex > follower.knownIndex) follower.knownIndex = commitIndex;
-  const isTheLeaders = commitIndex <= follower.comparedIndex || state.log.termAt(commitIndex) === state.term;
-  if (isTheLeaders) state.commitTo(commitIndex);
+  const matchesLeader = commitIndex <= follower.comparedIndex || state.log.termAt(commitIndex) === state.term;
+  if (matchesLeader) state.commitTo(commitIndex);
   state.send(from, { kind: 'heartbeat-response', term: state.term, readSeq });
 }
 
@@ -89,17 +89,17 @@ function assertNoEntriesLost({ leader, knownIndex }: Follower, differsAt: LogInd
 }
 
 function rejectionOf(state: RaftState, { prevLogIndex }: AppendEntries): AppendEntriesRejected {
-  const ours = state.log.termAt(prevLogIndex);
+  const localTerm = state.log.termAt(prevLogIndex);
   if (prevLogIndex <= state.commitIndex) {
     throwLeaderLacksCommitted(state, prevLogIndex);
   }
   const kind = 'append-entries-rejected';
-  if (ours === undefined) {
+  if (localTerm === undefined) {
     const conflictIndex = logIndex(state.log.lastIndex + 1);
     return { kind, term: state.term, prevLogIndex, conflictTerm: NO_TERM, conflictIndex };
   }
-  const conflictIndex = state.log.firstIndexFromTerm(ours);
-  return { kind, term: state.term, prevLogIndex, conflictTerm: ours, conflictIndex };
+  const conflictIndex = state.log.firstIndexFromTerm(localTerm);
+  return { kind, term: state.term, prevLogIndex, conflictTerm: localTerm, conflictIndex };
 }
 
 /**
