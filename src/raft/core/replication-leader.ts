@@ -132,8 +132,8 @@ export function replicateTo(state: RaftState, role: Leader, peer: Peer): void {
     return;
   }
   while (peer.nextIndex <= state.log.lastIndex && !isWindowFull(state, peer)) {
-    const room = state.options.maxInflightBytes - inflightBytes(peer, state.log);
-    const entries = nextEntries(state, peer, Math.min(room, state.options.maxAppendBytes));
+    const freeBytes = state.options.maxInflightBytes - inflightBytes(peer, state.log);
+    const entries = nextEntries(state, peer, Math.min(freeBytes, state.options.maxAppendBytes));
     sendAppend(state, role, peer, prevLogPosition(state, peer), entries);
     peer.nextIndex = logIndex(peer.nextIndex + entries.length);
   }
@@ -226,8 +226,8 @@ function sendAppend(
   });
   // The follower commits only as far as this message verifies its log.
   const verified = prev.index + entries.length;
-  const told: LogIndex = verified < state.commitIndex ? logIndex(verified) : state.commitIndex;
-  if (told > peer.commitTold) peer.commitTold = told;
+  const sentCommitIndex: LogIndex = verified < state.commitIndex ? logIndex(verified) : state.commitIndex;
+  if (sentCommitIndex > peer.commitTold) peer.commitTold = sentCommitIndex;
 }
 
 const uncommittedBytes = (state: RaftState): number =>

@@ -15,8 +15,8 @@ export const boundsBugs: readonly Mutant[] = [
     origin: shippedBy('etcd', '#12548, #11929'),
     breaks: 'A follower that does not answer is sent the whole log.',
     file: 'src/raft/core/replication-leader.ts',
-    find: ' && !isWindowFull(state, peer)) {\n    const room = state.options.maxInflightBytes - inflightBytes(peer, state.log);\n',
-    replace: ') {\n    const room = state.options.maxInflightBytes;\n',
+    find: " && !isWindowFull(state, peer)) {\n    const freeBytes = state.options.maxInflightBytes - inflightBytes(peer, state.log);\n",
+    replace: ") {\n    const freeBytes = state.options.maxInflightBytes;\n",
   },
   {
     name: 'awake-for-who-is-away',
