@@ -9,7 +9,7 @@ import {
 import { RaftInvariantError } from '../../raft/core/errors.ts';
 import type { Input } from '../../raft/core/input.ts';
 import type { Raft } from '../../raft/core/raft.ts';
-import { revive } from '../../raft/core/revive.ts';
+import { restoreCore } from '../../raft/core/revive.ts';
 import type { Recording, Segment } from '../../raft/driver/flight-recorder.ts';
 import { nodeOf } from '../../raft/driver/node-core.ts';
 import { TapeReader, readRecordedMembership } from '../../raft/driver/tape.ts';
@@ -78,7 +78,7 @@ class Player {
     // The tape also holds the random numbers and measurements that the core requested during each step.
     const nextRecordedNumber = (): number => this.#tape?.number() ?? 0;
     this.#recording = recording;
-    this.#core = revive(start, {
+    this.#core = restoreCore(start, {
       random: { below: nextRecordedNumber },
       measured: nextRecordedNumber,
       seal: (term, index, proposal) => ({ ...proposal, term, index, bytes: proposal.payload }),

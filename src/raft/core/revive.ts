@@ -10,7 +10,7 @@ const MAX_ENTRIES = 20_000_000;
 const NO_BYTES = new Uint8Array();
 
 /** Creates a core that resumes from the result of `Raft.copy`. `outside` holds the functions that the core calls during a step. */
-export function revive(
+export function restoreCore(
   copy: string,
   outside: Pick<RaftOptions, 'random' | 'seal' | 'readMembership' | 'measured'>,
 ): Raft {
