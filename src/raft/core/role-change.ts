@@ -8,9 +8,9 @@ import type { RaftState } from './state.ts';
 
 /** Switches roles, fails the old role's pending reads, and emits `role-changed`. */
 export function changeRole(state: RaftState, role: Role, reason: RoleChangeReason): void {
-  const left = state.role;
+  const previous = state.role;
   state.role = role;
-  abandonReads(state, left);
+  abandonReads(state, previous);
   state.announce(reason);
 }
 
