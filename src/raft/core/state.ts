@@ -177,8 +177,8 @@ export class RaftState {
   /** Sends the withheld messages whose writes are now confirmed. */
   sendReleased(): void {
     for (const { to, message } of this.gate.release(this.durability)) {
-      const stillTrue = this.#asOfNow(to, message);
-      if (stillTrue !== null) this.emit({ kind: 'send', to, message: stillTrue });
+      const refreshed = this.#refreshWithheld(to, message);
+      if (refreshed !== null) this.emit({ kind: 'send', to, message: refreshed });
     }
   }
 
@@ -219,7 +219,7 @@ export class RaftState {
   }
 
   /** Updates a message that waited for the disk to the current state. Returns null if it should be dropped. */
-  #asOfNow(to: NodeId, message: Message): Message | null {
+  #refreshWithheld(to: NodeId, message: Message): Message | null {
     if (message.kind === 'request-vote') return this.role.kind === 'candidate' ? message : null;
     if (message.kind !== 'pre-vote-response' || !hasLiveLeader(this, to)) return message;
     // A leader has appeared since the pre-vote was granted. Sending the grant now would help to unseat it (dissertation §4.2.3).
