@@ -8,9 +8,9 @@ import type { RaftState } from './state.ts';
 /** Starts a transfer. Does nothing if this node does not lead, or if `to` is not another voter. */
 export function startTransfer(state: RaftState, to: NodeId | null): void {
   const { role } = state;
-  if (role.kind !== 'leader' || isUnderWay(role, to)) return;
+  if (role.kind !== 'leader' || isTransferringTo(role, to)) return;
   const target = to ?? furthestAhead(state, role)?.id;
-  if (target === undefined || !couldLead(state, target)) return;
+  if (target === undefined || !isOtherVoter(state, target)) return;
   role.transfer = { wished: to, target, elapsedTicks: 0 };
   continueTransfer(state, role);
 }
@@ -34,16 +34,16 @@ export function tickTransfer(state: RaftState, role: Leader): void {
 }
 
 /** Whether a transfer to `to` is already in progress. Any transfer satisfies a request that names no node. */
-function isUnderWay({ transfer }: Leader, to: NodeId | null): boolean {
+function isTransferringTo({ transfer }: Leader, to: NodeId | null): boolean {
   return transfer !== null && (to === null || to === transfer.wished);
 }
 
-const couldLead = ({ membership }: RaftState, id: NodeId): boolean => membership.otherVoters.includes(id);
+const isOtherVoter = ({ membership }: RaftState, id: NodeId): boolean => membership.otherVoters.includes(id);
 
 /** Returns the reachable voter with the highest `matchIndex`. The most recent response breaks ties. */
 export function furthestAhead(state: RaftState, role: Leader): Peer | undefined {
   const heard = [...role.peers.values()].filter(
-    (peer) => peer.ticksSinceHeard < state.options.electionTicks && couldLead(state, peer.id),
+    (peer) => peer.ticksSinceHeard < state.options.electionTicks && isOtherVoter(state, peer.id),
   );
   const ahead = (a: Peer, b: Peer): number =>
     b.matchIndex - a.matchIndex || a.ticksSinceHeard - b.ticksSinceHeard;
