@@ -19,10 +19,10 @@ export function startTransfer(state: RaftState, to: NodeId | null): void {
 export function continueTransfer(state: RaftState, role: Leader): void {
   const { transfer } = role;
   if (transfer === null) return;
-  const hasEverything = (id: NodeId): boolean => role.peers.get(id)?.matchIndex === state.log.lastIndex;
-  if (transfer.wished === null && !hasEverything(transfer.target))
+  const hasWholeLog = (id: NodeId): boolean => role.peers.get(id)?.matchIndex === state.log.lastIndex;
+  if (transfer.wished === null && !hasWholeLog(transfer.target))
     transfer.target = furthestAhead(state, role)?.id ?? transfer.target;
-  if (!hasEverything(transfer.target)) return;
+  if (!hasWholeLog(transfer.target)) return;
   state.send(transfer.target, { kind: 'timeout-now', term: role.term });
 }
 
@@ -42,10 +42,10 @@ const isOtherVoter = ({ membership }: RaftState, id: NodeId): boolean => members
 
 /** Returns the reachable voter with the highest `matchIndex`. The most recent response breaks ties. */
 export function furthestAhead(state: RaftState, role: Leader): Peer | undefined {
-  const heard = [...role.peers.values()].filter(
+  const reachable = [...role.peers.values()].filter(
     (peer) => peer.ticksSinceHeard < state.options.electionTicks && isOtherVoter(state, peer.id),
   );
-  const ahead = (a: Peer, b: Peer): number =>
+  const byProgress = (a: Peer, b: Peer): number =>
     b.matchIndex - a.matchIndex || a.ticksSinceHeard - b.ticksSinceHeard;
-  return heard.toSorted(ahead)[0];
+  return reachable.toSorted(byProgress)[0];
 }
