@@ -18,7 +18,7 @@ import { becomeFollower, changeRole } from './role-change.ts';
 import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
 import { continueTransfer, tickTransfer } from './transfer.ts';
-import { countHeard } from './voters.ts';
+import { countResponsive } from './voters.ts';
 
 /** Becomes leader, appends the term's noop (§8) and sends it to all peers, which also announces the new leader. */
 export function becomeLeader(state: RaftState, votes: ReadonlySet<NodeId>): void {
@@ -104,7 +104,7 @@ function onHeartbeatInterval(state: RaftState, role: Leader): void {
 /** Check-quorum (dissertation §6.2): whether a majority has responded within an election timeout. */
 function hasQuorum(state: RaftState, role: Leader): boolean {
   const { voters } = state.membership.inForce;
-  return countHeard(state, role, voters) >= majorityOf(voters.length);
+  return countResponsive(state, role, voters) >= majorityOf(voters.length);
 }
 
 /**

@@ -11,7 +11,7 @@ import { becomeFollower } from './role-change.ts';
 import type { Leader } from './role.ts';
 import type { RaftState } from './state.ts';
 import { furthestAhead } from './transfer.ts';
-import { countHeard } from './voters.ts';
+import { countResponsive } from './voters.ts';
 
 /** How a leader changes the membership: one voter at a time (dissertation §4.1). */
 
@@ -91,7 +91,7 @@ function refusalOf(state: RaftState, role: Leader, payload: Uint8Array): ChangeR
   ];
   if (changedVoters.length > 1) return 'too-many-at-once';
   const needed = majorityOf(after.length);
-  if (countHeard(state, role, after) < needed) return 'too-few-would-count';
+  if (countResponsive(state, role, after) < needed) return 'too-few-would-count';
   // A new leader counts every peer as recently seen, even one that was down before the election. So require an actual response.
   const responsiveVoters = after.filter((id) => id === state.id || role.peers.get(id)?.hasAnswered === true);
   return responsiveVoters.length < needed ? 'leader-too-new' : null;

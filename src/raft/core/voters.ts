@@ -19,10 +19,10 @@ export function mayCampaign({ membership, membershipCommitted, id }: RaftState):
 }
 
 /** Counts the voters that have responded within an election timeout. The leader itself always counts. */
-export function countHeard(state: RaftState, role: Leader, voters: readonly NodeId[]): number {
-  const isHeard = (voter: NodeId): boolean => {
+export function countResponsive(state: RaftState, role: Leader, voters: readonly NodeId[]): number {
+  const isResponsive = (voter: NodeId): boolean => {
     const silentTicks = voter === state.id ? 0 : role.peers.get(voter)?.ticksSinceHeard;
     return silentTicks !== undefined && silentTicks < state.options.electionTicks;
   };
-  return voters.filter(isHeard).length;
+  return voters.filter(isResponsive).length;
 }
