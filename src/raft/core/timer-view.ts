@@ -31,7 +31,7 @@ export function ticksUntilDue(state: RaftState): number {
   for (const peer of role.peers.values()) if (hasDeferred(state, peer)) return 1;
   // A leader's deadlines are the next heartbeat, the transfer timeout, a stalled disk write, and each follower's silence reaching an election
   // timeout.
-  const silences = [...role.peers.values()]
+  const ticksUntilSilent = [...role.peers.values()]
     .map(({ ticksSinceHeard }) => electionTicks - ticksSinceHeard)
     .filter((ticks) => ticks > 0);
   return Math.max(
@@ -40,7 +40,7 @@ export function ticksUntilDue(state: RaftState): number {
       role.peers.size === 0 ? Infinity : heartbeatTicks - role.ticksSinceHeartbeat,
       electionTicks - (role.transfer?.elapsedTicks ?? 0),
       2 * electionTicks - durability.oldestWaitTicks,
-      ...silences,
+      ...ticksUntilSilent,
     ),
   );
 }
