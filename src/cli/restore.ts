@@ -148,7 +148,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   for (const other of found) {
     if (other.node !== node)
       printLines(
-        `The data of ${other.node}, also on this machine, is ${isBefore(other.end, chat.applier.reached) ? 'older' : 'just as recent'}.`,
+        `The data of ${other.node}, also on this machine, is ${isBefore(other.end, chat.applier.lastApplied) ? 'older' : 'just as recent'}.`,
       );
   }
   const rivals = rivalsOf(

@@ -125,7 +125,7 @@ const mostMessagesSince = (atMs: number | null, nowMs: number): number =>
 async function load(saved: SavedState): Promise<SavedChat> {
   const machine = new ChatMachine({ rules: THIS_RELEASE.rules });
   const applier = await replay(saved, machine, THIS_RELEASE.program);
-  const { index, clusterTimeMs } = applier.reached;
+  const { index, clusterTimeMs } = applier.lastApplied;
   return { machine, applier, index, atMs: machine.wallTimeAt(clusterTimeMs) };
 }
 

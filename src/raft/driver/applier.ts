@@ -60,7 +60,7 @@ export class Applier<Result> {
   readonly #names = new Map<NodeId, NodeId>();
   #sessions = new Sessions();
   #versions: Versions = FIRST_VERSIONS;
-  #reached = NOTHING_APPLIED;
+  #lastApplied = NOTHING_APPLIED;
   #bytesSinceSnapshot = 0;
   /** Milliseconds spent applying since the last snapshot, as counted by `ApplyTurn`. A restart would need about as long to replay those entries. */
   msSinceSnapshot = 0;
@@ -82,12 +82,12 @@ export class Applier<Result> {
   }
 
   /** The metadata of a snapshot taken now. */
-  get reached(): SnapshotMeta {
-    return this.#reached;
+  get lastApplied(): SnapshotMeta {
+    return this.#lastApplied;
   }
 
   get appliedIndex(): LogIndex {
-    return this.#reached.index;
+    return this.#lastApplied.index;
   }
 
   /** Whether the entry after `appliedIndex` is partly applied. The state belongs to no index then, and cannot be frozen. */
@@ -120,7 +120,7 @@ export class Applier<Result> {
         `entry ${entry.index} was to be applied after ${this.appliedIndex}: entries are applied in order, each once`,
       );
     }
-    let { members } = this.#reached;
+    let { members } = this.#lastApplied;
     switch (entry.kind) {
       case 'noop':
         break;
@@ -143,7 +143,7 @@ export class Applier<Result> {
         entry.kind satisfies never;
     }
     const { index, term, clusterTimeMs } = entry;
-    this.#reached = { index, term, clusterTimeMs, members };
+    this.#lastApplied = { index, term, clusterTimeMs, members };
     this.#bytesSinceSnapshot += recordBytes(entry.bytes.byteLength);
   }
 
@@ -154,7 +154,7 @@ export class Applier<Result> {
     this.#bytesSinceSnapshot = 0;
     this.msSinceSnapshot = 0;
     const head = encodeSnapshotHead({ versions: this.#versions, sessions: this.#sessions });
-    return { meta: this.#reached, pieces: headFirst(head, this.#machine.takeSnapshot()) };
+    return { meta: this.#lastApplied, pieces: headFirst(head, this.#machine.takeSnapshot()) };
   }
 
   /** Replaces the sessions, the versions and the state machine at once. The loader has checked that this program can read the snapshot. */
@@ -162,7 +162,7 @@ export class Applier<Result> {
     swap();
     this.#sessions = head.sessions;
     this.#versions = head.versions;
-    this.#reached = stored.meta;
+    this.#lastApplied = stored.meta;
     this.#beforeEntry = null;
     this.#bytesSinceSnapshot = 0;
     this.msSinceSnapshot = 0;

@@ -377,7 +377,7 @@ const learnerToBe = (node: MemberAddresses): ClusterMember => ({
 function endIncarnations(applier: Applier<unknown>): void {
   for (const [node, { incarnation, nonce }] of applier.sessions.entries()) {
     if (nonce === ENDED) continue;
-    const { index, term, clusterTimeMs } = applier.reached;
+    const { index, term, clusterTimeMs } = applier.lastApplied;
     const payload = encodeIncarnation({ node, replaces: incarnation, nonce: ENDED });
     const entry = sealEntry(term, logIndex(index + 1), { kind: 'incarnation', clusterTimeMs, payload });
     applier.apply(entry, IGNORE_RESULTS);
