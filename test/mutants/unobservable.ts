@@ -47,7 +47,7 @@ export const UNOBSERVABLE: readonly Unobservable[] = [
     origin: shippedBy('redisraft', '#568'),
     breaks: 'Replicas apply what is in the log without looking whether it was applied before.',
     file: 'src/raft/driver/applier.ts',
-    find: "    if (standing.kind !== 'next' && standing.kind !== 'overlaps') return;\n",
+    find: "    if (position.kind !== 'next' && position.kind !== 'overlaps') return;\n",
     replace: '',
     proof:
       "A leader's intake is computed from its own whole log (what it has applied, brought forward by the rest), and takes of each node only what comes next. By induction over leaders no log ever holds a command twice, or one of an incarnation that an earlier entry has ended: a leader's log is that of an earlier leader, to some point, and what its own intake took. The check at applying is the second of two.",

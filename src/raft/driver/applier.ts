@@ -171,9 +171,9 @@ export class Applier<Result> {
   /** Applies a batch's new commands until `time` runs out. The session records how far it got, so the next call skips those commands as duplicates. */
   #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
     const batch = this.#program.batches.decode(entry.payload);
-    const standing = this.#sessions.standing(batch);
-    if (standing.kind !== 'next' && standing.kind !== 'overlaps') return;
-    const from = standing.kind === 'next' ? batch.firstSeq : standing.from;
+    const position = this.#sessions.standing(batch);
+    if (position.kind !== 'next' && position.kind !== 'overlaps') return;
+    const from = position.kind === 'next' ? batch.firstSeq : position.from;
     const { incarnation, payload: bytes } = batch;
     const node = this.#intern(batch.node);
     const { index, clusterTimeMs } = entry;
@@ -224,10 +224,10 @@ export class Applier<Result> {
   /** Versions only increase. An entry with an equal or older version changes nothing. */
   #applyVersion(entry: Entry, visitor: ApplyVisitor<Result>): void {
     const before = this.#versions;
-    const asked = decodeVersions(entry.payload);
+    const requested = decodeVersions(entry.payload);
     const versions: Versions = {
-      writes: Math.max(before.writes, asked.writes),
-      behaviour: Math.max(before.behaviour, asked.behaviour),
+      writes: Math.max(before.writes, requested.writes),
+      behaviour: Math.max(before.behaviour, requested.behaviour),
     };
     if (versions.writes === before.writes && versions.behaviour === before.behaviour) return;
     assertReadable(this.#program, versions);
