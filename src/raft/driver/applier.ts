@@ -316,7 +316,7 @@ export class ApplyTurn<Result> {
   }
 
   /** Installs a snapshot in one step (Figure 13, rule 8). Notifies the callers that wait for results of the skipped entries. */
-  jumpTo(loaded: LoadedSnapshot): void {
+  installSnapshot(loaded: LoadedSnapshot): void {
     const { applier, observer, listener, schedule } = this.#parts;
     const { meta, bytes } = loaded.stored;
     applier.install(loaded);

@@ -112,7 +112,7 @@ export class Replica<Result> {
     this.room.turnEnds();
     this.time.nextPart();
     const loaded = this.snapshots.turn();
-    if (loaded !== null) this.applying.jumpTo(loaded);
+    if (loaded !== null) this.applying.installSnapshot(loaded);
     this.time.nextPart();
     if (!this.snapshots.isLoading) this.applying.applyCommitted();
     this.runner.tellConcerned();
