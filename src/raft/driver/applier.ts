@@ -280,11 +280,11 @@ export class ApplyTurn<Result> {
   tick(): void {
     const { listener, settings } = this.#parts;
     for (const read of this.#readsReady) read.waitedTicks += 1;
-    const isOver = ({ waitedTicks }: ReadyRead): boolean => waitedTicks >= settings.silenceTicks;
-    if (!this.#readsReady.some(isOver)) return;
-    const over = this.#readsReady.filter(isOver);
-    this.#readsReady = this.#readsReady.filter((read) => !isOver(read));
-    for (const { id } of over) listener.readFailed(id, 'timed-out');
+    const hasTimedOut = ({ waitedTicks }: ReadyRead): boolean => waitedTicks >= settings.silenceTicks;
+    if (!this.#readsReady.some(hasTimedOut)) return;
+    const timedOut = this.#readsReady.filter(hasTimedOut);
+    this.#readsReady = this.#readsReady.filter((read) => !hasTimedOut(read));
+    for (const { id } of timedOut) listener.readFailed(id, 'timed-out');
   }
 
   /** Fails the waiting reads so that they are retried. A new leader may have a shorter log that never reaches their index. */
