@@ -303,7 +303,7 @@ export class ApplyTurn<Result> {
     const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
     const continues = applier.isMidEntry;
     for (const entry of entries) {
-      applier.apply(memory === null ? entry : this.#copies.of(entry), this.#own, time);
+      applier.apply(memory === null ? entry : this.#copies.copy(entry), this.#own, time);
       if (continues || applier.isMidEntry || !this.#time.mayDoMore) break;
     }
     if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;
@@ -345,7 +345,7 @@ export class CommandCopies {
   #slab = new Uint8Array(0);
   #used = 0;
 
-  of(entry: Entry): Entry {
+  copy(entry: Entry): Entry {
     if (entry.kind !== 'commands') return entry;
     const { term, index, kind, clusterTimeMs, payload, bytes } = entry;
     return { term, index, kind, clusterTimeMs, payload: this.#copy(payload), bytes };

@@ -103,7 +103,7 @@ describe('the copies of commands that a state machine is given', () => {
     const payloads = lengths.map((length, at) => {
       const payload = Buffer.alloc(length, at + 1);
       const entry = sealEntry(term(1), logIndex(at + 1), { kind: 'commands', clusterTimeMs: 0, payload });
-      const copy = copies.of({ ...entry, payload });
+      const copy = copies.copy({ ...entry, payload });
       payload.fill(0);
       return Buffer.from(copy.payload.buffer, copy.payload.byteOffset, copy.payload.length);
     });
