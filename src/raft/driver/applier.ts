@@ -258,7 +258,7 @@ interface ReadyRead {
 /** The apply step of a turn. Applies committed entries or installs a snapshot, and releases the reads that waited for them. */
 export class ApplyTurn<Result> {
   readonly #parts: ReplicaParts<Result>;
-  readonly #own: OwnSession<Result>;
+  readonly #ownSession: OwnSession<Result>;
   readonly #runner: CoreRunner<Result>;
   readonly #time: TurnTime;
   readonly #copies = new CommandCopies();
@@ -266,7 +266,7 @@ export class ApplyTurn<Result> {
 
   constructor({ own, runner, time }: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#parts = parts;
-    this.#own = own;
+    this.#ownSession = own;
     this.#runner = runner;
     this.#time = time;
   }
@@ -303,7 +303,7 @@ export class ApplyTurn<Result> {
     const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
     const continues = applier.isMidEntry;
     for (const entry of entries) {
-      applier.apply(memory === null ? entry : this.#copies.copy(entry), this.#own, time);
+      applier.apply(memory === null ? entry : this.#copies.copy(entry), this.#ownSession, time);
       if (continues || applier.isMidEntry || !this.#time.mayDoMore) break;
     }
     if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;
@@ -312,7 +312,7 @@ export class ApplyTurn<Result> {
     if (to >= from) observer({ kind: 'applied', from, to });
     listener.caughtUp(to);
     // Schedule another turn if there are entries to apply, commands to submit or an incarnation to request.
-    if (to < core.commitIndex || !this.#own.settled || this.#own.incarnation === null) schedule();
+    if (to < core.commitIndex || !this.#ownSession.settled || this.#ownSession.incarnation === null) schedule();
   }
 
   /** Installs a snapshot in one step (Figure 13, rule 8). Notifies the callers that wait for results of the skipped entries. */
@@ -321,7 +321,7 @@ export class ApplyTurn<Result> {
     const { meta, bytes } = loaded.stored;
     applier.install(loaded);
     observer({ kind: 'snapshot-installed', index: meta.index, bytes, tookMs: loaded.tookMs });
-    this.#own.jumped();
+    this.#ownSession.jumped();
     listener.caughtUp(meta.index);
     schedule();
   }
