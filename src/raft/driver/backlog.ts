@@ -59,7 +59,7 @@ export class Backlog {
   }
 
   /** Returns the index up to which commands may be evicted from memory. */
-  mayLeave(): LogIndex {
+  evictableUpTo(): LogIndex {
     const { core, applier, program, waitingLogBytes } = this.#parts;
     const { log, commitIndex } = core;
     const { appliedIndex } = applier;

@@ -77,7 +77,7 @@ export class CoreRunner<Result> {
   }
 
   /** Evicts commands from memory, up to the index that the backlog allows, once enough have accumulated. */
-  release(backlog: Pick<Backlog, 'mayLeave'>): void {
+  release(backlog: Pick<Backlog, 'evictableUpTo'>): void {
     const { core, store, keptLogBytes, memory } = this.#parts;
     if (this.#freeing !== null && this.#freeing.after <= this.#confirmed) {
       memory?.freeBefore(this.#freeing.oldest.bytes);
@@ -85,7 +85,7 @@ export class CoreRunner<Result> {
     }
     if (store.readEntries === undefined || core.bytesInMemory < 2 * keptLogBytes) return;
     if (this.#freeing !== null) return;
-    const oldest = core.release(backlog.mayLeave(), keptLogBytes);
+    const oldest = core.release(backlog.evictableUpTo(), keptLogBytes);
     if (oldest !== null && memory !== null) this.#freeing = { oldest, after: this.#asked };
   }
 
