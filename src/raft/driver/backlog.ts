@@ -37,7 +37,7 @@ export class Backlog {
   /** The number of consecutive failed reads. */
   #failures = 0;
   /** The sessions as of the last evicted entry, which a leader needs. */
-  #ahead: LogEndSessions | null = null;
+  #evictedSessions: LogEndSessions | null = null;
 
   constructor(parts: BacklogParts) {
     this.#parts = parts;
@@ -55,7 +55,7 @@ export class Backlog {
   /** The most recent sessions that are known without scanning the log. */
   get sessions(): AppliedSessions {
     const { applier } = this.#parts;
-    return this.#ahead !== null && this.#ahead.appliedIndex > applier.appliedIndex ? this.#ahead : applier;
+    return this.#evictedSessions !== null && this.#evictedSessions.appliedIndex > applier.appliedIndex ? this.#evictedSessions : applier;
   }
 
   /** Returns the index up to which commands may be evicted from memory. */
@@ -66,9 +66,9 @@ export class Backlog {
     if (log.bytesBetween(appliedIndex, commitIndex) <= waitingLogBytes) return appliedIndex;
     // The sessions are unknown while a snapshot is loading.
     if (appliedIndex < log.baseIndex) return commitIndex;
-    this.#ahead ??= new LogEndSessions(applier);
-    this.#ahead.goOn(log, applier, program.batches, commitIndex);
-    return this.#ahead.isHeldUp ? commitIndex : this.#ahead.appliedIndex;
+    this.#evictedSessions ??= new LogEndSessions(applier);
+    this.#evictedSessions.goOn(log, applier, program.batches, commitIndex);
+    return this.#evictedSessions.isHeldUp ? commitIndex : this.#evictedSessions.appliedIndex;
   }
 
   /**
