@@ -32,7 +32,7 @@ interface BacklogParts {
 export class Backlog {
   readonly #parts: BacklogParts;
   /** Entries read from disk and not applied yet, by index. */
-  readonly #read = new Map<LogIndex, Entry>();
+  readonly #readBack = new Map<LogIndex, Entry>();
   #reading: 'nothing' | 'some' | 'with-the-next-tick' = 'nothing';
   /** The number of consecutive failed reads. */
   #failures = 0;
@@ -80,9 +80,9 @@ export class Backlog {
     const { appliedIndex } = applier;
     const entries = core.log.slice(logIndex(appliedIndex + 1), core.commitIndex, maxBytes);
     if (!entries.some(isStored)) return entries;
-    for (const index of this.#read.keys()) {
+    for (const index of this.#readBack.keys()) {
       if (index > appliedIndex) break;
-      this.#read.delete(index);
+      this.#readBack.delete(index);
     }
     if (this.#failures >= MAX_READ_ATTEMPTS)
       throw new DiskError(
@@ -91,9 +91,9 @@ export class Backlog {
         `the unapplied entries after ${appliedIndex} cannot be read from the disk. No committed entry is lost. Check the disk, then restart this node`,
       );
     this.#readAhead();
-    const whole = entries.map((entry) => (isStored(entry) ? (this.#read.get(entry.index) ?? entry) : entry));
-    const missing = whole.findIndex(isStored);
-    return missing === -1 ? whole : whole.slice(0, missing);
+    const loaded = entries.map((entry) => (isStored(entry) ? (this.#readBack.get(entry.index) ?? entry) : entry));
+    const missing = loaded.findIndex(isStored);
+    return missing === -1 ? loaded : loaded.slice(0, missing);
   }
 
   #readAhead(): void {
@@ -101,15 +101,15 @@ export class Backlog {
     if (this.#reading !== 'nothing') return;
     const ahead = core.log.slice(logIndex(applier.appliedIndex + 1), core.commitIndex, READ_AHEAD_BYTES);
     const stored = ahead.filter(isStored);
-    const missing = stored.filter(({ index }) => !this.#read.has(index));
+    const missing = stored.filter(({ index }) => !this.#readBack.has(index));
     // Unless the first stored entry is missing, wait until half of the read-ahead window can be refilled at once.
     if (missing.length === 0 || (missing[0] !== stored[0] && 2 * missing.length < ahead.length)) return;
     this.#reading = 'some';
-    store.readEntries?.(missing, (read, hindrance) => {
+    store.readEntries?.(missing, (read, transient) => {
       this.#reading = read === null ? 'with-the-next-tick' : 'nothing';
       if (read !== null) this.#failures = 0;
-      else if (hindrance === undefined) this.#failures += 1;
-      for (const entry of read ?? []) this.#read.set(entry.index, entry);
+      else if (transient === undefined) this.#failures += 1;
+      for (const entry of read ?? []) this.#readBack.set(entry.index, entry);
       schedule();
     });
   }

@@ -70,7 +70,7 @@ export const boundsBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that waits for room or files to read on stops, as if its disk had lost what it holds.',
     file: 'src/raft/driver/backlog.ts',
-    find: 'else if (hindrance === undefined) this.#failures += 1;',
+    find: "else if (transient === undefined) this.#failures += 1;",
     replace: 'else this.#failures += 1;',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },
