@@ -75,7 +75,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   #failedReads: ReadId[] = [];
   #phase: Phase<Result> = { kind: 'founding', waitingFor: null };
   /** Why a cluster that names this node as a founder was not joined. */
-  #misfit: string | null = null;
+  #configMismatch: string | null = null;
   #startFailure: unknown = null;
   #nextRead = 1;
   #stopping = false;
@@ -381,7 +381,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   #tryFounding(phase: Extract<Phase<Result>, { kind: 'founding' }>): void {
     const standing = foundingStatus(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
     if (standing.kind === 'wait') {
-      const waitingFor = this.#misfit ?? standing.for;
+      const waitingFor = this.#configMismatch ?? standing.for;
       if (phase.waitingFor === waitingFor) return;
       phase.waitingFor = waitingFor;
       this.#parts.observer({ kind: 'waiting', for: waitingFor });
@@ -399,7 +399,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   #takeFrameWhileFounding(from: NodeId, bytes: Uint8Array): void {
     try {
       const cluster = clusterIn(this.#parts.self, bytes);
-      if (cluster.kind === 'misfit') this.#misfit = cluster.why;
+      if (cluster.kind === 'misfit') this.#configMismatch = cluster.why;
       else if (cluster.kind === 'founder') this.#startAsFounder(cluster.firstEntry, cluster.clusterId, from);
       else if (cluster.kind === 'member') this.#startAsMember(cluster.clusterId);
       this.#parts.schedule();
