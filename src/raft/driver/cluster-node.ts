@@ -79,8 +79,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   #startFailure: unknown = null;
   #nextRead = 1;
   #stopping = false;
-  readonly #passed: PassedTicks;
-  #ticksToEmptyNodes = 0;
+  readonly #passedTicks: PassedTicks;
+  #ticksUntilAnnounce = 0;
 
   /** Throws `CodecError` if the log cannot be read, and `VersionError` if it needs a later release. */
   constructor(parts: ClusterNodeParts<Result>, listenerOf: (log: OrderedLog) => LogListener<Result>) {
@@ -90,7 +90,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#duplicates = new DuplicateNodes(DUPLICATE_MEMORY_TIMEOUTS * parts.settings.silenceTicks);
     this.#process = Buffer.from(parts.randomBytes(16)).toString('hex');
     this.#lostMajority = new LostMajorityWatch(parts.recoverWords);
-    this.#passed = new PassedTicks(parts.tickMs, parts.nowMs());
+    this.#passedTicks = new PassedTicks(parts.tickMs, parts.nowMs());
     this.#listener = listenerOf(this);
     const { recovered, clusterId, snapshots } = parts;
     const { hardState, base, entries: log } = recovered;
@@ -222,7 +222,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   received(from: NodeId, frames: readonly Uint8Array[]): void {
-    this.#count(this.#passed.before(this.#parts.nowMs()));
+    this.#runTicks(this.#passedTicks.before(this.#parts.nowMs()));
     const folderId = this.#peers.speaking(from);
     for (const bytes of frames) {
       if (this.#phase.kind === 'running') {
@@ -233,7 +233,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   arriving(from: NodeId): void {
-    this.#count(this.#passed.before(this.#parts.nowMs()));
+    this.#runTicks(this.#passedTicks.before(this.#parts.nowMs()));
     if (this.#arriving.has(from)) return;
     this.#arriving.add(from);
     this.#give({ kind: 'arriving', from });
@@ -243,20 +243,20 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /** Call this on every tick or, if `tickMs` is set, when `nextTickMs` is reached. */
   tick(): void {
-    this.#count(this.#passed.due(this.#parts.nowMs()));
+    this.#runTicks(this.#passedTicks.due(this.#parts.nowMs()));
   }
 
   /** When `tick` is to be called next, by the clock of `nowMs`; null without `tickMs`. Each turn may change it. */
   get nextTickMs(): number | null {
-    return this.#passed.nextMs;
+    return this.#passedTicks.nextMs;
   }
 
   /** Milliseconds since the last tick that was counted for the core. */
   get uncountedMs(): number {
-    return this.#passed.uncountedMs(this.#parts.nowMs());
+    return this.#passedTicks.uncountedMs(this.#parts.nowMs());
   }
 
-  #count(ticks: number): void {
+  #runTicks(ticks: number): void {
     for (let left = ticks; left > 0; left -= 1) this.#tick();
   }
 
@@ -265,9 +265,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     if (this.#arriving.size > 0) this.#arriving.clear();
     if (this.#phase.kind !== 'running') return;
     this.#phase.replica.give({ kind: 'tick' });
-    this.#ticksToEmptyNodes -= 1;
-    if (this.#ticksToEmptyNodes > 0) return;
-    this.#ticksToEmptyNodes = this.#parts.settings.electionTicks;
+    this.#ticksUntilAnnounce -= 1;
+    if (this.#ticksUntilAnnounce > 0) return;
+    this.#ticksUntilAnnounce = this.#parts.settings.electionTicks;
     this.#announceToEmptyNodes(this.#phase.replica);
     const { core, members } = this.#phase.replica;
     const { id, folderId } = this.#parts.self;
@@ -308,10 +308,10 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const failedReads = this.#failedReads;
     this.#failedReads = [];
     for (const id of failedReads) this.#listener.readFailed(id, 'no-leader');
-    this.#count(this.#passed.before(this.#parts.nowMs()));
+    this.#runTicks(this.#passedTicks.before(this.#parts.nowMs()));
     if (this.#phase.kind === 'founding') this.#tryFounding(this.#phase);
     if (this.#phase.kind === 'running') this.#runReplica(this.#phase.replica);
-    this.#passed.plan(this.#replica?.ticksUntilDue ?? this.#parts.settings.heartbeatTicks);
+    this.#passedTicks.plan(this.#replica?.ticksUntilDue ?? this.#parts.settings.heartbeatTicks);
   }
 
   snapshot(): NodeSnapshot {
