@@ -218,7 +218,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   unreachable(peer: NodeId): void {
-    this.#give({ kind: 'leader-suspected', leader: peer });
+    this.#enqueue({ kind: 'leader-suspected', leader: peer });
   }
 
   received(from: NodeId, frames: readonly Uint8Array[]): void {
@@ -236,7 +236,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#runTicks(this.#passedTicks.before(this.#parts.nowMs()));
     if (this.#arriving.has(from)) return;
     this.#arriving.add(from);
-    this.#give({ kind: 'arriving', from });
+    this.#enqueue({ kind: 'arriving', from });
   }
 
   readonly mayOvertake = mayOvertake;
@@ -279,7 +279,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /** Transfers leadership to the given node, or with null to the first voter that is up to date. */
   transfer(to: NodeId | null): void {
-    this.#give({ kind: 'transfer', to });
+    this.#enqueue({ kind: 'transfer', to });
   }
 
   /** Runs an operator's request. `done` is called once, in a later turn, when the request is committed or refused, or when a long one has started. */
@@ -355,7 +355,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     return JSON.stringify(core.recorder.recording(Date.now() - this.#parts.nowMs(), error));
   }
 
-  #give(input: ReplicaInput): void {
+  #enqueue(input: ReplicaInput): void {
     this.#replica?.give(input);
   }
 
