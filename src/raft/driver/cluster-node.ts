@@ -379,9 +379,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   #tryFounding(phase: Extract<Phase<Result>, { kind: 'founding' }>): void {
-    const standing = foundingStatus(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
-    if (standing.kind === 'wait') {
-      const waitingFor = this.#configMismatch ?? standing.for;
+    const status = foundingStatus(this.#parts.self, this.#peers.greetings, this.#peers.refusals);
+    if (status.kind === 'wait') {
+      const waitingFor = this.#configMismatch ?? status.for;
       if (phase.waitingFor === waitingFor) return;
       phase.waitingFor = waitingFor;
       this.#parts.observer({ kind: 'waiting', for: waitingFor });
@@ -389,7 +389,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     }
     const clusterId = Buffer.from(this.#parts.randomBytes(16)).toString('hex');
     this.#startAsFounder(
-      firstEntryOf(clusterId, standing.members, this.#parts.genesis),
+      firstEntryOf(clusterId, status.members, this.#parts.genesis),
       clusterId,
       this.#parts.self.id,
     );
