@@ -95,7 +95,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { recovered, clusterId, snapshots } = parts;
     const { hardState, base, entries: log } = recovered;
     if (log.length > 0 || snapshots.newest !== null || clusterId !== null)
-      this.#run(clusterId, { hardState, base, log });
+      this.#startReplica(clusterId, { hardState, base, log });
     // In the first turn, a cluster of one founds itself, and a node of a larger one reports what it waits for.
     parts.schedule();
   }
@@ -411,7 +411,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   #startAsFounder(firstEntry: Entry, clusterId: string, by: NodeId): void {
     const hardState: HardState = { term: firstEntry.term, votedFor: null, standing: 'voting' };
-    this.#begin(clusterId, { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [firstEntry] }, () =>
+    this.#persistAndStart(clusterId, { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [firstEntry] }, () =>
       this.#parts.observer({ kind: 'cluster-founded', clusterId, by }),
     );
   }
@@ -419,11 +419,11 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   /** Joins an existing cluster with an empty log, to copy everything from the leader. */
   #startAsMember(clusterId: string): void {
     const { hardState } = this.#parts.recovered;
-    this.#begin(clusterId, { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [] }, () => undefined);
+    this.#persistAndStart(clusterId, { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [] }, () => undefined);
   }
 
   /** Makes the start of this node's log durable, then starts the replica. */
-  #begin(clusterId: string, start: ReplicaStart, begun: () => void): void {
+  #persistAndStart(clusterId: string, start: ReplicaStart, onDurable: () => void): void {
     this.#phase = { kind: 'storing-first-entry' };
     const { hardState, log: entries } = start;
     this.#parts.store.append({ hardState, reset: null, truncateFrom: null, entries }, () => {
@@ -435,14 +435,14 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
         this.#parts.schedule();
         return;
       }
-      begun();
-      this.#run(clusterId, start);
+      onDurable();
+      this.#startReplica(clusterId, start);
       this.#parts.schedule();
     });
   }
 
   /** Starts the replica. `noted` is the cluster ID stored in the folder, which is used if the log has no membership yet. */
-  #run(noted: string | null, start: ReplicaStart): void {
+  #startReplica(noted: string | null, start: ReplicaStart): void {
     const { self, observer, doubt } = this.#parts;
     const run = { submitter: this.#submitter, peers: this.#peers, listener: this.#listener };
     const { replica, applier } = makeReplica(this.#parts, this.#program, start, run);
