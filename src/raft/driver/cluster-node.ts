@@ -68,7 +68,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #submitter: Submitter;
   readonly #peers = new Peers();
   readonly #duplicates: DuplicateNodes;
-  readonly #process: string;
+  readonly #processId: string;
   readonly #lostMajority: LostMajorityWatch;
   /** Peers whose unfinished frames were reported to the core in this tick. */
   readonly #arriving = new Set<NodeId>();
@@ -88,7 +88,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#program = parts.program ?? PROGRAM;
     this.#submitter = new Submitter(parts.self.id, parts.settings.submitter);
     this.#duplicates = new DuplicateNodes(DUPLICATE_MEMORY_TIMEOUTS * parts.settings.silenceTicks);
-    this.#process = Buffer.from(parts.randomBytes(16)).toString('hex');
+    this.#processId = Buffer.from(parts.randomBytes(16)).toString('hex');
     this.#lostMajority = new LostMajorityWatch(parts.recoverWords);
     this.#passedTicks = new PassedTicks(parts.tickMs, parts.nowMs());
     this.#listener = listenerOf(this);
@@ -164,7 +164,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       to: peer,
       folderId,
       formerFolderIds: [],
-      process: this.#process,
+      process: this.#processId,
       clusterId: this.#phase.kind === 'running' ? this.#phase.clusterId : null,
       address: address === '' ? null : address,
       client,
