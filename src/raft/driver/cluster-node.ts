@@ -228,7 +228,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       if (this.#phase.kind === 'running') {
         this.#peers.joined(from, this.#phase.clusterId);
         this.#phase.replica.give({ kind: 'frame', from, folderId, bytes });
-      } else if (this.#phase.kind === 'founding') this.#takeFrameWhileFounding(from, bytes);
+      } else if (this.#phase.kind === 'founding') this.#onFrameWhileFounding(from, bytes);
     }
   }
 
@@ -396,7 +396,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   /** Handles a frame that arrives while the folder is empty. The frame may identify the cluster that this node is to join. */
-  #takeFrameWhileFounding(from: NodeId, bytes: Uint8Array): void {
+  #onFrameWhileFounding(from: NodeId, bytes: Uint8Array): void {
     try {
       const cluster = clusterIn(this.#parts.self, bytes);
       if (cluster.kind === 'misfit') this.#configMismatch = cluster.why;
