@@ -283,8 +283,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   /** Runs an operator's request. `done` is called once, in a later turn, when the request is committed or refused, or when a long one has started. */
-  administer(wish: AdminWish, done: AdminDone): void {
-    if (this.#phase.kind === 'running') this.#phase.replica.give({ kind: 'administer', wish, done });
+  administer(request: AdminWish, done: AdminDone): void {
+    if (this.#phase.kind === 'running') this.#phase.replica.give({ kind: 'administer', wish: request, done });
     else done({ kind: 'refused', why: 'this node does not belong to a cluster yet' });
   }
 
