@@ -307,7 +307,7 @@ export class ApplyTurn<Result> {
       if (continues || applier.isMidEntry || !this.#time.mayDoMore) break;
     }
     if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;
-    for (const node of applier.takeConcerned()) this.#runner.concern(node);
+    for (const node of applier.takeConcerned()) this.#runner.markDirty(node);
     const to = applier.appliedIndex;
     if (to >= from) observer({ kind: 'applied', from, to });
     listener.caughtUp(to);

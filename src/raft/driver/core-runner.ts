@@ -116,12 +116,12 @@ export class CoreRunner<Result> {
   }
 
   /** Marks a node that must learn of this turn's commits at once, because they include its commands or updates for its connections. */
-  concern(node: NodeId): void {
+  markDirty(node: NodeId): void {
     if (node !== this.#parts.id) this.#dirtyNodes.add(node);
   }
 
-  /** On the leader, sends the commit index at once to the nodes marked by `concern`. */
-  tellConcerned(): void {
+  /** On the leader, sends the commit index at once to the nodes marked by `markDirty`. */
+  notifyDirtyNodes(): void {
     if (this.#dirtyNodes.size === 0) return;
     const { core, network } = this.#parts;
     if (core.role === 'leader')

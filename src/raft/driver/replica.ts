@@ -115,7 +115,7 @@ export class Replica<Result> {
     if (loaded !== null) this.applying.installSnapshot(loaded);
     this.time.nextPart();
     if (!this.snapshots.isLoading) this.applying.applyCommitted();
-    this.runner.tellConcerned();
+    this.runner.notifyDirtyNodes();
     this.applying.finishReads();
     this.#reportLeader();
     this.#markEnd();

@@ -229,7 +229,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
 
   /** Called for every applied command. Marks the submitting node to be sent the commit index at once, and reports this node's own results to the listener. */
   command(node: NodeId, incarnation: Incarnation, seq: number, index: LogIndex, result: Result): void {
-    this.#replica.runner.concern(node);
+    this.#replica.runner.markDirty(node);
     if (node !== this.#id || incarnation !== this.#own.current) return;
     this.#listener.applied(this.#submitter.applied(seq), index, result);
   }
