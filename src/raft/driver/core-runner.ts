@@ -31,8 +31,8 @@ export class CoreRunner<Result> {
   readonly #gathering = new PersistGathering();
   readonly #stored: StoredSends;
   /** The last ticket passed to the store, and the last one that it confirmed. A ticket is the sequence number of a write. */
-  #asked = 0;
-  #confirmed = 0;
+  #requestedTicket = 0;
+  #confirmedTicket = 0;
   /** Whether anything was written since the last tick. */
   #hasWritten = false;
   /** Nodes that must learn of this turn's commits at once. */
@@ -79,14 +79,14 @@ export class CoreRunner<Result> {
   /** Evicts commands from memory, up to the index that the backlog allows, once enough have accumulated. */
   release(backlog: Pick<Backlog, 'evictableUpTo'>): void {
     const { core, store, keptLogBytes, memory } = this.#parts;
-    if (this.#freeing !== null && this.#freeing.after <= this.#confirmed) {
+    if (this.#freeing !== null && this.#freeing.after <= this.#confirmedTicket) {
       memory?.freeBefore(this.#freeing.oldest.bytes);
       this.#freeing = null;
     }
     if (store.readEntries === undefined || core.bytesInMemory < 2 * keptLogBytes) return;
     if (this.#freeing !== null) return;
     const oldest = core.release(backlog.evictableUpTo(), keptLogBytes);
-    if (oldest !== null && memory !== null) this.#freeing = { oldest, after: this.#asked };
+    if (oldest !== null && memory !== null) this.#freeing = { oldest, after: this.#requestedTicket };
   }
 
   tick(): void {
@@ -139,10 +139,10 @@ export class CoreRunner<Result> {
     const { store, observer, nowMs } = this.#parts;
     const { batch, ticket } = gathered;
     const startedMs = nowMs();
-    this.#asked = ticket;
+    this.#requestedTicket = ticket;
     this.#hasWritten = true;
     store.append(batch, () => {
-      this.#confirmed = ticket;
+      this.#confirmedTicket = ticket;
       observer({ kind: 'persisted', entries: batch.entries.length, tookMs: nowMs() - startedMs });
       this.#replica.persisted(ticket);
     });
