@@ -28,7 +28,7 @@ export class CoreRunner<Result> {
   readonly #replica: Replica<Result>;
   readonly #parts: ReplicaParts<Result>;
   readonly #outbox = new Outbox();
-  readonly #gathering = new PersistGathering();
+  readonly #batcher = new PersistBatcher();
   readonly #stored: StoredSends;
   /** The last ticket passed to the store, and the last one that it confirmed. A ticket is the sequence number of a write. */
   #requestedTicket = 0;
@@ -134,7 +134,7 @@ export class CoreRunner<Result> {
 
   /** Passes the turn's batch to the store, if there is one. */
   persist(): void {
-    const gathered = this.#gathering.take();
+    const gathered = this.#batcher.take();
     if (gathered === null) return;
     const { store, observer, nowMs } = this.#parts;
     const { batch, ticket } = gathered;
@@ -160,7 +160,7 @@ export class CoreRunner<Result> {
         return;
       case 'persist':
         this.#parts.observer(withNode(effect));
-        this.#gathering.add(effect);
+        this.#batcher.add(effect);
         for (const { bytes } of effect.entries) this.betweenCopies(bytes.byteLength);
         return;
       case 'commit':
@@ -185,7 +185,7 @@ function withNode(effect: Persist): Persist {
 }
 
 /** Merges the persist effects of one turn into one batch. It takes one write and one sync, and is confirmed by the highest ticket. */
-export class PersistGathering {
+export class PersistBatcher {
   #ticket: Ticket | null = null;
   #hardState: HardState | null = null;
   #reset: LogPosition | null = null;
@@ -195,7 +195,7 @@ export class PersistGathering {
   add(effect: Persist): void {
     this.#ticket = effect.ticket;
     if (effect.hardState !== null) this.#hardState = effect.hardState;
-    if (effect.reset !== null) this.#begin(effect.reset);
+    if (effect.reset !== null) this.#resetTo(effect.reset);
     if (effect.truncateFrom !== null) this.#truncate(effect.truncateFrom);
     for (const entry of effect.entries) this.#entries.push(entry);
   }
@@ -219,7 +219,7 @@ export class PersistGathering {
   }
 
   /** Resets the log to continue after this position. That discards all collected and stored entries. */
-  #begin(reset: LogPosition): void {
+  #resetTo(reset: LogPosition): void {
     this.#reset = reset;
     this.#truncateFrom = null;
     this.#entries = [];

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term, ticket } from '../../../src/raft/core/ids.ts';
-import { PersistGathering } from '../../../src/raft/driver/core-runner.ts';
+import { PersistBatcher } from '../../../src/raft/driver/core-runner.ts';
 
 const entry = (index: number, inTerm: number): Entry =>
   sealEntry(term(inTerm), logIndex(index), { kind: 'noop', clusterTimeMs: 0, payload: new Uint8Array() });
@@ -17,7 +17,7 @@ const ask = (n: number, entries: readonly Entry[], truncateFrom: number | null =
 
 describe('what one turn asks of the disk', () => {
   it('becomes one batch under the highest ticket', () => {
-    const gathering = new PersistGathering();
+    const gathering = new PersistBatcher();
     const hardState = { term: term(3), votedFor: null, standing: 'voting' } as const;
     gathering.add(ask(1, [entry(5, 2)]));
     gathering.add({ ...ask(2, [entry(6, 2)]), hardState });
@@ -29,7 +29,7 @@ describe('what one turn asks of the disk', () => {
   });
 
   it('drops entries that the same turn cut off again', () => {
-    const gathering = new PersistGathering();
+    const gathering = new PersistBatcher();
     gathering.add(ask(1, [entry(5, 2), entry(6, 2)]));
     gathering.add(ask(2, [entry(6, 3)], 6));
     const taken = gathering.take();
@@ -41,7 +41,7 @@ describe('what one turn asks of the disk', () => {
   });
 
   it('cuts the log itself at the lowest place that was asked for', () => {
-    const gathering = new PersistGathering();
+    const gathering = new PersistBatcher();
     gathering.add(ask(1, [entry(8, 2)], 8));
     gathering.add(ask(2, [entry(7, 3)], 7));
     gathering.add(ask(3, [entry(8, 3)]));
@@ -54,7 +54,7 @@ describe('what one turn asks of the disk', () => {
   });
 
   it('forgets all that came before a reset, and cuts only what was gathered after it', () => {
-    const gathering = new PersistGathering();
+    const gathering = new PersistBatcher();
     gathering.add(ask(1, [entry(8, 3)], 7));
     const reset = { index: logIndex(20), term: term(4) };
     gathering.add({ ...ask(2, []), reset });
