@@ -29,7 +29,7 @@ export class CoreRunner<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #outbox = new Outbox();
   readonly #batcher = new PersistBatcher();
-  readonly #stored: StoredSends;
+  readonly #diskBackedSends: DiskBackedSends;
   /** The last ticket passed to the store, and the last one that it confirmed. A ticket is the sequence number of a write. */
   #requestedTicket = 0;
   #confirmedTicket = 0;
@@ -49,7 +49,7 @@ export class CoreRunner<Result> {
       this.#send(to, message);
       parts.schedule();
     };
-    this.#stored = new StoredSends(parts.store, send, (upTo) => replica.snapshots.standInForLog(upTo));
+    this.#diskBackedSends = new DiskBackedSends(parts.store, send, (upTo) => replica.snapshots.standInForLog(upTo));
   }
 
   step(input: Input): void {
@@ -73,7 +73,7 @@ export class CoreRunner<Result> {
   /** Drops the frames queued for this peer, which may have reconnected with another data folder. */
   forget(peer: NodeId): void {
     this.#outbox.forget(peer);
-    this.#stored.forget(peer);
+    this.#diskBackedSends.forget(peer);
   }
 
   /** Evicts commands from memory, up to the index that the backlog allows, once enough have accumulated. */
@@ -156,7 +156,7 @@ export class CoreRunner<Result> {
   #carryOut(effect: Effect): void {
     switch (effect.kind) {
       case 'send':
-        if (!this.#stored.take(effect.to, effect.message)) this.#send(effect.to, effect.message);
+        if (!this.#diskBackedSends.take(effect.to, effect.message)) this.#send(effect.to, effect.message);
         return;
       case 'persist':
         this.#parts.observer(withNode(effect));
@@ -168,7 +168,7 @@ export class CoreRunner<Result> {
         this.#parts.observer(effect);
         return;
       case 'role-changed':
-        this.#stored.forgetAll();
+        this.#diskBackedSends.forgetAll();
         this.#replica.carryOut(effect);
         return;
       default:
@@ -249,10 +249,10 @@ const MAX_FAILURES = 100;
  * entries that arrive out of order. To Raft this is a slow network, and a failed read is a lost message. A queued message belongs to its term, and
  * must not be sent after that term ends.
  */
-class StoredSends {
+class DiskBackedSends {
   readonly #store: Pick<ReplicaStore, 'readEntries'>;
   readonly #send: (to: NodeId, message: AppendEntries) => void;
-  readonly #unreadable: (upTo: LogIndex) => void;
+  readonly #onUnreadable: (upTo: LogIndex) => void;
   /** The queued messages for each peer. The first of each queue is being read. */
   readonly #waiting = new Map<NodeId, AppendEntries[]>();
 
@@ -267,7 +267,7 @@ class StoredSends {
   ) {
     this.#store = store;
     this.#send = send;
-    this.#unreadable = unreadable;
+    this.#onUnreadable = unreadable;
   }
 
   /** Queues the message and returns true if it needs a disk read, or must wait behind one that does. */
@@ -320,7 +320,7 @@ class StoredSends {
     const times = (this.#failures.get(first.index) ?? 0) + 1;
     if (this.#failures.size === MAX_FAILURES) this.#failures.clear();
     this.#failures.set(first.index, times);
-    if (times >= MAX_READ_ATTEMPTS) this.#unreadable(last.index);
+    if (times >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);
   }
 
   #drain(to: NodeId, queue: AppendEntries[]): void {
