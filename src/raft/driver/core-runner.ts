@@ -65,7 +65,7 @@ export class CoreRunner<Result> {
   }
 
   /** Resends a leader's heartbeats if `bytes` is large. A large command is copied several times within one turn, and no tick passes meanwhile. */
-  betweenCopies(bytes: number): void {
+  heartbeatIfLargeCopy(bytes: number): void {
     const { core, network } = this.#parts;
     if (bytes >= LONG_COPY_BYTES && core.role === 'leader') this.#outbox.repeatHeartbeats(network, core.term);
   }
@@ -161,7 +161,7 @@ export class CoreRunner<Result> {
       case 'persist':
         this.#parts.observer(withNode(effect));
         this.#batcher.add(effect);
-        for (const { bytes } of effect.entries) this.betweenCopies(bytes.byteLength);
+        for (const { bytes } of effect.entries) this.heartbeatIfLargeCopy(bytes.byteLength);
         return;
       case 'commit':
         // `ApplyTurn` applies the committed entries later in this turn.

@@ -133,7 +133,7 @@ export class LeaderDuties<Result> {
     )
       this.#replica.refuse(from, 'no-room', batch.incarnation, 0);
     else {
-      this.#replica.runner.betweenCopies(batch.payload.length);
+      this.#replica.runner.heartbeatIfLargeCopy(batch.payload.length);
       const missing = intake.commands(from, batch);
       if (missing !== null) this.#replica.refuse(from, 'gap', batch.incarnation, missing);
     }
