@@ -53,7 +53,7 @@ export class CoreRunner<Result> {
   }
 
   step(input: Input): void {
-    for (const effect of this.#parts.core.step(input)) this.#carryOut(effect);
+    for (const effect of this.#parts.core.step(input)) this.#perform(effect);
   }
 
   send(to: NodeId, frame: Frame): void {
@@ -153,7 +153,7 @@ export class CoreRunner<Result> {
     this.#outbox.add(to, { kind: 'raft', message });
   }
 
-  #carryOut(effect: Effect): void {
+  #perform(effect: Effect): void {
     switch (effect.kind) {
       case 'send':
         if (!this.#diskBackedSends.take(effect.to, effect.message)) this.#send(effect.to, effect.message);
