@@ -34,7 +34,7 @@ export interface ApplyVisitor<Result> {
   versionRaised(versions: Versions): void;
 }
 
-type Budget = Pick<TurnTime, 'mayDoMore'>;
+type Budget = Pick<TurnTime, 'hasTimeLeft'>;
 
 /** The position before the first entry. */
 const NOTHING_APPLIED: SnapshotMeta = {
@@ -189,7 +189,7 @@ export class Applier<Result> {
       command.end = end;
       const result = this.#machine.apply(command);
       visitor.command(node, incarnation, seq, index, result);
-      if (mayStop && !time.mayDoMore) stopAt = seq + 1;
+      if (mayStop && !time.hasTimeLeft) stopAt = seq + 1;
     });
     if (stopAt === afterLast) {
       this.#beforeEntry = null;
@@ -304,7 +304,7 @@ export class ApplyTurn<Result> {
     const continues = applier.isMidEntry;
     for (const entry of entries) {
       applier.apply(memory === null ? entry : this.#copies.copy(entry), this.#ownSession, time);
-      if (continues || applier.isMidEntry || !this.#time.mayDoMore) break;
+      if (continues || applier.isMidEntry || !this.#time.hasTimeLeft) break;
     }
     if (beganMs !== null) applier.msSinceSnapshot += nowMs() - beganMs;
     for (const node of applier.takeConcerned()) this.#runner.markDirty(node);

@@ -368,7 +368,7 @@ export class TurnTime {
   }
 
   /** Whether the current part has time left. */
-  get mayDoMore(): boolean {
+  get hasTimeLeft(): boolean {
     return this.#nowMs() < this.#untilMs;
   }
 }

@@ -171,7 +171,7 @@ export class Replica<Result> {
     const inbox = this.#inbox;
     this.#inbox = [];
     for (const [place, input] of inbox.entries()) {
-      if (place > 0 && !this.time.mayDoMore) {
+      if (place > 0 && !this.time.hasTimeLeft) {
         this.#inbox = [...inbox.slice(place), ...this.#inbox];
         this.#parts.schedule();
         return;

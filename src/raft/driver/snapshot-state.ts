@@ -20,7 +20,7 @@ export interface FrozenReplica {
 
 interface SnapshotTakerParts {
   readonly store: Pick<SnapshotStore, 'write'>;
-  readonly time: Pick<TurnTime, 'mayDoMore'>;
+  readonly time: Pick<TurnTime, 'hasTimeLeft'>;
   readonly nowMs: () => number;
   readonly taken: (stored: StoredSnapshot, tookMs: number) => void;
   readonly failed: (why: string) => void;
@@ -104,7 +104,7 @@ export class SnapshotTaker {
     for (let piece: Uint8Array | undefined = first; piece !== undefined; piece = nextPiece(taking)) {
       bytes += piece.byteLength;
       yield piece;
-      if (bytes >= WRITE_BYTES || !this.#parts.time.mayDoMore) return;
+      if (bytes >= WRITE_BYTES || !this.#parts.time.hasTimeLeft) return;
     }
   }
 
@@ -147,7 +147,7 @@ interface SnapshotLoaderParts<Result> {
   readonly store: Pick<SnapshotStore, 'read'>;
   readonly machine: StateMachine<Result>;
   readonly program: Program;
-  readonly time: Pick<TurnTime, 'mayDoMore'>;
+  readonly time: Pick<TurnTime, 'hasTimeLeft'>;
   readonly nowMs: () => number;
   /** Schedules a turn when there are pieces to process. */
   readonly schedule: () => void;
@@ -233,14 +233,14 @@ export class SnapshotLoader<Result> {
         const whole = loading.joiner.add(piece);
         if (whole !== null) loading.restore.add(whole);
       }
-    } while (this.#parts.time.mayDoMore);
+    } while (this.#parts.time.hasTimeLeft);
   }
 
   /** Runs at least one step of `restore.derive`, and more while the turn has time. That is the work after the last piece, such as building indexes. */
   #derive({ head, restore }: Loading): 'more' | 'done' {
     if (head === null) return 'done';
     while (restore.derive?.() === 'more') {
-      if (this.#parts.time.mayDoMore) continue;
+      if (this.#parts.time.hasTimeLeft) continue;
       this.#parts.schedule();
       return 'more';
     }

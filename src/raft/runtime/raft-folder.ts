@@ -267,7 +267,7 @@ export interface SavedState {
 }
 
 /** An unlimited time budget, because there is no other work to yield to. */
-const UNLIMITED_TIME = { mayDoMore: true } as const;
+const UNLIMITED_TIME = { hasTimeLeft: true } as const;
 
 /** A visitor that discards all results, for applying entries without a running node. */
 export const IGNORE_RESULTS: ApplyVisitor<unknown> = {
