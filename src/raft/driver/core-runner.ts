@@ -298,12 +298,12 @@ class DiskBackedSends {
   #read(to: NodeId, queue: AppendEntries[]): void {
     const [message] = queue;
     const stored = message?.entries.filter(isStored) ?? [];
-    this.#store.readEntries?.(stored, (read, hindrance) => {
+    this.#store.readEntries?.(stored, (read, transient) => {
       if (this.#waiting.get(to) !== queue || message === undefined) return;
       if (read === null) {
         // Treat the whole queue as lost in transit. The leader will probe this follower again.
         this.#waiting.delete(to);
-        if (hindrance === undefined) this.#countFailure(stored);
+        if (transient === undefined) this.#countFailure(stored);
         return;
       }
       const byIndex = new Map(read.map((entry) => [entry.index, entry]));
