@@ -40,7 +40,7 @@ export class CoreRunner<Result> {
   /** The deadline for the followers that usually form the majority. Null if no entries are withheld from the others. */
   #hedgeDeadline: { readonly commitIndex: LogIndex; readonly endsAtMs: number } | null = null;
   /** The memory before `oldest` is freed once ticket `after` is confirmed. Until then, truncated entries may still be being written from it. */
-  #freeing: { readonly oldest: Entry; readonly after: number } | null = null;
+  #pendingFree: { readonly oldest: Entry; readonly after: number } | null = null;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#replica = replica;
@@ -79,14 +79,14 @@ export class CoreRunner<Result> {
   /** Evicts commands from memory, up to the index that the backlog allows, once enough have accumulated. */
   release(backlog: Pick<Backlog, 'evictableUpTo'>): void {
     const { core, store, keptLogBytes, memory } = this.#parts;
-    if (this.#freeing !== null && this.#freeing.after <= this.#confirmedTicket) {
-      memory?.freeBefore(this.#freeing.oldest.bytes);
-      this.#freeing = null;
+    if (this.#pendingFree !== null && this.#pendingFree.after <= this.#confirmedTicket) {
+      memory?.freeBefore(this.#pendingFree.oldest.bytes);
+      this.#pendingFree = null;
     }
     if (store.readEntries === undefined || core.bytesInMemory < 2 * keptLogBytes) return;
-    if (this.#freeing !== null) return;
+    if (this.#pendingFree !== null) return;
     const oldest = core.release(backlog.evictableUpTo(), keptLogBytes);
-    if (oldest !== null && memory !== null) this.#freeing = { oldest, after: this.#requestedTicket };
+    if (oldest !== null && memory !== null) this.#pendingFree = { oldest, after: this.#requestedTicket };
   }
 
   tick(): void {
@@ -159,7 +159,7 @@ export class CoreRunner<Result> {
         if (!this.#diskBackedSends.take(effect.to, effect.message)) this.#send(effect.to, effect.message);
         return;
       case 'persist':
-        this.#parts.observer(withNode(effect));
+        this.#parts.observer(withNodeName(effect));
         this.#batcher.add(effect);
         for (const { bytes } of effect.entries) this.heartbeatIfLargeCopy(bytes.byteLength);
         return;
@@ -178,7 +178,7 @@ export class CoreRunner<Result> {
 }
 
 /** Replaces the server ID in `votedFor` with the node name, for the observer. */
-function withNode(effect: Persist): Persist {
+function withNodeName(effect: Persist): Persist {
   const { hardState } = effect;
   if (hardState === null || hardState.votedFor === null) return effect;
   return { ...effect, hardState: { ...hardState, votedFor: nodeOf(hardState.votedFor) } };
