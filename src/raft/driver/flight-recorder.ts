@@ -77,7 +77,7 @@ export class FlightRecorder {
   }
 
   /** Records the input at the start of a step. */
-  readonly hears = (input: Input): void => {
+  readonly recordInput = (input: Input): void => {
     if (this.#core === null) return;
     const last = this.#segments.at(-1);
     const { tape } = last === undefined || last.tape.isFull ? this.#beginSegment(this.#core, last) : last;
@@ -89,7 +89,7 @@ export class FlightRecorder {
   };
 
   /** Records and returns a number that the core gets from outside during a step, such as a random draw or a size. */
-  readonly answer = (value: number): number => {
+  readonly recordValue = (value: number): number => {
     this.#stepping?.number(value);
     return value;
   };

@@ -48,11 +48,11 @@ export class NodeCore extends Raft {
     super({
       ...options,
       id: self,
-      random: { below: (bound) => recorder.answer(options.random.below(bound)) },
+      random: { below: (bound) => recorder.recordValue(options.random.below(bound)) },
       seal: leaders.sealing(self, options.seal),
       readMembership,
-      measured: recorder.answer,
-      hears: recorder.hears,
+      measured: recorder.recordValue,
+      hears: recorder.recordInput,
     });
     this.recorder = recorder;
     recorder.begin(this);
