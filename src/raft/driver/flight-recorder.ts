@@ -71,7 +71,7 @@ export class FlightRecorder {
   }
 
   /** Sets the timestamp for all inputs of this turn, so that recording never reads the clock. */
-  turnBegins(atMs: number): void {
+  beginTurn(atMs: number): void {
     this.#turnMs = atMs;
     this.#isTimeRecorded = false;
   }
@@ -94,7 +94,7 @@ export class FlightRecorder {
     return value;
   };
 
-  stepEnds(): void {
+  endStep(): void {
     this.#stepping = null;
   }
 

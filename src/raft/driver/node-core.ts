@@ -66,7 +66,7 @@ export class NodeCore extends Raft {
     if (named.kind === 'receive' && !this.#leaders.heeds(named.from, named.message, this.#termView))
       return [];
     const effects = super.step(named);
-    this.recorder.stepEnds();
+    this.recorder.endStep();
     this.#leaders.observe(this.#termView);
     if (effects.length === 0) return effects;
     return effects
@@ -157,7 +157,7 @@ export class NodeCore extends Raft {
   #cancelIfStale(effect: Effect): boolean {
     if (effect.kind !== 'send-snapshot' || this.#isHere(effect.to)) return false;
     super.step({ kind: 'snapshot-not-sent', to: effect.to });
-    this.recorder.stepEnds();
+    this.recorder.endStep();
     return true;
   }
 

@@ -99,7 +99,7 @@ export class Replica<Result> {
 
   /** Runs one turn. Throws `RaftInvariantError` if a Raft invariant is violated, and the node must then stop. */
   turn(): void {
-    this.#core.recorder.turnBegins(this.time.begin());
+    this.#core.recorder.beginTurn(this.time.begin());
     this.#takeInbox();
     this.#advanceStop();
     if (!this.snapshots.isLoading) this.own.speak(this.#stopping === null ? 'staying' : 'leaving');
