@@ -28,9 +28,9 @@ export interface Recording {
 }
 
 /** How many segments are kept: the newest ones, and those before and after the last change of term, however long ago that was. */
-const NEWEST = 8;
-const BEFORE_CHANGE = 1;
-const AFTER_CHANGE = 2;
+const NEWEST_SEGMENTS = 8;
+const SEGMENTS_BEFORE_TERM_CHANGE = 1;
+const SEGMENTS_AFTER_TERM_CHANGE = 2;
 
 interface Core {
   readonly term: Term;
@@ -54,7 +54,7 @@ export class FlightRecorder {
   /** The tape of the running step. Calls into the core between steps are not recorded. */
   #stepping: Tape | null = null;
   #term = 0;
-  #afterChange = AFTER_CHANGE;
+  #afterChange = SEGMENTS_AFTER_TERM_CHANGE;
   /** The start time of this turn, and whether the tape has recorded it. */
   #turnMs = 0;
   #isTimeRecorded = false;
@@ -120,15 +120,15 @@ export class FlightRecorder {
     if (last !== undefined) last.end = segment.start;
     this.#isTimeRecorded = false;
     this.#segments.push(segment);
-    if (this.#segments.length > NEWEST) this.#segments.shift();
-    if (this.#afterChange < AFTER_CHANGE) this.#aroundChange.push(segment);
+    if (this.#segments.length > NEWEST_SEGMENTS) this.#segments.shift();
+    if (this.#afterChange < SEGMENTS_AFTER_TERM_CHANGE) this.#aroundChange.push(segment);
     this.#afterChange += 1;
     return segment;
   }
 
   #termChanged(term: Term): void {
     this.#term = term;
-    this.#aroundChange = this.#segments.slice(-1 - BEFORE_CHANGE);
+    this.#aroundChange = this.#segments.slice(-1 - SEGMENTS_BEFORE_TERM_CHANGE);
     this.#afterChange = 0;
   }
 }
