@@ -50,11 +50,11 @@ export class FlightRecorder {
   readonly #readMembership: ReadMembership;
   #core: Core | null = null;
   readonly #segments: OpenSegment[] = [];
-  #aroundChange: OpenSegment[] = [];
+  #aroundTermChange: OpenSegment[] = [];
   /** The tape of the running step. Calls into the core between steps are not recorded. */
-  #stepping: Tape | null = null;
+  #stepTape: Tape | null = null;
   #term = 0;
-  #afterChange = SEGMENTS_AFTER_TERM_CHANGE;
+  #segmentsSinceTermChange = SEGMENTS_AFTER_TERM_CHANGE;
   /** The start time of this turn, and whether the tape has recorded it. */
   #turnMs = 0;
   #isTimeRecorded = false;
@@ -85,17 +85,17 @@ export class FlightRecorder {
     if (!this.#isTimeRecorded) tape.time(this.#turnMs);
     this.#isTimeRecorded = true;
     tape.input(input);
-    this.#stepping = tape;
+    this.#stepTape = tape;
   };
 
   /** Records and returns a number that the core gets from outside during a step, such as a random draw or a size. */
   readonly recordValue = (value: number): number => {
-    this.#stepping?.number(value);
+    this.#stepTape?.number(value);
     return value;
   };
 
   endStep(): void {
-    this.#stepping = null;
+    this.#stepTape = null;
   }
 
   /** The next step begins a new segment. Tests use this to replay from any state. */
@@ -104,7 +104,7 @@ export class FlightRecorder {
   }
 
   recording(clockMs: number, error: string | null = null): Recording {
-    const segments = [...new Set([...this.#aroundChange, ...this.#segments])].map(
+    const segments = [...new Set([...this.#aroundTermChange, ...this.#segments])].map(
       ({ number, start, tape, end }) => ({
         number,
         start,
@@ -121,14 +121,14 @@ export class FlightRecorder {
     this.#isTimeRecorded = false;
     this.#segments.push(segment);
     if (this.#segments.length > NEWEST_SEGMENTS) this.#segments.shift();
-    if (this.#afterChange < SEGMENTS_AFTER_TERM_CHANGE) this.#aroundChange.push(segment);
-    this.#afterChange += 1;
+    if (this.#segmentsSinceTermChange < SEGMENTS_AFTER_TERM_CHANGE) this.#aroundTermChange.push(segment);
+    this.#segmentsSinceTermChange += 1;
     return segment;
   }
 
   #termChanged(term: Term): void {
     this.#term = term;
-    this.#aroundChange = this.#segments.slice(-1 - SEGMENTS_BEFORE_TERM_CHANGE);
-    this.#afterChange = 0;
+    this.#aroundTermChange = this.#segments.slice(-1 - SEGMENTS_BEFORE_TERM_CHANGE);
+    this.#segmentsSinceTermChange = 0;
   }
 }
