@@ -202,7 +202,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   accepted(peer: NodeId, greeting: Greeting): void {
     this.#peers.comesInWith(peer, greeting.folderId);
-    this.#duplicates.cameIn(greeting);
+    this.#duplicates.recordAccepted(greeting);
     this.#parts.schedule();
   }
 
@@ -368,12 +368,12 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const member = replica.members.inForce?.members.find(({ id }) => id === from)?.folderId;
     const isSilent = (replica.leadership.ticksSinceHeard(from) ?? 0) >= this.#parts.settings.silenceTicks;
     if (folderId === member) {
-      if (isSilent || !this.#duplicates.isOutlived(greeting)) return { kind: 'admitted' };
+      if (isSilent || !this.#duplicates.isSuperseded(greeting)) return { kind: 'admitted' };
     } else {
       if (member === undefined || this.#peers.listening(from) !== member) return { kind: 'admitted' };
       if (replica.core.role === 'leader' && isSilent) return { kind: 'admitted' };
     }
-    const what = this.#duplicates.turnedAway(from, member, folderId);
+    const what = this.#duplicates.recordRejected(from, member, folderId);
     if (what !== null) this.#parts.observer({ kind: 'twins-seen', node: from, what });
     return { kind: 'refused', why: duplicateRefusal(from, member, folderId) };
   }

@@ -232,7 +232,7 @@ export class DuplicateNodes {
   }
 
   /** Records the process of an accepted connection. */
-  cameIn({ from, folderId, process }: Greeting): void {
+  recordAccepted({ from, folderId, process }: Greeting): void {
     if (process === undefined) return;
     const known = this.#processes.get(from);
     if (known?.folderId !== folderId) {
@@ -245,7 +245,7 @@ export class DuplicateNodes {
   }
 
   /** Whether a newer process has connected with the same folder. If this older one still greets, both are running. */
-  isOutlived({ from, folderId, process }: Greeting): boolean {
+  isSuperseded({ from, folderId, process }: Greeting): boolean {
     const known = this.#processes.get(from);
     if (process === undefined || known?.folderId !== folderId || known.newest === process) return false;
     return known.earlier.includes(process);
@@ -264,7 +264,7 @@ export class DuplicateNodes {
   }
 
   /** Records a rejected duplicate. Returns a message to report, or null if it was already reported. */
-  turnedAway(node: NodeId, memberFolder: string, otherFolder: string): string | null {
+  recordRejected(node: NodeId, memberFolder: string, otherFolder: string): string | null {
     const words =
       memberFolder === otherFolder
         ? `two processes run as ${node}, on copies of one data folder (${shortId(memberFolder)}). Stop the duplicate`
