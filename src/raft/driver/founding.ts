@@ -217,7 +217,7 @@ const MAX_EARLIER = 16;
 
 /** A recently seen duplicate process. */
 interface Duplicate {
-  readonly words: string;
+  readonly message: string;
   ticksLeft: number;
 }
 
@@ -227,8 +227,8 @@ export class DuplicateNodes {
   readonly #seen = new Map<NodeId, Duplicate>();
   readonly #processes = new Map<NodeId, Processes>();
 
-  constructor(patienceTicks: number) {
-    this.#rememberTicks = patienceTicks;
+  constructor(rememberTicks: number) {
+    this.#rememberTicks = rememberTicks;
   }
 
   /** Records the process of an accepted connection. */
@@ -253,7 +253,7 @@ export class DuplicateNodes {
 
   /** One message for each duplicated name. */
   get all(): readonly string[] {
-    return [...this.#seen.values()].map(({ words }) => words);
+    return [...this.#seen.values()].map(({ message }) => message);
   }
 
   tick(): void {
@@ -265,14 +265,14 @@ export class DuplicateNodes {
 
   /** Records a rejected duplicate. Returns a message to report, or null if it was already reported. */
   recordRejected(node: NodeId, memberFolder: string, otherFolder: string): string | null {
-    const words =
+    const message =
       memberFolder === otherFolder
         ? `two processes run as ${node}, on copies of one data folder (${shortId(memberFolder)}). Stop the duplicate`
         : `two processes run as ${node}: the member, with the data folder ${shortId(memberFolder)}, and one with the folder ${shortId(otherFolder)}. ` +
           'Stop the duplicate, or rename it and add it to the cluster';
-    const isNews = this.#seen.get(node)?.words !== words;
-    this.#seen.set(node, { words, ticksLeft: this.#rememberTicks });
-    return isNews ? words : null;
+    const isNew = this.#seen.get(node)?.message !== message;
+    this.#seen.set(node, { message, ticksLeft: this.#rememberTicks });
+    return isNew ? message : null;
   }
 }
 
