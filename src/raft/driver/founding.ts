@@ -51,13 +51,13 @@ export function foundingStatus(
   if (refusal !== undefined)
     return { kind: 'wait', for: `${refusal[0]} to admit this node, which was refused: ${refusal[1]}` };
   if (self.joining) return { kind: 'wait', for: 'the cluster to admit it' };
-  if (self.forgotCluster) return { kind: 'wait', for: `its cluster to admit it: ${whyNoFounder(self)}` };
+  if (self.forgotCluster) return { kind: 'wait', for: `its cluster to admit it: ${cannotFoundReason(self)}` };
   const others = nodes.filter((node) => node !== self.id);
-  const living = others.filter((node) => (greetings.get(node)?.clusterId ?? null) !== null);
-  if (living.length > 0) {
+  const clustered = others.filter((node) => (greetings.get(node)?.clusterId ?? null) !== null);
+  if (clustered.length > 0) {
     return {
       kind: 'wait',
-      for: `${living.join(' and ')}, part of a cluster, to elect a leader that admits this node`,
+      for: `${clustered.join(' and ')}, part of a cluster, to elect a leader that admits this node`,
     };
   }
   const missing = others.filter((node) => !greetings.has(node));
@@ -81,7 +81,7 @@ export function foundingStatus(
   };
 }
 
-const whyNoFounder = ({ id }: NodeSelf): string =>
+const cannotFoundReason = ({ id }: NodeSelf): string =>
   `the data folder of ${id} held data of a cluster, which was set aside, so it does not start a new cluster`;
 
 /** Whether this node, with its current folder, is among the founders. */
@@ -105,7 +105,7 @@ export type Admission = { readonly kind: 'admitted' } | { readonly kind: 'refuse
 /** Decides whether a node with an empty folder admits a peer. It admits its configured nodes and the nodes of any existing cluster. */
 export function admitToFounding(self: NodeSelf, greeting: Greeting): Admission {
   if (greeting.clusterId !== null) return { kind: 'admitted' };
-  if (self.forgotCluster) return { kind: 'refused', why: whyNoFounder(self) };
+  if (self.forgotCluster) return { kind: 'refused', why: cannotFoundReason(self) };
   if (self.nodes.some(({ id }) => id === greeting.from)) return { kind: 'admitted' };
   const nodes = self.nodes.map(({ id }) => id).join(', ');
   return { kind: 'refused', why: `${greeting.from} is not among the configured nodes (${nodes})` };
