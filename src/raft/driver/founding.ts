@@ -164,7 +164,7 @@ export function clusterIn(self: NodeSelf, bytes: Uint8Array): ClusterFound {
   const frame = decodeFrame(bytes);
   if (frame.kind === 'first-entry') return clusterFoundedBy(self, frame.entry);
   if (frame.kind !== 'cluster') return { kind: 'nothing' };
-  const { clusterId, members } = decodeMembers(frame.news.members);
+  const { clusterId, members } = decodeMembers(frame.report.members);
   return members.some(({ id }) => id === self.id) ? { kind: 'member', clusterId } : { kind: 'nothing' };
 }
 
@@ -199,7 +199,7 @@ export function frameForEmptyNode(
   if (!members.some(({ id }) => id === from)) return null;
   if (leader === null && !members.some(({ id, folderId: known }) => id === from && known === folderId))
     return null;
-  return { kind: 'cluster', news: { commitIndex, members: payload } };
+  return { kind: 'cluster', report: { commitIndex, members: payload } };
 }
 
 const isNamedIn = ({ members }: MembersPayload, node: NodeId, folder: string): boolean =>

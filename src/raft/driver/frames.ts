@@ -31,7 +31,7 @@ export type Frame =
   /** The first entry of a new cluster's log, for a node whose folder is empty and named in it. */
   | { readonly kind: 'first-entry'; readonly entry: Uint8Array }
   /** The cluster's ID and members, for a node that has an empty folder or was removed. */
-  | { readonly kind: 'cluster'; readonly news: MembershipReport }
+  | { readonly kind: 'cluster'; readonly report: MembershipReport }
   | { readonly kind: 'snapshot-chunk'; readonly chunk: SnapshotChunk }
   | { readonly kind: 'snapshot-progress'; readonly progress: SnapshotProgress }
   /** Whether the sender's disk is full. `room` means disk space here, not a chat room. */
@@ -110,9 +110,9 @@ export function encodeFrame(frame: Frame): Uint8Array {
     case 'cluster':
       return tagged(
         TAGS.cluster,
-        new ByteWriter(8 + frame.news.members.length)
-          .u64(frame.news.commitIndex)
-          .raw(frame.news.members)
+        new ByteWriter(8 + frame.report.members.length)
+          .u64(frame.report.commitIndex)
+          .raw(frame.report.members)
           .finish(),
       );
     case 'snapshot-chunk':
@@ -171,7 +171,7 @@ export function decodeFrame(
     case TAGS['first-entry']:
       return { kind: 'first-entry', entry: body };
     case TAGS.cluster:
-      return { kind: 'cluster', news: decodeMembershipReport(body) };
+      return { kind: 'cluster', report: decodeMembershipReport(body) };
     case TAGS['snapshot-chunk']:
       return { kind: 'snapshot-chunk', chunk: decodeSnapshotChunk(body) };
     case TAGS['snapshot-progress']:

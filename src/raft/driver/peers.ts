@@ -315,7 +315,7 @@ export class MembershipNotifier<Result> {
     if (inForce.members.some(({ id }) => id === peer)) return;
     this.#runner.send(peer, {
       kind: 'cluster',
-      news: { commitIndex: core.commitIndex, members: payload },
+      report: { commitIndex: core.commitIndex, members: payload },
     });
   }
 

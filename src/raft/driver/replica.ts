@@ -267,7 +267,7 @@ export class Replica<Result> {
         // This node already has the first entry.
         return;
       case 'cluster':
-        this.news.heard(from, frame.news);
+        this.news.heard(from, frame.report);
         return;
       case 'snapshot-chunk':
         this.snapshots.chunk(from, frame.chunk);

@@ -130,7 +130,7 @@ describe('a living cluster', () => {
 describe('a node that is not born yet', () => {
   const foundIn = (folderId: string): ClusterFound => {
     const news = { commitIndex: 40, members: encodeMembers(members) };
-    return clusterIn({ ...self(n1), folderId }, encodeFrame({ kind: 'cluster', news }));
+    return clusterIn({ ...self(n1), folderId }, encodeFrame({ kind: 'cluster', report: news }));
   };
 
   it('is told by a living cluster that it is a member, whatever its folder', () => {

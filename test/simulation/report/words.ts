@@ -29,7 +29,7 @@ export function frameInWords(bytes: Uint8Array): string {
     case 'first-entry':
       return 'the cluster has started';
     case 'cluster':
-      return `tells of the cluster, as of entry ${frame.news.commitIndex}`;
+      return `tells of the cluster, as of entry ${frame.report.commitIndex}`;
     case 'snapshot-chunk': {
       const { file, offset, bytes: chunk } = frame.chunk;
       return `bytes ${offset} to ${offset + chunk.length} of ${file.bytes} of the snapshot at ${file.index}`;
