@@ -195,8 +195,8 @@ export function decodeFrameOf(
 ): Frame {
   const frame = decodeFrame(bytes, batches, memory);
   if (frame.kind === 'commands') checkCommandBatch(frame.batch);
-  const speaker = senderOf(frame) ?? from;
-  if (speaker !== from) throw new CodecError(`a frame from ${from} claims to be from ${speaker}`);
+  const sender = senderOf(frame) ?? from;
+  if (sender !== from) throw new CodecError(`a frame from ${from} claims to be from ${sender}`);
   return frame;
 }
 
@@ -358,14 +358,14 @@ export class Outbox {
    * peer is alive. A heartbeat is answered at once, whereas an AppendEntries that replaced it would wait for the peer's disk.
    */
   #isHeldBack(to: NodeId, frames: readonly Frame[]): boolean {
-    return this.#next === 'all-but-held-back' && this.#onlyPassesCommitOn(to, frames);
+    return this.#next === 'all-but-held-back' && this.#isCommitOnlyHeartbeat(to, frames);
   }
 
   /** Whether the only queued frame is a heartbeat that differs from the last one at most in its commit index. */
-  #onlyPassesCommitOn(to: NodeId, [first, second]: readonly Frame[]): boolean {
+  #isCommitOnlyHeartbeat(to: NodeId, [first, second]: readonly Frame[]): boolean {
     if (second !== undefined || first?.kind !== 'raft' || first.message.kind !== 'heartbeat') return false;
-    const told = this.#lastHeartbeats.get(to);
-    return told?.term === first.message.term && told.readSeq === first.message.readSeq;
+    const lastSent = this.#lastHeartbeats.get(to);
+    return lastSent?.term === first.message.term && lastSent.readSeq === first.message.readSeq;
   }
 }
 
