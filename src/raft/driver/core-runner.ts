@@ -96,7 +96,7 @@ export class CoreRunner<Result> {
 
   /** True if frames are held back until the next tick, or if a write since the last tick still needs its end mark and timestamp handled. */
   get waitsForTick(): boolean {
-    return this.#hasWritten || this.#outbox.holdsBack;
+    return this.#hasWritten || this.#outbox.hasHeldBack;
   }
 
   /**

@@ -302,7 +302,7 @@ export class Outbox {
   }
 
   /** True if frames wait for another frame or for the next tick. */
-  get holdsBack(): boolean {
+  get hasHeldBack(): boolean {
     return this.#frames.size > 0;
   }
 
