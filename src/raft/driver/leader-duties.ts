@@ -72,12 +72,12 @@ export class LeaderDuties<Result> {
     );
   }
 
-  heard(peer: NodeId): void {
+  recordContact(peer: NodeId): void {
     this.#failureDetector.heard(peer);
   }
 
   /** Called when the peer has received a snapshot chunk. */
-  moved(peer: NodeId): void {
+  recordSnapshotProgress(peer: NodeId): void {
     this.#failureDetector.moved(peer);
   }
 

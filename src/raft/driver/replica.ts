@@ -191,7 +191,7 @@ export class Replica<Result> {
           this.#takeFrame(input.from, input.bytes);
         return;
       case 'arriving':
-        this.leadership.heard(input.from);
+        this.leadership.recordContact(input.from);
         this.runner.step(input);
         return;
       case 'peer-connected':
@@ -248,7 +248,7 @@ export class Replica<Result> {
       return;
     }
     // A pre-vote is no sign of life, because its sender follows no leader and serves no client.
-    if (frame.kind !== 'raft' || frame.message.kind !== 'pre-vote') this.leadership.heard(from);
+    if (frame.kind !== 'raft' || frame.message.kind !== 'pre-vote') this.leadership.recordContact(from);
     switch (frame.kind) {
       case 'raft':
         this.#parts.observer({ kind: 'received', from, message: frame.message });
@@ -273,7 +273,7 @@ export class Replica<Result> {
         this.snapshots.chunk(from, frame.chunk);
         return;
       case 'snapshot-progress':
-        this.leadership.moved(from);
+        this.leadership.recordSnapshotProgress(from);
         this.snapshots.progress(from, frame.progress);
         return;
       case 'room':

@@ -233,7 +233,7 @@ export const replicationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A frame that takes longer than an election timeout causes an election.',
     file: 'src/raft/driver/replica.ts',
-    find: '        this.leadership.heard(input.from);\n        this.runner.step(input);\n',
+    find: "        this.leadership.recordContact(input.from);\n        this.runner.step(input);\n",
     replace: '',
     heldBy: 'test/raft/driver/long-frames.test.ts',
   },
