@@ -121,7 +121,7 @@ export class LeaderDuties<Result> {
     this.#endNonMembers(intake);
   }
 
-  commands(from: NodeId, batch: CommandBatch): void {
+  onCommands(from: NodeId, batch: CommandBatch): void {
     const intake = this.#ready();
     if (intake === null) this.#replica.refuse(from, 'not-leader', batch.incarnation, 0);
     else if (this.#isFullWith(intake, batch))
@@ -139,7 +139,7 @@ export class LeaderDuties<Result> {
     }
   }
 
-  incarnation(from: NodeId, payload: IncarnationPayload): void {
+  onIncarnationRequest(from: NodeId, payload: IncarnationPayload): void {
     if (!this.#isShort) this.#ready()?.incarnation(from, payload);
   }
 
@@ -155,7 +155,7 @@ export class LeaderDuties<Result> {
   }
 
   /** Proposes all accepted payloads in one append. If the core refuses them, sends the reason to each submitting node. */
-  proposeTaken(): void {
+  proposeAccepted(): void {
     if (this.#logEnd !== null) this.#findLogEnd();
     const intake = this.#ready();
     if (intake?.hasGathered !== true) return;

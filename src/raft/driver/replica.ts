@@ -103,7 +103,7 @@ export class Replica<Result> {
     this.#takeInbox();
     this.#advanceStop();
     if (!this.snapshots.isLoading) this.own.speak(this.#stopping === null ? 'staying' : 'leaving');
-    this.leadership.proposeTaken();
+    this.leadership.proposeAccepted();
     this.runner.hedge();
     this.runner.flush();
     this.runner.persist();
@@ -255,10 +255,10 @@ export class Replica<Result> {
         this.#takeMessage(from, frame.message);
         return;
       case 'commands':
-        this.leadership.commands(from, frame.batch);
+        this.leadership.onCommands(from, frame.batch);
         return;
       case 'incarnation':
-        this.leadership.incarnation(from, frame.payload);
+        this.leadership.onIncarnationRequest(from, frame.payload);
         return;
       case 'refusal':
         this.own.refused(from, frame.refusal);
@@ -361,8 +361,8 @@ export class Replica<Result> {
   /** Sends this node's commands or incarnation request to the leader, which may be this node. */
   sayToLeader(leader: NodeId, word: LeaderMessage): void {
     if (leader !== this.#parts.id) this.runner.send(leader, word);
-    else if (word.kind === 'commands') this.leadership.commands(leader, word.batch);
-    else this.leadership.incarnation(leader, word.payload);
+    else if (word.kind === 'commands') this.leadership.onCommands(leader, word.batch);
+    else this.leadership.onIncarnationRequest(leader, word.payload);
   }
 
   /** On the leader, reports to a node that its commands were refused. */
