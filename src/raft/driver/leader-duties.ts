@@ -109,7 +109,7 @@ export class LeaderDuties<Result> {
     if (this.#policy === null) return;
     this.#changeMembers(this.#policy);
     this.#reportRaised();
-    const intake = this.#ready();
+    const intake = this.#readyIntake();
     const isUnready = this.#isLoading || (intake === null && this.#logEnd?.isHeldUp === true);
     this.#ticksUnready = isUnready ? this.#ticksUnready + 1 : 0;
     this.#handOverIfUseless();
@@ -122,7 +122,7 @@ export class LeaderDuties<Result> {
   }
 
   onCommands(from: NodeId, batch: CommandBatch): void {
-    const intake = this.#ready();
+    const intake = this.#readyIntake();
     if (intake === null) this.#replica.refuse(from, 'not-leader', batch.incarnation, 0);
     else if (this.#isFullWith(intake, batch))
       this.#replica.refuse(from, 'too-much-uncommitted', batch.incarnation, 0);
@@ -140,7 +140,7 @@ export class LeaderDuties<Result> {
   }
 
   onIncarnationRequest(from: NodeId, payload: IncarnationPayload): void {
-    if (!this.#isShort) this.#ready()?.incarnation(from, payload);
+    if (!this.#isShort) this.#readyIntake()?.incarnation(from, payload);
   }
 
   administer(wish: Exclude<AdminWish, { kind: 'take-snapshot' }>, done: AdminDone): void {
@@ -156,8 +156,8 @@ export class LeaderDuties<Result> {
 
   /** Proposes all accepted payloads in one append. If the core refuses them, sends the reason to each submitting node. */
   proposeAccepted(): void {
-    if (this.#logEnd !== null) this.#findLogEnd();
-    const intake = this.#ready();
+    if (this.#logEnd !== null) this.#scanToLogEnd();
+    const intake = this.#readyIntake();
     if (intake?.hasGathered !== true) return;
     const { proposals, from } = intake.take(this.#parts.nowMs());
     this.#proposalRefusal = null;
@@ -185,15 +185,15 @@ export class LeaderDuties<Result> {
   }
 
   /** Returns the intake if this node leads, is not loading a snapshot, and knows the sessions at the log's end. */
-  #ready(): LeaderIntake | null {
+  #readyIntake(): LeaderIntake | null {
     if (this.#policy === null || this.#isLoading) return null;
     // Scan the first slice at once, which covers most logs. Each further slice takes a turn.
-    if (this.#logEnd === null) this.#findLogEnd();
+    if (this.#logEnd === null) this.#scanToLogEnd();
     return this.#intake;
   }
 
   /** Continues computing the sessions at the log's end. No command can be accepted until they are known. */
-  #findLogEnd(): void {
+  #scanToLogEnd(): void {
     const { core, backlog, program, nowMs, schedule } = this.#parts;
     if (this.#policy === null || this.#isLoading || this.#intake !== null) return;
     this.#logEnd ??= new LogEndSessions(backlog.sessions);
@@ -264,7 +264,7 @@ export class LeaderDuties<Result> {
     if (wanted === null) return;
     if (!this.#mayGrow(members, wanted)) return policy.refused('another-change-under-way');
     this.#changeRefusal = null;
-    const clusterTimeMs = this.#ready()?.stampMs(this.#parts.nowMs()) ?? core.log.lastClusterTimeMs;
+    const clusterTimeMs = this.#readyIntake()?.stampMs(this.#parts.nowMs()) ?? core.log.lastClusterTimeMs;
     this.#runner.step({ kind: 'change-members', payload: encodeMembers(wanted), clusterTimeMs });
     const refusal = this.#changeRefusal as ChangeRefusal | null;
     if (refusal === null) policy.appended();
@@ -366,7 +366,7 @@ export class LeaderDuties<Result> {
 
   #raiseVersion(done: AdminDone): void {
     const { applier, core, program, peers, id } = this.#parts;
-    const intake = this.#ready();
+    const intake = this.#readyIntake();
     const target = { writes: program.reads.highest, behaviour: program.behaviour };
     const { writes, behaviour } = applier.versions;
     const readers = { self: id, membership: core.membership, greetings: peers.greetings };
