@@ -26,7 +26,7 @@ export class LeaderDuties<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #runner: CoreRunner<Result>;
   readonly #members: ClusterMembers;
-  readonly #room: DiskSpace<Result>;
+  readonly #diskSpace: DiskSpace<Result>;
   readonly #failureDetector: FailureDetector;
   readonly #clock = new ClusterClock();
   /** Null unless this node is the leader. */
@@ -50,7 +50,7 @@ export class LeaderDuties<Result> {
     this.#parts = parts;
     this.#runner = replica.runner;
     this.#members = replica.members;
-    this.#room = replica.room;
+    this.#diskSpace = replica.room;
     this.#failureDetector = new FailureDetector([], parts.settings.silenceTicks);
     this.membershipChanged();
   }
@@ -113,7 +113,7 @@ export class LeaderDuties<Result> {
     const isUnready = this.#isLoading || (intake === null && this.#logEnd?.isHeldUp === true);
     this.#ticksUnready = isUnready ? this.#ticksUnready + 1 : 0;
     this.#handOverIfUseless();
-    if (intake === null || this.#isShort) return;
+    if (intake === null || this.#isDiskFull) return;
     const { peers, guests, commitIndex } = this.#parts.core;
     for (const { id, matchIndex } of [...peers, ...guests])
       this.#failureDetector.stands(id, matchIndex, commitIndex);
@@ -127,9 +127,9 @@ export class LeaderDuties<Result> {
     else if (this.#isFullWith(intake, batch))
       this.#replica.refuse(from, 'too-much-uncommitted', batch.incarnation, 0);
     else if (
-      this.#isShort ||
-      this.#room.isMajorityShort ||
-      this.#room.take(batch.payload.length) === 'no-room'
+      this.#isDiskFull ||
+      this.#diskSpace.isMajorityShort ||
+      this.#diskSpace.take(batch.payload.length) === 'no-room'
     )
       this.#replica.refuse(from, 'no-room', batch.incarnation, 0);
     else {
@@ -140,7 +140,7 @@ export class LeaderDuties<Result> {
   }
 
   onIncarnationRequest(from: NodeId, payload: IncarnationPayload): void {
-    if (!this.#isShort) this.#readyIntake()?.incarnation(from, payload);
+    if (!this.#isDiskFull) this.#readyIntake()?.incarnation(from, payload);
   }
 
   administer(wish: Exclude<AdminWish, { kind: 'take-snapshot' }>, done: AdminDone): void {
@@ -318,8 +318,8 @@ export class LeaderDuties<Result> {
     return before > 0 && before + payload.length > settings.maxUncommittedBytes;
   }
 
-  get #isShort(): boolean {
-    return this.#room.isShort;
+  get #isDiskFull(): boolean {
+    return this.#diskSpace.isShort;
   }
 
   /**
@@ -330,15 +330,15 @@ export class LeaderDuties<Result> {
   #handOverIfUseless(): void {
     this.#ticksToHandOver -= 1;
     const { core, peers, settings } = this.#parts;
-    const isUseless = this.#isShort || this.#ticksUnready >= settings.electionTicks;
+    const isUseless = this.#isDiskFull || this.#ticksUnready >= settings.electionTicks;
     if (!isUseless || core.transferTarget !== null || this.#ticksToHandOver > 0) return;
     const voters = core.membership.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
-    const roomy = voters.filter((voter) => !peers.short.has(voter) && !(voter === core.id && this.#isShort));
-    if (roomy.length < majorityOf(voters.length)) return;
+    const votersWithSpace = voters.filter((voter) => !peers.short.has(voter) && !(voter === core.id && this.#isDiskFull));
+    if (votersWithSpace.length < majorityOf(voters.length)) return;
     const place = voters.indexOf(core.id);
     const next = [...voters.slice(place + 1), ...voters.slice(0, place + 1)];
     const [best] = core.peers
-      .filter(({ id }) => roomy.includes(id) && peers.greetings.has(id))
+      .filter(({ id }) => votersWithSpace.includes(id) && peers.greetings.has(id))
       .toSorted((a, b) => b.matchIndex - a.matchIndex || next.indexOf(a.id) - next.indexOf(b.id));
     if (best === undefined) return;
     this.#ticksToHandOver = settings.electionTicks;
