@@ -41,7 +41,7 @@ export class LeaderDuties<Result> {
   #changeRefusal: ChangeRefusal | null = null;
   /** The operator's `raise-version` request whose entry has not been applied yet. */
   #raising: { readonly writes: number; readonly done: AdminDone } | null = null;
-  #ticksToHandOver = 0;
+  #ticksUntilTransfer = 0;
   /** How long this leader has been unable to accept commands, because its state machine is loading or far behind. */
   #ticksUnready = 0;
 
@@ -112,7 +112,7 @@ export class LeaderDuties<Result> {
     const intake = this.#readyIntake();
     const isUnready = this.#isLoading || (intake === null && this.#logEnd?.isHeldUp === true);
     this.#ticksUnready = isUnready ? this.#ticksUnready + 1 : 0;
-    this.#handOverIfUseless();
+    this.#transferIfUnable();
     if (intake === null || this.#isDiskFull) return;
     const { peers, guests, commitIndex } = this.#parts.core;
     for (const { id, matchIndex } of [...peers, ...guests])
@@ -327,21 +327,21 @@ export class LeaderDuties<Result> {
    * space, and a majority must have space. The target may be loading too, so ties in match index go to the next voter in membership order. Always
    * picking the first would let two loading nodes hand over to each other and never to the third.
    */
-  #handOverIfUseless(): void {
-    this.#ticksToHandOver -= 1;
+  #transferIfUnable(): void {
+    this.#ticksUntilTransfer -= 1;
     const { core, peers, settings } = this.#parts;
-    const isUseless = this.#isDiskFull || this.#ticksUnready >= settings.electionTicks;
-    if (!isUseless || core.transferTarget !== null || this.#ticksToHandOver > 0) return;
+    const isUnable = this.#isDiskFull || this.#ticksUnready >= settings.electionTicks;
+    if (!isUnable || core.transferTarget !== null || this.#ticksUntilTransfer > 0) return;
     const voters = core.membership.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
     const votersWithSpace = voters.filter((voter) => !peers.short.has(voter) && !(voter === core.id && this.#isDiskFull));
     if (votersWithSpace.length < majorityOf(voters.length)) return;
-    const place = voters.indexOf(core.id);
-    const next = [...voters.slice(place + 1), ...voters.slice(0, place + 1)];
+    const ownIndex = voters.indexOf(core.id);
+    const next = [...voters.slice(ownIndex + 1), ...voters.slice(0, ownIndex + 1)];
     const [best] = core.peers
       .filter(({ id }) => votersWithSpace.includes(id) && peers.greetings.has(id))
       .toSorted((a, b) => b.matchIndex - a.matchIndex || next.indexOf(a.id) - next.indexOf(b.id));
     if (best === undefined) return;
-    this.#ticksToHandOver = settings.electionTicks;
+    this.#ticksUntilTransfer = settings.electionTicks;
     this.#runner.step({ kind: 'transfer', to: best.id });
   }
 
