@@ -40,7 +40,7 @@ export class LeaderDuties<Result> {
   #proposalRefusal: ProposalRefusal | null = null;
   #changeRefusal: ChangeRefusal | null = null;
   /** The operator's `raise-version` request whose entry has not been applied yet. */
-  #raising: { readonly writes: number; readonly done: AdminDone } | null = null;
+  #pendingRaise: { readonly writes: number; readonly done: AdminDone } | null = null;
   #ticksUntilTransfer = 0;
   /** How long this leader has been unable to accept commands, because its state machine is loading or far behind. */
   #ticksUnready = 0;
@@ -68,7 +68,7 @@ export class LeaderDuties<Result> {
   get isBusy(): boolean {
     if (this.#policy === null) return false;
     return (
-      !this.#areMembersSettled || !this.#policy.isAtRest || this.#raising !== null || this.#intake === null
+      !this.#areMembersSettled || !this.#policy.isAtRest || this.#pendingRaise !== null || this.#intake === null
     );
   }
 
@@ -85,7 +85,7 @@ export class LeaderDuties<Result> {
   roleChanged(reason: RoleChangeReason): void {
     if (reason === 'removed') this.#policy?.committed();
     this.#policy?.end(this.#parts.core.leader);
-    this.#giveUpRaising('the leader changed; check the status and try again');
+    this.#failPendingRaise('the leader changed; check the status and try again');
     this.#policy = null;
     this.#lagging = [];
     this.#intake = null;
@@ -170,7 +170,7 @@ export class LeaderDuties<Result> {
       return;
     }
     this.#intake?.forget();
-    this.#giveUpRaising(`the entry was not appended (${refusal}); try again`);
+    this.#failPendingRaise(`the entry was not appended (${refusal}); try again`);
     const reason = refusal === 'too-much-uncommitted' ? refusal : 'not-leader';
     for (const node of from)
       this.#replica.refuse(node, reason, this.#parts.applier.sessions.get(node).incarnation, 0);
@@ -377,27 +377,27 @@ export class LeaderDuties<Result> {
     if (nothingToRaise && why === null)
       done({ kind: 'done', what: `the cluster writes version ${writes} already` });
     else if (why !== null) done({ kind: 'refused', why });
-    else if (intake === null || this.#raising !== null)
+    else if (intake === null || this.#pendingRaise !== null)
       done({
         kind: 'refused',
         why: 'this node was just elected, or is already raising the version; try again',
       });
     else {
       intake.version(id, target);
-      this.#raising = { writes: target.writes, done };
+      this.#pendingRaise = { writes: target.writes, done };
     }
   }
 
   /** Completes a `raise-version` request once its entry has been applied here. */
   #reportRaised(): void {
     const { writes } = this.#parts.applier.versions;
-    if (this.#raising === null || writes < this.#raising.writes) return;
-    this.#raising.done({ kind: 'done', what: `the cluster writes version ${writes} from now on` });
-    this.#raising = null;
+    if (this.#pendingRaise === null || writes < this.#pendingRaise.writes) return;
+    this.#pendingRaise.done({ kind: 'done', what: `the cluster writes version ${writes} from now on` });
+    this.#pendingRaise = null;
   }
 
-  #giveUpRaising(why: string): void {
-    this.#raising?.done({ kind: 'refused', why });
-    this.#raising = null;
+  #failPendingRaise(why: string): void {
+    this.#pendingRaise?.done({ kind: 'refused', why });
+    this.#pendingRaise = null;
   }
 }
