@@ -124,7 +124,7 @@ export class LeaderDuties<Result> {
   onCommands(from: NodeId, batch: CommandBatch): void {
     const intake = this.#readyIntake();
     if (intake === null) this.#replica.refuse(from, 'not-leader', batch.incarnation, 0);
-    else if (this.#isFullWith(intake, batch))
+    else if (this.#exceedsUncommittedLimit(intake, batch))
       this.#replica.refuse(from, 'too-much-uncommitted', batch.incarnation, 0);
     else if (
       this.#isDiskFull ||
@@ -235,8 +235,8 @@ export class LeaderDuties<Result> {
     const { core, id, folderId, peers } = this.#parts;
     const members = this.#members.inForce;
     if (members === null) return;
-    const areGuestsHere = this.#newFolders.guests.length > 0;
-    this.#areMembersSettled = core.membershipCommitted && !areGuestsHere && this.#areSettled(members);
+    const hadGuests = this.#newFolders.guests.length > 0;
+    this.#areMembersSettled = core.membershipCommitted && !hadGuests && this.#areSettled(members);
     if (policy.isAtRest && this.#areMembersSettled) {
       this.#lagging = [];
       return;
@@ -249,7 +249,7 @@ export class LeaderDuties<Result> {
     const { lastIndex } = core.log;
     const filling = this.#newFolders.tick({ members: members.members, folders, copied, lastIndex });
     const { guests } = this.#newFolders;
-    if (areGuestsHere || guests.length > 0) this.#runner.step({ kind: 'guests', ids: guests });
+    if (hadGuests || guests.length > 0) this.#runner.step({ kind: 'guests', ids: guests });
     const wanted = policy.tick({
       self: id,
       members,
@@ -262,7 +262,7 @@ export class LeaderDuties<Result> {
     });
     this.#reportLagging(policy.laggingOf(members));
     if (wanted === null) return;
-    if (!this.#mayGrow(members, wanted)) return policy.refused('another-change-under-way');
+    if (!this.#recordVotersBeforeGrowing(members, wanted)) return policy.refused('another-change-under-way');
     this.#changeRefusal = null;
     const clusterTimeMs = this.#readyIntake()?.stampMs(this.#parts.nowMs()) ?? core.log.lastClusterTimeMs;
     this.#runner.step({ kind: 'change-members', payload: encodeMembers(wanted), clusterTimeMs });
@@ -272,7 +272,7 @@ export class LeaderDuties<Result> {
   }
 
   /** Whether the change may be proposed. Before a sole voter adds another, its folder must record that it no longer votes alone. See `rememberVoters`. */
-  #mayGrow(now: MembersPayload, wanted: MembersPayload): boolean {
+  #recordVotersBeforeGrowing(now: MembersPayload, wanted: MembersPayload): boolean {
     const voters = votersOf(wanted);
     if (votersOf(now).length > 1 || voters.length === 1) return true;
     return this.#parts.rememberVoters?.(voters) !== 'no-room';
@@ -312,7 +312,7 @@ export class LeaderDuties<Result> {
    * Whether the batch would exceed `maxUncommittedBytes`. This turn's accepted bytes count too, because all nodes may send at once. One batch always
    * fits, however low the limit.
    */
-  #isFullWith(intake: LeaderIntake, { payload }: CommandBatch): boolean {
+  #exceedsUncommittedLimit(intake: LeaderIntake, { payload }: CommandBatch): boolean {
     const { core, settings } = this.#parts;
     const before = core.uncommittedBytes + intake.gatheredBytes;
     return before > 0 && before + payload.length > settings.maxUncommittedBytes;
