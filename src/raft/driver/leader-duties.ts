@@ -143,15 +143,15 @@ export class LeaderDuties<Result> {
     if (!this.#isDiskFull) this.#readyIntake()?.incarnation(from, payload);
   }
 
-  administer(wish: Exclude<AdminWish, { kind: 'take-snapshot' }>, done: AdminDone): void {
+  administer(request: Exclude<AdminWish, { kind: 'take-snapshot' }>, done: AdminDone): void {
     const { core, id } = this.#parts;
     if (this.#policy === null) {
       done({ kind: 'not-leader', leader: core.leader === id ? null : core.leader });
       return;
     }
-    if (wish.kind === 'transfer') this.#transfer(wish.to, done);
-    else if (wish.kind === 'raise-version') this.#raiseVersion(done);
-    else this.#policy.request(wish, done);
+    if (request.kind === 'transfer') this.#transfer(request.to, done);
+    else if (request.kind === 'raise-version') this.#raiseVersion(done);
+    else this.#policy.request(request, done);
   }
 
   /** Proposes all accepted payloads in one append. If the core refuses them, sends the reason to each submitting node. */
