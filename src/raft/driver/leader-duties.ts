@@ -73,12 +73,12 @@ export class LeaderDuties<Result> {
   }
 
   recordContact(peer: NodeId): void {
-    this.#failureDetector.heard(peer);
+    this.#failureDetector.recordContact(peer);
   }
 
   /** Called when the peer has received a snapshot chunk. */
   recordSnapshotProgress(peer: NodeId): void {
-    this.#failureDetector.moved(peer);
+    this.#failureDetector.recordSnapshotProgress(peer);
   }
 
   /** Called when this node's role changes. The reason `removed` means that the leader has committed its own removal. */
@@ -116,8 +116,8 @@ export class LeaderDuties<Result> {
     if (intake === null || this.#isDiskFull) return;
     const { peers, guests, commitIndex } = this.#parts.core;
     for (const { id, matchIndex } of [...peers, ...guests])
-      this.#failureDetector.stands(id, matchIndex, commitIndex);
-    for (const node of this.#failureDetector.silent()) this.#endIncarnation(node, intake);
+      this.#failureDetector.recordMatchIndex(id, matchIndex, commitIndex);
+    for (const node of this.#failureDetector.silentNodes()) this.#endIncarnation(node, intake);
     this.#endNonMembers(intake);
   }
 

@@ -153,13 +153,13 @@ export class FailureDetector {
     }
   }
 
-  heard(peer: NodeId): void {
+  recordContact(peer: NodeId): void {
     const node = this.#nodes.get(peer);
     if (node !== undefined) node.ticksUnheard = 0;
   }
 
   /** Called when the peer has received a snapshot chunk. That counts as progress although its log has not grown. */
-  moved(peer: NodeId): void {
+  recordSnapshotProgress(peer: NodeId): void {
     const node = this.#nodes.get(peer);
     if (node !== undefined) node.ticksStanding = 0;
   }
@@ -178,14 +178,14 @@ export class FailureDetector {
   }
 
   /** Records a follower's match index. */
-  stands(peer: NodeId, matchIndex: number, commitIndex: number): void {
+  recordMatchIndex(peer: NodeId, matchIndex: number, commitIndex: number): void {
     const node = this.#nodes.get(peer);
     if (node === undefined) return;
     if (matchIndex > node.matchIndex || matchIndex >= commitIndex) node.ticksStanding = 0;
     node.matchIndex = matchIndex;
   }
 
-  silent(): readonly NodeId[] {
+  silentNodes(): readonly NodeId[] {
     const isSilent = ({ ticksUnheard, ticksStanding }: Watched): boolean =>
       ticksUnheard >= this.#limitTicks || ticksStanding >= this.#limitTicks;
     return [...this.#nodes].filter(([, node]) => isSilent(node)).map(([peer]) => peer);
