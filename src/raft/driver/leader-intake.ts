@@ -124,7 +124,7 @@ export class LeaderIntake {
 }
 
 /** How long a node has been silent, and how long its log has been stalled. */
-interface Watched {
+interface PeerLiveness {
   /** Ticks since its last message other than a pre-vote. */
   ticksUnheard: number;
   /** Ticks since its log last grew, while it is behind the commit index. */
@@ -138,7 +138,7 @@ interface Watched {
  */
 export class FailureDetector {
   readonly #limitTicks: number;
-  readonly #nodes = new Map<NodeId, Watched>();
+  readonly #nodes = new Map<NodeId, PeerLiveness>();
 
   constructor(peers: readonly NodeId[], limitTicks: number) {
     this.#limitTicks = limitTicks;
@@ -186,7 +186,7 @@ export class FailureDetector {
   }
 
   silentNodes(): readonly NodeId[] {
-    const isSilent = ({ ticksUnheard, ticksStanding }: Watched): boolean =>
+    const isSilent = ({ ticksUnheard, ticksStanding }: PeerLiveness): boolean =>
       ticksUnheard >= this.#limitTicks || ticksStanding >= this.#limitTicks;
     return [...this.#nodes].filter(([, node]) => isSilent(node)).map(([peer]) => peer);
   }
