@@ -67,8 +67,8 @@ export class Backlog {
     // The sessions are unknown while a snapshot is loading.
     if (appliedIndex < log.baseIndex) return commitIndex;
     this.#evictedSessions ??= new LogEndSessions(applier);
-    this.#evictedSessions.goOn(log, applier, program.batches, commitIndex);
-    return this.#evictedSessions.isHeldUp ? commitIndex : this.#evictedSessions.appliedIndex;
+    this.#evictedSessions.scan(log, applier, program.batches, commitIndex);
+    return this.#evictedSessions.isBlocked ? commitIndex : this.#evictedSessions.appliedIndex;
   }
 
   /**

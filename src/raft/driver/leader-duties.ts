@@ -110,7 +110,7 @@ export class LeaderDuties<Result> {
     this.#changeMembers(this.#policy);
     this.#reportRaised();
     const intake = this.#readyIntake();
-    const isUnready = this.#isLoading || (intake === null && this.#logEnd?.isHeldUp === true);
+    const isUnready = this.#isLoading || (intake === null && this.#logEnd?.isBlocked === true);
     this.#ticksUnready = isUnready ? this.#ticksUnready + 1 : 0;
     this.#transferIfUnable();
     if (intake === null || this.#isDiskFull) return;
@@ -197,10 +197,10 @@ export class LeaderDuties<Result> {
     const { core, backlog, program, nowMs, schedule } = this.#parts;
     if (this.#policy === null || this.#isLoading || this.#intake !== null) return;
     this.#logEnd ??= new LogEndSessions(backlog.sessions);
-    const sessions = this.#logEnd.goOn(core.log, backlog.sessions, program.batches);
+    const sessions = this.#logEnd.scan(core.log, backlog.sessions, program.batches);
     if (sessions === null) {
       // A blocked scan needs no scheduling, because applying entries triggers turns.
-      if (!this.#logEnd.isHeldUp) schedule();
+      if (!this.#logEnd.isBlocked) schedule();
     } else {
       this.#clock.hear(core.log.lastClusterTimeMs, nowMs());
       this.#intake = new LeaderIntake(sessions, this.#clock);

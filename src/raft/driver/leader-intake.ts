@@ -213,12 +213,12 @@ export interface AppliedSessions {
  */
 export class LogEndSessions implements AppliedSessions {
   #table: Sessions;
-  #reached: LogIndex;
-  #isHeldUp = false;
+  #scannedIndex: LogIndex;
+  #isBlocked = false;
 
   constructor({ sessions, appliedIndex }: AppliedSessions) {
     this.#table = sessions.copy();
-    this.#reached = appliedIndex;
+    this.#scannedIndex = appliedIndex;
   }
 
   get sessions(): Sessions {
@@ -226,39 +226,39 @@ export class LogEndSessions implements AppliedSessions {
   }
 
   get appliedIndex(): LogIndex {
-    return this.#reached;
+    return this.#scannedIndex;
   }
 
   /** True if the next entry is only on disk. The scan continues once that entry is applied. */
-  get isHeldUp(): boolean {
-    return this.#isHeldUp;
+  get isBlocked(): boolean {
+    return this.#isBlocked;
   }
 
   /** Scans one more slice. Returns the sessions once `upTo` is reached, and the caller then owns them. */
-  goOn(
+  scan(
     log: LogView,
     applied: AppliedSessions,
     batches: BatchFormats,
     upTo: LogIndex = log.lastIndex,
   ): Sessions | null {
     // The applier has overtaken the scan, so continue from its sessions.
-    if (applied.appliedIndex > this.#reached) {
+    if (applied.appliedIndex > this.#scannedIndex) {
       this.#table = applied.sessions.copy();
-      this.#reached = applied.appliedIndex;
+      this.#scannedIndex = applied.appliedIndex;
     }
-    this.#isHeldUp = false;
-    const end = Math.min(upTo, this.#reached + ENTRIES_PER_SLICE);
-    for (let index = this.#reached + 1; index <= end; index += 1) {
+    this.#isBlocked = false;
+    const end = Math.min(upTo, this.#scannedIndex + ENTRIES_PER_SLICE);
+    for (let index = this.#scannedIndex + 1; index <= end; index += 1) {
       const entry = log.entryAt(logIndex(index));
       if (isStored(entry)) {
-        this.#isHeldUp = true;
+        this.#isBlocked = true;
         return null;
       }
       if (entry.kind === 'commands') this.#table.advance(batches.decode(entry.payload));
       else if (entry.kind === 'incarnation') this.#table.replace(decodeIncarnation(entry.payload));
-      this.#reached = entry.index;
+      this.#scannedIndex = entry.index;
     }
-    return this.#reached >= upTo ? this.#table : null;
+    return this.#scannedIndex >= upTo ? this.#table : null;
   }
 }
 

@@ -31,8 +31,8 @@ describe('the sessions at the end of a new leader’s log', () => {
     const search = new LogEndSessions(applied);
     const log = logOf();
     let slices = 1;
-    let found = search.goOn(log, applied, PROGRAM.batches);
-    for (; found === null; slices += 1) found = search.goOn(log, applied, PROGRAM.batches);
+    let found = search.scan(log, applied, PROGRAM.batches);
+    for (; found === null; slices += 1) found = search.scan(log, applied, PROGRAM.batches);
     expect(slices).toBe(3);
     expect(found.get(n1)).toEqual({ incarnation: 1, nonce, lastSeq: COMMANDS });
     expect(applied.sessions.get(n1).lastSeq, 'what has been applied stays what it is').toBe(0);
@@ -41,12 +41,12 @@ describe('the sessions at the end of a new leader’s log', () => {
   it('are found though the log is applied and dropped meanwhile', () => {
     const search = new LogEndSessions(nothingApplied());
     const log = logOf();
-    expect(search.goOn(log, nothingApplied(), PROGRAM.batches)).toBeNull();
+    expect(search.scan(log, nothingApplied(), PROGRAM.batches)).toBeNull();
     const sessions = new Sessions();
     sessions.replace(began);
     sessions.advance(batchOf(n1, 1, 1, Array<Uint8Array>(8_000).fill(Uint8Array.of(0))));
     log.dropUpTo(logIndex(8_001));
-    const found = search.goOn(log, { sessions, appliedIndex: logIndex(8_001) }, PROGRAM.batches);
+    const found = search.scan(log, { sessions, appliedIndex: logIndex(8_001) }, PROGRAM.batches);
     expect(found?.get(n1).lastSeq).toBe(COMMANDS);
   });
 
@@ -54,15 +54,15 @@ describe('the sessions at the end of a new leader’s log', () => {
     const log = logOf();
     log.release(logIndex(100), 0);
     const search = new LogEndSessions(nothingApplied());
-    expect(search.goOn(log, nothingApplied(), PROGRAM.batches)).toBeNull();
-    expect(search.isHeldUp).toBe(true);
+    expect(search.scan(log, nothingApplied(), PROGRAM.batches)).toBeNull();
+    expect(search.isBlocked).toBe(true);
     const sessions = new Sessions();
     sessions.replace(began);
     sessions.advance(batchOf(n1, 1, 1, Array<Uint8Array>(99).fill(Uint8Array.of(0))));
     const applied = { sessions, appliedIndex: logIndex(100) };
-    let found = search.goOn(log, applied, PROGRAM.batches);
-    expect(search.isHeldUp).toBe(false);
-    while (found === null) found = search.goOn(log, applied, PROGRAM.batches);
+    let found = search.scan(log, applied, PROGRAM.batches);
+    expect(search.isBlocked).toBe(false);
+    while (found === null) found = search.scan(log, applied, PROGRAM.batches);
     expect(found.get(n1).lastSeq).toBe(COMMANDS);
   });
 });
