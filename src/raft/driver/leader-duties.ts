@@ -104,7 +104,7 @@ export class LeaderDuties<Result> {
   }
 
   tick(): void {
-    this.#clock.hear(this.#parts.core.log.lastClusterTimeMs, this.#parts.nowMs());
+    this.#clock.observe(this.#parts.core.log.lastClusterTimeMs, this.#parts.nowMs());
     this.#failureDetector.tick();
     if (this.#policy === null) return;
     this.#changeMembers(this.#policy);
@@ -202,7 +202,7 @@ export class LeaderDuties<Result> {
       // A blocked scan needs no scheduling, because applying entries triggers turns.
       if (!this.#logEnd.isBlocked) schedule();
     } else {
-      this.#clock.hear(core.log.lastClusterTimeMs, nowMs());
+      this.#clock.observe(core.log.lastClusterTimeMs, nowMs());
       this.#intake = new LeaderIntake(sessions, this.#clock);
     }
   }

@@ -272,7 +272,7 @@ export class ClusterClock {
   #latestMs = 0;
 
   /** Observes the log's last timestamp. Timestamps arrive with a delay, so an existing estimate that is further ahead is more accurate and is kept. */
-  hear(stampMs: number, monotonicMs: number): void {
+  observe(stampMs: number, monotonicMs: number): void {
     if (this.#reference === null || stampMs > this.#estimate(monotonicMs))
       this.#reference = { stampMs, atMs: monotonicMs };
   }

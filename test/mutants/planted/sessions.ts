@@ -108,7 +108,7 @@ export const sessionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'After a quiet time and a change of leader, messages are dated in the past.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: '    this.#clock.hear(this.#parts.core.log.lastClusterTimeMs, this.#parts.nowMs());\n',
+    find: "    this.#clock.observe(this.#parts.core.log.lastClusterTimeMs, this.#parts.nowMs());\n",
     replace: '',
     heldBy: 'test/raft/driver/cluster-clock.test.ts',
   },

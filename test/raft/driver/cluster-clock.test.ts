@@ -28,12 +28,12 @@ describe('cluster time', () => {
 
   it('goes on from the newest stamp, and never falls', () => {
     const clock = new ClusterClock();
-    clock.hear(1_000, 50);
+    clock.observe(1_000, 50);
     expect(clock.stamp(150)).toBe(1_100);
     // It was on its way for long: what was reckoned here is closer.
-    clock.hear(1_050, 200);
+    clock.observe(1_050, 200);
     expect(clock.stamp(200)).toBe(1_150);
-    clock.hear(9_000, 210);
+    clock.observe(9_000, 210);
     expect([clock.stamp(210), clock.stamp(100)]).toEqual([9_000, 9_000]);
   });
 });
