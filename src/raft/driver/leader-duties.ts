@@ -134,13 +134,13 @@ export class LeaderDuties<Result> {
       this.#replica.refuse(from, 'no-room', batch.incarnation, 0);
     else {
       this.#replica.runner.heartbeatIfLargeCopy(batch.payload.length);
-      const missing = intake.commands(from, batch);
+      const missing = intake.acceptCommands(from, batch);
       if (missing !== null) this.#replica.refuse(from, 'gap', batch.incarnation, missing);
     }
   }
 
   onIncarnationRequest(from: NodeId, payload: IncarnationPayload): void {
-    if (!this.#isDiskFull) this.#readyIntake()?.incarnation(from, payload);
+    if (!this.#isDiskFull) this.#readyIntake()?.acceptIncarnation(from, payload);
   }
 
   administer(request: Exclude<AdminWish, { kind: 'take-snapshot' }>, done: AdminDone): void {
@@ -169,7 +169,7 @@ export class LeaderDuties<Result> {
       this.#intake?.appended();
       return;
     }
-    this.#intake?.forget();
+    this.#intake?.rollBack();
     this.#failPendingRaise(`the entry was not appended (${refusal}); try again`);
     const reason = refusal === 'too-much-uncommitted' ? refusal : 'not-leader';
     for (const node of from)
@@ -217,7 +217,7 @@ export class LeaderDuties<Result> {
     const session = intake.sessions.get(node);
     if (session.nonce === ENDED) return;
     const ending = { node, replaces: session.incarnation, nonce: ENDED };
-    if (intake.incarnation(this.#parts.id, ending) === 'taken')
+    if (intake.acceptIncarnation(this.#parts.id, ending) === 'taken')
       this.#parts.observer({ kind: 'node-silent', node });
   }
 
@@ -383,7 +383,7 @@ export class LeaderDuties<Result> {
         why: 'this node was just elected, or is already raising the version; try again',
       });
     else {
-      intake.version(id, target);
+      intake.acceptVersion(id, target);
       this.#pendingRaise = { writes: target.writes, done };
     }
   }

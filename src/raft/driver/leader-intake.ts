@@ -51,12 +51,12 @@ export class LeaderIntake {
     return this.#sessions;
   }
 
-  version(from: NodeId, versions: Versions): void {
+  acceptVersion(from: NodeId, versions: Versions): void {
     this.#gather(from, 'version', encodeVersions(versions));
   }
 
   /** Accepts the new commands of a batch. If there is a gap before it, returns the first missing sequence number. */
-  commands(from: NodeId, batch: CommandBatch): number | null {
+  acceptCommands(from: NodeId, batch: CommandBatch): number | null {
     const standing = this.#sessions.standing(batch);
     switch (standing.kind) {
       case 'next':
@@ -79,7 +79,7 @@ export class LeaderIntake {
     }
   }
 
-  incarnation(from: NodeId, payload: IncarnationPayload): 'taken' | 'outdated' {
+  acceptIncarnation(from: NodeId, payload: IncarnationPayload): 'taken' | 'outdated' {
     if (!this.#sessions.replace(payload)) return 'outdated';
     this.#gather(from, 'incarnation', encodeIncarnation(payload));
     return 'taken';
@@ -113,7 +113,7 @@ export class LeaderIntake {
   }
 
   /** Rolls the sessions back, because the result of `take` was not appended. */
-  forget(): void {
+  rollBack(): void {
     this.#sessions = this.#inLog.copy();
   }
 
