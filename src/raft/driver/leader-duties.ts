@@ -158,7 +158,7 @@ export class LeaderDuties<Result> {
   proposeAccepted(): void {
     if (this.#logEnd !== null) this.#scanToLogEnd();
     const intake = this.#readyIntake();
-    if (intake?.hasGathered !== true) return;
+    if (intake?.hasPending !== true) return;
     const { proposals, from } = intake.take(this.#parts.nowMs());
     this.#proposalRefusal = null;
     const awaited = from.size === 1 && from.has(this.#parts.id) ? 'here' : 'anywhere';
@@ -314,7 +314,7 @@ export class LeaderDuties<Result> {
    */
   #exceedsUncommittedLimit(intake: LeaderIntake, { payload }: CommandBatch): boolean {
     const { core, settings } = this.#parts;
-    const before = core.uncommittedBytes + intake.gatheredBytes;
+    const before = core.uncommittedBytes + intake.pendingBytes;
     return before > 0 && before + payload.length > settings.maxUncommittedBytes;
   }
 

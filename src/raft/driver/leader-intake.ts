@@ -15,7 +15,7 @@ import { logIndex, type LogIndex } from '../core/ids.ts';
 import type { LogView } from '../core/log-view.ts';
 
 /** A node's payload that waits to be appended. */
-interface Gathered {
+interface PendingPayload {
   readonly from: NodeId;
   readonly kind: EntryKind;
   readonly payload: Uint8Array;
@@ -31,8 +31,8 @@ export class LeaderIntake {
   /** Each node's session at the end of the log. */
   #inLog: Sessions;
   readonly #clock: ClusterClock;
-  #gathered: Gathered[] = [];
-  #gatheredBytes = 0;
+  #pending: PendingPayload[] = [];
+  #pendingBytes = 0;
 
   /** Takes ownership of `sessions`, which must be as of the end of the log. */
   constructor(sessions: Sessions, clock: ClusterClock) {
@@ -52,7 +52,7 @@ export class LeaderIntake {
   }
 
   acceptVersion(from: NodeId, versions: Versions): void {
-    this.#gather(from, 'version', encodeVersions(versions));
+    this.#enqueue(from, 'version', encodeVersions(versions));
   }
 
   /** Accepts the new commands of a batch. If there is a gap before it, returns the first missing sequence number. */
@@ -61,12 +61,12 @@ export class LeaderIntake {
     switch (standing.kind) {
       case 'next':
         this.#sessions.advance(batch);
-        this.#gather(from, 'commands', batch.payload);
+        this.#enqueue(from, 'commands', batch.payload);
         return null;
       case 'overlaps': {
         const rest = trimCommandBatch(batch, standing.from);
         this.#sessions.advance(rest);
-        this.#gather(from, 'commands', rest.payload);
+        this.#enqueue(from, 'commands', rest.payload);
         return null;
       }
       case 'gap':
@@ -81,29 +81,29 @@ export class LeaderIntake {
 
   acceptIncarnation(from: NodeId, payload: IncarnationPayload): 'taken' | 'outdated' {
     if (!this.#sessions.replace(payload)) return 'outdated';
-    this.#gather(from, 'incarnation', encodeIncarnation(payload));
+    this.#enqueue(from, 'incarnation', encodeIncarnation(payload));
     return 'taken';
   }
 
   /** Whether anything was accepted since the last `take`. */
-  get hasGathered(): boolean {
-    return this.#gathered.length > 0;
+  get hasPending(): boolean {
+    return this.#pending.length > 0;
   }
 
   /** Bytes accepted since the last `take`. */
-  get gatheredBytes(): number {
-    return this.#gatheredBytes;
+  get pendingBytes(): number {
+    return this.#pendingBytes;
   }
 
   /** Removes the accepted payloads, and returns them as timestamped proposals for one append, with the nodes that sent them. */
   take(nowMs: number): { readonly proposals: readonly Proposal[]; readonly from: ReadonlySet<NodeId> } {
-    const gathered = this.#gathered;
-    this.#gathered = [];
-    this.#gatheredBytes = 0;
+    const pending = this.#pending;
+    this.#pending = [];
+    this.#pendingBytes = 0;
     const clusterTimeMs = this.#clock.stamp(nowMs);
     return {
-      proposals: gathered.map(({ kind, payload }) => ({ kind, payload, clusterTimeMs })),
-      from: new Set(gathered.map(({ from }) => from)),
+      proposals: pending.map(({ kind, payload }) => ({ kind, payload, clusterTimeMs })),
+      from: new Set(pending.map(({ from }) => from)),
     };
   }
 
@@ -117,9 +117,9 @@ export class LeaderIntake {
     this.#sessions = this.#inLog.copy();
   }
 
-  #gather(from: NodeId, kind: EntryKind, payload: Uint8Array): void {
-    this.#gathered.push({ from, kind, payload });
-    this.#gatheredBytes += payload.length;
+  #enqueue(from: NodeId, kind: EntryKind, payload: Uint8Array): void {
+    this.#pending.push({ from, kind, payload });
+    this.#pendingBytes += payload.length;
   }
 }
 
