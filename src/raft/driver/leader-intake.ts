@@ -57,25 +57,25 @@ export class LeaderIntake {
 
   /** Accepts the new commands of a batch. If there is a gap before it, returns the first missing sequence number. */
   acceptCommands(from: NodeId, batch: CommandBatch): number | null {
-    const standing = this.#sessions.standing(batch);
-    switch (standing.kind) {
+    const position = this.#sessions.standing(batch);
+    switch (position.kind) {
       case 'next':
         this.#sessions.advance(batch);
         this.#enqueue(from, 'commands', batch.payload);
         return null;
       case 'overlaps': {
-        const rest = trimCommandBatch(batch, standing.from);
+        const rest = trimCommandBatch(batch, position.from);
         this.#sessions.advance(rest);
         this.#enqueue(from, 'commands', rest.payload);
         return null;
       }
       case 'gap':
-        return standing.expected;
+        return position.expected;
       case 'known':
       case 'wrong-incarnation':
         return null;
       default:
-        return standing satisfies never;
+        return position satisfies never;
     }
   }
 
