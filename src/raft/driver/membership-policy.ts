@@ -35,7 +35,7 @@ export type AdminAnswer =
 export type AdminDone = (answer: AdminAnswer) => void;
 
 /** The leader's state, as input for `MembershipPolicy`. */
-export interface PolicyFacts {
+export interface PolicyInput {
   readonly self: NodeId;
   /** The membership in force, and whether it is committed. */
   readonly members: MembersPayload;
@@ -106,16 +106,16 @@ export class MembershipPolicy {
   }
 
   /** Called once per tick. Returns the membership to propose, or null. The caller reports the outcome with `appended` or `refused`. */
-  tick(facts: PolicyFacts): MembersPayload | null {
-    const promoted = this.#promotion(facts);
-    const moved = this.#relocation(facts);
+  tick(input: PolicyInput): MembersPayload | null {
+    const promoted = this.#promotion(input);
+    const moved = this.#relocation(input);
     if (this.#holdTicks > 0) this.#holdTicks -= 1;
-    if (!facts.committed) return null;
+    if (!input.committed) return null;
     this.committed();
     if (this.#holdTicks > 0) return null;
     this.#asked = null;
     return (
-      this.#returned(facts) ?? this.#requested(facts) ?? promoted ?? withoutReplaced(facts.members) ?? moved
+      this.#returned(input) ?? this.#requested(input) ?? promoted ?? withoutReplaced(input.members) ?? moved
     );
   }
 
@@ -157,7 +157,7 @@ export class MembershipPolicy {
   }
 
   /** Returns the membership for the oldest valid request. Refuses the invalid requests before it. */
-  #requested({ members }: PolicyFacts): MembersPayload | null {
+  #requested({ members }: PolicyInput): MembersPayload | null {
     for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
       const change = changeFor(first.wish, members);
       if (change.kind === 'change') {
@@ -174,7 +174,7 @@ export class MembershipPolicy {
    * Demotes a member that reconnected with a different data folder to a learner, one member at a time. It has lost its log, so Raft must treat it as
    * a new node. The majority is not harmed, because the old folder's vote is missing anyway.
    */
-  #returned({ members, folders, filling }: PolicyFacts): MembersPayload | null {
+  #returned({ members, folders, filling }: PolicyInput): MembersPayload | null {
     const returned = members.members.filter(
       ({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId && filling?.has(id) !== true,
     );
@@ -200,8 +200,8 @@ export class MembershipPolicy {
    * That shortcut does not apply to a learner that replaces another node, because that node has the whole log. Such a learner waits until it has
    * caught up or used up its rounds.
    */
-  #promotion(facts: PolicyFacts): MembersPayload | null {
-    const { members } = facts.members;
+  #promotion(input: PolicyInput): MembersPayload | null {
+    const { members } = input.members;
     const isEven = members.filter(({ role }) => role === 'voter').length % 2 === 0;
     const mayVote = (pace: CatchUpStatus, { id, replaces }: ClusterMember): boolean =>
       pace === 'caught-up' ||
@@ -210,14 +210,14 @@ export class MembershipPolicy {
       (member) =>
         member.role === 'learner' &&
         member.promote &&
-        facts.folders.get(member.id) === member.folderId &&
-        mayVote(this.#catchUpStatusOf(member.id, facts), member),
+        input.folders.get(member.id) === member.folderId &&
+        mayVote(this.#catchUpStatusOf(member.id, input), member),
     );
     const [first] = ready;
     if (first === undefined) return null;
     const voter: ClusterMember = { ...first, role: 'voter', promote: false };
     return withMembers(
-      facts.members,
+      input.members,
       members.map((member) => (member === first ? voter : member)),
     );
   }
@@ -226,7 +226,7 @@ export class MembershipPolicy {
    * Updates the addresses of members that have moved, once the addresses have been stable for a while. Two processes with copies of one folder would
    * otherwise take turns changing them.
    */
-  #relocation({ members, folders, places }: PolicyFacts): MembersPayload | null {
+  #relocation({ members, folders, places }: PolicyInput): MembersPayload | null {
     const known = members.members.filter(({ id, folderId }) => folders.get(id) === folderId);
     const moved = movedMembers(known, places);
     const who = moved.map(({ id, peer, client, http }) => [id, peer, client, http].join()).join(' ');
@@ -238,7 +238,7 @@ export class MembershipPolicy {
     );
   }
 
-  #catchUpStatusOf(id: NodeId, { matchIndexes, lastIndex, folders }: PolicyFacts): CatchUpStatus {
+  #catchUpStatusOf(id: NodeId, { matchIndexes, lastIndex, folders }: PolicyInput): CatchUpStatus {
     const matchIndex = matchIndexes.get(id);
     if (matchIndex === undefined || !folders.has(id)) {
       this.#catchingUp.forget(id);

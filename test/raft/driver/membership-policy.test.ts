@@ -6,7 +6,7 @@ import {
   ROUNDS,
   type AdminAnswer,
   type MembersWish,
-  type PolicyFacts,
+  type PolicyInput,
 } from '../../../src/raft/driver/membership-policy.ts';
 import {
   foundingMember,
@@ -25,7 +25,7 @@ const of = (...members: ClusterMember[]): MembersPayload => ({
   genesis: new Uint8Array(),
 });
 const three = of(voter(n1), voter(n2), voter(n3));
-const facts = (members: MembersPayload, more: Partial<PolicyFacts> = {}): PolicyFacts => ({
+const facts = (members: MembersPayload, more: Partial<PolicyInput> = {}): PolicyInput => ({
   self: n1,
   members,
   committed: true,
@@ -72,7 +72,7 @@ describe('the membership desk', () => {
 
   it('notes where a member is that has moved, once it has said the same for an election timeout', () => {
     const desk = new MembershipPolicy(ELECTION_TICKS);
-    const at = (peer: string): Partial<PolicyFacts> => ({
+    const at = (peer: string): Partial<PolicyInput> => ({
       places: new Map([[n2, { ...addressesOf(n2), peer }]]),
     });
     for (let n = 0; n < 30; n += 1) expect(desk.tick(facts(three, at(`by-turns:${n % 2}`)))).toBeNull();
@@ -215,7 +215,7 @@ describe('a member that lags for ever', () => {
     desk: MembershipPolicy,
     members: MembersPayload,
     rounds: number,
-    more: Partial<PolicyFacts>,
+    more: Partial<PolicyInput>,
   ): MembersPayload | null => {
     let lastIndex = 1_000;
     for (let n = 0; n < rounds * (2 * ELECTION_TICKS + 2); n += 1) {
