@@ -52,7 +52,7 @@ export interface PolicyInput {
 }
 
 interface PendingRequest {
-  readonly wish: MembersWish;
+  readonly request: MembersWish;
   readonly done: AdminDone;
 }
 
@@ -95,8 +95,8 @@ export class MembershipPolicy {
     return learners.map(({ id }) => id).filter((id) => this.#catchingUp.lagging.has(id));
   }
 
-  request(wish: MembersWish, done: AdminDone): void {
-    if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ wish, done });
+  request(request: MembersWish, done: AdminDone): void {
+    if (this.#waiting.length < MAX_WAITING) this.#waiting.push({ request, done });
     else done({ kind: 'refused', why: 'too many membership changes are pending; try again later' });
   }
 
@@ -153,13 +153,13 @@ export class MembershipPolicy {
   committed(): void {
     const settled = this.#underWay;
     this.#underWay = null;
-    settled?.done({ kind: 'done', what: successMessage(settled.wish) });
+    settled?.done({ kind: 'done', what: successMessage(settled.request) });
   }
 
   /** Returns the membership for the oldest valid request. Refuses the invalid requests before it. */
   #requested({ members }: PolicyInput): MembersPayload | null {
     for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
-      const change = changeFor(first.wish, members);
+      const change = changeFor(first.request, members);
       if (change.kind === 'change') {
         this.#asked = first;
         return change.members;
@@ -268,33 +268,33 @@ type MembersChange =
   | { readonly kind: 'refused'; readonly why: string };
 
 /** Computes the membership that a request asks for. Pure. The core decides when a change is safe. */
-function changeFor(wish: MembersWish, now: MembersPayload): MembersChange {
-  switch (wish.kind) {
+function changeFor(request: MembersWish, now: MembersPayload): MembersChange {
+  switch (request.kind) {
     case 'add-member':
-      return wish.voter === false
-        ? addition(wish.member, null, now, false)
-        : promotionOrAddition(wish.member, now);
+      return request.voter === false
+        ? addition(request.member, null, now, false)
+        : promotionOrAddition(request.member, now);
     case 'replace-member':
-      return replacement(wish.old, wish.member, now);
+      return replacement(request.old, request.member, now);
     case 'remove-member':
-      return removal(wish.id, now);
+      return removal(request.id, now);
     default:
-      return wish satisfies never;
+      return request satisfies never;
   }
 }
 
 /** The success message for the operator. */
-function successMessage(wish: MembersWish): string {
-  switch (wish.kind) {
+function successMessage(request: MembersWish): string {
+  switch (request.kind) {
     case 'add-member':
-      if (wish.voter === false) return `${wish.member.id} is now a non-voting member`;
-      return `${wish.member.id} is now a learner; it becomes a voter once it has caught up`;
+      if (request.voter === false) return `${request.member.id} is now a non-voting member`;
+      return `${request.member.id} is now a learner; it becomes a voter once it has caught up`;
     case 'replace-member':
-      return `${wish.member.id} is now a learner; once it becomes a voter, ${wish.old} is removed`;
+      return `${request.member.id} is now a learner; once it becomes a voter, ${request.old} is removed`;
     case 'remove-member':
-      return `${wish.id} is no longer a member of this cluster`;
+      return `${request.id} is no longer a member of this cluster`;
     default:
-      return wish satisfies never;
+      return request satisfies never;
   }
 }
 
