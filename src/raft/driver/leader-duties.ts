@@ -258,7 +258,7 @@ export class LeaderDuties<Result> {
       matchIndexes: matchesOf(core.peers),
       folders,
       filling,
-      places: new Map(members.members.map((member) => [member.id, this.#addressesOf(member)])),
+      addresses: new Map(members.members.map((member) => [member.id, this.#addressesOf(member)])),
     });
     this.#reportLagging(policy.laggingOf(members));
     if (wanted === null) return;

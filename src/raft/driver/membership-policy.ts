@@ -46,7 +46,7 @@ export interface PolicyInput {
   /** The folder ID of this node and of each connected peer. */
   readonly folders: ReadonlyMap<NodeId, string>;
   /** The addresses that the members announce. */
-  readonly places: ReadonlyMap<NodeId, MemberAddresses>;
+  readonly addresses: ReadonlyMap<NodeId, MemberAddresses>;
   /** Voters that came back with a new folder, and whose old folder keeps its vote for now. See `NewFolders`. */
   readonly filling?: ReadonlySet<NodeId>;
 }
@@ -226,7 +226,7 @@ export class MembershipPolicy {
    * Updates the addresses of members that have moved, once the addresses have been stable for a while. Two processes with copies of one folder would
    * otherwise take turns changing them.
    */
-  #relocation({ members, folders, places }: PolicyInput): MembersPayload | null {
+  #relocation({ members, folders, addresses: places }: PolicyInput): MembersPayload | null {
     const known = members.members.filter(({ id, folderId }) => folders.get(id) === folderId);
     const moved = movedMembers(known, places);
     const who = moved.map(({ id, peer, client, http }) => [id, peer, client, http].join()).join(' ');

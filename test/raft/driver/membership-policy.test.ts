@@ -32,7 +32,7 @@ const facts = (members: MembersPayload, more: Partial<PolicyInput> = {}): Policy
   lastIndex: 100,
   matchIndexes: new Map(members.members.filter(({ id }) => id !== n1).map(({ id }) => [id, 100])),
   folders: new Map(members.members.map(({ id, folderId }) => [id, folderId])),
-  places: new Map(members.members.map((member) => [member.id, member])),
+  addresses: new Map(members.members.map((member) => [member.id, member])),
   ...more,
 });
 const namesIn = (members: MembersPayload | null) => members?.members.map(({ id, role }) => `${id} ${role}`);
@@ -73,7 +73,7 @@ describe('the membership desk', () => {
   it('notes where a member is that has moved, once it has said the same for an election timeout', () => {
     const desk = new MembershipPolicy(ELECTION_TICKS);
     const at = (peer: string): Partial<PolicyInput> => ({
-      places: new Map([[n2, { ...addressesOf(n2), peer }]]),
+      addresses: new Map([[n2, { ...addressesOf(n2), peer }]]),
     });
     for (let n = 0; n < 30; n += 1) expect(desk.tick(facts(three, at(`by-turns:${n % 2}`)))).toBeNull();
     for (let n = 0; n < ELECTION_TICKS; n += 1) expect(desk.tick(facts(three, at('new:1')))).toBeNull();
