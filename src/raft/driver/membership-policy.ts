@@ -76,11 +76,11 @@ export class MembershipPolicy {
   readonly #catchingUp: CatchingUp;
   readonly #waiting: PendingRequest[] = [];
   /** The request whose change is in the log and not committed yet. */
-  #underWay: PendingRequest | null = null;
+  #uncommitted: PendingRequest | null = null;
   /** The request whose change `tick` returned last. */
-  #asked: PendingRequest | null = null;
+  #proposed: PendingRequest | null = null;
   /** Ticks until the next proposal, after a refusal. */
-  #holdTicks = 0;
+  #ticksUntilRetry = 0;
   /** The moved members and their addresses as one string, and for how many ticks that has been unchanged. */
   #moved = { who: '', ticks: 0 };
 
@@ -102,18 +102,18 @@ export class MembershipPolicy {
 
   /** True if no change is queued, uncommitted or waiting for a retry. */
   get isAtRest(): boolean {
-    return this.#waiting.length === 0 && this.#underWay === null && this.#holdTicks === 0;
+    return this.#waiting.length === 0 && this.#uncommitted === null && this.#ticksUntilRetry === 0;
   }
 
   /** Called once per tick. Returns the membership to propose, or null. The caller reports the outcome with `appended` or `refused`. */
   tick(input: PolicyInput): MembersPayload | null {
     const promoted = this.#promotion(input);
     const moved = this.#relocation(input);
-    if (this.#holdTicks > 0) this.#holdTicks -= 1;
+    if (this.#ticksUntilRetry > 0) this.#ticksUntilRetry -= 1;
     if (!input.committed) return null;
     this.committed();
-    if (this.#holdTicks > 0) return null;
-    this.#asked = null;
+    if (this.#ticksUntilRetry > 0) return null;
+    this.#proposed = null;
     return (
       this.#returned(input) ?? this.#requested(input) ?? promoted ?? withoutReplaced(input.members) ?? moved
     );
@@ -121,38 +121,38 @@ export class MembershipPolicy {
 
   /** Called when the last proposal was appended to the log. */
   appended(): void {
-    if (this.#asked === null) return;
-    this.#underWay = this.#asked;
+    if (this.#proposed === null) return;
+    this.#uncommitted = this.#proposed;
     this.#waiting.shift();
-    this.#asked = null;
+    this.#proposed = null;
   }
 
   /** Called when the last proposal was refused. Most reasons are transient, and the change is proposed again. */
   refused(reason: ChangeRefusal): void {
-    this.#holdTicks = this.#retryTicks;
-    const asked = this.#asked;
-    this.#asked = null;
+    this.#ticksUntilRetry = this.#retryTicks;
+    const proposed = this.#proposed;
+    this.#proposed = null;
     const why = FINAL_REFUSALS.get(reason);
-    if (asked === null || why === undefined) return;
+    if (proposed === null || why === undefined) return;
     this.#waiting.shift();
-    asked.done({ kind: 'refused', why });
+    proposed.done({ kind: 'refused', why });
   }
 
   /** Fails all pending requests when the leadership ends. */
   end(leader: NodeId | null): void {
-    this.#underWay?.done({
+    this.#uncommitted?.done({
       kind: 'refused',
       why: 'the leader changed before the change was committed, so its outcome is unknown; check the status and try again',
     });
     for (const { done } of this.#waiting) done({ kind: 'not-leader', leader });
-    this.#underWay = null;
+    this.#uncommitted = null;
     this.#waiting.length = 0;
   }
 
   /** Completes the request whose change has been committed. */
   committed(): void {
-    const settled = this.#underWay;
-    this.#underWay = null;
+    const settled = this.#uncommitted;
+    this.#uncommitted = null;
     settled?.done({ kind: 'done', what: successMessage(settled.request) });
   }
 
@@ -161,7 +161,7 @@ export class MembershipPolicy {
     for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
       const change = changeFor(first.request, members);
       if (change.kind === 'change') {
-        this.#asked = first;
+        this.#proposed = first;
         return change.members;
       }
       this.#waiting.shift();
