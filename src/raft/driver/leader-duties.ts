@@ -68,7 +68,7 @@ export class LeaderDuties<Result> {
   get isBusy(): boolean {
     if (this.#policy === null) return false;
     return (
-      !this.#areMembersSettled || !this.#policy.isAtRest || this.#pendingRaise !== null || this.#intake === null
+      !this.#areMembersSettled || !this.#policy.isIdle || this.#pendingRaise !== null || this.#intake === null
     );
   }
 
@@ -237,7 +237,7 @@ export class LeaderDuties<Result> {
     if (members === null) return;
     const hadGuests = this.#newFolders.guests.length > 0;
     this.#areMembersSettled = core.membershipCommitted && !hadGuests && this.#areSettled(members);
-    if (policy.isAtRest && this.#areMembersSettled) {
+    if (policy.isIdle && this.#areMembersSettled) {
       this.#lagging = [];
       return;
     }

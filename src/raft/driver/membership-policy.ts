@@ -101,7 +101,7 @@ export class MembershipPolicy {
   }
 
   /** True if no change is queued, uncommitted or waiting for a retry. */
-  get isAtRest(): boolean {
+  get isIdle(): boolean {
     return this.#waiting.length === 0 && this.#uncommitted === null && this.#ticksUntilRetry === 0;
   }
 
@@ -205,7 +205,7 @@ export class MembershipPolicy {
     const isEven = members.filter(({ role }) => role === 'voter').length % 2 === 0;
     const mayVote = (pace: CatchUpStatus, { id, replaces }: ClusterMember): boolean =>
       pace === 'caught-up' ||
-      (isEven && (pace === 'lagging' || (replaces === null && this.#catchingUp.hasStayed(id))));
+      (isEven && (pace === 'lagging' || (replaces === null && this.#catchingUp.hasWaitedOneTimeout(id))));
     const ready = members.filter(
       (member) =>
         member.role === 'learner' &&
@@ -447,7 +447,7 @@ export class CatchingUp {
   }
 
   /** Whether the learner has been present for an election timeout, however slow it is. */
-  hasStayed(id: NodeId): boolean {
+  hasWaitedOneTimeout(id: NodeId): boolean {
     const round = this.#rounds.get(id);
     return round !== undefined && (round.number > 1 || round.ticks >= this.#electionTicks);
   }

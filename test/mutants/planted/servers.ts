@@ -128,7 +128,7 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'A learner that copies more slowly than the leader writes votes hours later, though no majority would grow.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "(isEven && (pace === 'lagging' || (replaces === null && this.#catchingUp.hasStayed(id))))",
+    find: "(isEven && (pace === 'lagging' || (replaces === null && this.#catchingUp.hasWaitedOneTimeout(id))))",
     replace: "(isEven && pace === 'lagging' && id !== replaces)",
     heldBy: 'test/raft/driver/unmounted-volume.test.ts',
   },
