@@ -115,7 +115,7 @@ export class MembershipPolicy {
     if (this.#ticksUntilRetry > 0) return null;
     this.#proposed = null;
     return (
-      this.#returned(input) ?? this.#requested(input) ?? promoted ?? withoutReplaced(input.members) ?? moved
+      this.#demotion(input) ?? this.#requestedChange(input) ?? promoted ?? withoutReplaced(input.members) ?? moved
     );
   }
 
@@ -157,7 +157,7 @@ export class MembershipPolicy {
   }
 
   /** Returns the membership for the oldest valid request. Refuses the invalid requests before it. */
-  #requested({ members }: PolicyInput): MembersPayload | null {
+  #requestedChange({ members }: PolicyInput): MembersPayload | null {
     for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
       const change = changeFor(first.request, members);
       if (change.kind === 'change') {
@@ -174,11 +174,11 @@ export class MembershipPolicy {
    * Demotes a member that reconnected with a different data folder to a learner, one member at a time. It has lost its log, so Raft must treat it as
    * a new node. The majority is not harmed, because the old folder's vote is missing anyway.
    */
-  #returned({ members, folders, filling }: PolicyInput): MembersPayload | null {
-    const returned = members.members.filter(
+  #demotion({ members, folders, filling }: PolicyInput): MembersPayload | null {
+    const withNewFolder = members.members.filter(
       ({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId && filling?.has(id) !== true,
     );
-    const one = returned.find(({ role }) => role === 'learner') ?? returned[0];
+    const one = withNewFolder.find(({ role }) => role === 'learner') ?? withNewFolder[0];
     if (one === undefined) return null;
     this.#catchingUp.forget(one.id);
     const learner: ClusterMember = {
@@ -397,8 +397,8 @@ export class NewFolders {
   /** Called once per tick. Returns the nodes whose new folder is still copying the log. */
   tick({ members, folders, copied, lastIndex }: Followers): ReadonlySet<NodeId> {
     const voters = members.filter(({ role }) => role === 'voter');
-    const returned = voters.filter(({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId);
-    const waiting = voters.length % 2 === 0 ? [] : returned;
+    const withNewFolder = voters.filter(({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId);
+    const waiting = voters.length % 2 === 0 ? [] : withNewFolder;
     for (const id of this.#filling.keys())
       if (!waiting.some((member) => member.id === id)) this.#filling.delete(id);
     for (const { id } of waiting) {

@@ -109,8 +109,8 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'A volume is missing at one start, and its vote is gone at once: when it is back and another node has died, nobody can lead.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: 'voters.length % 2 === 0 ? [] : returned',
-    replace: 'voters.length > 0 ? [] : returned',
+    find: "voters.length % 2 === 0 ? [] : withNewFolder",
+    replace: "voters.length > 0 ? [] : withNewFolder",
     heldBy: 'test/raft/driver/unmounted-volume.test.ts',
   },
   {
@@ -118,8 +118,8 @@ export const serverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'An even number of voters waits for a folder that is gone: one node less can be lost meanwhile.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: 'voters.length % 2 === 0 ? [] : returned',
-    replace: 'voters.length === 0 ? [] : returned',
+    find: "voters.length % 2 === 0 ? [] : withNewFolder",
+    replace: "voters.length === 0 ? [] : withNewFolder",
     heldBy: 'test/raft/driver/unmounted-volume.test.ts',
   },
   {
