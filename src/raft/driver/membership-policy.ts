@@ -364,7 +364,7 @@ const notAMember = (id: NodeId, { members }: MembersPayload): MembersChange => (
 });
 
 /** A voter's new folder, which receives the log before it replaces the old folder. */
-interface Filling {
+interface CopyingFolder {
   readonly folderId: string;
   /** The leader's last index when the new folder appeared. */
   readonly upTo: number;
@@ -387,11 +387,11 @@ interface Followers {
  * mount.
  */
 export class NewFolders {
-  readonly #filling = new Map<NodeId, Filling>();
+  readonly #copying = new Map<NodeId, CopyingFolder>();
 
   /** The nodes that receive the log as guests. */
   get guests(): readonly NodeId[] {
-    return [...this.#filling.keys()];
+    return [...this.#copying.keys()];
   }
 
   /** Called once per tick. Returns the nodes whose new folder is still copying the log. */
@@ -399,14 +399,14 @@ export class NewFolders {
     const voters = members.filter(({ role }) => role === 'voter');
     const withNewFolder = voters.filter(({ id, folderId }) => (folders.get(id) ?? folderId) !== folderId);
     const waiting = voters.length % 2 === 0 ? [] : withNewFolder;
-    for (const id of this.#filling.keys())
-      if (!waiting.some((member) => member.id === id)) this.#filling.delete(id);
+    for (const id of this.#copying.keys())
+      if (!waiting.some((member) => member.id === id)) this.#copying.delete(id);
     for (const { id } of waiting) {
       const folderId = folders.get(id) ?? '';
-      if (this.#filling.get(id)?.folderId !== folderId) this.#filling.set(id, { folderId, upTo: lastIndex });
+      if (this.#copying.get(id)?.folderId !== folderId) this.#copying.set(id, { folderId, upTo: lastIndex });
     }
-    const lacks = ([id, { upTo }]: readonly [NodeId, Filling]): boolean => (copied.get(id) ?? 0) < upTo;
-    return new Set([...this.#filling].filter(lacks).map(([id]) => id));
+    const lacks = ([id, { upTo }]: readonly [NodeId, CopyingFolder]): boolean => (copied.get(id) ?? 0) < upTo;
+    return new Set([...this.#copying].filter(lacks).map(([id]) => id));
   }
 }
 
