@@ -203,9 +203,9 @@ export class MembershipPolicy {
   #promotion(input: PolicyInput): MembersPayload | null {
     const { members } = input.members;
     const isEven = members.filter(({ role }) => role === 'voter').length % 2 === 0;
-    const mayVote = (pace: CatchUpStatus, { id, replaces }: ClusterMember): boolean =>
-      pace === 'caught-up' ||
-      (isEven && (pace === 'lagging' || (replaces === null && this.#catchingUp.hasWaitedOneTimeout(id))));
+    const mayVote = (status: CatchUpStatus, { id, replaces }: ClusterMember): boolean =>
+      status === 'caught-up' ||
+      (isEven && (status === 'lagging' || (replaces === null && this.#catchingUp.hasWaitedOneTimeout(id))));
     const ready = members.filter(
       (member) =>
         member.role === 'learner' &&
@@ -249,17 +249,17 @@ export class MembershipPolicy {
 }
 
 /** Returns the membership without the first member whose replacement is a voter, or null if there is none. */
-function withoutReplaced(now: MembersPayload): MembersPayload | null {
-  const successor = now.members.find(
+function withoutReplaced(current: MembersPayload): MembersPayload | null {
+  const successor = current.members.find(
     ({ role, replaces }) =>
-      role === 'voter' && replaces !== null && now.members.some(({ id }) => id === replaces),
+      role === 'voter' && replaces !== null && current.members.some(({ id }) => id === replaces),
   );
   if (successor === undefined) return null;
-  const rest = now.members
+  const rest = current.members
     .filter(({ id }) => id !== successor.replaces)
     // Clear `replaces` on every member that was to replace the removed one.
     .map((member) => (member.replaces === successor.replaces ? { ...member, replaces: null } : member));
-  return withMembers(now, rest);
+  return withMembers(current, rest);
 }
 
 /** The result of applying a request to the current membership. */
@@ -268,16 +268,16 @@ type MembersChange =
   | { readonly kind: 'refused'; readonly why: string };
 
 /** Computes the membership that a request asks for. Pure. The core decides when a change is safe. */
-function changeFor(request: MembersWish, now: MembersPayload): MembersChange {
+function changeFor(request: MembersWish, current: MembersPayload): MembersChange {
   switch (request.kind) {
     case 'add-member':
       return request.voter === false
-        ? addition(request.member, null, now, false)
-        : promotionOrAddition(request.member, now);
+        ? addition(request.member, null, current, false)
+        : promotionOrAddition(request.member, current);
     case 'replace-member':
-      return replacement(request.old, request.member, now);
+      return replacement(request.old, request.member, current);
     case 'remove-member':
-      return removal(request.id, now);
+      return removal(request.id, current);
     default:
       return request satisfies never;
   }
@@ -298,32 +298,32 @@ function successMessage(request: MembersWish): string {
   }
 }
 
-function withMembers(now: MembersPayload, members: readonly ClusterMember[]): MembersPayload {
-  return { clusterId: now.clusterId, members, genesis: new Uint8Array() };
+function withMembers(current: MembersPayload, members: readonly ClusterMember[]): MembersPayload {
+  return { clusterId: current.clusterId, members, genesis: new Uint8Array() };
 }
 
-function promotionOrAddition(member: NewMember, now: MembersPayload): MembersChange {
-  const known = now.members.find(
+function promotionOrAddition(member: NewMember, current: MembersPayload): MembersChange {
+  const known = current.members.find(
     ({ id, role, promote }) => id === member.id && role === 'learner' && !promote,
   );
-  if (known === undefined) return addition(member, null, now);
-  const members = now.members.map((one) => (one === known ? { ...one, promote: true } : one));
-  return { kind: 'change', members: withMembers(now, members) };
+  if (known === undefined) return addition(member, null, current);
+  const members = current.members.map((one) => (one === known ? { ...one, promote: true } : one));
+  return { kind: 'change', members: withMembers(current, members) };
 }
 
 function addition(
   member: NewMember,
   replaces: NodeId | null,
-  now: MembersPayload,
+  current: MembersPayload,
   promote = true,
 ): MembersChange {
-  if (now.members.some(({ id }) => id === member.id)) {
+  if (current.members.some(({ id }) => id === member.id)) {
     return { kind: 'refused', why: `${member.id} is already a member; choose another name for the new node` };
   }
   // A replacement may reuse the address of the member that it replaces.
-  const there = now.members.find(({ id, peer }) => id !== replaces && peer !== '' && peer === member.peer);
-  if (there !== undefined) {
-    const why = `${there.id} already uses the peer address ${member.peer}; give ${member.id} another one`;
+  const sameAddress = current.members.find(({ id, peer }) => id !== replaces && peer !== '' && peer === member.peer);
+  if (sameAddress !== undefined) {
+    const why = `${sameAddress.id} already uses the peer address ${member.peer}; give ${member.id} another one`;
     return { kind: 'refused', why };
   }
   const learner: ClusterMember = {
@@ -333,29 +333,29 @@ function addition(
     promote,
     replaces,
   };
-  return { kind: 'change', members: withMembers(now, [...now.members, learner]) };
+  return { kind: 'change', members: withMembers(current, [...current.members, learner]) };
 }
 
-function replacement(old: NodeId, member: NewMember, now: MembersPayload): MembersChange {
+function replacement(old: NodeId, member: NewMember, current: MembersPayload): MembersChange {
   if (member.id === old) {
     return {
       kind: 'refused',
       why: `a node cannot replace itself under the same name: start ${old} with an empty data folder, and it rejoins`,
     };
   }
-  if (!now.members.some(({ id }) => id === old)) return notAMember(old, now);
-  return addition(member, old, now);
+  if (!current.members.some(({ id }) => id === old)) return notAMember(old, current);
+  return addition(member, old, current);
 }
 
-function removal(id: NodeId, now: MembersPayload): MembersChange {
-  if (!now.members.some((member) => member.id === id)) return notAMember(id, now);
+function removal(id: NodeId, current: MembersPayload): MembersChange {
+  if (!current.members.some((member) => member.id === id)) return notAMember(id, current);
   // Clear `replaces`, or the replacement would remove this member again if it is added back.
-  const rest = now.members
+  const rest = current.members
     .filter((member) => member.id !== id)
     .map((member) => (member.replaces === id ? { ...member, replaces: null } : member));
   if (rest.every(({ role }) => role === 'learner'))
     return { kind: 'refused', why: `${id} is the last voter, and cannot be removed` };
-  return { kind: 'change', members: withMembers(now, rest) };
+  return { kind: 'change', members: withMembers(current, rest) };
 }
 
 const notAMember = (id: NodeId, { members }: MembersPayload): MembersChange => ({

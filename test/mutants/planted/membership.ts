@@ -105,8 +105,8 @@ export const membershipBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that was replaced stays a member.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "role === 'voter' && replaces !== null && now.members",
-    replace: "role === 'learner' && replaces !== null && now.members",
+    find: "role === 'voter' && replaces !== null && current.members",
+    replace: "role === 'learner' && replaces !== null && current.members",
   },
   {
     name: 'removed-leader-hears-itself',
