@@ -73,7 +73,7 @@ const FINAL_REFUSALS: ReadonlyMap<ChangeRefusal, string> = new Map([
  */
 export class MembershipPolicy {
   readonly #retryTicks: number;
-  readonly #catchingUp: CatchingUp;
+  readonly #catchUp: CatchUpTracker;
   readonly #waiting: PendingRequest[] = [];
   /** The request whose change is in the log and not committed yet. */
   #uncommitted: PendingRequest | null = null;
@@ -86,13 +86,13 @@ export class MembershipPolicy {
 
   constructor(electionTicks: number) {
     this.#retryTicks = electionTicks;
-    this.#catchingUp = new CatchingUp(electionTicks);
+    this.#catchUp = new CatchUpTracker(electionTicks);
   }
 
   /** Learners that used up their catch-up rounds. They are not promoted, because they would slow the cluster down (dissertation §4.2.1). */
   laggingOf({ members }: MembersPayload): readonly NodeId[] {
     const learners = members.filter(({ role, promote }) => role === 'learner' && promote);
-    return learners.map(({ id }) => id).filter((id) => this.#catchingUp.lagging.has(id));
+    return learners.map(({ id }) => id).filter((id) => this.#catchUp.lagging.has(id));
   }
 
   request(request: MembersWish, done: AdminDone): void {
@@ -180,7 +180,7 @@ export class MembershipPolicy {
     );
     const one = withNewFolder.find(({ role }) => role === 'learner') ?? withNewFolder[0];
     if (one === undefined) return null;
-    this.#catchingUp.forget(one.id);
+    this.#catchUp.forget(one.id);
     const learner: ClusterMember = {
       ...one,
       folderId: folders.get(one.id) ?? one.folderId,
@@ -205,7 +205,7 @@ export class MembershipPolicy {
     const isEven = members.filter(({ role }) => role === 'voter').length % 2 === 0;
     const mayVote = (status: CatchUpStatus, { id, replaces }: ClusterMember): boolean =>
       status === 'caught-up' ||
-      (isEven && (status === 'lagging' || (replaces === null && this.#catchingUp.hasWaitedOneTimeout(id))));
+      (isEven && (status === 'lagging' || (replaces === null && this.#catchUp.hasWaitedOneTimeout(id))));
     const ready = members.filter(
       (member) =>
         member.role === 'learner' &&
@@ -241,10 +241,10 @@ export class MembershipPolicy {
   #catchUpStatusOf(id: NodeId, { matchIndexes, lastIndex, folders }: PolicyInput): CatchUpStatus {
     const matchIndex = matchIndexes.get(id);
     if (matchIndex === undefined || !folders.has(id)) {
-      this.#catchingUp.forget(id);
+      this.#catchUp.forget(id);
       return 'catching-up';
     }
-    return this.#catchingUp.tick(id, matchIndex, lastIndex);
+    return this.#catchUp.tick(id, matchIndex, lastIndex);
   }
 }
 
@@ -411,7 +411,7 @@ export class NewFolders {
 }
 
 /** Slow rounds after which a learner counts as lagging (dissertation §4.2.1: "a fixed number of rounds (such as 10)"). */
-export const ROUNDS = 10;
+export const MAX_CATCH_UP_ROUNDS = 10;
 
 /**
  * - `catching-up`: the learner has rounds left.
@@ -432,7 +432,7 @@ interface Round {
  * Decides whether a learner has caught up (dissertation §4.2.1). Entries are replicated in rounds, each up to the leader's last index at the start of
  * the round. A learner that finishes a round within an election timeout would not slow the cluster down as a voter.
  */
-export class CatchingUp {
+export class CatchUpTracker {
   readonly #electionTicks: number;
   readonly #rounds = new Map<NodeId, Round>();
   readonly #done = new Set<NodeId>();
@@ -469,7 +469,7 @@ export class CatchingUp {
       this.#lagging.delete(id);
       return;
     }
-    if (number >= ROUNDS) this.#lagging.add(id);
+    if (number >= MAX_CATCH_UP_ROUNDS) this.#lagging.add(id);
     this.#rounds.set(id, { end: lastIndex, number: number + 1, ticks: 0 });
   }
 

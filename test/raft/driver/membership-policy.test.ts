@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import {
-  CatchingUp,
+  CatchUpTracker,
   MembershipPolicy,
-  ROUNDS,
+  MAX_CATCH_UP_ROUNDS,
   type AdminAnswer,
   type MembersWish,
   type PolicyInput,
@@ -173,7 +173,7 @@ describe('the membership desk', () => {
 
 describe('catching up', () => {
   it('is a round that takes no longer than an election timeout (dissertation §4.2.1)', () => {
-    const catching = new CatchingUp(ELECTION_TICKS);
+    const catching = new CatchUpTracker(ELECTION_TICKS);
     for (let n = 1; n <= ELECTION_TICKS; n += 1) expect(catching.tick(n2, n, 100)).toBe('catching-up');
     // The first round is over, late; while it lasted the log grew, and the second round ends there.
     expect(catching.tick(n2, 100, 140)).toBe('catching-up');
@@ -185,7 +185,7 @@ describe('catching up', () => {
   });
 
   /** Each round takes longer than an election timeout. */
-  const slowRounds = (catching: CatchingUp, count: number): void => {
+  const slowRounds = (catching: CatchUpTracker, count: number): void => {
     for (let round = 1; round <= count; round += 1) {
       for (let n = 0; n < ELECTION_TICKS; n += 1) catching.tick(n2, round * 100 - 1, round * 100);
       catching.tick(n2, round * 100, (round + 1) * 100);
@@ -193,17 +193,17 @@ describe('catching up', () => {
   };
 
   it('has a fixed number of rounds: one that was too slow in each is lagging', () => {
-    const catching = new CatchingUp(ELECTION_TICKS);
-    slowRounds(catching, ROUNDS - 1);
+    const catching = new CatchUpTracker(ELECTION_TICKS);
+    slowRounds(catching, MAX_CATCH_UP_ROUNDS - 1);
     expect(catching.lagging.size).toBe(0);
-    slowRounds(catching, ROUNDS);
+    slowRounds(catching, MAX_CATCH_UP_ROUNDS);
     expect(catching.lagging).toEqual(new Set([n2]));
     expect(catching.tick(n2, 0, 10_000)).toBe('lagging');
   });
 
   it('is mended by a round that is quick enough, also after the last', () => {
-    const catching = new CatchingUp(ELECTION_TICKS);
-    slowRounds(catching, ROUNDS);
+    const catching = new CatchUpTracker(ELECTION_TICKS);
+    slowRounds(catching, MAX_CATCH_UP_ROUNDS);
     expect(catching.tick(n2, 100_000, 100_000)).toBe('caught-up');
     expect(catching.lagging.size).toBe(0);
   });
@@ -232,16 +232,16 @@ describe('a member that lags for ever', () => {
   it('votes all the same where the voters are even in number: one more raises no majority', () => {
     const desk = new MembershipPolicy(ELECTION_TICKS);
     const returned: ClusterMember = { ...voter(n3), role: 'learner', promote: true };
-    const wanted = lagFor(desk, of(voter(n1), voter(n2), returned), 2 * ROUNDS, {});
+    const wanted = lagFor(desk, of(voter(n1), voter(n2), returned), 2 * MAX_CATCH_UP_ROUNDS, {});
     expect(namesIn(wanted)).toEqual(['n1 voter', 'n2 voter', 'n3 voter']);
   });
 
   it('is not made a voter where it would, and the leader says so', () => {
     const desk = new MembershipPolicy(ELECTION_TICKS);
     const four = of(...three.members, learner);
-    expect(lagFor(desk, four, ROUNDS / 2, {})).toBeNull();
+    expect(lagFor(desk, four, MAX_CATCH_UP_ROUNDS / 2, {})).toBeNull();
     expect(desk.laggingOf(four)).toEqual([]);
-    expect(lagFor(desk, four, ROUNDS, {})).toBeNull();
+    expect(lagFor(desk, four, MAX_CATCH_UP_ROUNDS, {})).toBeNull();
     expect(desk.laggingOf(four)).toEqual([n4]);
     const atTheEnd = facts(four, { lastIndex: 100_000, matchIndexes: new Map([[n4, 100_000]]) });
     // The round that it finishes now has taken too long to count; the next one is quick.
