@@ -223,7 +223,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   received(from: NodeId, frames: readonly Uint8Array[]): void {
     this.#runTicks(this.#passedTicks.before(this.#parts.nowMs()));
-    const folderId = this.#peers.speaking(from);
+    const folderId = this.#peers.incomingFolder(from);
     for (const bytes of frames) {
       if (this.#phase.kind === 'running') {
         this.#peers.joined(from, this.#phase.clusterId);
@@ -272,7 +272,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const { core, members } = this.#phase.replica;
     const { id, folderId } = this.#parts.self;
     const why = this.#lostMajority.look(core.leader, members.inForce?.members ?? [], (node) =>
-      node === id ? folderId : this.#peers.listening(node),
+      node === id ? folderId : this.#peers.outgoingFolder(node),
     );
     if (why !== null) this.#parts.observer({ kind: 'waiting', for: why });
   }
@@ -370,7 +370,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     if (folderId === member) {
       if (isSilent || !this.#duplicates.isSuperseded(greeting)) return { kind: 'admitted' };
     } else {
-      if (member === undefined || this.#peers.listening(from) !== member) return { kind: 'admitted' };
+      if (member === undefined || this.#peers.outgoingFolder(from) !== member) return { kind: 'admitted' };
       if (replica.core.role === 'leader' && isSilent) return { kind: 'admitted' };
     }
     const what = this.#duplicates.recordRejected(from, member, folderId);

@@ -301,7 +301,7 @@ export class LeaderDuties<Result> {
     const { id: self, folderId, peers } = this.#parts;
     const isSettled = (member: ClusterMember): boolean => {
       const { id, role, promote, replaces, folderId: known } = member;
-      const folder = id === self ? folderId : (peers.listening(id) ?? known);
+      const folder = id === self ? folderId : (peers.outgoingFolder(id) ?? known);
       const isAsKnown = folder === known && hasSameAddresses(member, this.#addressesOf(member));
       return (role === 'voter' || !promote) && replaces === null && isAsKnown;
     };

@@ -17,9 +17,9 @@ import type { ClusterMember } from './payloads.ts';
 /** Looks up the folder IDs of connected peers. Both methods return undefined for a peer without such a connection. */
 export interface PeerFolders {
   /** The folder of the process that sends frames to this node. */
-  speaking(peer: NodeId): string | undefined;
+  incomingFolder(peer: NodeId): string | undefined;
   /** The folder of the process that this node sends frames to. */
-  listening(peer: NodeId): string | undefined;
+  outgoingFolder(peer: NodeId): string | undefined;
 }
 
 interface NodeCoreOptions extends RaftOptions {
@@ -205,12 +205,12 @@ export class NodeCore extends Raft {
   }
 
   #outgoingServer(node: NodeId): NodeId | null {
-    const folder = this.#folders.listening(node);
+    const folder = this.#folders.outgoingFolder(node);
     return folder === undefined ? null : serverOf(node, folder);
   }
 
   #incomingServer(node: NodeId): NodeId {
-    const folder = this.#folders.speaking(node);
+    const folder = this.#folders.incomingFolder(node);
     return folder === undefined ? this.#member(node) : serverOf(node, folder);
   }
 

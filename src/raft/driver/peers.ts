@@ -163,12 +163,12 @@ export class Peers implements PeerFolders {
   }
 
   /** Returns the folder ID on the peer's incoming connection. */
-  speaking(peer: NodeId): string | undefined {
+  incomingFolder(peer: NodeId): string | undefined {
     return this.#incomingFolders.get(peer);
   }
 
   /** Returns the folder ID on the outgoing connection to the peer. */
-  listening(peer: NodeId): string | undefined {
+  outgoingFolder(peer: NodeId): string | undefined {
     return this.#greetings.get(peer)?.folderId;
   }
 

@@ -187,7 +187,7 @@ export class Replica<Result> {
         return;
       case 'frame':
         // Ignore frames that an earlier process with the same name sent.
-        if (input.folderId === this.#parts.peers.speaking(input.from))
+        if (input.folderId === this.#parts.peers.incomingFolder(input.from))
           this.#takeFrame(input.from, input.bytes);
         return;
       case 'arriving':

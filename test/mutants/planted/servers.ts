@@ -51,8 +51,8 @@ export const serverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Two processes under one name take each other’s place in the cluster for ever.',
     file: 'src/raft/driver/cluster-node.ts',
-    find: 'member === undefined || this.#peers.listening(from) !== member',
-    replace: 'member === undefined || this.#peers.listening(from) === member',
+    find: "member === undefined || this.#peers.outgoingFolder(from) !== member",
+    replace: "member === undefined || this.#peers.outgoingFolder(from) === member",
     heldBy: 'test/raft/driver/duplicate-node.test.ts',
   },
   {

@@ -15,7 +15,7 @@ function coreOf(): { readonly core: NodeCore; readonly here: Map<NodeId, string>
   const core = new NodeCore({
     ...optionsOf({ snapshot: { index: logIndex(0), term: term(0), clusterTimeMs: 0, members } }),
     folderId: folderOf(n1),
-    folders: { speaking: folder, listening: folder },
+    folders: { incomingFolder: folder, outgoingFolder: folder },
   });
   return { core, here };
 }

@@ -286,7 +286,7 @@ export class Cluster {
     return new NodeCore({
       ...options,
       folderId: folderOfLife(id, life),
-      folders: { speaking: folder, listening: folder },
+      folders: { incomingFolder: folder, outgoingFolder: folder },
     });
   }
 
