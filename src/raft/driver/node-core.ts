@@ -49,7 +49,7 @@ export class NodeCore extends Raft {
       ...options,
       id: self,
       random: { below: (bound) => recorder.recordValue(options.random.below(bound)) },
-      seal: leaders.sealing(self, options.seal),
+      seal: leaders.wrapSeal(self, options.seal),
       readMembership,
       measured: recorder.recordValue,
       hears: recorder.recordInput,
@@ -63,7 +63,7 @@ export class NodeCore extends Raft {
 
   override step(input: Input): readonly Effect[] {
     const named = this.#withServers(input);
-    if (named.kind === 'receive' && !this.#leaders.heeds(named.from, named.message, this.#termView))
+    if (named.kind === 'receive' && !this.#leaders.accepts(named.from, named.message, this.#termView))
       return [];
     const effects = super.step(named);
     this.recorder.endStep();
@@ -121,7 +121,7 @@ export class NodeCore extends Raft {
         return { ...input, from: this.#incomingServer(input.from) };
       case 'snapshot-received': {
         // Another process may use that name by now. The snapshot came from the leader of `input.term`.
-        const leader = this.#leaders.of(input.term);
+        const leader = this.#leaders.leaderOf(input.term);
         const isItsOwn = leader !== null && nodeOf(leader) === input.from;
         return { ...input, from: isItsOwn ? leader : this.#incomingServer(input.from) };
       }
@@ -270,7 +270,7 @@ class TermLeaders {
   #known: { readonly term: Term; readonly leader: NodeId } | null = null;
 
   /** Wraps `seal` so that no-ops name their leader. */
-  sealing(self: NodeId, seal: SealEntry): SealEntry {
+  wrapSeal(self: NodeId, seal: SealEntry): SealEntry {
     return (term, index, proposal) => {
       if (proposal.kind !== 'noop' || this.#log === null) return seal(term, index, proposal);
       return seal(term, index, { ...proposal, payload: encodeLeaders(self, this.#log) });
@@ -289,7 +289,7 @@ class TermLeaders {
   }
 
   /** The current or former leader of this term, or null if unknown. */
-  of(term: Term): NodeId | null {
+  leaderOf(term: Term): NodeId | null {
     return this.#known?.term === term ? this.#known.leader : null;
   }
 
@@ -298,10 +298,10 @@ class TermLeaders {
    * leader without a majority then steps down through check-quorum.
    * Once this server has no leader, throws `DifferentHistoryError` if its entries of that term came from another leader than the sender.
    */
-  heeds(from: NodeId, message: Message, { term, leader, log }: TermView): boolean {
+  accepts(from: NodeId, message: Message, { term, leader, log }: TermView): boolean {
     if (message.kind !== 'append-entries' && message.kind !== 'heartbeat' && message.kind !== 'timeout-now')
       return true;
-    const known = message.term === term ? this.of(term) : null;
+    const known = message.term === term ? this.leaderOf(term) : null;
     if (known !== null && known !== from) {
       if (leader !== null) return false;
       if (log.lastTerm === term) ledTwice(term, known, from);
