@@ -122,8 +122,8 @@ export class NodeCore extends Raft {
       case 'snapshot-received': {
         // Another process may use that name by now. The snapshot came from the leader of `input.term`.
         const leader = this.#leaders.leaderOf(input.term);
-        const isItsOwn = leader !== null && nodeOf(leader) === input.from;
-        return { ...input, from: isItsOwn ? leader : this.#incomingServer(input.from) };
+        const isFromThatLeader = leader !== null && nodeOf(leader) === input.from;
+        return { ...input, from: isFromThatLeader ? leader : this.#incomingServer(input.from) };
       }
       case 'transfer':
         return input.to === null ? input : { ...input, to: this.#member(input.to) };
@@ -155,23 +155,23 @@ export class NodeCore extends Raft {
    * server responds.
    */
   #cancelIfStale(effect: Effect): boolean {
-    if (effect.kind !== 'send-snapshot' || this.#isHere(effect.to)) return false;
+    if (effect.kind !== 'send-snapshot' || this.#usesSameFolder(effect.to)) return false;
     super.step({ kind: 'snapshot-not-sent', to: effect.to });
     this.recorder.endStep();
     return true;
   }
 
   /** Whether the server's node still uses this folder. A disconnected node is assumed to do so. */
-  #isHere(server: NodeId): boolean {
-    const here = this.#outgoingServer(nodeOf(server));
-    return here === null || here === server;
+  #usesSameFolder(server: NodeId): boolean {
+    const connected = this.#outgoingServer(nodeOf(server));
+    return connected === null || connected === server;
   }
 
   /** Replaces the server IDs in an effect with node names. Drops a message to a folder that is no longer connected. */
   #withNames(effect: Effect): readonly Effect[] {
     switch (effect.kind) {
       case 'send':
-        return this.#isHere(effect.to) ? [{ ...effect, to: nodeOf(effect.to) }] : [];
+        return this.#usesSameFolder(effect.to) ? [{ ...effect, to: nodeOf(effect.to) }] : [];
       case 'send-snapshot':
         return [{ ...effect, to: nodeOf(effect.to) }];
       case 'role-changed':
@@ -198,9 +198,9 @@ export class NodeCore extends Raft {
 
   /** Returns the server to which the leader sends the log under this node name. */
   #follower(node: NodeId): NodeId {
-    const here = this.#outgoingServer(node);
-    return here !== null && [...super.guests, ...super.peers].some(({ id }) => id === here)
-      ? here
+    const connected = this.#outgoingServer(node);
+    return connected !== null && [...super.guests, ...super.peers].some(({ id }) => id === connected)
+      ? connected
       : this.#member(node);
   }
 

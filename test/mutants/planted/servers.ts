@@ -25,8 +25,8 @@ export const serverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What is for a server that is gone is told to the one that has its name now.',
     file: 'src/raft/driver/node-core.ts',
-    find: 'return here === null || here === server;',
-    replace: 'return here === null || here !== node;',
+    find: "return connected === null || connected === server;",
+    replace: "return connected === null || connected !== node;",
     heldBy: 'test/raft/driver/node-core.test.ts',
   },
   {
@@ -71,8 +71,8 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'A snapshot that becomes durable after its sender was emptied counts as one of the new folder: its receiver stops.',
     file: 'src/raft/driver/node-core.ts',
-    find: 'from: isItsOwn ? leader : this.#incomingServer(input.from)',
-    replace: 'from: isItsOwn ? this.#incomingServer(input.from) : input.from',
+    find: "from: isFromThatLeader ? leader : this.#incomingServer(input.from)",
+    replace: "from: isFromThatLeader ? this.#incomingServer(input.from) : input.from",
     heldBy: 'test/raft/driver/emptied-sender.test.ts',
   },
   {
