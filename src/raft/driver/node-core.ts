@@ -304,7 +304,7 @@ class TermLeaders {
     const known = message.term === term ? this.leaderOf(term) : null;
     if (known !== null && known !== from) {
       if (leader !== null) return false;
-      if (log.lastTerm === term) ledTwice(term, known, from);
+      if (log.lastTerm === term) throwTwoLeaders(term, known, from);
     }
     if (message.kind === 'append-entries' && message.term >= term) assertSameLeaders(log, message.entries);
     return true;
@@ -313,19 +313,19 @@ class TermLeaders {
 
 function assertSameLeaders(log: LogView, entries: readonly Entry[]): void {
   for (const entry of entries) {
-    const said = leadersIn(entry);
-    if (said === null) continue;
-    assertSame(log, entry.term, said.leader);
-    if (said.before !== null) assertSame(log, said.before.term, said.before.leader);
+    const named = leadersIn(entry);
+    if (named === null) continue;
+    assertSame(log, entry.term, named.leader);
+    if (named.before !== null) assertSame(log, named.before.term, named.before.leader);
   }
 }
 
 function assertSame(log: LogView, term: Term, leader: NodeId): void {
   const known = leaderNamedIn(log, term);
-  if (known !== null && known !== leader) ledTwice(term, known, leader);
+  if (known !== null && known !== leader) throwTwoLeaders(term, known, leader);
 }
 
-function ledTwice(term: Term, known: NodeId, other: NodeId): never {
+function throwTwoLeaders(term: Term, known: NodeId, other: NodeId): never {
   throwDifferentHistory(
     `term ${term} was led by ${known}, whose entries this node has, and by ${other}, whose entries the others have: another node's disk has lost its vote`,
   );
