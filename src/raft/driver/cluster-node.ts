@@ -271,7 +271,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#announceToEmptyNodes(this.#phase.replica);
     const { core, members } = this.#phase.replica;
     const { id, folderId } = this.#parts.self;
-    const why = this.#lostMajority.look(core.leader, members.inForce?.members ?? [], (node) =>
+    const why = this.#lostMajority.check(core.leader, members.inForce?.members ?? [], (node) =>
       node === id ? folderId : this.#peers.outgoingFolder(node),
     );
     if (why !== null) this.#parts.observer({ kind: 'waiting', for: why });
@@ -330,7 +330,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       twins: this.#duplicates.all,
       snapshot: snapshots.newest,
       doubt: whyRecovering(replica.news.ownPlace, doubt?.what ?? null, self),
-      waitingFor: this.#lostMajority.why,
+      waitingFor: this.#lostMajority.reason,
       highestReadable: this.#program.reads.highest,
     });
   }

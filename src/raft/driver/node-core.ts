@@ -421,38 +421,38 @@ export function noteForgotten(
 }
 
 /** A lost majority is reported only after this many election timeouts without a leader. */
-const SURE_AFTER_TIMES = 3;
+const REPORT_AFTER_CHECKS = 3;
 
 /** Detects that a cluster can no longer elect a leader, because a majority of its voters came back without their data. */
 export class LostMajorityWatch {
-  readonly #recoverWords: string;
-  #times = 0;
-  #why: string | null = null;
+  readonly #recoveryAdvice: string;
+  #consecutiveChecks = 0;
+  #reason: string | null = null;
 
   /** `recoverWords` is the operator's instruction for restarting from the data of one node. */
   constructor(recoverWords = 'run conclave recover') {
-    this.#recoverWords = recoverWords;
+    this.#recoveryAdvice = recoverWords;
   }
 
   /** A message for the operator, or null while enough voters have their data. */
-  get why(): string | null {
-    return this.#why;
+  get reason(): string | null {
+    return this.#reason;
   }
 
   /**
    * Called once per election timeout. `folderOf` returns a connected node's folder ID, and undefined for other nodes. Returns the message when it is
    * new, and otherwise null.
    */
-  look(
+  check(
     leader: NodeId | null,
     members: readonly ClusterMember[],
     folderOf: (node: NodeId) => string | undefined,
   ): string | null {
-    const why = leader === null ? whyNoMajority(members, folderOf, this.#recoverWords) : null;
-    this.#times = why === null ? 0 : this.#times + 1;
-    const before = this.#why;
-    this.#why = this.#times >= SURE_AFTER_TIMES ? why : null;
-    return this.#why === before ? null : this.#why;
+    const why = leader === null ? whyNoMajority(members, folderOf, this.#recoveryAdvice) : null;
+    this.#consecutiveChecks = why === null ? 0 : this.#consecutiveChecks + 1;
+    const before = this.#reason;
+    this.#reason = this.#consecutiveChecks >= REPORT_AFTER_CHECKS ? why : null;
+    return this.#reason === before ? null : this.#reason;
   }
 }
 
