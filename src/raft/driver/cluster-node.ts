@@ -28,7 +28,7 @@ import {
   frameForEmptyNode,
   type Admission,
 } from './founding.ts';
-import { LostMajorityWatch, noteForgotten, whyRecovering } from './node-core.ts';
+import { LostMajorityWatch, noteForgotten, recoveringReason } from './node-core.ts';
 import { encodeFrame, mayOvertake } from './frames.ts';
 import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStart } from './make-replica.ts';
 import { emptyStatus, statusOf, type NodeSnapshot } from './node-status.ts';
@@ -329,7 +329,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       peers: this.#peers,
       twins: this.#duplicates.all,
       snapshot: snapshots.newest,
-      doubt: whyRecovering(replica.news.ownPlace, doubt?.what ?? null, self),
+      doubt: recoveringReason(replica.news.ownPlace, doubt?.what ?? null, self),
       waitingFor: this.#lostMajority.reason,
       highestReadable: this.#program.reads.highest,
     });
@@ -449,7 +449,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const clusterId = replica.members.inForce?.clusterId ?? noted;
     if (clusterId === null) throw new CodecError('the log does not begin with a members entry');
     this.#phase = { kind: 'running', clusterId, replica, applier };
-    const why = whyRecovering(replica.news.ownPlace, doubt?.what ?? null, self);
+    const why = recoveringReason(replica.news.ownPlace, doubt?.what ?? null, self);
     if (why !== null) observer({ kind: 'recovering', why });
     for (const peer of this.#peers.greetings.keys()) replica.give({ kind: 'peer-connected', peer });
     this.#announceToEmptyNodes(replica);

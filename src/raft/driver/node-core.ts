@@ -370,7 +370,7 @@ export const WHY_SUPERSEDED = `its data folder is outdated: the cluster knows a 
 export const WHY_REMOVED = 'it was removed from the cluster, and does not vote';
 
 /** Explains why a node is `recovering`, or returns null. `found` describes the problem found with its folder at this start, if any. */
-export function whyRecovering(
+export function recoveringReason(
   {
     standing,
     isRemoved,
@@ -381,11 +381,11 @@ export function whyRecovering(
 ): string | null {
   if (standing === 'voting' || neverVotes) return null;
   if (isRemoved) return WHY_REMOVED;
-  const unsaid = joining
+  const defaultReason = joining
     ? 'it is new to this cluster, or has a new data folder'
     : 'its data folder is new, outdated or damaged';
   // `found` is already a complete explanation.
-  return found ?? `${unsaid}; ${CANNOT_VOTE_YET}`;
+  return found ?? `${defaultReason}; ${CANNOT_VOTE_YET}`;
 }
 
 const WHY_DISKS_FORGET =
@@ -448,7 +448,7 @@ export class LostMajorityWatch {
     members: readonly ClusterMember[],
     folderOf: (node: NodeId) => string | undefined,
   ): string | null {
-    const why = leader === null ? whyNoMajority(members, folderOf, this.#recoveryAdvice) : null;
+    const why = leader === null ? lostMajorityReason(members, folderOf, this.#recoveryAdvice) : null;
     this.#consecutiveChecks = why === null ? 0 : this.#consecutiveChecks + 1;
     const before = this.#reason;
     this.#reason = this.#consecutiveChecks >= REPORT_AFTER_CHECKS ? why : null;
@@ -456,7 +456,7 @@ export class LostMajorityWatch {
   }
 }
 
-function whyNoMajority(
+function lostMajorityReason(
   members: readonly ClusterMember[],
   folderOf: (node: NodeId) => string | undefined,
   recoverWords: string,

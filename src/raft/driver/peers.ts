@@ -286,7 +286,7 @@ export class MembershipNotifier<Result> {
   }
 
   /**
-   * This node's voting status, as input for `whyRecovering`. A joining node copies older memberships that lack it, but has a leader, so it does not
+   * This node's voting status, as input for `recoveringReason`. A joining node copies older memberships that lack it, but has a leader, so it does not
    * count as removed.
    */
   get ownPlace(): { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean } {
