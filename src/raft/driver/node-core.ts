@@ -364,10 +364,10 @@ function leadersIn({ kind, payload }: Entry): Leaders | null {
 const CANNOT_VOTE_YET = 'this node cannot vote until it has copied the missing data from the others';
 
 /** The message for a node whose folder the cluster no longer recognizes. */
-export const WHY_SUPERSEDED = `its data folder is outdated: the cluster knows a newer one; ${CANNOT_VOTE_YET}`;
+export const SUPERSEDED_REASON = `its data folder is outdated: the cluster knows a newer one; ${CANNOT_VOTE_YET}`;
 
 /** The message for a node that was removed from the cluster. */
-export const WHY_REMOVED = 'it was removed from the cluster, and does not vote';
+export const REMOVED_REASON = 'it was removed from the cluster, and does not vote';
 
 /** Explains why a node is `recovering`, or returns null. `found` describes the problem found with its folder at this start, if any. */
 export function recoveringReason(
@@ -380,7 +380,7 @@ export function recoveringReason(
   { joining }: { readonly joining: boolean },
 ): string | null {
   if (standing === 'voting' || neverVotes) return null;
-  if (isRemoved) return WHY_REMOVED;
+  if (isRemoved) return REMOVED_REASON;
   const defaultReason = joining
     ? 'it is new to this cluster, or has a new data folder'
     : 'its data folder is new, outdated or damaged';
@@ -388,14 +388,14 @@ export function recoveringReason(
   return found ?? `${defaultReason}; ${CANNOT_VOTE_YET}`;
 }
 
-const WHY_DISKS_FORGET =
+const DATA_LOSS_CAUSES =
   'That happens with unsafe write caches, or when an old copy of a folder is restored.';
 const START_AGAIN =
   'Start the node again: it will copy what is missing from the others before it votes. ' +
-  `Also check the disk: it lost data that it had confirmed. ${WHY_DISKS_FORGET}`;
+  `Also check the disk: it lost data that it had confirmed. ${DATA_LOSS_CAUSES}`;
 const START_EMPTY =
   'Start the node again: it will set its log aside, and copy everything from the others before it votes. ' +
-  `Also check the disks of all nodes: one has lost data that it had confirmed. ${WHY_DISKS_FORGET}`;
+  `Also check the disks of all nodes: one has lost data that it had confirmed. ${DATA_LOSS_CAUSES}`;
 
 /**
  * Records that other nodes have proved that this node's disk lost data. Otherwise the next start would trust the disk again, and an acknowledged

@@ -6,7 +6,7 @@ import type { Message } from '../core/messages.ts';
 import { ApplyTurn } from './applier.ts';
 import { ClusterMembers, DiskSpace, MembershipNotifier } from './peers.ts';
 import { CoreRunner, TurnTime, type OtherEffect } from './core-runner.ts';
-import { WHY_REMOVED, WHY_SUPERSEDED, type NodeCore } from './node-core.ts';
+import { REMOVED_REASON, SUPERSEDED_REASON, type NodeCore } from './node-core.ts';
 import { decodeFrameOf, type Frame, type RefusalReason } from './frames.ts';
 import { LeaderDuties } from './leader-duties.ts';
 import { OwnSession, type LeaderMessage } from './sessions.ts';
@@ -354,7 +354,7 @@ export class Replica<Result> {
     this.#standing = standing;
     this.#parts.observer({ kind: 'standing-changed', standing });
     const isMember = this.#core.membership.members.some(({ id }) => id === this.#parts.id);
-    const why = isMember ? WHY_SUPERSEDED : WHY_REMOVED;
+    const why = isMember ? SUPERSEDED_REASON : REMOVED_REASON;
     this.#parts.observer(standing === 'voting' ? { kind: 'readmitted' } : { kind: 'recovering', why });
   }
 
