@@ -28,7 +28,7 @@ import {
   frameForEmptyNode,
   type Admission,
 } from './founding.ts';
-import { LostMajorityWatch, noteForgotten, recoveringReason } from './node-core.ts';
+import { LostMajorityWatch, recordDataLoss, recoveringReason } from './node-core.ts';
 import { encodeFrame, mayOvertake } from './frames.ts';
 import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStart } from './make-replica.ts';
 import { emptyStatus, statusOf, type NodeSnapshot } from './node-status.ts';
@@ -345,7 +345,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     } catch (error) {
       if (!(error instanceof RaftInvariantError)) throw error;
       const file = this.#parts.keepRecording?.(this.#recordingOf(replica, error.message)) ?? null;
-      if (error instanceof DiskForgotError) noteForgotten(error, this.#parts.noteForgotten);
+      if (error instanceof DiskForgotError) recordDataLoss(error, this.#parts.noteForgotten);
       if (file !== null) error.message += `. Attach ${file} to a bug report; conclave replay --from shows it`;
       throw error;
     }

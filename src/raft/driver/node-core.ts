@@ -401,7 +401,7 @@ const START_EMPTY =
  * Records that other nodes have proved that this node's disk lost data. Otherwise the next start would trust the disk again, and an acknowledged
  * command could be lost while those nodes are down. Always throws a `DiskForgotError` that says what to do.
  */
-export function noteForgotten(
+export function recordDataLoss(
   error: DiskForgotError,
   note: ((what: string, log: ForgottenLog) => void) | undefined,
 ): never {

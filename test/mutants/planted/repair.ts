@@ -16,8 +16,8 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       'A node that is told by its leader that its disk has lost entries stops without a note, and votes when that leader is gone.',
     file: 'src/raft/driver/cluster-node.ts',
-    find: 'if (error instanceof DiskForgotError) noteForgotten(error, this.#parts.noteForgotten);',
-    replace: 'if (error instanceof DiskForgotError) noteForgotten(error, undefined);',
+    find: "if (error instanceof DiskForgotError) recordDataLoss(error, this.#parts.noteForgotten);",
+    replace: "if (error instanceof DiskForgotError) recordDataLoss(error, undefined);",
     heldBy: 'test/raft/driver/forgotten-disk.test.ts',
   },
   {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { DiskForgotError } from '../../../src/raft/core/errors.ts';
-import { noteForgotten } from '../../../src/raft/driver/node-core.ts';
+import { recordDataLoss } from '../../../src/raft/driver/node-core.ts';
 import { bornLab, type LabNode, type NodeLab } from './support/node-lab.ts';
 
 const texts = ({ notes }: LabNode): readonly string[] =>
@@ -73,9 +73,9 @@ describe('a node that its leader proves to have forgotten entries', () => {
     const note = (): never => {
       throw new Error('the disk is full');
     };
-    expect(() => noteForgotten(proof, note)).toThrow(
+    expect(() => recordDataLoss(proof, note)).toThrow(
       /in its data folder before it votes, and could not \(the disk is full\).*start the node again/,
     );
-    expect(() => noteForgotten(proof, undefined)).toThrow(proof);
+    expect(() => recordDataLoss(proof, undefined)).toThrow(proof);
   });
 });
