@@ -104,8 +104,8 @@ export class NodeCore extends Raft {
     const { guests } = this;
     const peers = super.peers.map(withName).filter(({ id }) => !guests.some((guest) => guest.id === id));
     return peers.filter(
-      ({ id, leaving }, place) =>
-        !leaving || !peers.some((peer, at) => peer.id === id && (!peer.leaving || at > place)),
+      ({ id, leaving }, position) =>
+        !leaving || !peers.some((peer, at) => peer.id === id && (!peer.leaving || at > position)),
     );
   }
 
