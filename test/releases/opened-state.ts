@@ -5,7 +5,7 @@ import type { ChatResult } from '../../src/chat/state/result.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { isStored, type Entry } from '../../src/raft/core/entry.ts';
 import { Applier } from '../../src/raft/driver/applier.ts';
-import { hashOfAll } from '../../src/raft/driver/node-status.ts';
+import { replicatedStateHash } from '../../src/raft/driver/node-status.ts';
 import { SnapshotLoader } from '../../src/raft/driver/snapshot-state.ts';
 import { TurnTime } from '../../src/raft/driver/core-runner.ts';
 import { openRaftFolder, type RaftFolder } from '../../src/raft/runtime/raft-folder.ts';
@@ -42,7 +42,7 @@ export async function openState(
     const applier = new Applier<ChatResult>(machine, THIS_RELEASE.program);
     const hashes = new Map<number, string>();
     const note = (): unknown =>
-      hashes.set(applier.appliedIndex, hashOfAll(machine.stateHash(), applier.sessions));
+      hashes.set(applier.appliedIndex, replicatedStateHash(machine.stateHash(), applier.sessions));
     if (await loadSnapshot(folder, machine, applier)) note();
     const snapshotIndex = applier.appliedIndex;
     for (const entry of folder.recovered.entries) {

@@ -189,7 +189,7 @@ export function emptyStatus(
 }
 
 /** Returns the hash of the replicated state, which covers the state machine and the sessions. */
-export function hashOfAll(stateHash: string, sessions: Sessions): string {
+export function replicatedStateHash(stateHash: string, sessions: Sessions): string {
   const sum = crc32(JSON.stringify(sessions.entries()));
   return `${stateHash}${sum.toString(16).padStart(8, '0')}`;
 }
@@ -224,7 +224,7 @@ export function statusOf<Result>(sources: StatusSources<Result>): NodeSnapshot {
     firstIndex: core.log.firstIndex,
     lastIndex: core.log.lastIndex,
     durableIndex: core.durableIndex,
-    stateHash: hashOfAll(machineHash, sessions),
+    stateHash: replicatedStateHash(machineHash, sessions),
     incarnation: replica.own.incarnation,
     standing: core.standing,
     doubt,
