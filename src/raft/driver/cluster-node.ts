@@ -222,7 +222,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   received(from: NodeId, frames: readonly Uint8Array[]): void {
-    this.#runTicks(this.#passedTicks.before(this.#parts.nowMs()));
+    this.#runTicks(this.#passedTicks.takeBeforeMessage(this.#parts.nowMs()));
     const folderId = this.#peers.incomingFolder(from);
     for (const bytes of frames) {
       if (this.#phase.kind === 'running') {
@@ -233,7 +233,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   arriving(from: NodeId): void {
-    this.#runTicks(this.#passedTicks.before(this.#parts.nowMs()));
+    this.#runTicks(this.#passedTicks.takeBeforeMessage(this.#parts.nowMs()));
     if (this.#arriving.has(from)) return;
     this.#arriving.add(from);
     this.#enqueue({ kind: 'arriving', from });
@@ -243,7 +243,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /** Call this on every tick or, if `tickMs` is set, when `nextTickMs` is reached. */
   tick(): void {
-    this.#runTicks(this.#passedTicks.due(this.#parts.nowMs()));
+    this.#runTicks(this.#passedTicks.takeDue(this.#parts.nowMs()));
   }
 
   /** When `tick` is to be called next, by the clock of `nowMs`; null without `tickMs`. Each turn may change it. */
@@ -308,7 +308,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const failedReads = this.#failedReads;
     this.#failedReads = [];
     for (const id of failedReads) this.#listener.readFailed(id, 'no-leader');
-    this.#runTicks(this.#passedTicks.before(this.#parts.nowMs()));
+    this.#runTicks(this.#passedTicks.takeBeforeMessage(this.#parts.nowMs()));
     if (this.#phase.kind === 'founding') this.#tryFounding(this.#phase);
     if (this.#phase.kind === 'running') this.#runReplica(this.#phase.replica);
     this.#passedTicks.plan(this.#replica?.ticksUntilDue ?? this.#parts.settings.heartbeatTicks);

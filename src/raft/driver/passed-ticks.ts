@@ -34,7 +34,7 @@ export class PassedTicks {
   }
 
   /** Called when a message arrives. Returns how many ticks to count before it. */
-  before(nowMs: number): number {
+  takeBeforeMessage(nowMs: number): number {
     if (this.#tickMs === null || this.#planned === 1) return 0;
     const passed = Math.floor((nowMs - this.#countedUpToMs) / this.#tickMs);
     const count = Math.max(0, Math.min(passed, this.#planned - 1));
@@ -45,7 +45,7 @@ export class PassedTicks {
   }
 
   /** Called when the planned tick is due. Returns how many ticks to count, including that one. */
-  due(nowMs: number): number {
+  takeDue(nowMs: number): number {
     if (this.#tickMs === null) return 1;
     // Timers may run a little early.
     const passed = Math.round((nowMs - this.#countedUpToMs) / this.#tickMs);

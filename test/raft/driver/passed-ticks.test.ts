@@ -14,36 +14,36 @@ describe('a node that sleeps', () => {
   it('counts what has passed when a message wakes it, and goes on from there', () => {
     const passed = asleep(8);
     expect(passed.nextMs).toBe(1_080);
-    expect(passed.before(1_034)).toBe(3);
-    expect(passed.before(1_039)).toBe(0);
+    expect(passed.takeBeforeMessage(1_034)).toBe(3);
+    expect(passed.takeBeforeMessage(1_039)).toBe(0);
     expect(passed.nextMs).toBe(1_080);
-    expect(passed.due(1_080)).toBe(5);
+    expect(passed.takeDue(1_080)).toBe(5);
   });
 
   it('takes the tick that may decide something only after the messages that wait', () => {
     const passed = asleep(8);
-    expect(passed.before(1_085)).toBe(7);
-    expect(passed.before(1_085)).toBe(0);
-    expect(passed.due(1_085)).toBe(1);
+    expect(passed.takeBeforeMessage(1_085)).toBe(7);
+    expect(passed.takeBeforeMessage(1_085)).toBe(0);
+    expect(passed.takeDue(1_085)).toBe(1);
   });
 
   it('does not take the time in which it stood still for the silence of others', () => {
     const passed = asleep(3);
-    expect(passed.due(9_000)).toBe(3);
+    expect(passed.takeDue(9_000)).toBe(3);
     expect(passed.nextMs, 'the next tick is a whole one').toBe(9_010);
     passed.plan(3);
-    expect(passed.before(20_000)).toBe(2);
-    expect(passed.due(20_000)).toBe(1);
+    expect(passed.takeBeforeMessage(20_000)).toBe(2);
+    expect(passed.takeDue(20_000)).toBe(1);
   });
 
   it('counts a tick although its timer ran out a little early', () => {
-    expect(asleep(5).due(1_049.2)).toBe(5);
+    expect(asleep(5).takeDue(1_049.2)).toBe(5);
   });
 
   it('is told of each tick if it does not know how long one is', () => {
     const passed = new PassedTicks(undefined, 0);
     passed.plan(5);
-    expect([passed.nextMs, passed.before(1_000), passed.due(1_000)]).toEqual([null, 0, 1]);
+    expect([passed.nextMs, passed.takeBeforeMessage(1_000), passed.takeDue(1_000)]).toEqual([null, 0, 1]);
   });
 });
 
