@@ -8,8 +8,8 @@ import type { CoreRunner } from './core-runner.ts';
 import {
   ENDED,
   encodeMembers,
-  whyLeaderCannot,
-  whyNotRaised,
+  outdatedLeaderReason,
+  raiseRefusalReason,
   type ClusterMember,
   type CommandBatch,
   type IncarnationPayload,
@@ -372,8 +372,8 @@ export class LeaderDuties<Result> {
     const readers = { self: id, membership: core.membership, greetings: peers.greetings };
     const nothingToRaise = writes >= target.writes && behaviour >= target.behaviour;
     const why = nothingToRaise
-      ? whyLeaderCannot(target.writes, readers)
-      : whyNotRaised(target.writes, readers);
+      ? outdatedLeaderReason(target.writes, readers)
+      : raiseRefusalReason(target.writes, readers);
     if (nothingToRaise && why === null)
       done({ kind: 'done', what: `the cluster writes version ${writes} already` });
     else if (why !== null) done({ kind: 'refused', why });

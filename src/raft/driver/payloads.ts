@@ -378,7 +378,7 @@ interface Readers {
 }
 
 /** Explains why the cluster cannot be raised to `version` now. Returns null if every member, including learners, announces that it reads it. */
-export function whyNotRaised(
+export function raiseRefusalReason(
   version: number,
   { self, membership: { members }, greetings }: Readers,
 ): string | null {
@@ -393,7 +393,7 @@ export function whyNotRaised(
 }
 
 /** Explains that the leader cannot raise the version because it runs an older release than other members. Returns null if it does not. */
-export function whyLeaderCannot(highest: number, { self, membership, greetings }: Readers): string | null {
+export function outdatedLeaderReason(highest: number, { self, membership, greetings }: Readers): string | null {
   const readBy = (id: NodeId): number => greetings.get(id)?.reads.highest ?? 0;
   const newer = membership.members.map(({ id }) => id).filter((id) => id !== self && readBy(id) > highest);
   if (newer.length === 0) return null;
