@@ -32,7 +32,7 @@ export interface MembersPayload extends Membership {
 }
 
 const MEMBERS_FORMAT = 2;
-const HEAD_AT = 5;
+const HEAD_OFFSET = 5;
 
 /** Builds a member for the founding entry, in which every node is a voter. */
 export function foundingMember(addresses: MemberAddresses, folderId: string): ClusterMember {
@@ -42,11 +42,11 @@ export function foundingMember(addresses: MemberAddresses, folderId: string): Cl
 /** Layout: format u8, head length u32, head as JSON, genesis. It is written rarely, so it need not be compact. */
 export function encodeMembers({ clusterId, members, genesis }: MembersPayload): Uint8Array {
   const head = Buffer.from(JSON.stringify({ clusterId, members }), 'utf8');
-  const payload = Buffer.alloc(HEAD_AT + head.length + genesis.length);
+  const payload = Buffer.alloc(HEAD_OFFSET + head.length + genesis.length);
   payload[0] = MEMBERS_FORMAT;
   payload.writeUInt32LE(head.length, 1);
-  payload.set(head, HEAD_AT);
-  payload.set(genesis, HEAD_AT + head.length);
+  payload.set(head, HEAD_OFFSET);
+  payload.set(genesis, HEAD_OFFSET + head.length);
   return payload;
 }
 
@@ -58,9 +58,9 @@ export function decodeMembers(payload: Uint8Array): MembersPayload {
       `a members payload has format ${format}; this program reads format ${MEMBERS_FORMAT}`,
     );
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
-  const headEnd = bytes.length < HEAD_AT ? Infinity : HEAD_AT + bytes.readUInt32LE(1);
+  const headEnd = bytes.length < HEAD_OFFSET ? Infinity : HEAD_OFFSET + bytes.readUInt32LE(1);
   if (headEnd > bytes.length) throw new CodecError('a members payload is cut short');
-  const { clusterId, members } = parseHead(bytes.toString('utf8', HEAD_AT, headEnd));
+  const { clusterId, members } = parseHead(bytes.toString('utf8', HEAD_OFFSET, headEnd));
   return { clusterId, members: members.map(memberOf), genesis: payload.subarray(headEnd) };
 }
 
@@ -231,11 +231,11 @@ type CommandVisitor = (seq: number, start: number, end: number) => void;
 export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void {
   const bytes = asBuffer(batch.payload);
   let at = batch.bodyOffset;
-  for (let place = 0; place < batch.count; place += 1) {
+  for (let position = 0; position < batch.count; position += 1) {
     if (at + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
     const end = at + 4 + bytes.readUInt32LE(at);
     if (end > bytes.length) throw new CodecError('a commands payload is cut short');
-    visit(batch.firstSeq + place, at + 4, end);
+    visit(batch.firstSeq + position, at + 4, end);
     at = end;
   }
 }
