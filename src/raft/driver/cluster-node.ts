@@ -201,7 +201,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   accepted(peer: NodeId, greeting: Greeting): void {
-    this.#peers.comesInWith(peer, greeting.folderId);
+    this.#peers.recordIncoming(peer, greeting.folderId);
     this.#duplicates.recordAccepted(greeting);
     this.#parts.schedule();
   }

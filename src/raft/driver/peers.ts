@@ -156,7 +156,7 @@ export class Peers implements PeerFolders {
   }
 
   /** Records a new incoming connection. From now on the peer's frames come from the process with this folder. */
-  comesInWith(peer: NodeId, folderId: string): void {
+  recordIncoming(peer: NodeId, folderId: string): void {
     this.#incomingFolders.set(peer, folderId);
     // A peer whose disk is still full reports that first on each connection, so the old report can be dropped.
     this.#short.delete(peer);
