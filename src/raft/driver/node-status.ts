@@ -235,7 +235,7 @@ export function statusOf<Result>(sources: StatusSources<Result>): NodeSnapshot {
     damagedSnapshotAt: replica.snapshots.damagedAt,
     unreadableLogAt: replica.snapshots.unreadableLogAt,
     versions: { ...applier.versions, highestReadable: sources.highestReadable },
-    shortOfRoom: [...peers.short].filter(
+    shortOfRoom: [...peers.withFullDisk].filter(
       (id) => id === self.id || members.some((member) => member.id === id),
     ),
     lagging: replica.leadership.lagging,

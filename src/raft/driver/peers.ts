@@ -121,7 +121,7 @@ export class Peers implements PeerFolders {
   readonly #incomingFolders = new Map<NodeId, string>();
   /** The peers that refused this node, with their reasons. */
   readonly #refusals = new Map<NodeId, string>();
-  readonly #short = new Set<NodeId>();
+  readonly #withFullDisk = new Set<NodeId>();
 
   get greetings(): ReadonlyMap<NodeId, Greeting> {
     return this.#greetings;
@@ -132,8 +132,8 @@ export class Peers implements PeerFolders {
   }
 
   /** The nodes known to have a full disk, possibly including this one. */
-  get short(): ReadonlySet<NodeId> {
-    return this.#short;
+  get withFullDisk(): ReadonlySet<NodeId> {
+    return this.#withFullDisk;
   }
 
   connected(peer: NodeId, greeting: Greeting): void {
@@ -159,7 +159,7 @@ export class Peers implements PeerFolders {
   recordIncoming(peer: NodeId, folderId: string): void {
     this.#incomingFolders.set(peer, folderId);
     // A peer whose disk is still full reports that first on each connection, so the old report can be dropped.
-    this.#short.delete(peer);
+    this.#withFullDisk.delete(peer);
   }
 
   /** Returns the folder ID on the peer's incoming connection. */
@@ -173,11 +173,11 @@ export class Peers implements PeerFolders {
   }
 
   /** Records a node's report of its disk space. Returns whether the state changed. */
-  room(node: NodeId, room: Room): boolean {
-    const before = this.#short.has(node);
-    if (room === 'short') this.#short.add(node);
-    else this.#short.delete(node);
-    return before !== this.#short.has(node);
+  recordDiskSpace(node: NodeId, room: Room): boolean {
+    const before = this.#withFullDisk.has(node);
+    if (room === 'short') this.#withFullDisk.add(node);
+    else this.#withFullDisk.delete(node);
+    return before !== this.#withFullDisk.has(node);
   }
 }
 
@@ -423,9 +423,9 @@ export class DiskSpace<Result> {
   /** True if fewer than a majority of voters have disk space, so nothing new can be committed. */
   get isMajorityShort(): boolean {
     const { core, peers } = this.#parts;
-    if (peers.short.size === 0) return false;
+    if (peers.withFullDisk.size === 0) return false;
     const voters = core.membership.members.filter(({ role }) => role === 'voter');
-    return voters.filter(({ id }) => !peers.short.has(id)).length < majorityOf(voters.length);
+    return voters.filter(({ id }) => !peers.withFullDisk.has(id)).length < majorityOf(voters.length);
   }
 
   /** True if this node's log has been unwritable for an election timeout, because the disk is full or too many files are open. */
@@ -475,7 +475,7 @@ export class DiskSpace<Result> {
     // Space is also short while a slow disk preallocates the next segment. Commands wait then, but that is temporary.
     this.#ticksShort = store.lacks === 'nothing' ? 0 : this.#ticksShort + 1;
     const word = this.isShort && store.lacks !== 'files' ? 'short' : 'enough';
-    const isNews = peers.room(id, word);
+    const isNews = peers.recordDiskSpace(id, word);
     this.#ticksSinceReport += 1;
     if (isNews) this.#parts.observer({ kind: 'disk-room', node: id, room: word });
     else if (this.#ticksSinceReport < REPORT_EVERY_TIMEOUTS * settings.electionTicks) return;
@@ -486,11 +486,11 @@ export class DiskSpace<Result> {
   /** Reports a full disk to a newly connected peer. Without a report, the peer assumes that there is space. */
   greet(peer: NodeId): void {
     const { id, peers } = this.#parts;
-    if (peers.short.has(id)) this.#runner.send(peer, { kind: 'room', room: 'short' });
+    if (peers.withFullDisk.has(id)) this.#runner.send(peer, { kind: 'room', room: 'short' });
   }
 
   heard(from: NodeId, word: Room): void {
-    if (this.#parts.peers.room(from, word))
+    if (this.#parts.peers.recordDiskSpace(from, word))
       this.#parts.observer({ kind: 'disk-room', node: from, room: word });
   }
 }
