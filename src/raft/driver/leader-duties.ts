@@ -128,7 +128,7 @@ export class LeaderDuties<Result> {
       this.#replica.refuse(from, 'too-much-uncommitted', batch.incarnation, 0);
     else if (
       this.#isDiskFull ||
-      this.#diskSpace.isMajorityShort ||
+      this.#diskSpace.isMajorityFull ||
       this.#diskSpace.take(batch.payload.length) === 'no-room'
     )
       this.#replica.refuse(from, 'no-room', batch.incarnation, 0);
@@ -319,7 +319,7 @@ export class LeaderDuties<Result> {
   }
 
   get #isDiskFull(): boolean {
-    return this.#diskSpace.isShort;
+    return this.#diskSpace.isFull;
   }
 
   /**

@@ -412,7 +412,7 @@ export class DiskSpace<Result> {
   readonly #runner: CoreRunner<Result>;
   /** Bytes of commands already accepted in this turn. */
   #takenBytes = 0;
-  #ticksShort = 0;
+  #ticksFull = 0;
   #ticksSinceReport = 0;
 
   constructor({ runner }: Replica<Result>, parts: ReplicaParts<Result>) {
@@ -421,7 +421,7 @@ export class DiskSpace<Result> {
   }
 
   /** True if fewer than a majority of voters have disk space, so nothing new can be committed. */
-  get isMajorityShort(): boolean {
+  get isMajorityFull(): boolean {
     const { core, peers } = this.#parts;
     if (peers.withFullDisk.size === 0) return false;
     const voters = core.membership.members.filter(({ role }) => role === 'voter');
@@ -429,8 +429,8 @@ export class DiskSpace<Result> {
   }
 
   /** True if this node's log has been unwritable for an election timeout, because the disk is full or too many files are open. */
-  get isShort(): boolean {
-    return this.#ticksShort >= this.#parts.settings.electionTicks;
+  get isFull(): boolean {
+    return this.#ticksFull >= this.#parts.settings.electionTicks;
   }
 
   /**
@@ -473,8 +473,8 @@ export class DiskSpace<Result> {
   tick(): void {
     const { id, peers, store, settings } = this.#parts;
     // Space is also short while a slow disk preallocates the next segment. Commands wait then, but that is temporary.
-    this.#ticksShort = store.lacks === 'nothing' ? 0 : this.#ticksShort + 1;
-    const word = this.isShort && store.lacks !== 'files' ? 'short' : 'enough';
+    this.#ticksFull = store.lacks === 'nothing' ? 0 : this.#ticksFull + 1;
+    const word = this.isFull && store.lacks !== 'files' ? 'short' : 'enough';
     const isNews = peers.recordDiskSpace(id, word);
     this.#ticksSinceReport += 1;
     if (isNews) this.#parts.observer({ kind: 'disk-room', node: id, room: word });
