@@ -250,7 +250,7 @@ export class MembershipNotifier<Result> {
   /** The committed membership last reported to the observer. */
   #reported: MembersPayload | null = null;
   /** A membership that a peer reported from beyond this node's commit index. */
-  #heard: { readonly commitIndex: number; readonly members: MembersPayload } | null = null;
+  #peerReport: { readonly commitIndex: number; readonly members: MembersPayload } | null = null;
   /** Removed members that stay connected so that they learn of their removal, with the ticks remaining. */
   readonly #leaving = new Map<NodeId, { readonly address: string; ticks: number }>();
   /** The members' peer addresses in the log when this process started. */
@@ -271,7 +271,7 @@ export class MembershipNotifier<Result> {
   /** True if this node is not a member, according to its own log or to a peer that is further ahead. */
   get isRemoved(): boolean {
     const { core, id } = this.#parts;
-    const latest = this.#heardLater ?? (core.membershipCommitted ? this.#members.inForce : null);
+    const latest = this.#newerPeerMembership ?? (core.membershipCommitted ? this.#members.inForce : null);
     return latest !== null && latest.members.every((member) => member.id !== id);
   }
 
@@ -320,14 +320,14 @@ export class MembershipNotifier<Result> {
   }
 
   /** Handles a peer's membership report. Ignores it unless the peer's commit index is ahead of this node's. */
-  heard(from: NodeId, { commitIndex, members }: MembershipReport): void {
+  onReport(from: NodeId, { commitIndex, members }: MembershipReport): void {
     const { core, observer } = this.#parts;
     if (commitIndex <= core.commitIndex) return;
     try {
-      const heard = decodeMembers(members);
+      const reported = decodeMembers(members);
       const ours = this.#members.inForce;
-      if (ours !== null && ours.clusterId !== heard.clusterId) return;
-      this.#heard = { commitIndex, members: heard };
+      if (ours !== null && ours.clusterId !== reported.clusterId) return;
+      this.#peerReport = { commitIndex, members: reported };
       this.#updateNetwork();
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;
@@ -336,9 +336,9 @@ export class MembershipNotifier<Result> {
   }
 
   /** The membership reported by a peer, until this node's commit index catches up with it. */
-  get #heardLater(): MembersPayload | null {
-    const heard = this.#heard;
-    return heard !== null && heard.commitIndex > this.#parts.core.commitIndex ? heard.members : null;
+  get #newerPeerMembership(): MembersPayload | null {
+    const reported = this.#peerReport;
+    return reported !== null && reported.commitIndex > this.#parts.core.commitIndex ? reported.members : null;
   }
 
   tick(): void {
@@ -352,7 +352,7 @@ export class MembershipNotifier<Result> {
 
   #updateNetwork(): void {
     const { id: self, network } = this.#parts;
-    const members = (this.#heardLater ?? this.#members.inForce)?.members ?? [];
+    const members = (this.#newerPeerMembership ?? this.#members.inForce)?.members ?? [];
     const peers = new Map<NodeId, PeerAddress>();
     for (const [id, { address }] of this.#leaving) peers.set(id, { id, address });
     for (const { id, peer } of members) {
@@ -489,7 +489,7 @@ export class DiskSpace<Result> {
     if (peers.withFullDisk.has(id)) this.#runner.send(peer, { kind: 'room', room: 'short' });
   }
 
-  heard(from: NodeId, word: Room): void {
+  onReport(from: NodeId, word: Room): void {
     if (this.#parts.peers.recordDiskSpace(from, word))
       this.#parts.observer({ kind: 'disk-room', node: from, room: word });
   }

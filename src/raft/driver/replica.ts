@@ -267,7 +267,7 @@ export class Replica<Result> {
         // This node already has the first entry.
         return;
       case 'cluster':
-        this.news.heard(from, frame.report);
+        this.news.onReport(from, frame.report);
         return;
       case 'snapshot-chunk':
         this.snapshots.chunk(from, frame.chunk);
@@ -277,7 +277,7 @@ export class Replica<Result> {
         this.snapshots.progress(from, frame.progress);
         return;
       case 'room':
-        this.room.heard(from, frame.room);
+        this.room.onReport(from, frame.room);
         return;
       default:
         frame satisfies never;
