@@ -289,7 +289,7 @@ export class MembershipNotifier<Result> {
    * This node's voting status, as input for `recoveringReason`. A joining node copies older memberships that lack it, but has a leader, so it does not
    * count as removed.
    */
-  get ownPlace(): { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean } {
+  get votingStatus(): { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean } {
     const { core, id } = this.#parts;
     const own = this.#members.inForce?.members.find((member) => member.id === id);
     const isRemoved = this.isRemoved && (this.#wasMember || core.leader === null);
@@ -308,7 +308,7 @@ export class MembershipNotifier<Result> {
   }
 
   /** Sends the committed membership to a connected non-member, which cannot learn of its removal from the log. */
-  greet(peer: NodeId): void {
+  informPeer(peer: NodeId): void {
     const { core } = this.#parts;
     const { payload, inForce } = this.#members;
     if (payload === null || inForce === null || !core.membershipCommitted) return;
@@ -398,7 +398,7 @@ export class MembershipNotifier<Result> {
     for (const id of roleBefore.keys()) {
       if (now.members.some((member) => member.id === id)) continue;
       observer({ kind: 'member-removed', node: id });
-      this.greet(id);
+      this.informPeer(id);
     }
   }
 }
@@ -484,7 +484,7 @@ export class DiskSpace<Result> {
   }
 
   /** Reports a full disk to a newly connected peer. Without a report, the peer assumes that there is space. */
-  greet(peer: NodeId): void {
+  informPeer(peer: NodeId): void {
     const { id, peers } = this.#parts;
     if (peers.withFullDisk.has(id)) this.#runner.send(peer, { kind: 'room', room: 'short' });
   }

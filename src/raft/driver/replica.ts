@@ -198,8 +198,8 @@ export class Replica<Result> {
         // Frames in flight on the old connection may be lost.
         if (input.peer === this.#core.leader) this.own.doubt();
         this.snapshots.reconnected(input.peer);
-        this.room.greet(input.peer);
-        this.news.greet(input.peer);
+        this.room.informPeer(input.peer);
+        this.news.informPeer(input.peer);
         return;
       case 'administer':
         if (input.wish.kind === 'take-snapshot') this.snapshots.ask(input.done, input.wish.dropLogUpTo);
