@@ -129,7 +129,7 @@ export class LeaderDuties<Result> {
     else if (
       this.#isDiskFull ||
       this.#diskSpace.isMajorityFull ||
-      this.#diskSpace.take(batch.payload.length) === 'no-room'
+      this.#diskSpace.reserve(batch.payload.length) === 'no-room'
     )
       this.#replica.refuse(from, 'no-room', batch.incarnation, 0);
     else {

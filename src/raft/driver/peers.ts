@@ -411,7 +411,7 @@ export class DiskSpace<Result> {
   readonly #parts: ReplicaParts<Result>;
   readonly #runner: CoreRunner<Result>;
   /** Bytes of commands already accepted in this turn. */
-  #takenBytes = 0;
+  #reservedBytes = 0;
   #ticksFull = 0;
   #ticksSinceReport = 0;
 
@@ -437,7 +437,7 @@ export class DiskSpace<Result> {
    * Trims a leader's message to the entries that fit on disk, as if the leader had sent no more. Returns null if none fits. Votes, no-ops and
    * memberships use reserved space.
    */
-  fitting(message: Message): Message | null {
+  trimToFit(message: Message): Message | null {
     if (message.kind !== 'append-entries') return message;
     const { term, entries } = message;
     const count = entries.findIndex((entry) => !this.#fits(entry, term));
@@ -446,9 +446,9 @@ export class DiskSpace<Result> {
   }
 
   /** Reserves disk space for `bytes` of commands in this turn. */
-  take(bytes: number): 'taken' | 'no-room' {
-    if (this.#takenBytes + bytes > this.#parts.store.roomBytes) return 'no-room';
-    this.#takenBytes += bytes;
+  reserve(bytes: number): 'taken' | 'no-room' {
+    if (this.#reservedBytes + bytes > this.#parts.store.roomBytes) return 'no-room';
+    this.#reservedBytes += bytes;
     return 'taken';
   }
 
@@ -457,17 +457,17 @@ export class DiskSpace<Result> {
    * precede the leader's no-op, and no read is answered until that is committed (§8). They go into the rest of the last segment while it has space.
    */
   #fits({ kind, index, term, bytes: { byteLength } }: Entry, leaderTerm: Term): boolean {
-    if (kind !== 'commands' || this.take(byteLength) === 'taken') return true;
+    if (kind !== 'commands' || this.reserve(byteLength) === 'taken') return true;
     const { store, core } = this.#parts;
     if (core.log.termAt(index) === term) return true;
-    if (term === leaderTerm || this.#takenBytes + byteLength > store.reserveBytes) return false;
-    this.#takenBytes += byteLength;
+    if (term === leaderTerm || this.#reservedBytes + byteLength > store.reserveBytes) return false;
+    this.#reservedBytes += byteLength;
     return true;
   }
 
   /** Resets the turn's count, because the accepted bytes have been passed to the store. */
-  turnEnds(): void {
-    this.#takenBytes = 0;
+  endTurn(): void {
+    this.#reservedBytes = 0;
   }
 
   tick(): void {

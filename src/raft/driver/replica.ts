@@ -109,7 +109,7 @@ export class Replica<Result> {
     this.runner.persist();
     // Releases only entries that were committed before this turn. All messages have been sent by now.
     this.runner.release(this.#parts.backlog);
-    this.room.turnEnds();
+    this.room.endTurn();
     this.time.nextPart();
     const loaded = this.snapshots.turn();
     if (loaded !== null) this.applying.installSnapshot(loaded);
@@ -286,7 +286,7 @@ export class Replica<Result> {
 
   /** Passes a Raft message to the core, without the entries that do not fit on disk. Frees the memory of entries that were not appended. */
   #takeMessage(from: NodeId, received: Message): void {
-    const message = this.room.fitting(received);
+    const message = this.room.trimToFit(received);
     if (message !== null) this.runner.step({ kind: 'receive', from, message });
     if (received.kind === 'append-entries' && !this.#hasTaken(message)) this.#parts.memory?.undoLast();
   }
