@@ -205,8 +205,8 @@ export function movedMembers(
   places: ReadonlyMap<NodeId, MemberAddresses>,
 ): readonly ClusterMember[] {
   return members.flatMap((member) => {
-    const place = places.get(member.id);
-    return place === undefined || hasSameAddresses(member, place) ? [] : [{ ...member, ...place }];
+    const address = places.get(member.id);
+    return address === undefined || hasSameAddresses(member, address) ? [] : [{ ...member, ...address }];
   });
 }
 
@@ -281,8 +281,8 @@ export class MembershipNotifier<Result> {
    */
   get isLeftOut(): boolean {
     const { core, applier } = this.#parts;
-    const hasAll = applier.appliedIndex === core.commitIndex;
-    return core.leader === null && this.#wasMember && hasAll && this.isRemoved;
+    const isFullyApplied = applier.appliedIndex === core.commitIndex;
+    return core.leader === null && this.#wasMember && isFullyApplied && this.isRemoved;
   }
 
   /**
@@ -370,9 +370,9 @@ export class MembershipNotifier<Result> {
    */
   #candidateAddresses(id: NodeId, inLog: string): readonly string[] {
     const configured = this.#parts.nodes.find((node) => node.id === id)?.peer ?? '';
-    const isNews = this.#addressesAtStart.get(id) !== inLog;
-    const places = isNews ? [inLog, configured] : [configured, inLog];
-    return [...new Set(places)].filter((place) => place !== '');
+    const hasChanged = this.#addressesAtStart.get(id) !== inLog;
+    const places = hasChanged ? [inLog, configured] : [configured, inLog];
+    return [...new Set(places)].filter((address) => address !== '');
   }
 
   /** Keeps the connections to removed nodes for a while. */
@@ -474,13 +474,13 @@ export class DiskSpace<Result> {
     const { id, peers, store, settings } = this.#parts;
     // Space is also short while a slow disk preallocates the next segment. Commands wait then, but that is temporary.
     this.#ticksFull = store.lacks === 'nothing' ? 0 : this.#ticksFull + 1;
-    const word = this.isFull && store.lacks !== 'files' ? 'short' : 'enough';
-    const isNews = peers.recordDiskSpace(id, word);
+    const status = this.isFull && store.lacks !== 'files' ? 'short' : 'enough';
+    const hasChanged = peers.recordDiskSpace(id, status);
     this.#ticksSinceReport += 1;
-    if (isNews) this.#parts.observer({ kind: 'disk-room', node: id, room: word });
+    if (hasChanged) this.#parts.observer({ kind: 'disk-room', node: id, room: status });
     else if (this.#ticksSinceReport < REPORT_EVERY_TIMEOUTS * settings.electionTicks) return;
     this.#ticksSinceReport = 0;
-    for (const peer of peers.greetings.keys()) this.#runner.send(peer, { kind: 'room', room: word });
+    for (const peer of peers.greetings.keys()) this.#runner.send(peer, { kind: 'room', room: status });
   }
 
   /** Reports a full disk to a newly connected peer. Without a report, the peer assumes that there is space. */
@@ -489,8 +489,8 @@ export class DiskSpace<Result> {
     if (peers.withFullDisk.has(id)) this.#runner.send(peer, { kind: 'room', room: 'short' });
   }
 
-  onReport(from: NodeId, word: Room): void {
-    if (this.#parts.peers.recordDiskSpace(from, word))
-      this.#parts.observer({ kind: 'disk-room', node: from, room: word });
+  onReport(from: NodeId, status: Room): void {
+    if (this.#parts.peers.recordDiskSpace(from, status))
+      this.#parts.observer({ kind: 'disk-room', node: from, room: status });
   }
 }
