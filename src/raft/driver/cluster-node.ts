@@ -117,7 +117,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   read(): ReadId {
     const id = readId(this.#nextRead);
     this.#nextRead += 1;
-    if (this.#phase.kind === 'running') this.#phase.replica.give({ kind: 'read', id });
+    if (this.#phase.kind === 'running') this.#phase.replica.enqueue({ kind: 'read', id });
     else this.#failedReads.push(id);
     this.#parts.schedule();
     return id;
@@ -227,7 +227,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     for (const bytes of frames) {
       if (this.#phase.kind === 'running') {
         this.#peers.joined(from, this.#phase.clusterId);
-        this.#phase.replica.give({ kind: 'frame', from, folderId, bytes });
+        this.#phase.replica.enqueue({ kind: 'frame', from, folderId, bytes });
       } else if (this.#phase.kind === 'founding') this.#onFrameWhileFounding(from, bytes);
     }
   }
@@ -264,7 +264,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#duplicates.tick();
     if (this.#arriving.size > 0) this.#arriving.clear();
     if (this.#phase.kind !== 'running') return;
-    this.#phase.replica.give({ kind: 'tick' });
+    this.#phase.replica.enqueue({ kind: 'tick' });
     this.#ticksUntilAnnounce -= 1;
     if (this.#ticksUntilAnnounce > 0) return;
     this.#ticksUntilAnnounce = this.#parts.settings.electionTicks;
@@ -284,7 +284,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /** Runs an operator's request. `done` is called once, in a later turn, when the request is committed or refused, or when a long one has started. */
   administer(request: AdminWish, done: AdminDone): void {
-    if (this.#phase.kind === 'running') this.#phase.replica.give({ kind: 'administer', wish: request, done });
+    if (this.#phase.kind === 'running') this.#phase.replica.enqueue({ kind: 'administer', wish: request, done });
     else done({ kind: 'refused', why: 'this node does not belong to a cluster yet' });
   }
 
@@ -356,7 +356,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   }
 
   #enqueue(input: ReplicaInput): void {
-    this.#replica?.give(input);
+    this.#replica?.enqueue(input);
   }
 
   /**
@@ -451,7 +451,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#phase = { kind: 'running', clusterId, replica, applier };
     const why = recoveringReason(replica.news.votingStatus, doubt?.what ?? null, self);
     if (why !== null) observer({ kind: 'recovering', why });
-    for (const peer of this.#peers.greetings.keys()) replica.give({ kind: 'peer-connected', peer });
+    for (const peer of this.#peers.greetings.keys()) replica.enqueue({ kind: 'peer-connected', peer });
     this.#announceToEmptyNodes(replica);
     // `stop` was called before the replica existed.
     if (this.#stopping) replica.stop();

@@ -80,7 +80,7 @@ export class Replica<Result> {
   }
 
   /** Queues an input for the next turn. */
-  give(input: ReplicaInput): void {
+  enqueue(input: ReplicaInput): void {
     this.#inbox.push(input);
     this.#parts.schedule();
   }
@@ -88,7 +88,7 @@ export class Replica<Result> {
   /** Called on a new connection to this peer. Discards the frames queued for the old one, because the peer may have another data folder now. */
   connected(peer: NodeId): void {
     this.runner.forget(peer);
-    this.give({ kind: 'peer-connected', peer });
+    this.enqueue({ kind: 'peer-connected', peer });
   }
 
   /** Starts a graceful stop. `stopped` becomes true some turns later, at the latest when every phase has timed out. */

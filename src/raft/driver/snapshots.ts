@@ -68,7 +68,7 @@ export class Snapshots<Result> {
         runner.send(to, { kind: 'snapshot-progress', progress });
         schedule();
       },
-      received: (from, term, { meta }) => replica.give({ kind: 'snapshot-received', from, term, meta }),
+      received: (from, term, { meta }) => replica.enqueue({ kind: 'snapshot-received', from, term, meta }),
     });
     this.#outbox = new SnapshotOutbox({
       store,
@@ -77,7 +77,7 @@ export class Snapshots<Result> {
       nowMs,
       schedule,
       send: (to, chunk) => runner.send(to, { kind: 'snapshot-chunk', chunk }),
-      gaveUp: (to) => replica.give({ kind: 'snapshot-not-sent', to }),
+      gaveUp: (to) => replica.enqueue({ kind: 'snapshot-not-sent', to }),
       damaged: (stored, why) => this.#noteDamage(stored, why),
       isDamaged: (stored) => stored === this.#damaged,
     });
@@ -121,7 +121,7 @@ export class Snapshots<Result> {
     this.#unreadableLogAt = upTo;
     observer({ kind: 'log-damaged', index: upTo });
     if (newest !== null && !this.#lacksEntry)
-      this.#replica.give({ kind: 'snapshot-taken', meta: newest.meta, dropUpTo: upTo });
+      this.#replica.enqueue({ kind: 'snapshot-taken', meta: newest.meta, dropUpTo: upTo });
     schedule();
   }
 
@@ -143,7 +143,7 @@ export class Snapshots<Result> {
     if (meta === undefined || meta.index > core.commitIndex) return;
     const upTo = this.#outbox.mayDropUpTo(Math.min(wanted, meta.index), core.peers);
     if (upTo > core.log.baseIndex)
-      this.#replica.give({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(upTo) });
+      this.#replica.enqueue({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(upTo) });
   }
 
   tick(): void {
@@ -152,7 +152,7 @@ export class Snapshots<Result> {
     // The core may wait for a transfer that has ended, because the node connected with another folder meanwhile.
     for (const { id, progress } of [...guests, ...peers])
       if (progress === 'snapshot' && !this.#outbox.isSendingTo(id))
-        this.#replica.give({ kind: 'snapshot-not-sent', to: id });
+        this.#replica.enqueue({ kind: 'snapshot-not-sent', to: id });
     this.#receiver.tick(this.#parts.settings.snapshots.stallTicks);
     if (this.#ticksToRetry !== null) this.#ticksToRetry = Math.max(0, this.#ticksToRetry - 1);
     this.#ticksToSettle = Math.max(0, this.#ticksToSettle - 1);
@@ -292,7 +292,7 @@ export class Snapshots<Result> {
       this.#outbox.mayDropUpTo(trailing, peers),
       unreadable <= meta.index ? unreadable : 0,
     );
-    this.#replica.give({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(dropUpTo) });
+    this.#replica.enqueue({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(dropUpTo) });
     this.#completeRequests(`took a snapshot of ${bytes} bytes, up to entry ${meta.index}`);
   }
 
