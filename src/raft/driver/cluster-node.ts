@@ -134,7 +134,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /** True if this node was removed from its cluster, so commands and reads would wait forever. */
   get isLeftOut(): boolean {
-    return this.#replica?.news.isLeftOut === true;
+    return this.#replica?.membershipNotifier.isLeftOut === true;
   }
 
   /** The core, for inspection. Null until this node has joined a cluster. */
@@ -329,7 +329,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
       peers: this.#peers,
       twins: this.#duplicates.all,
       snapshot: snapshots.newest,
-      doubt: recoveringReason(replica.news.votingStatus, doubt?.what ?? null, self),
+      doubt: recoveringReason(replica.membershipNotifier.votingStatus, doubt?.what ?? null, self),
       waitingFor: this.#lostMajority.reason,
       highestReadable: this.#program.reads.highest,
     });
@@ -449,7 +449,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     const clusterId = replica.members.inForce?.clusterId ?? noted;
     if (clusterId === null) throw new CodecError('the log does not begin with a members entry');
     this.#phase = { kind: 'running', clusterId, replica, applier };
-    const why = recoveringReason(replica.news.votingStatus, doubt?.what ?? null, self);
+    const why = recoveringReason(replica.membershipNotifier.votingStatus, doubt?.what ?? null, self);
     if (why !== null) observer({ kind: 'recovering', why });
     for (const peer of this.#peers.greetings.keys()) replica.enqueue({ kind: 'peer-connected', peer });
     this.#announceToEmptyNodes(replica);

@@ -230,7 +230,7 @@ export function statusOf<Result>(sources: StatusSources<Result>): NodeSnapshot {
     doubt,
     members,
     membershipCommitted: core.membershipCommitted,
-    removed: replica.news.isRemoved,
+    removed: replica.membershipNotifier.isRemoved,
     snapshot: snapshot === null ? null : { index: snapshot.meta.index, bytes: snapshot.bytes },
     damagedSnapshotAt: replica.snapshots.damagedAt,
     unreadableLogAt: replica.snapshots.unreadableLogAt,

@@ -41,7 +41,7 @@ export class Replica<Result> {
   readonly snapshots: Snapshots<Result>;
   readonly room: DiskSpace<Result>;
   readonly leadership: LeaderDuties<Result>;
-  readonly news: MembershipNotifier<Result>;
+  readonly membershipNotifier: MembershipNotifier<Result>;
 
   constructor(parts: ReplicaParts<Result>) {
     this.#parts = parts;
@@ -55,7 +55,7 @@ export class Replica<Result> {
     this.snapshots = new Snapshots(this, parts);
     this.room = new DiskSpace(this, parts);
     this.leadership = new LeaderDuties(this, parts);
-    this.news = new MembershipNotifier(this, parts);
+    this.membershipNotifier = new MembershipNotifier(this, parts);
     if (parts.core.membershipCommitted) this.#noteVoters(parts.core.membership);
   }
 
@@ -199,7 +199,7 @@ export class Replica<Result> {
         if (input.peer === this.#core.leader) this.own.doubt();
         this.snapshots.reconnected(input.peer);
         this.room.informPeer(input.peer);
-        this.news.informPeer(input.peer);
+        this.membershipNotifier.informPeer(input.peer);
         return;
       case 'administer':
         if (input.wish.kind === 'take-snapshot') this.snapshots.ask(input.done, input.wish.dropLogUpTo);
@@ -233,7 +233,7 @@ export class Replica<Result> {
     this.#parts.backlog.tick();
     this.#stopping?.tick();
     this.room.tick();
-    this.news.tick();
+    this.membershipNotifier.tick();
     this.snapshots.tick();
     this.leadership.tick();
   }
@@ -267,7 +267,7 @@ export class Replica<Result> {
         // This node already has the first entry.
         return;
       case 'cluster':
-        this.news.onReport(from, frame.report);
+        this.membershipNotifier.onReport(from, frame.report);
         return;
       case 'snapshot-chunk':
         this.snapshots.chunk(from, frame.chunk);
@@ -317,7 +317,7 @@ export class Replica<Result> {
       case 'membership-changed':
         this.#parts.observer(effect);
         this.leadership.membershipChanged();
-        this.news.changed(effect.committed);
+        this.membershipNotifier.changed(effect.committed);
         if (effect.committed) {
           this.#noteVoters(effect.membership);
           this.#reportStanding();
