@@ -104,7 +104,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   submit(command: Uint8Array): SubmitAnswer {
     if (this.#stopping) return { kind: 'refused', reason: 'stopping' };
-    if (this.#replica?.room.isMajorityFull === true) return { kind: 'refused', reason: 'no-room' };
+    if (this.#replica?.diskSpace.isMajorityFull === true) return { kind: 'refused', reason: 'no-room' };
     const answer = this.#submitter.submit(command);
     this.#parts.schedule();
     return answer;

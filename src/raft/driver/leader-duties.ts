@@ -50,7 +50,7 @@ export class LeaderDuties<Result> {
     this.#parts = parts;
     this.#runner = replica.runner;
     this.#members = replica.members;
-    this.#diskSpace = replica.room;
+    this.#diskSpace = replica.diskSpace;
     this.#failureDetector = new FailureDetector([], parts.settings.silenceTicks);
     this.membershipChanged();
   }

@@ -39,7 +39,7 @@ export class Replica<Result> {
   readonly own: OwnSession<Result>;
   readonly applying: ApplyTurn<Result>;
   readonly snapshots: Snapshots<Result>;
-  readonly room: DiskSpace<Result>;
+  readonly diskSpace: DiskSpace<Result>;
   readonly leadership: LeaderDuties<Result>;
   readonly membershipNotifier: MembershipNotifier<Result>;
 
@@ -53,7 +53,7 @@ export class Replica<Result> {
     this.own = new OwnSession(this, parts);
     this.applying = new ApplyTurn(this, parts);
     this.snapshots = new Snapshots(this, parts);
-    this.room = new DiskSpace(this, parts);
+    this.diskSpace = new DiskSpace(this, parts);
     this.leadership = new LeaderDuties(this, parts);
     this.membershipNotifier = new MembershipNotifier(this, parts);
     if (parts.core.membershipCommitted) this.#noteVoters(parts.core.membership);
@@ -109,7 +109,7 @@ export class Replica<Result> {
     this.runner.persist();
     // Releases only entries that were committed before this turn. All messages have been sent by now.
     this.runner.release(this.#parts.backlog);
-    this.room.endTurn();
+    this.diskSpace.endTurn();
     this.time.nextPart();
     const loaded = this.snapshots.turn();
     if (loaded !== null) this.applying.installSnapshot(loaded);
@@ -198,7 +198,7 @@ export class Replica<Result> {
         // Frames in flight on the old connection may be lost.
         if (input.peer === this.#core.leader) this.own.doubt();
         this.snapshots.reconnected(input.peer);
-        this.room.informPeer(input.peer);
+        this.diskSpace.informPeer(input.peer);
         this.membershipNotifier.informPeer(input.peer);
         return;
       case 'administer':
@@ -232,7 +232,7 @@ export class Replica<Result> {
     this.applying.tick();
     this.#parts.backlog.tick();
     this.#stopping?.tick();
-    this.room.tick();
+    this.diskSpace.tick();
     this.membershipNotifier.tick();
     this.snapshots.tick();
     this.leadership.tick();
@@ -277,7 +277,7 @@ export class Replica<Result> {
         this.snapshots.progress(from, frame.progress);
         return;
       case 'room':
-        this.room.onReport(from, frame.room);
+        this.diskSpace.onReport(from, frame.room);
         return;
       default:
         frame satisfies never;
@@ -286,7 +286,7 @@ export class Replica<Result> {
 
   /** Passes a Raft message to the core, without the entries that do not fit on disk. Frees the memory of entries that were not appended. */
   #takeMessage(from: NodeId, received: Message): void {
-    const message = this.room.trimToFit(received);
+    const message = this.diskSpace.trimToFit(received);
     if (message !== null) this.runner.step({ kind: 'receive', from, message });
     if (received.kind === 'append-entries' && !this.#hasTaken(message)) this.#parts.memory?.undoLast();
   }
