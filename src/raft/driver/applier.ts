@@ -264,7 +264,7 @@ export class ApplyTurn<Result> {
   readonly #copies = new CommandCopies();
   #readsReady: ReadyRead[] = [];
 
-  constructor({ own, runner, time }: Replica<Result>, parts: ReplicaParts<Result>) {
+  constructor({ ownSession: own, runner, time }: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#parts = parts;
     this.#ownSession = own;
     this.#runner = runner;

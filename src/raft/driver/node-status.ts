@@ -225,7 +225,7 @@ export function statusOf<Result>(sources: StatusSources<Result>): NodeSnapshot {
     lastIndex: core.log.lastIndex,
     durableIndex: core.durableIndex,
     stateHash: replicatedStateHash(machineHash, sessions),
-    incarnation: replica.own.incarnation,
+    incarnation: replica.ownSession.incarnation,
     standing: core.standing,
     doubt,
     members,

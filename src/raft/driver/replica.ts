@@ -36,7 +36,7 @@ export class Replica<Result> {
   readonly time: TurnTime;
   readonly members: ClusterMembers;
   readonly runner: CoreRunner<Result>;
-  readonly own: OwnSession<Result>;
+  readonly ownSession: OwnSession<Result>;
   readonly applying: ApplyTurn<Result>;
   readonly snapshots: Snapshots<Result>;
   readonly diskSpace: DiskSpace<Result>;
@@ -50,7 +50,7 @@ export class Replica<Result> {
     this.time = new TurnTime(parts.nowMs);
     this.members = new ClusterMembers(parts.core);
     this.runner = new CoreRunner(this, parts);
-    this.own = new OwnSession(this, parts);
+    this.ownSession = new OwnSession(this, parts);
     this.applying = new ApplyTurn(this, parts);
     this.snapshots = new Snapshots(this, parts);
     this.diskSpace = new DiskSpace(this, parts);
@@ -102,7 +102,7 @@ export class Replica<Result> {
     this.#core.recorder.beginTurn(this.time.begin());
     this.#takeInbox();
     this.#advanceStop();
-    if (!this.snapshots.isLoading) this.own.speak(this.#stopping === null ? 'staying' : 'leaving');
+    if (!this.snapshots.isLoading) this.ownSession.speak(this.#stopping === null ? 'staying' : 'leaving');
     this.leadership.proposeAccepted();
     this.runner.hedge();
     this.runner.flush();
@@ -148,8 +148,8 @@ export class Replica<Result> {
       this.runner.waitsForTick ||
       this.#parts.backlog.waitsForTick ||
       this.#core.leader === null ||
-      this.own.incarnation === null ||
-      !this.own.settled ||
+      this.ownSession.incarnation === null ||
+      !this.ownSession.settled ||
       this.#stopping !== null ||
       this.leadership.isBusy ||
       this.#parts.store.lacks !== 'nothing'
@@ -196,7 +196,7 @@ export class Replica<Result> {
         return;
       case 'peer-connected':
         // Frames in flight on the old connection may be lost.
-        if (input.peer === this.#core.leader) this.own.doubt();
+        if (input.peer === this.#core.leader) this.ownSession.doubt();
         this.snapshots.reconnected(input.peer);
         this.diskSpace.informPeer(input.peer);
         this.membershipNotifier.informPeer(input.peer);
@@ -228,7 +228,7 @@ export class Replica<Result> {
     this.#hasTicked = true;
     this.runner.tick();
     this.runner.step({ kind: 'tick' });
-    this.own.tick();
+    this.ownSession.tick();
     this.applying.tick();
     this.#parts.backlog.tick();
     this.#stopping?.tick();
@@ -261,7 +261,7 @@ export class Replica<Result> {
         this.leadership.onIncarnationRequest(from, frame.payload);
         return;
       case 'refusal':
-        this.own.refused(from, frame.refusal);
+        this.ownSession.refused(from, frame.refusal);
         return;
       case 'first-entry':
         // This node already has the first entry.
@@ -331,7 +331,7 @@ export class Replica<Result> {
         return;
       case 'role-changed':
         this.#parts.observer(effect);
-        this.own.doubt();
+        this.ownSession.doubt();
         this.applying.failReads();
         if (effect.role !== 'leader') this.snapshots.leadershipEnded();
         this.leadership.roleChanged(effect.reason);
@@ -368,7 +368,7 @@ export class Replica<Result> {
   /** On the leader, reports to a node that its commands were refused. */
   refuse(to: NodeId, reason: RefusalReason, incarnation: Incarnation, expected: number): void {
     const refusal = { reason, incarnation, expected };
-    if (to === this.#parts.id) this.own.refused(to, refusal);
+    if (to === this.#parts.id) this.ownSession.refused(to, refusal);
     else this.runner.send(to, { kind: 'refusal', refusal });
   }
 
@@ -382,12 +382,12 @@ export class Replica<Result> {
   #advanceStop(): void {
     const action = this.#stopping?.advance({
       leadsOthers: this.#leadsOtherVoters,
-      settled: this.own.settled,
-      ended: this.own.incarnation === null,
+      settled: this.ownSession.settled,
+      ended: this.ownSession.incarnation === null,
     });
     if (action === 'transfer' && this.#core.transferTarget === null)
       this.runner.step({ kind: 'transfer', to: null });
-    if (action === 'farewell') this.own.farewell();
+    if (action === 'farewell') this.ownSession.farewell();
   }
 }
 

@@ -248,7 +248,7 @@ export class Snapshots<Result> {
 
   /** True until this node serves clients. A start applies its log in several parts, and a snapshot between them would delay the rest. */
   get #isStarting(): boolean {
-    return this.#replica.own.incarnation === null;
+    return this.#replica.ownSession.incarnation === null;
   }
 
   /** The log size that triggers a snapshot. It is proportional to the size of the last one, which may have come from a leader. */
