@@ -359,10 +359,10 @@ export class Replica<Result> {
   }
 
   /** Sends this node's commands or incarnation request to the leader, which may be this node. */
-  sayToLeader(leader: NodeId, word: LeaderMessage): void {
-    if (leader !== this.#parts.id) this.runner.send(leader, word);
-    else if (word.kind === 'commands') this.leadership.onCommands(leader, word.batch);
-    else this.leadership.onIncarnationRequest(leader, word.payload);
+  sendToLeader(leader: NodeId, message: LeaderMessage): void {
+    if (leader !== this.#parts.id) this.runner.send(leader, message);
+    else if (message.kind === 'commands') this.leadership.onCommands(leader, message.batch);
+    else this.leadership.onIncarnationRequest(leader, message.payload);
   }
 
   /** On the leader, reports to a node that its commands were refused. */

@@ -186,7 +186,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     const nonce = this.#own.ask();
     if (nonce !== null) {
       const { incarnation: replaces } = applier.sessions.get(this.#id);
-      this.#replica.sayToLeader(leader, {
+      this.#replica.sendToLeader(leader, {
         kind: 'incarnation',
         payload: { node: this.#id, replaces, nonce },
       });
@@ -196,7 +196,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       const batch = this.#submitter.nextBatch(format);
       if (batch === null) return;
       if (batch === 'next-input') return scheduleLater();
-      this.#replica.sayToLeader(leader, { kind: 'commands', batch });
+      this.#replica.sendToLeader(leader, { kind: 'commands', batch });
     }
   }
 
@@ -206,7 +206,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     const replaces = this.#own.current;
     if (replaces === null || leader === null) return;
     const payload = { node: this.#id, replaces, nonce: ENDED };
-    this.#replica.sayToLeader(leader, { kind: 'incarnation', payload });
+    this.#replica.sendToLeader(leader, { kind: 'incarnation', payload });
   }
 
   /** Called after a snapshot is installed. This node's session may be different in the snapshot. */
