@@ -169,10 +169,10 @@ export class CoreRunner<Result> {
         return;
       case 'role-changed':
         this.#diskBackedSends.forgetAll();
-        this.#replica.carryOut(effect);
+        this.#replica.perform(effect);
         return;
       default:
-        this.#replica.carryOut(effect);
+        this.#replica.perform(effect);
     }
   }
 }

@@ -300,7 +300,7 @@ export class Replica<Result> {
   }
 
   /** Carries out an effect that needs neither disk nor network. It runs at once, to keep effects in order. */
-  carryOut(effect: OtherEffect): void {
+  perform(effect: OtherEffect): void {
     switch (effect.kind) {
       case 'read-ready':
         this.applying.readReady(effect.id, effect.index);
