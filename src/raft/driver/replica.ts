@@ -100,7 +100,7 @@ export class Replica<Result> {
   /** Runs one turn. Throws `RaftInvariantError` if a Raft invariant is violated, and the node must then stop. */
   turn(): void {
     this.#core.recorder.beginTurn(this.time.begin());
-    this.#takeInbox();
+    this.#processInbox();
     this.#advanceStop();
     if (!this.snapshots.isLoading) this.ownSession.speak(this.#stopping === null ? 'staying' : 'leaving');
     this.leadership.proposeAccepted();
@@ -167,20 +167,20 @@ export class Replica<Result> {
   }
 
   /** Processes queued inputs in order until the turn's time is used up. The rest stay ahead of newer inputs. */
-  #takeInbox(): void {
+  #processInbox(): void {
     const inbox = this.#inbox;
     this.#inbox = [];
-    for (const [place, input] of inbox.entries()) {
-      if (place > 0 && !this.time.hasTimeLeft) {
-        this.#inbox = [...inbox.slice(place), ...this.#inbox];
+    for (const [position, input] of inbox.entries()) {
+      if (position > 0 && !this.time.hasTimeLeft) {
+        this.#inbox = [...inbox.slice(position), ...this.#inbox];
         this.#parts.schedule();
         return;
       }
-      this.#take(input);
+      this.#handleInput(input);
     }
   }
 
-  #take(input: ReplicaInput): void {
+  #handleInput(input: ReplicaInput): void {
     switch (input.kind) {
       case 'tick':
         this.#tick();
@@ -188,7 +188,7 @@ export class Replica<Result> {
       case 'frame':
         // Ignore frames that an earlier process with the same name sent.
         if (input.folderId === this.#parts.peers.incomingFolder(input.from))
-          this.#takeFrame(input.from, input.bytes);
+          this.#handleFrame(input.from, input.bytes);
         return;
       case 'arriving':
         this.leadership.recordContact(input.from);
@@ -238,7 +238,7 @@ export class Replica<Result> {
     this.leadership.tick();
   }
 
-  #takeFrame(from: NodeId, bytes: Uint8Array): void {
+  #handleFrame(from: NodeId, bytes: Uint8Array): void {
     let frame: Frame;
     try {
       frame = decodeFrameOf(from, bytes, this.#parts.program.batches, this.#parts.memory ?? undefined);
@@ -252,7 +252,7 @@ export class Replica<Result> {
     switch (frame.kind) {
       case 'raft':
         this.#parts.observer({ kind: 'received', from, message: frame.message });
-        this.#takeMessage(from, frame.message);
+        this.#handleMessage(from, frame.message);
         return;
       case 'commands':
         this.leadership.onCommands(from, frame.batch);
@@ -285,14 +285,14 @@ export class Replica<Result> {
   }
 
   /** Passes a Raft message to the core, without the entries that do not fit on disk. Frees the memory of entries that were not appended. */
-  #takeMessage(from: NodeId, received: Message): void {
+  #handleMessage(from: NodeId, received: Message): void {
     const message = this.diskSpace.trimToFit(received);
     if (message !== null) this.runner.step({ kind: 'receive', from, message });
-    if (received.kind === 'append-entries' && !this.#hasTaken(message)) this.#parts.memory?.undoLast();
+    if (received.kind === 'append-entries' && !this.#hasAppended(message)) this.#parts.memory?.undoLast();
   }
 
   /** Whether the log now ends with this message's entries. A node with a full disk accepts none, and may receive them again for days. */
-  #hasTaken(message: Message | null): boolean {
+  #hasAppended(message: Message | null): boolean {
     const last = message?.kind === 'append-entries' ? message.entries.at(-1) : undefined;
     const { log } = this.#core;
     if (last === undefined || last.index <= log.baseIndex || last.index !== log.lastIndex) return false;

@@ -178,7 +178,7 @@ export const boundsBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What a turn has no time to take in is never taken in, the word that the disk has something too.',
     file: 'src/raft/driver/replica.ts',
-    find: 'this.#inbox = [...inbox.slice(place), ...this.#inbox];',
+    find: "this.#inbox = [...inbox.slice(position), ...this.#inbox];",
     replace: '',
   },
 ];
