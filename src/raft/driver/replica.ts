@@ -56,7 +56,7 @@ export class Replica<Result> {
     this.diskSpace = new DiskSpace(this, parts);
     this.leadership = new LeaderDuties(this, parts);
     this.membershipNotifier = new MembershipNotifier(this, parts);
-    if (parts.core.membershipCommitted) this.#noteVoters(parts.core.membership);
+    if (parts.core.membershipCommitted) this.#storeVoters(parts.core.membership);
   }
 
   get core(): NodeCore {
@@ -319,7 +319,7 @@ export class Replica<Result> {
         this.leadership.membershipChanged();
         this.membershipNotifier.changed(effect.committed);
         if (effect.committed) {
-          this.#noteVoters(effect.membership);
+          this.#storeVoters(effect.membership);
           this.#reportStanding();
         }
         return;
@@ -342,7 +342,7 @@ export class Replica<Result> {
   }
 
   /** Stores the voters' names in the folder. A sole voter must keep its identity even after data loss, or no node would be left to lead. */
-  #noteVoters(membership: Membership): void {
+  #storeVoters(membership: Membership): void {
     const voters = votersOf(membership);
     if (voters.length > 0) this.#parts.rememberVoters?.(voters);
   }
@@ -395,7 +395,7 @@ export class Replica<Result> {
 type StopPhase = 'handing-over' | 'settling' | 'ending' | 'stopped';
 
 /** The progress of a stopping node. */
-interface StopFacts {
+interface StopProgress {
   /** It leads other voters, one of which could take over. */
   readonly leadsOthers: boolean;
   /** None of its commands is queued or in flight. */
@@ -430,7 +430,7 @@ class Stopping {
   }
 
   /** Skips the completed phases, and returns the action that the current one needs. */
-  advance({ leadsOthers, settled, ended }: StopFacts): StopAction {
+  advance({ leadsOthers, settled, ended }: StopProgress): StopAction {
     if (this.#phase === 'handing-over' && !leadsOthers) this.#next();
     if (this.#phase === 'settling' && settled) this.#next();
     if (this.#phase === 'ending' && ended) this.#next();
