@@ -27,7 +27,7 @@ export class Replica<Result> {
   #leader: NodeId | null = null;
   #stopping: Stopping | null = null;
   /** The voting status last reported to the observer. */
-  #standing: Standing;
+  #reportedStatus: Standing;
   /** Whether a tick has passed in this turn. */
   #hasTicked = false;
 
@@ -46,7 +46,7 @@ export class Replica<Result> {
   constructor(parts: ReplicaParts<Result>) {
     this.#parts = parts;
     this.#core = parts.core;
-    this.#standing = parts.core.standing;
+    this.#reportedStatus = parts.core.standing;
     this.time = new TurnTime(parts.nowMs);
     this.members = new ClusterMembers(parts.core);
     this.runner = new CoreRunner(this, parts);
@@ -320,7 +320,7 @@ export class Replica<Result> {
         this.membershipNotifier.changed(effect.committed);
         if (effect.committed) {
           this.#storeVoters(effect.membership);
-          this.#reportStanding();
+          this.#reportVotingStatus();
         }
         return;
       case 'send-snapshot':
@@ -348,10 +348,10 @@ export class Replica<Result> {
   }
 
   /** Reports to the observer when the cluster starts or stops recognizing this node's folder. */
-  #reportStanding(): void {
+  #reportVotingStatus(): void {
     const { standing } = this.#core;
-    if (standing === this.#standing) return;
-    this.#standing = standing;
+    if (standing === this.#reportedStatus) return;
+    this.#reportedStatus = standing;
     this.#parts.observer({ kind: 'standing-changed', standing });
     const isMember = this.#core.membership.members.some(({ id }) => id === this.#parts.id);
     const why = isMember ? SUPERSEDED_REASON : REMOVED_REASON;
