@@ -171,7 +171,7 @@ export class Applier<Result> {
   /** Applies a batch's new commands until `time` runs out. The session records how far it got, so the next call skips those commands as duplicates. */
   #applyCommands(entry: Entry, visitor: ApplyVisitor<Result>, time: Budget | null): void {
     const batch = this.#program.batches.decode(entry.payload);
-    const position = this.#sessions.standing(batch);
+    const position = this.#sessions.classify(batch);
     if (position.kind !== 'next' && position.kind !== 'overlaps') return;
     const from = position.kind === 'next' ? batch.firstSeq : position.from;
     const { incarnation, payload: bytes } = batch;

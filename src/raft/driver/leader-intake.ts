@@ -57,7 +57,7 @@ export class LeaderIntake {
 
   /** Accepts the new commands of a batch. If there is a gap before it, returns the first missing sequence number. */
   acceptCommands(from: NodeId, batch: CommandBatch): number | null {
-    const position = this.#sessions.standing(batch);
+    const position = this.#sessions.classify(batch);
     switch (position.kind) {
       case 'next':
         this.#sessions.advance(batch);

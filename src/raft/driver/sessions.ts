@@ -43,7 +43,7 @@ export class Sessions {
   }
 
   /** Classifies a batch against its node's session. */
-  standing(batch: CommandBatch): BatchPosition {
+  classify(batch: CommandBatch): BatchPosition {
     const session = this.get(batch.node);
     if (session.incarnation !== batch.incarnation || session.nonce === ENDED)
       return { kind: 'wrong-incarnation', current: session };
@@ -55,8 +55,8 @@ export class Sessions {
 
   /** Advances the session to the batch's last command. Does nothing unless the batch contains the next expected command. */
   advance(batch: CommandBatch): void {
-    const standing = this.standing(batch);
-    if (standing.kind !== 'next' && standing.kind !== 'overlaps') return;
+    const position = this.classify(batch);
+    if (position.kind !== 'next' && position.kind !== 'overlaps') return;
     const { incarnation, nonce } = this.get(batch.node);
     this.#byNode.set(batch.node, { incarnation, nonce, lastSeq: batch.firstSeq + batch.count - 1 });
   }

@@ -28,20 +28,20 @@ describe('sessions: exactly once is arithmetic', () => {
   it('takes a command only if its number is the next one', () => {
     const sessions = new Sessions();
     sessions.replace({ node: n1, replaces: 0, nonce });
-    expect(sessions.standing(batch(1, 1, 3))).toEqual({ kind: 'next' });
+    expect(sessions.classify(batch(1, 1, 3))).toEqual({ kind: 'next' });
     sessions.advance(batch(1, 1, 3));
-    expect(sessions.standing(batch(1, 1, 3))).toEqual({ kind: 'known' });
-    expect(sessions.standing(batch(1, 2, 3))).toEqual({ kind: 'overlaps', from: 4 });
-    expect(sessions.standing(batch(1, 5, 1))).toEqual({ kind: 'gap', expected: 4 });
-    expect(sessions.standing(batch(1, 4, 1))).toEqual({ kind: 'next' });
+    expect(sessions.classify(batch(1, 1, 3))).toEqual({ kind: 'known' });
+    expect(sessions.classify(batch(1, 2, 3))).toEqual({ kind: 'overlaps', from: 4 });
+    expect(sessions.classify(batch(1, 5, 1))).toEqual({ kind: 'gap', expected: 4 });
+    expect(sessions.classify(batch(1, 4, 1))).toEqual({ kind: 'next' });
   });
 
   it('voids the commands of an incarnation that was replaced, also late duplicates', () => {
     const sessions = new Sessions();
     sessions.replace({ node: n1, replaces: 0, nonce });
     sessions.replace({ node: n1, replaces: 1, nonce: nonceOf(new Uint8Array(8).fill(9)) });
-    expect(sessions.standing(batch(1, 1, 1)).kind).toBe('wrong-incarnation');
-    expect(sessions.standing(batch(2, 1, 1))).toEqual({ kind: 'next' });
+    expect(sessions.classify(batch(1, 1, 1)).kind).toBe('wrong-incarnation');
+    expect(sessions.classify(batch(2, 1, 1))).toEqual({ kind: 'next' });
   });
 
   it('begins an incarnation by compare-and-set: a late duplicate does nothing', () => {
@@ -55,7 +55,7 @@ describe('sessions: exactly once is arithmetic', () => {
     const sessions = new Sessions();
     sessions.replace({ node: n1, replaces: 0, nonce });
     sessions.replace({ node: n1, replaces: 1, nonce: ENDED });
-    expect(sessions.standing(batch(2, 1, 1)).kind).toBe('wrong-incarnation');
+    expect(sessions.classify(batch(2, 1, 1)).kind).toBe('wrong-incarnation');
   });
 
   it('applies every command once whatever is resent, overlapping, in any order (property)', () => {
@@ -70,7 +70,7 @@ describe('sessions: exactly once is arithmetic', () => {
           const applied: number[] = [];
           for (const [firstSeq, count] of sends) {
             const sent = batch(1, firstSeq, count);
-            const standing = sessions.standing(sent);
+            const standing = sessions.classify(sent);
             if (standing.kind !== 'next' && standing.kind !== 'overlaps') continue;
             const rest = standing.kind === 'next' ? sent : trimCommandBatch(sent, standing.from);
             forEachCommand(rest, (_seq, start) => applied.push(rest.payload[start]!));
