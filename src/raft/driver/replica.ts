@@ -102,7 +102,7 @@ export class Replica<Result> {
     this.#core.recorder.beginTurn(this.time.begin());
     this.#processInbox();
     this.#advanceStop();
-    if (!this.snapshots.isLoading) this.ownSession.speak(this.#stopping === null ? 'staying' : 'leaving');
+    if (!this.snapshots.isLoading) this.ownSession.sendPending(this.#stopping === null ? 'staying' : 'leaving');
     this.leadership.proposeAccepted();
     this.runner.hedge();
     this.runner.flush();
@@ -196,7 +196,7 @@ export class Replica<Result> {
         return;
       case 'peer-connected':
         // Frames in flight on the old connection may be lost.
-        if (input.peer === this.#core.leader) this.ownSession.doubt();
+        if (input.peer === this.#core.leader) this.ownSession.resendAll();
         this.snapshots.reconnected(input.peer);
         this.diskSpace.informPeer(input.peer);
         this.membershipNotifier.informPeer(input.peer);
@@ -331,7 +331,7 @@ export class Replica<Result> {
         return;
       case 'role-changed':
         this.#parts.observer(effect);
-        this.ownSession.doubt();
+        this.ownSession.resendAll();
         this.applying.failReads();
         if (effect.role !== 'leader') this.snapshots.leadershipEnded();
         this.leadership.roleChanged(effect.reason);
@@ -387,7 +387,7 @@ export class Replica<Result> {
     });
     if (action === 'transfer' && this.#core.transferTarget === null)
       this.runner.step({ kind: 'transfer', to: null });
-    if (action === 'farewell') this.ownSession.farewell();
+    if (action === 'farewell') this.ownSession.endIncarnation();
   }
 }
 

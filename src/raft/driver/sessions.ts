@@ -151,11 +151,11 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     if (!isStalled) this.#nextBackoffTicks = FIRST_BACKOFF_TICKS;
     this.#progressSeq = appliedSeq;
     const timeouts = Math.max(1, this.#submitter.oldestBytes / BYTES_PER_TIMEOUT);
-    if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.doubt();
+    if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.resendAll();
   }
 
   /** Presumes the commands in flight lost, so that they are resent. Called on a role change, a new connection or a timeout. */
-  doubt(): void {
+  resendAll(): void {
     this.#submitter.doubt();
     this.#backoffTicks = 0;
     this.#ticksWithoutProgress = 0;
@@ -176,7 +176,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   }
 
   /** Sends pending commands and incarnation requests to the leader. A node that is `leaving` requests no new incarnation. */
-  speak(state: 'staying' | 'leaving'): void {
+  sendPending(state: 'staying' | 'leaving'): void {
     const { core, applier, program, scheduleLater } = this.#parts;
     const { leader } = core;
     if (leader === null) return;
@@ -201,7 +201,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   }
 
   /** Ends this process's own incarnation, if it has one. */
-  farewell(): void {
+  endIncarnation(): void {
     const { leader } = this.#parts.core;
     const replaces = this.#own.current;
     if (replaces === null || leader === null) return;
