@@ -321,7 +321,7 @@ export class ApplyTurn<Result> {
     const { meta, bytes } = loaded.stored;
     applier.install(loaded);
     observer({ kind: 'snapshot-installed', index: meta.index, bytes, tookMs: loaded.tookMs });
-    this.#ownSession.jumped();
+    this.#ownSession.onSnapshotInstalled();
     listener.caughtUp(meta.index);
     schedule();
   }

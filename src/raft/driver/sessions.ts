@@ -210,9 +210,9 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   }
 
   /** Called after a snapshot is installed. This node's session may be different in the snapshot. */
-  jumped(): void {
+  onSnapshotInstalled(): void {
     const { incarnation, nonce, lastSeq } = this.#parts.applier.sessions.get(this.#id);
-    const change = this.#own.jumpedTo(incarnation, nonce);
+    const change = this.#own.onSnapshotInstalled(incarnation, nonce);
     if (change === 'still-ours') {
       for (const id of this.#submitter.jumpedTo(lastSeq)) this.#listener.lost(id);
       return;
@@ -323,7 +323,7 @@ class OwnIncarnation {
   }
 
   /** Updates the state from this node's incarnation in an installed snapshot. This process did not observe the changes that the snapshot covers. */
-  jumpedTo(incarnation: Incarnation, nonce: Nonce): OwnChange | 'still-ours' {
+  onSnapshotInstalled(incarnation: Incarnation, nonce: Nonce): OwnChange | 'still-ours' {
     const { current } = this;
     if (nonce === this.#nonce) return current === null ? this.changed(incarnation, nonce) : 'still-ours';
     return current === incarnation ? 'still-ours' : this.changed(incarnation, nonce);
