@@ -183,7 +183,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no commands to send either.
     const lags = applier.appliedIndex < core.commitIndex || core.commitIndex === 0;
     if (this.incarnation === null && (lags || state === 'leaving')) return;
-    const nonce = this.#own.ask();
+    const nonce = this.#own.takeRequestNonce();
     if (nonce !== null) {
       const { incarnation: replaces } = applier.sessions.get(this.#id);
       this.#replica.sendToLeader(leader, {
@@ -267,7 +267,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
 }
 
 type Phase =
-  | { readonly kind: 'wanted'; readonly ticksUntilAsking: number }
+  | { readonly kind: 'wanted'; readonly ticksUntilRequest: number }
   | { readonly kind: 'live'; readonly incarnation: Incarnation };
 
 /** How an applied change of this node's incarnation affects this process. */
@@ -281,7 +281,7 @@ class OwnIncarnation {
   readonly #retryTicks: number;
   readonly #newNonce: () => Nonce;
   #nonce: Nonce;
-  #phase: Phase = { kind: 'wanted', ticksUntilAsking: 0 };
+  #phase: Phase = { kind: 'wanted', ticksUntilRequest: 0 };
 
   constructor(retryTicks: number, newNonce: () => Nonce) {
     this.#retryTicks = retryTicks;
@@ -294,15 +294,15 @@ class OwnIncarnation {
   }
 
   tick(): void {
-    if (this.#phase.kind === 'wanted' && this.#phase.ticksUntilAsking > 0) {
-      this.#phase = { kind: 'wanted', ticksUntilAsking: this.#phase.ticksUntilAsking - 1 };
+    if (this.#phase.kind === 'wanted' && this.#phase.ticksUntilRequest > 0) {
+      this.#phase = { kind: 'wanted', ticksUntilRequest: this.#phase.ticksUntilRequest - 1 };
     }
   }
 
   /** Returns the nonce to request an incarnation with, or null if none is needed or the last request has not timed out. */
-  ask(): Nonce | null {
-    if (this.#phase.kind !== 'wanted' || this.#phase.ticksUntilAsking > 0) return null;
-    this.#phase = { kind: 'wanted', ticksUntilAsking: this.#retryTicks };
+  takeRequestNonce(): Nonce | null {
+    if (this.#phase.kind !== 'wanted' || this.#phase.ticksUntilRequest > 0) return null;
+    this.#phase = { kind: 'wanted', ticksUntilRequest: this.#retryTicks };
     return this.#nonce;
   }
 
@@ -314,11 +314,11 @@ class OwnIncarnation {
     }
     if (this.#phase.kind !== 'live') {
       // Another incarnation won the compare-and-set. Retry at once against the newer one.
-      this.#phase = { kind: 'wanted', ticksUntilAsking: 0 };
+      this.#phase = { kind: 'wanted', ticksUntilRequest: 0 };
       return 'not-ours';
     }
     this.#nonce = this.#newNonce();
-    this.#phase = { kind: 'wanted', ticksUntilAsking: 0 };
+    this.#phase = { kind: 'wanted', ticksUntilRequest: 0 };
     return 'ended';
   }
 
