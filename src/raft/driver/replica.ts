@@ -149,7 +149,7 @@ export class Replica<Result> {
       this.#parts.backlog.waitsForTick ||
       this.#core.leader === null ||
       this.ownSession.incarnation === null ||
-      !this.ownSession.settled ||
+      !this.ownSession.isIdle ||
       this.#stopping !== null ||
       this.leadership.isBusy ||
       this.#parts.store.lacks !== 'nothing'
@@ -382,7 +382,7 @@ export class Replica<Result> {
   #advanceStop(): void {
     const action = this.#stopping?.advance({
       leadsOthers: this.#leadsOtherVoters,
-      settled: this.ownSession.settled,
+      settled: this.ownSession.isIdle,
       ended: this.ownSession.incarnation === null,
     });
     if (action === 'transfer' && this.#core.transferTarget === null)

@@ -138,7 +138,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   }
 
   /** True if no command is queued or in flight. */
-  get settled(): boolean {
+  get isIdle(): boolean {
     return this.#submitter.unsettled === 0;
   }
 
