@@ -113,7 +113,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #id: NodeId;
   readonly #listener: LogListener<Result>;
   readonly #submitter: Submitter;
-  readonly #own: OwnIncarnation;
+  readonly #ownIncarnation: OwnIncarnation;
   /** After this many ticks without progress, the commands in flight are presumed lost. */
   readonly #resendTicks: number;
   #backoffTicks = 0;
@@ -121,7 +121,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   #ticksWithoutProgress = 0;
   #progressSeq = 0;
   /** The start of the last gap that was resent. Late refusals for the same gap are ignored. */
-  #filledGap: number | null = null;
+  #lastResentGap: number | null = null;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#replica = replica;
@@ -130,11 +130,11 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#listener = parts.listener;
     this.#submitter = parts.submitter;
     this.#resendTicks = parts.settings.electionTicks;
-    this.#own = new OwnIncarnation(this.#resendTicks, parts.newNonce);
+    this.#ownIncarnation = new OwnIncarnation(this.#resendTicks, parts.newNonce);
   }
 
   get incarnation(): Incarnation | null {
-    return this.#own.current;
+    return this.#ownIncarnation.current;
   }
 
   /** True if no command is queued or in flight. */
@@ -143,7 +143,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   }
 
   tick(): void {
-    this.#own.tick();
+    this.#ownIncarnation.tick();
     if (this.#backoffTicks > 0) this.#backoffTicks -= 1;
     const { appliedSeq } = this.#submitter;
     const isStalled = this.#submitter.hasUnapplied && appliedSeq === this.#progressSeq;
@@ -159,14 +159,14 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#submitter.doubt();
     this.#backoffTicks = 0;
     this.#ticksWithoutProgress = 0;
-    this.#filledGap = null;
+    this.#lastResentGap = null;
   }
 
   refused(from: NodeId, refusal: Refusal): void {
-    if (from !== this.#parts.core.leader || refusal.incarnation !== this.#own.current) return;
+    if (from !== this.#parts.core.leader || refusal.incarnation !== this.#ownIncarnation.current) return;
     if (refusal.reason === 'gap') {
-      if (refusal.expected === this.#filledGap) return;
-      this.#filledGap = refusal.expected;
+      if (refusal.expected === this.#lastResentGap) return;
+      this.#lastResentGap = refusal.expected;
       this.#submitter.resendFrom(refusal.expected);
       return;
     }
@@ -183,7 +183,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no commands to send either.
     const lags = applier.appliedIndex < core.commitIndex || core.commitIndex === 0;
     if (this.incarnation === null && (lags || state === 'leaving')) return;
-    const nonce = this.#own.takeRequestNonce();
+    const nonce = this.#ownIncarnation.takeRequestNonce();
     if (nonce !== null) {
       const { incarnation: replaces } = applier.sessions.get(this.#id);
       this.#replica.sendToLeader(leader, {
@@ -203,7 +203,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   /** Ends this process's own incarnation, if it has one. */
   endIncarnation(): void {
     const { leader } = this.#parts.core;
-    const replaces = this.#own.current;
+    const replaces = this.#ownIncarnation.current;
     if (replaces === null || leader === null) return;
     const payload = { node: this.#id, replaces, nonce: ENDED };
     this.#replica.sendToLeader(leader, { kind: 'incarnation', payload });
@@ -212,7 +212,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   /** Called after a snapshot is installed. This node's session may be different in the snapshot. */
   onSnapshotInstalled(): void {
     const { incarnation, nonce, lastSeq } = this.#parts.applier.sessions.get(this.#id);
-    const change = this.#own.onSnapshotInstalled(incarnation, nonce);
+    const change = this.#ownIncarnation.onSnapshotInstalled(incarnation, nonce);
     if (change === 'still-ours') {
       for (const id of this.#submitter.jumpedTo(lastSeq)) this.#listener.lost(id);
       return;
@@ -230,7 +230,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   /** Called for every applied command. Marks the submitting node to be sent the commit index at once, and reports this node's own results to the listener. */
   command(node: NodeId, incarnation: Incarnation, seq: number, index: LogIndex, result: Result): void {
     this.#replica.runner.markDirty(node);
-    if (node !== this.#id || incarnation !== this.#own.current) return;
+    if (node !== this.#id || incarnation !== this.#ownIncarnation.current) return;
     this.#listener.applied(this.#submitter.applied(seq), index, result);
   }
 
@@ -238,7 +238,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   incarnationChanged(node: NodeId, incarnation: Incarnation, nonce: Nonce): void {
     if (nonce === ENDED) this.#parts.observer({ kind: 'incarnation-ended', node, incarnation });
     if (node !== this.#id) return;
-    const change = this.#own.changed(incarnation, nonce);
+    const change = this.#ownIncarnation.changed(incarnation, nonce);
     // The ended incarnation's unapplied commands will never be applied.
     if (change === 'ended') for (const id of this.#submitter.end()) this.#listener.voided(id);
     this.#reportChange(change, incarnation);
