@@ -22,8 +22,8 @@ interface SnapshotTakerParts {
   readonly store: Pick<SnapshotStore, 'write'>;
   readonly time: Pick<TurnTime, 'hasTimeLeft'>;
   readonly nowMs: () => number;
-  readonly taken: (stored: StoredSnapshot, tookMs: number) => void;
-  readonly failed: (why: string) => void;
+  readonly onTaken: (stored: StoredSnapshot, tookMs: number) => void;
+  readonly onFailed: (why: string) => void;
   /** Schedules a turn when the next pieces can be written. */
   readonly schedule: () => void;
 }
@@ -112,14 +112,14 @@ export class SnapshotTaker {
     taking.writer.finish((error, stored) => {
       if (taking !== this.#taking) return;
       this.#taking = null;
-      if (error !== null) this.#parts.failed(error.message);
-      else if (stored !== null) this.#parts.taken(stored, this.#parts.nowMs() - taking.startedMs);
+      if (error !== null) this.#parts.onFailed(error.message);
+      else if (stored !== null) this.#parts.onTaken(stored, this.#parts.nowMs() - taking.startedMs);
     });
   }
 
   #fail(error: Error): void {
     this.abandon();
-    this.#parts.failed(error.message);
+    this.#parts.onFailed(error.message);
   }
 }
 

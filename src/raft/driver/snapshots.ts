@@ -54,8 +54,8 @@ export class Snapshots<Result> {
       time,
       nowMs,
       schedule,
-      taken: (stored, tookMs) => this.#taken(stored, tookMs),
-      failed: (why) => {
+      onTaken: (stored, tookMs) => this.#taken(stored, tookMs),
+      onFailed: (why) => {
         this.#ticksToRetry = settings.stallTicks;
         this.#notTaken(why);
       },

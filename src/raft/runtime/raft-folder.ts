@@ -390,8 +390,8 @@ function write(disk: NodeDisk, frozen: FrozenReplica): Promise<StoredSnapshot> {
       store: new SnapshotFolder(disk, null, () => undefined),
       time: UNLIMITED_TIME,
       nowMs: () => performance.now(),
-      taken: resolve,
-      failed: (why) => reject(new Error(why)),
+      onTaken: resolve,
+      onFailed: (why) => reject(new Error(why)),
       schedule: () => void setImmediate(() => taker.turn()),
     });
     taker.begin(() => frozen);
