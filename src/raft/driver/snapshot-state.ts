@@ -28,7 +28,7 @@ interface SnapshotTakerParts {
   readonly schedule: () => void;
 }
 
-interface Taking extends FrozenReplica {
+interface SnapshotInProgress extends FrozenReplica {
   readonly writer: SnapshotWriter;
   readonly startedMs: number;
   /** True while a write or the final close is in progress. */
@@ -41,33 +41,33 @@ interface Taking extends FrozenReplica {
  */
 export class SnapshotTaker {
   readonly #parts: SnapshotTakerParts;
-  #taking: Taking | null = null;
+  #current: SnapshotInProgress | null = null;
 
   constructor(parts: SnapshotTakerParts) {
     this.#parts = parts;
   }
 
   get isBusy(): boolean {
-    return this.#taking !== null;
+    return this.#current !== null;
   }
 
   /** Starts a snapshot. If one is already being taken, does nothing and does not call `freeze`. */
   begin(freeze: () => FrozenReplica): void {
-    if (this.#taking !== null) return;
+    if (this.#current !== null) return;
     this.#catchMachineError(() => {
       const { meta, pieces } = fromMachine(freeze);
       const writer = this.#parts.store.write(meta);
-      this.#taking = { meta, pieces, writer, startedMs: this.#parts.nowMs(), busy: false };
+      this.#current = { meta, pieces, writer, startedMs: this.#parts.nowMs(), busy: false };
       this.#parts.schedule();
     });
   }
 
   /** Writes the next pieces, unless a write is in progress. */
   turn(): void {
-    const taking = this.#taking;
-    if (taking === null || taking.busy) return;
-    taking.busy = true;
-    this.#catchMachineError(() => this.#writeNext(taking));
+    const current = this.#current;
+    if (current === null || current.busy) return;
+    current.busy = true;
+    this.#catchMachineError(() => this.#writeNext(current));
   }
 
   /** Runs `work`, and fails only the snapshot if the state machine throws. The replica can continue, because the log is still complete. */
@@ -80,13 +80,13 @@ export class SnapshotTaker {
     }
   }
 
-  #writeNext(taking: Taking): void {
-    const value = nextPiece(taking);
-    if (value === undefined) this.#finish(taking);
+  #writeNext(current: SnapshotInProgress): void {
+    const value = nextPiece(current);
+    if (value === undefined) this.#finish(current);
     else
-      taking.writer.add(this.#piecesFrom(value, taking), (error) => {
-        taking.busy = false;
-        if (taking !== this.#taking) return;
+      current.writer.add(this.#piecesFrom(value, current), (error) => {
+        current.busy = false;
+        if (current !== this.#current) return;
         if (error === null) this.#parts.schedule();
         else this.#fail(error);
       });
@@ -94,26 +94,26 @@ export class SnapshotTaker {
 
   /** Discards the snapshot in progress, for example because the leader is sending a newer one. */
   abandon(): void {
-    this.#taking?.writer.abandon();
-    this.#taking = null;
+    this.#current?.writer.abandon();
+    this.#current = null;
   }
 
   /** Yields `first` and the following pieces, until one write is full or the turn's time is used up. */
-  *#piecesFrom(first: Uint8Array, taking: Taking): Generator<Uint8Array> {
+  *#piecesFrom(first: Uint8Array, current: SnapshotInProgress): Generator<Uint8Array> {
     let bytes = 0;
-    for (let piece: Uint8Array | undefined = first; piece !== undefined; piece = nextPiece(taking)) {
+    for (let piece: Uint8Array | undefined = first; piece !== undefined; piece = nextPiece(current)) {
       bytes += piece.byteLength;
       yield piece;
       if (bytes >= WRITE_BYTES || !this.#parts.time.hasTimeLeft) return;
     }
   }
 
-  #finish(taking: Taking): void {
-    taking.writer.finish((error, stored) => {
-      if (taking !== this.#taking) return;
-      this.#taking = null;
+  #finish(current: SnapshotInProgress): void {
+    current.writer.finish((error, stored) => {
+      if (current !== this.#current) return;
+      this.#current = null;
       if (error !== null) this.#parts.onFailed(error.message);
-      else if (stored !== null) this.#parts.onTaken(stored, this.#parts.nowMs() - taking.startedMs);
+      else if (stored !== null) this.#parts.onTaken(stored, this.#parts.nowMs() - current.startedMs);
     });
   }
 
@@ -133,7 +133,7 @@ function fromMachine<T>(call: () => T): T {
   }
 }
 
-const nextPiece = ({ pieces }: Taking): Uint8Array | undefined => fromMachine(() => pieces.next().value);
+const nextPiece = ({ pieces }: SnapshotInProgress): Uint8Array | undefined => fromMachine(() => pieces.next().value);
 
 /** A fully loaded state that is not in use yet. `swap` switches the state machine to it. */
 export interface LoadedSnapshot {
