@@ -288,27 +288,27 @@ const SESSION_BYTES = MAX_PIECE_BYTES - 1_024;
 
 /** Encodes the head as JSON. It takes about 100 bytes per past or present member, so one piece holds hundreds of nodes. */
 export function encodeSnapshotHead({ versions, sessions }: SnapshotHead): readonly Uint8Array[] {
-  const shares = splitSessions(sessions.entries());
-  return shares.map((sessions, place) => {
-    const more = place < shares.length - 1 ? { more: true } : {};
+  const groups = splitSessions(sessions.entries());
+  return groups.map((sessions, position) => {
+    const more = position < groups.length - 1 ? { more: true } : {};
     return Buffer.from(JSON.stringify({ format: FORMAT, versions, sessions, ...more }), 'utf8');
   });
 }
 
 /** Splits the sessions into groups that each fit into one piece. */
 function splitSessions(sessions: readonly SessionOfNode[]): readonly (readonly SessionOfNode[])[] {
-  const shares: SessionOfNode[][] = [[]];
+  const groups: SessionOfNode[][] = [[]];
   let bytes = 0;
   for (const session of sessions) {
     const length = Buffer.byteLength(JSON.stringify(session)) + 1;
     if (bytes + length > SESSION_BYTES) {
-      shares.push([]);
+      groups.push([]);
       bytes = 0;
     }
     bytes += length;
-    shares.at(-1)?.push(session);
+    groups.at(-1)?.push(session);
   }
-  return shares;
+  return groups;
 }
 
 /** Reads the first pieces of a snapshot until the head is complete. */
