@@ -361,11 +361,11 @@ const isNonce = (value: unknown): value is Nonce => typeof value === 'string' &&
  * A state machine yields pieces of any size, but a stored piece has at most 64 KiB. A larger piece is stored as a header with its length, followed by
  * its parts. A piece that happens to look like such a header is stored that way too. All other pieces are stored unchanged, as in earlier releases.
  */
-const MARK = new TextEncoder().encode('conclave: parts\n');
-const ANNOUNCEMENT_BYTES = MARK.byteLength + 8;
+const SPLIT_MAGIC = new TextEncoder().encode('conclave: parts\n');
+const SPLIT_HEADER_BYTES = SPLIT_MAGIC.byteLength + 8;
 
-const isMarked = (piece: Uint8Array): boolean =>
-  piece.byteLength === ANNOUNCEMENT_BYTES && MARK.every((byte, at) => piece[at] === byte);
+const isSplitHeader = (piece: Uint8Array): boolean =>
+  piece.byteLength === SPLIT_HEADER_BYTES && SPLIT_MAGIC.every((byte, at) => piece[at] === byte);
 
 /** Converts a state machine's pieces to stored pieces. Throws `TypeError` if one is not a `Uint8Array`. */
 export function* storedPieces(pieces: Iterator<Uint8Array, unknown>): Generator<Uint8Array, undefined> {
@@ -373,12 +373,12 @@ export function* storedPieces(pieces: Iterator<Uint8Array, unknown>): Generator<
     const piece = next.value;
     if (!isUint8Array(piece))
       throw new TypeError(`takeSnapshot must yield Uint8Arrays, not ${describeValue(piece)}`);
-    if (piece.byteLength <= MAX_PIECE_BYTES && !isMarked(piece)) yield piece;
+    if (piece.byteLength <= MAX_PIECE_BYTES && !isSplitHeader(piece)) yield piece;
     else {
-      const announcement = new Uint8Array(ANNOUNCEMENT_BYTES);
-      announcement.set(MARK);
-      putU64(viewOf(announcement), MARK.byteLength, piece.byteLength);
-      yield announcement;
+      const header = new Uint8Array(SPLIT_HEADER_BYTES);
+      header.set(SPLIT_MAGIC);
+      putU64(viewOf(header), SPLIT_MAGIC.byteLength, piece.byteLength);
+      yield header;
       for (let at = 0; at < piece.byteLength; at += MAX_PIECE_BYTES)
         yield piece.subarray(at, at + MAX_PIECE_BYTES);
     }
@@ -394,8 +394,8 @@ export class PieceJoiner {
   add(stored: Uint8Array): Uint8Array | null {
     const large = this.#large;
     if (large === null) {
-      if (!isMarked(stored)) return stored;
-      this.#large = { bytes: new Uint8Array(getU64(viewOf(stored), MARK.byteLength)), filled: 0 };
+      if (!isSplitHeader(stored)) return stored;
+      this.#large = { bytes: new Uint8Array(getU64(viewOf(stored), SPLIT_MAGIC.byteLength)), filled: 0 };
       return null;
     }
     if (large.filled + stored.byteLength > large.bytes.byteLength)
