@@ -55,7 +55,7 @@ export class SnapshotTaker {
   begin(freeze: () => FrozenReplica): void {
     if (this.#current !== null) return;
     this.#catchMachineError(() => {
-      const { meta, pieces } = fromMachine(freeze);
+      const { meta, pieces } = callMachine(freeze);
       const writer = this.#parts.store.write(meta);
       this.#current = { meta, pieces, writer, startedMs: this.#parts.nowMs(), busy: false };
       this.#parts.schedule();
@@ -125,7 +125,7 @@ export class SnapshotTaker {
 
 class MachineError extends Error {}
 
-function fromMachine<T>(call: () => T): T {
+function callMachine<T>(call: () => T): T {
   try {
     return call();
   } catch (cause) {
@@ -133,7 +133,7 @@ function fromMachine<T>(call: () => T): T {
   }
 }
 
-const nextPiece = ({ pieces }: SnapshotInProgress): Uint8Array | undefined => fromMachine(() => pieces.next().value);
+const nextPiece = ({ pieces }: SnapshotInProgress): Uint8Array | undefined => callMachine(() => pieces.next().value);
 
 /** A fully loaded state that is not in use yet. `swap` switches the state machine to it. */
 export interface LoadedSnapshot {
@@ -164,7 +164,7 @@ interface Loading {
   /** Pieces that wait to be processed. */
   waiting: Uint8Array[];
   /** The result of the read-ahead, or null while it is pending. Null `pieces` without an error mean the end of the file. */
-  arrived: { readonly error: Error | null; readonly pieces: readonly Uint8Array[] | null } | null;
+  readAhead: { readonly error: Error | null; readonly pieces: readonly Uint8Array[] | null } | null;
 }
 
 /**
@@ -195,10 +195,10 @@ export class SnapshotLoader<Result> {
       joiner: new PieceJoiner(),
       head: null,
       waiting: [],
-      arrived: null,
+      readAhead: null,
     };
     this.#loading = loading;
-    this.#next(loading);
+    this.#readNext(loading);
   }
 
   /**
@@ -209,17 +209,17 @@ export class SnapshotLoader<Result> {
     const loading = this.#loading;
     if (loading === null) return null;
     if (loading.waiting.length === 0) {
-      const { arrived } = loading;
+      const { readAhead: arrived } = loading;
       if (arrived === null) return null;
       if (arrived.error !== null) throw arrived.error;
       if (arrived.pieces === null) return this.#derive(loading) === 'done' ? this.#finish(loading) : null;
-      loading.arrived = null;
+      loading.readAhead = null;
       loading.waiting = [...arrived.pieces];
       // Read the next pieces while these are processed.
-      this.#next(loading);
+      this.#readNext(loading);
     }
     this.#processPieces(loading);
-    if (loading.waiting.length > 0 || loading.arrived !== null) this.#parts.schedule();
+    if (loading.waiting.length > 0 || loading.readAhead !== null) this.#parts.schedule();
     return null;
   }
 
@@ -257,9 +257,9 @@ export class SnapshotLoader<Result> {
     return whole;
   }
 
-  #next(loading: Loading): void {
+  #readNext(loading: Loading): void {
     loading.reader.next((error, pieces) => {
-      loading.arrived = { error, pieces };
+      loading.readAhead = { error, pieces };
       if (loading === this.#loading) this.#parts.schedule();
     });
   }
