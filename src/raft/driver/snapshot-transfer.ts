@@ -30,10 +30,10 @@ interface SnapshotOutboxParts {
   readonly schedule: () => void;
   readonly send: (to: NodeId, chunk: SnapshotChunk) => void;
   /** Called when a transfer has failed. */
-  readonly gaveUp: (to: NodeId) => void;
+  readonly onAbandoned: (to: NodeId) => void;
   /** Called when the file cannot be read. It is not sent again. */
-  readonly damaged: (stored: StoredSnapshot, why: string) => void;
-  /** Whether the snapshot was reported as `damaged`. */
+  readonly onDamaged: (stored: StoredSnapshot, why: string) => void;
+  /** Whether the snapshot was reported as `onDamaged`. */
   readonly isDamaged: (stored: StoredSnapshot) => boolean;
 }
 
@@ -53,7 +53,7 @@ export class SnapshotOutbox {
   /** Starts sending the newest snapshot to a follower, replacing any transfer in progress. */
   begin(to: NodeId, term: Term, meta: SnapshotMeta): void {
     this.#end(to);
-    const { store, settings, nowMs, schedule, gaveUp, isDamaged } = this.#parts;
+    const { store, settings, nowMs, schedule, onAbandoned: gaveUp, isDamaged } = this.#parts;
     const { newest } = store;
     if (newest === null || newest.meta.index < meta.index || isDamaged(newest)) {
       gaveUp(to);
@@ -112,7 +112,7 @@ export class SnapshotOutbox {
         if (!this.#late.has(to))
           this.#parts.observer({ kind: 'snapshot-failed', why: `the transfer to ${to} timed out` });
         this.#late.add(to);
-        this.#parts.gaveUp(to);
+        this.#parts.onAbandoned(to);
       } else this.#read(to, transfer);
     }
   }
@@ -134,8 +134,8 @@ export class SnapshotOutbox {
       if (this.#transfers.get(to) !== transfer) return;
       if (error !== null || bytes === null) {
         this.#end(to);
-        this.#parts.damaged(transfer.file.stored, error?.message ?? 'it cannot be read');
-        this.#parts.gaveUp(to);
+        this.#parts.onDamaged(transfer.file.stored, error?.message ?? 'it cannot be read');
+        this.#parts.onAbandoned(to);
         return;
       }
       const { term, file } = transfer.sender;

@@ -77,8 +77,8 @@ export class Snapshots<Result> {
       nowMs,
       schedule,
       send: (to, chunk) => runner.send(to, { kind: 'snapshot-chunk', chunk }),
-      gaveUp: (to) => replica.enqueue({ kind: 'snapshot-not-sent', to }),
-      damaged: (stored, why) => this.#noteDamage(stored, why),
+      onAbandoned: (to) => replica.enqueue({ kind: 'snapshot-not-sent', to }),
+      onDamaged: (stored, why) => this.#noteDamage(stored, why),
       isDamaged: (stored) => stored === this.#damaged,
     });
     this.#loader = new SnapshotLoader({ store, machine, program, time, nowMs, schedule });
