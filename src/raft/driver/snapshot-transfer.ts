@@ -254,11 +254,11 @@ const MAX_QUEUED_BYTES = 2 * 1024 * 1024;
 interface SnapshotReceiverParts {
   readonly store: SnapshotStore;
   /** Called when a transfer starts. The node must not start or continue a snapshot of its own meanwhile. */
-  readonly begun: () => void;
-  readonly answer: (to: NodeId, progress: SnapshotProgress) => void;
+  readonly onBegin: () => void;
+  readonly sendProgress: (to: NodeId, progress: SnapshotProgress) => void;
   /** Called when a complete snapshot is durable. */
   readonly received: (from: NodeId, term: Term, stored: StoredSnapshot, bytes: number) => void;
-  readonly failed: (why: string) => void;
+  readonly onFailed: (why: string) => void;
 }
 
 /** The core's current term and leader. */
@@ -308,7 +308,7 @@ export class SnapshotReceiver {
     const { file } = chunk;
     // Rule 1: reply immediately if term < currentTerm. The reply shows the sender that it is no longer the leader.
     if (chunk.term < current.term) {
-      this.#parts.answer(from, { term: current.term, file, received: 0 });
+      this.#parts.sendProgress(from, { term: current.term, file, received: 0 });
       return;
     }
     // Accept chunks only from the current leader. Only the core's messages start a new term, and chunks of a later term will be resent.
@@ -324,7 +324,7 @@ export class SnapshotReceiver {
     if (this.#ticksSinceFailure !== null || this.#hasNoRoomFor(chunk)) return;
     const partial = this.#fileFor(chunk);
     if (partial === null) {
-      this.#parts.answer(from, { term: current.term, file, received: 0 });
+      this.#parts.sendProgress(from, { term: current.term, file, received: 0 });
       return;
     }
     // Rule 3: write data into the snapshot file at the given offset. Only appends are accepted, so there can be no gap.
@@ -366,7 +366,7 @@ export class SnapshotReceiver {
     if (this.#partial !== null && isSameFile(this.#partial.file, file)) return this.#partial;
     if (offset !== 0) return null;
     this.abandon();
-    this.#parts.begun();
+    this.#parts.onBegin();
     const disk = this.#parts.store.receive(file);
     this.#partial = { file, disk, queue: [], queuedBytes: 0, takenBytes: 0, busy: false };
     return this.#partial;
@@ -403,7 +403,7 @@ export class SnapshotReceiver {
       this.#partial = null;
       if (error !== null) this.#fail(error.code, error.message);
       else if (stored === null) {
-        this.#parts.failed('the received snapshot does not match the announced file; requesting it again');
+        this.#parts.onFailed('the received snapshot does not match the announced file; requesting it again');
         this.#answer(partial.file, 0);
       } else {
         this.#whole = stored;
@@ -422,7 +422,7 @@ export class SnapshotReceiver {
   #fail(code: DiskErrorCode, why: string): void {
     this.abandon();
     this.#ticksSinceFailure = 0;
-    if (code !== this.#failure) this.#parts.failed(why);
+    if (code !== this.#failure) this.#parts.onFailed(why);
     this.#failure = code;
   }
 
@@ -432,7 +432,7 @@ export class SnapshotReceiver {
 
   #answer(file: SnapshotFileId, received: number): void {
     if (this.#from !== null && this.#term !== null)
-      this.#parts.answer(this.#from, { term: this.#term, file, received });
+      this.#parts.sendProgress(this.#from, { term: this.#term, file, received });
   }
 }
 

@@ -62,9 +62,9 @@ export class Snapshots<Result> {
     });
     this.#receiver = new SnapshotReceiver({
       store,
-      failed,
-      begun: () => this.#abandonTaking(),
-      answer: (to, progress) => {
+      onFailed: failed,
+      onBegin: () => this.#abandonTaking(),
+      sendProgress: (to, progress) => {
         runner.send(to, { kind: 'snapshot-progress', progress });
         schedule();
       },

@@ -52,10 +52,10 @@ function lab() {
   let begun = 0;
   const receiver = new SnapshotReceiver({
     store,
-    begun: () => (begun += 1),
-    answer: (_to, progress) => answers.push(progress),
+    onBegin: () => (begun += 1),
+    sendProgress: (_to, progress) => answers.push(progress),
     received: (_from, _term, { meta }) => received.push(meta.index),
-    failed: () => undefined,
+    onFailed: () => undefined,
   });
   const disk = (): void => {
     while (owed.length > 0) {
@@ -141,10 +141,10 @@ describe('a snapshot that a leader sends', () => {
     const answers: number[] = [];
     const receiver = new SnapshotReceiver({
       store: new SnapshotFolder(disk, null, () => undefined),
-      begun: () => undefined,
-      answer: (_to, progress) => answers.push(progress.received),
+      onBegin: () => undefined,
+      sendProgress: (_to, progress) => answers.push(progress.received),
       received: () => undefined,
-      failed: () => undefined,
+      onFailed: () => undefined,
     });
     const size = 64 * 1024;
     const file = { index: 10, term: 2, bytes: 100 * size, checksum: 1 };
@@ -225,10 +225,10 @@ describe('a snapshot that a leader sends', () => {
       store: new SnapshotFolder(disk, null, (alarm, message) =>
         alarms.push(message === undefined ? alarm : `${alarm}: ${message}`),
       ),
-      begun: () => undefined,
-      answer: () => undefined,
+      onBegin: () => undefined,
+      sendProgress: () => undefined,
       received: (_from, _term, { meta }) => received.push(meta.index),
-      failed: (why) => failures.push(why),
+      onFailed: (why) => failures.push(why),
     });
     const made = storedFile(10, 200_000);
     const send = (): void => {
