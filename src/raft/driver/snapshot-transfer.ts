@@ -42,9 +42,9 @@ export class SnapshotOutbox {
   readonly #parts: SnapshotOutboxParts;
   readonly #transfers = new Map<NodeId, Transfer>();
   /** Followers that have received their snapshot, with the ticks for which the log is still kept for them to catch up. */
-  readonly #arrived = new Map<NodeId, number>();
+  readonly #catchingUp = new Map<NodeId, number>();
   /** Followers whose last transfer timed out. This is reported once, however often the transfer is retried. */
-  readonly #late = new Set<NodeId>();
+  readonly #timedOut = new Set<NodeId>();
 
   constructor(parts: SnapshotOutboxParts) {
     this.#parts = parts;
@@ -74,7 +74,7 @@ export class SnapshotOutbox {
    */
   mayDropUpTo(wanted: number, peers: Raft['peers']): number {
     const sent = [...this.#transfers.values()].map(({ sender }) => sender.index);
-    const matched = peers.filter(({ id }) => this.#arrived.has(id)).map(({ matchIndex }) => matchIndex);
+    const matched = peers.filter(({ id }) => this.#catchingUp.has(id)).map(({ matchIndex }) => matchIndex);
     return Math.min(wanted, ...sent, ...matched);
   }
 
@@ -95,9 +95,9 @@ export class SnapshotOutbox {
   /** Advances the timers. `caughtUp` returns whether a follower has all committed entries. Due resends are sent by the `turn` that processes this tick. */
   tick(caughtUp: (peer: NodeId) => boolean): void {
     for (const { sender } of this.#transfers.values()) sender.tick();
-    for (const [peer, ticks] of this.#arrived) {
-      if (ticks > 1 && !caughtUp(peer)) this.#arrived.set(peer, ticks - 1);
-      else this.#arrived.delete(peer);
+    for (const [peer, ticks] of this.#catchingUp) {
+      if (ticks > 1 && !caughtUp(peer)) this.#catchingUp.set(peer, ticks - 1);
+      else this.#catchingUp.delete(peer);
     }
   }
 
@@ -109,9 +109,9 @@ export class SnapshotOutbox {
         this.#end(to);
       } else if (transfer.sender.isOverdue) {
         this.#end(to);
-        if (!this.#late.has(to))
+        if (!this.#timedOut.has(to))
           this.#parts.observer({ kind: 'snapshot-failed', why: `the transfer to ${to} timed out` });
-        this.#late.add(to);
+        this.#timedOut.add(to);
         this.#parts.onAbandoned(to);
       } else this.#read(to, transfer);
     }
@@ -120,8 +120,8 @@ export class SnapshotOutbox {
   /** Ends all transfers when this node stops being leader. */
   endAll(): void {
     for (const to of this.#transfers.keys()) this.#end(to);
-    this.#arrived.clear();
-    this.#late.clear();
+    this.#catchingUp.clear();
+    this.#timedOut.clear();
   }
 
   #read(to: NodeId, transfer: Transfer): void {
@@ -145,9 +145,9 @@ export class SnapshotOutbox {
   }
 
   #reportSent(to: NodeId, { sender, startedMs }: Transfer): void {
-    if (!sender.arrived) return;
-    this.#arrived.set(to, this.#parts.settings.stallTicks);
-    this.#late.delete(to);
+    if (!sender.isComplete) return;
+    this.#catchingUp.set(to, this.#parts.settings.stallTicks);
+    this.#timedOut.delete(to);
     const tookMs = this.#parts.nowMs() - startedMs;
     this.#parts.observer({
       kind: 'snapshot-sent',
@@ -238,7 +238,7 @@ export class SnapshotSender {
   }
 
   /** True once the follower has the whole file. The cores handle the rest. */
-  get arrived(): boolean {
+  get isComplete(): boolean {
     return this.#received === this.file.bytes;
   }
 

@@ -56,7 +56,7 @@ describe('a snapshot on its way to a follower', () => {
     const one = sender();
     all(one);
     one.progress({ ...progress(file.bytes), file: { ...file, checksum: 2 } });
-    expect(one.arrived).toBe(false);
+    expect(one.isComplete).toBe(false);
     expect(one.next()).toBeNull();
   });
 
@@ -90,7 +90,7 @@ describe('a snapshot on its way to a follower', () => {
             else if (event === 'resend') one.resend();
             else received = 0;
           }
-          for (let n = 0; n < 100 && !one.arrived; n += 1) {
+          for (let n = 0; n < 100 && !one.isComplete; n += 1) {
             arrives();
             one.resend();
           }
