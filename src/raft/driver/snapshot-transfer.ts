@@ -203,10 +203,10 @@ export class SnapshotSender {
 
   /** Returns the next range to send, or null if everything is sent or the window is full. */
   next(): ChunkRange | null {
-    const room = this.#settings.windowBytes - (this.#sent - this.#received);
+    const freeBytes = this.#settings.windowBytes - (this.#sent - this.#received);
     const bytes = Math.min(this.#settings.chunkBytes, this.file.bytes - this.#sent);
     // One chunk may always be in flight, however small the window.
-    if (bytes <= 0 || (room < bytes && this.#sent > this.#received)) return null;
+    if (bytes <= 0 || (freeBytes < bytes && this.#sent > this.#received)) return null;
     const range = { offset: this.#sent, bytes };
     this.#sent += bytes;
     return range;
@@ -274,7 +274,7 @@ interface IncomingSnapshot {
   readonly queue: Uint8Array[];
   queuedBytes: number;
   /** The offset of the next expected chunk, which counts written and queued bytes. */
-  takenBytes: number;
+  nextOffset: number;
   busy: boolean;
 }
 
@@ -288,7 +288,7 @@ export class SnapshotReceiver {
   #from: NodeId | null = null;
   #term: Term | null = null;
   /** The last complete snapshot, whose chunks may arrive again. */
-  #whole: StoredSnapshot | null = null;
+  #lastComplete: StoredSnapshot | null = null;
   #idleTicks = 0;
   /** Ticks since a snapshot could not be stored. Null once another transfer may start. */
   #ticksSinceFailure: number | null = null;
@@ -316,8 +316,8 @@ export class SnapshotReceiver {
     this.#from = from;
     this.#term = chunk.term;
     this.#idleTicks = 0;
-    if (this.#whole !== null && isSameFile(file, idOf(this.#whole))) {
-      this.#complete(this.#whole);
+    if (this.#lastComplete !== null && isSameFile(file, idOf(this.#lastComplete))) {
+      this.#complete(this.#lastComplete);
       return;
     }
     // Restarting at once would fill the disk again and again. Not responding makes the leader wait too.
@@ -328,12 +328,12 @@ export class SnapshotReceiver {
       return;
     }
     // Rule 3: write data into the snapshot file at the given offset. Only appends are accepted, so there can be no gap.
-    const fits = chunk.offset === partial.takenBytes;
-    if (fits && partial.queuedBytes < MAX_QUEUED_BYTES) {
+    const isNextChunk = chunk.offset === partial.nextOffset;
+    if (isNextChunk && partial.queuedBytes < MAX_QUEUED_BYTES) {
       // Copy the bytes, because the frame is a view of the socket's buffer.
       partial.queue.push(new Uint8Array(chunk.bytes));
       partial.queuedBytes += chunk.bytes.length;
-      partial.takenBytes += chunk.bytes.length;
+      partial.nextOffset += chunk.bytes.length;
       this.#write(partial);
     } else this.#sendProgress(partial);
   }
@@ -368,7 +368,7 @@ export class SnapshotReceiver {
     this.abandon();
     this.#parts.onBegin();
     const disk = this.#parts.store.receive(file);
-    this.#partial = { file, disk, queue: [], queuedBytes: 0, takenBytes: 0, busy: false };
+    this.#partial = { file, disk, queue: [], queuedBytes: 0, nextOffset: 0, busy: false };
     return this.#partial;
   }
 
@@ -406,7 +406,7 @@ export class SnapshotReceiver {
         this.#parts.onFailed('the received snapshot does not match the announced file; requesting it again');
         this.#answer(partial.file, 0);
       } else {
-        this.#whole = stored;
+        this.#lastComplete = stored;
         this.#complete(stored);
       }
     });
