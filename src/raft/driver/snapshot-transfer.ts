@@ -72,7 +72,7 @@ export class SnapshotOutbox {
    * Returns the index up to which the log may be dropped, at most `wanted`. The entries after a snapshot are kept during its transfer and for a while
    * afterwards. Otherwise a follower under load would need one snapshot after another.
    */
-  mayDropUpTo(wanted: number, peers: Raft['peers']): number {
+  droppableUpTo(wanted: number, peers: Raft['peers']): number {
     const sent = [...this.#transfers.values()].map(({ sender }) => sender.index);
     const matched = peers.filter(({ id }) => this.#catchingUp.has(id)).map(({ matchIndex }) => matchIndex);
     return Math.min(wanted, ...sent, ...matched);

@@ -141,7 +141,7 @@ export class Snapshots<Result> {
     const { core, snapshots } = this.#parts;
     const meta = snapshots.newest?.meta;
     if (meta === undefined || meta.index > core.commitIndex) return;
-    const upTo = this.#outbox.mayDropUpTo(Math.min(wanted, meta.index), core.peers);
+    const upTo = this.#outbox.droppableUpTo(Math.min(wanted, meta.index), core.peers);
     if (upTo > core.log.baseIndex)
       this.#replica.enqueue({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(upTo) });
   }
@@ -289,7 +289,7 @@ export class Snapshots<Result> {
     const unreadable = this.#unreadableLogAt ?? 0;
     const dropUpTo = Math.max(
       log.baseIndex,
-      this.#outbox.mayDropUpTo(trailing, peers),
+      this.#outbox.droppableUpTo(trailing, peers),
       unreadable <= meta.index ? unreadable : 0,
     );
     this.#replica.enqueue({ kind: 'snapshot-taken', meta, dropUpTo: logIndex(dropUpTo) });
