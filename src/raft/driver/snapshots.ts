@@ -112,7 +112,7 @@ export class Snapshots<Result> {
    * node's state includes the entry's effect. Once a snapshot covers the entry, the log is dropped up to there, and the follower is sent the
    * snapshot.
    */
-  standInForLog(upTo: LogIndex): void {
+  replaceUnreadableLog(upTo: LogIndex): void {
     const { core, snapshots, observer, schedule } = this.#parts;
     const { newest } = snapshots;
     if (upTo <= core.log.baseIndex || upTo <= (this.#unreadableLogAt ?? 0)) return;
