@@ -202,7 +202,7 @@ export class Replica<Result> {
         this.membershipNotifier.informPeer(input.peer);
         return;
       case 'administer':
-        if (input.wish.kind === 'take-snapshot') this.snapshots.ask(input.done, input.wish.dropLogUpTo);
+        if (input.wish.kind === 'take-snapshot') this.snapshots.requestSnapshot(input.done, input.wish.dropLogUpTo);
         else this.leadership.administer(input.wish, input.done);
         return;
       case 'snapshot-taken':
@@ -270,11 +270,11 @@ export class Replica<Result> {
         this.membershipNotifier.onReport(from, frame.report);
         return;
       case 'snapshot-chunk':
-        this.snapshots.chunk(from, frame.chunk);
+        this.snapshots.onChunk(from, frame.chunk);
         return;
       case 'snapshot-progress':
         this.leadership.recordSnapshotProgress(from);
-        this.snapshots.progress(from, frame.progress);
+        this.snapshots.onProgress(from, frame.progress);
         return;
       case 'room':
         this.diskSpace.onReport(from, frame.room);

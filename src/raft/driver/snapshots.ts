@@ -126,7 +126,7 @@ export class Snapshots<Result> {
   }
 
   /** Takes a snapshot now, at an operator's request. */
-  ask(done: AdminDone, dropLogUpTo = 0): void {
+  requestSnapshot(done: AdminDone, dropLogUpTo = 0): void {
     if (this.#loader.isBusy || this.#receiver.isBusy)
       done({ kind: 'refused', why: 'this node is installing a snapshot from the leader; try again later' });
     else
@@ -195,12 +195,12 @@ export class Snapshots<Result> {
     this.#loader.begin(newest);
   }
 
-  chunk(from: NodeId, chunk: SnapshotChunk): void {
+  onChunk(from: NodeId, chunk: SnapshotChunk): void {
     const { term, leader } = this.#parts.core;
     this.#receiver.chunk(from, chunk, { term, leader });
   }
 
-  progress(from: NodeId, progress: SnapshotProgress): void {
+  onProgress(from: NodeId, progress: SnapshotProgress): void {
     this.#outbox.progress(from, progress);
   }
 
