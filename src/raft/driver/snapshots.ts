@@ -120,7 +120,7 @@ export class Snapshots<Result> {
     if (newest !== null && newest.meta.index > core.commitIndex) return;
     this.#unreadableLogAt = upTo;
     observer({ kind: 'log-damaged', index: upTo });
-    if (newest !== null && !this.#lacksEntry)
+    if (newest !== null && !this.#hasUncoveredLogDamage)
       this.#replica.enqueue({ kind: 'snapshot-taken', meta: newest.meta, dropUpTo: upTo });
     schedule();
   }
@@ -230,19 +230,19 @@ export class Snapshots<Result> {
     return (
       isDamaged ||
       // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is applied.
-      (this.#lacksEntry && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||
-      applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#catchesUp ? CATCH_UP_FACTOR : 1) ||
-      (this.#hasAppliedLong && !this.#catchesUp && !this.#isStarting && this.#ticksToSettle === 0)
+      (this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||
+      applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#isCatchingUp ? CATCH_UP_FACTOR : 1) ||
+      (this.#hasAppliedLong && !this.#isCatchingUp && !this.#isStarting && this.#ticksToSettle === 0)
     );
   }
 
   /** True if an unreadable entry is not covered by the newest snapshot. */
-  get #lacksEntry(): boolean {
+  get #hasUncoveredLogDamage(): boolean {
     return (this.#unreadableLogAt ?? 0) > (this.#parts.snapshots.newest?.meta.index ?? 0);
   }
 
   /** True while many entries wait to be applied, usually after a start. A snapshot would slow that down, and cover less than a later one. */
-  get #catchesUp(): boolean {
+  get #isCatchingUp(): boolean {
     return this.#parts.core.commitIndex - this.#parts.applier.appliedIndex > CATCHING_UP_ENTRIES;
   }
 
