@@ -231,7 +231,7 @@ export class Snapshots<Result> {
       isDamaged ||
       // A leader may be far behind with applying. A snapshot can replace the unreadable entry only once that is applied.
       (this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||
-      applier.bytesSinceSnapshot >= this.#logBytesWanted * (this.#isCatchingUp ? CATCH_UP_FACTOR : 1) ||
+      applier.bytesSinceSnapshot >= this.#logBytesThreshold * (this.#isCatchingUp ? CATCH_UP_FACTOR : 1) ||
       (this.#hasAppliedLong && !this.#isCatchingUp && !this.#isStarting && this.#ticksToSettle === 0)
     );
   }
@@ -252,7 +252,7 @@ export class Snapshots<Result> {
   }
 
   /** The log size that triggers a snapshot. It is proportional to the size of the last one, which may have come from a leader. */
-  get #logBytesWanted(): number {
+  get #logBytesThreshold(): number {
     const { snapshots, settings } = this.#parts;
     const { everyLogBytes, logPerSnapshotByte } = settings.snapshots;
     return (1 + this.#jitter) * Math.max(everyLogBytes, logPerSnapshotByte * (snapshots.newest?.bytes ?? 0));
