@@ -54,10 +54,10 @@ export class Snapshots<Result> {
       time,
       nowMs,
       schedule,
-      onTaken: (stored, tookMs) => this.#taken(stored, tookMs),
+      onTaken: (stored, tookMs) => this.#onTaken(stored, tookMs),
       onFailed: (why) => {
         this.#ticksToRetry = settings.stallTicks;
-        this.#notTaken(why);
+        this.#onNotTaken(why);
       },
     });
     this.#receiver = new SnapshotReceiver({
@@ -78,7 +78,7 @@ export class Snapshots<Result> {
       schedule,
       send: (to, chunk) => runner.send(to, { kind: 'snapshot-chunk', chunk }),
       onAbandoned: (to) => replica.enqueue({ kind: 'snapshot-not-sent', to }),
-      onDamaged: (stored, why) => this.#noteDamage(stored, why),
+      onDamaged: (stored, why) => this.#markDamaged(stored, why),
       isDamaged: (stored) => stored === this.#damaged,
     });
     this.#loader = new SnapshotLoader({ store, machine, program, time, nowMs, schedule });
@@ -272,7 +272,7 @@ export class Snapshots<Result> {
   }
 
   /** Marks a snapshot as damaged. The state is in memory, so a replacement is taken at once. */
-  #noteDamage(stored: StoredSnapshot, why: string): void {
+  #markDamaged(stored: StoredSnapshot, why: string): void {
     const { observer, schedule } = this.#parts;
     if (stored === this.#damaged) return;
     this.#damaged = stored;
@@ -280,7 +280,7 @@ export class Snapshots<Result> {
     schedule();
   }
 
-  #taken(stored: StoredSnapshot, tookMs: number): void {
+  #onTaken(stored: StoredSnapshot, tookMs: number): void {
     const { meta, bytes } = stored;
     this.#lastTookMs = tookMs;
     this.#parts.observer({ kind: 'snapshot-taken', index: meta.index, bytes, tookMs });
@@ -301,7 +301,7 @@ export class Snapshots<Result> {
     this.#parts.store.dropUpTo(this.#parts.core.log.baseIndex);
   }
 
-  #notTaken(why: string): void {
+  #onNotTaken(why: string): void {
     this.#parts.observer({ kind: 'snapshot-failed', why });
     for (const done of this.#requests.splice(0))
       done({ kind: 'refused', why: `no snapshot was taken: ${why}` });
@@ -310,7 +310,7 @@ export class Snapshots<Result> {
   #abandonTaking(): void {
     if (!this.#taker.isBusy) return;
     this.#taker.abandon();
-    this.#notTaken('the leader is sending a newer one');
+    this.#onNotTaken('the leader is sending a newer one');
   }
 
   #completeRequests(what: string): void {
