@@ -156,7 +156,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
 
   /** Presumes the commands in flight lost, so that they are resent. Called on a role change, a new connection or a timeout. */
   resendAll(): void {
-    this.#submitter.doubt();
+    this.#submitter.resendAll();
     this.#backoffTicks = 0;
     this.#ticksWithoutProgress = 0;
     this.#lastResentGap = null;
@@ -170,7 +170,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       this.#submitter.resendFrom(refusal.expected);
       return;
     }
-    this.#submitter.doubt();
+    this.#submitter.resendAll();
     this.#backoffTicks = this.#nextBackoffTicks;
     this.#nextBackoffTicks = Math.min(this.#resendTicks, this.#nextBackoffTicks * 2);
   }
@@ -214,7 +214,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     const { incarnation, nonce, lastSeq } = this.#parts.applier.sessions.get(this.#id);
     const change = this.#ownIncarnation.onSnapshotInstalled(incarnation, nonce);
     if (change === 'still-ours') {
-      for (const id of this.#submitter.jumpedTo(lastSeq)) this.#listener.lost(id);
+      for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.lost(id);
       return;
     }
     if (change === 'ended') {

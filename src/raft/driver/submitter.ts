@@ -135,7 +135,7 @@ export class Submitter {
   }
 
   /** Rewinds so that all unapplied commands are resent, because some may have been lost. */
-  doubt(): void {
+  resendAll(): void {
     this.#sentSeq = this.#appliedSeq;
     this.#pacing.resendAfter(this.#sentSeq);
   }
@@ -150,7 +150,7 @@ export class Submitter {
    * Called when an installed snapshot covers this node's commands up to `seq`. They were applied, but their results are unknown here. Returns their
    * submissions in order.
    */
-  jumpedTo(seq: number): readonly SubmissionId[] {
+  skipTo(seq: number): readonly SubmissionId[] {
     const unseen: SubmissionId[] = [];
     while (this.#appliedSeq < seq) unseen.push(this.applied(this.#appliedSeq + 1));
     return unseen;

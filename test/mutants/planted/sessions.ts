@@ -63,8 +63,8 @@ export const sessionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What was lost on the way to the leader is not sent again.',
     file: 'src/raft/driver/submitter.ts',
-    find: '  doubt(): void {\n    this.#sentSeq = this.#appliedSeq;\n',
-    replace: '  doubt(): void {\n',
+    find: "  resendAll(): void {\n    this.#sentSeq = this.#appliedSeq;\n",
+    replace: "  resendAll(): void {\n",
   },
   {
     name: 'intake-forgets-unapplied',

@@ -186,7 +186,7 @@ export const snapshotBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A command of its own that a snapshot shows as applied is called not done.',
     file: 'src/raft/driver/sessions.ts',
-    find: 'for (const id of this.#submitter.jumpedTo(lastSeq)) this.#listener.lost(id);',
+    find: "for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.lost(id);",
     replace: "for (const id of this.#submitter.onSnapshotInstalled(lastSeq)) this.#listener.voided(id);",
   },
   {

@@ -84,7 +84,7 @@ describe('the submitter', () => {
           if (!isWhole) throw new Error(`command ${seq} has changed`);
         });
       // Now and then the last batches are handed out again.
-      if (applied % 7 === 3) submitter.doubt();
+      if (applied % 7 === 3) submitter.resendAll();
       resent.push(applied % 7 === 3);
       for (let n = 0; n < 90 && submitter.hasUnapplied; n += 1) submitter.applied((applied += 1));
     }
@@ -185,7 +185,7 @@ describe('the submitter', () => {
     nextBatch(submitter);
     nextBatch(submitter);
     submitter.applied(1);
-    submitter.doubt();
+    submitter.resendAll();
     expect(bodies(nextBatch(submitter))).toEqual([
       { seq: 2, body: 2 },
       { seq: 3, body: 3 },
