@@ -89,8 +89,8 @@ export class Submitter {
     const first = this.#waiting.at(0);
     // IDs in the queue are consecutive, so the position can be computed.
     const item = first === undefined ? undefined : this.#waiting.at(id - first.id);
-    if (item === undefined || item.standing === 'withdrawn') return 'in-doubt';
-    item.standing = 'withdrawn';
+    if (item === undefined || item.status === 'withdrawn') return 'in-doubt';
+    item.status = 'withdrawn';
     this.#waitingBytes -= bytesOf(item);
     this.#dropWithdrawn();
     return 'withdrawn';
@@ -106,7 +106,7 @@ export class Submitter {
 
   /** Ends the incarnation. Returns the unapplied submissions in order, which will never be applied. */
   end(): readonly SubmissionId[] {
-    const waiting = this.#waiting.items().filter(({ standing }) => standing === 'kept');
+    const waiting = this.#waiting.items().filter(({ status: standing }) => standing === 'kept');
     const voided = [...this.numbered, ...waiting.map(({ id }) => id)];
     this.#window.clear();
     this.#waiting.clear();
@@ -204,7 +204,7 @@ export class Submitter {
 
   /** Frees the withdrawn commands at the front of the queue. Without a leader, nothing else would. */
   #dropWithdrawn(): void {
-    for (let first = this.#waiting.at(0); first?.standing === 'withdrawn'; first = this.#waiting.at(0)) {
+    for (let first = this.#waiting.at(0); first?.status === 'withdrawn'; first = this.#waiting.at(0)) {
       this.#waiting.shift();
       this.#pool.release(first);
     }
@@ -304,7 +304,7 @@ interface KeptCommand {
   readonly slab: CommandSlab;
   readonly from: number;
   readonly to: number;
-  standing: 'kept' | 'withdrawn';
+  status: 'kept' | 'withdrawn';
 }
 
 /** Bytes of the command itself, without the length before it. */
@@ -331,7 +331,7 @@ export class CommandPool {
     bytes[from + 3] = length >>> 24;
     bytes.set(command, from + LENGTH_BYTES);
     slab.commands += 1;
-    return { id, slab, from, to: this.#used, standing: 'kept' };
+    return { id, slab, from, to: this.#used, status: 'kept' };
   }
 
   /** Releases a command. Batch pieces that contain it must no longer be used. */
