@@ -100,7 +100,7 @@ export class Replica {
     const seal = (): void => {
       const keeper = new CommandPool();
       const pieces = new BatchPieces();
-      for (const command of batch) pieces.add(keeper.keep(submissionId(1), command));
+      for (const command of batch) pieces.add(keeper.store(submissionId(1), command));
       const { payload } = encodeCommandBatch(NODE, 1, this.#seq, batch.length, pieces.finish());
       entries.push(this.#entry('commands', payload));
       this.#seq += batch.length;

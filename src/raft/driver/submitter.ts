@@ -29,8 +29,8 @@ export class Submitter {
   readonly #pool = new CommandPool();
   readonly #pacing: BatchPacing;
   /** Withdrawn commands stay in this queue until they reach the front. */
-  readonly #waiting = new Deque<KeptCommand>();
-  readonly #window = new Deque<KeptCommand>();
+  readonly #waiting = new Deque<QueuedCommand>();
+  readonly #window = new Deque<QueuedCommand>();
   #waitingBytes = 0;
   #windowBytes = 0;
   #nextId = 1;
@@ -80,7 +80,7 @@ export class Submitter {
     }
     const id = submissionId(this.#nextId);
     this.#nextId += 1;
-    this.#waiting.push(this.#pool.keep(id, command));
+    this.#waiting.push(this.#pool.store(id, command));
     this.#waitingBytes += command.length;
     return { kind: 'accepted', id };
   }
@@ -88,10 +88,10 @@ export class Submitter {
   withdraw(id: SubmissionId): 'withdrawn' | 'in-doubt' {
     const first = this.#waiting.at(0);
     // IDs in the queue are consecutive, so the position can be computed.
-    const item = first === undefined ? undefined : this.#waiting.at(id - first.id);
-    if (item === undefined || item.status === 'withdrawn') return 'in-doubt';
-    item.status = 'withdrawn';
-    this.#waitingBytes -= bytesOf(item);
+    const queued = first === undefined ? undefined : this.#waiting.at(id - first.id);
+    if (queued === undefined || queued.status === 'withdrawn') return 'in-doubt';
+    queued.status = 'withdrawn';
+    this.#waitingBytes -= bytesOf(queued);
     this.#dropWithdrawn();
     return 'withdrawn';
   }
@@ -119,19 +119,19 @@ export class Submitter {
 
   /** Records that the command with this sequence number was applied here. Returns its submission ID. */
   applied(seq: number): SubmissionId {
-    const item = this.#window.at(0);
-    if (item === undefined || seq !== this.#appliedSeq + 1) {
+    const queued = this.#window.at(0);
+    if (queued === undefined || seq !== this.#appliedSeq + 1) {
       throw new Error(
         `command ${seq} of ${this.#node} was applied, but the window starts at ${this.#appliedSeq} with ${this.#window.length} in it`,
       );
     }
     this.#window.shift();
-    this.#windowBytes -= bytesOf(item);
-    this.#pool.release(item);
+    this.#windowBytes -= bytesOf(queued);
+    this.#pool.release(queued);
     this.#appliedSeq = seq;
     if (this.#sentSeq < seq) this.#sentSeq = seq;
     this.#pacing.applied(seq, this.#waiting.length);
-    return item.id;
+    return queued.id;
   }
 
   /** Rewinds so that all unapplied commands are resent, because some may have been lost. */
@@ -176,12 +176,12 @@ export class Submitter {
       pieces.commands < this.#limits.batchCommands &&
       (bytes < this.#limits.batchBytes || pieces.commands === 0)
     ) {
-      const place = this.#sentSeq - this.#appliedSeq;
-      const item = this.#window.at(place) ?? this.#number();
-      if (item === undefined) break;
-      if (pieces.commands > 0 && bytes + bytesOf(item) > this.#limits.batchBytes) break;
-      pieces.add(item);
-      bytes += bytesOf(item);
+      const position = this.#sentSeq - this.#appliedSeq;
+      const queued = this.#window.at(position) ?? this.#moveToWindow();
+      if (queued === undefined) break;
+      if (pieces.commands > 0 && bytes + bytesOf(queued) > this.#limits.batchBytes) break;
+      pieces.add(queued);
+      bytes += bytesOf(queued);
       this.#sentSeq += 1;
     }
     if (pieces.commands === 0) return null;
@@ -190,16 +190,16 @@ export class Submitter {
   }
 
   /** Moves the oldest waiting command into the window, which gives it a sequence number. Returns undefined if none waits or the window is full. */
-  #number(): KeptCommand | undefined {
+  #moveToWindow(): QueuedCommand | undefined {
     if (this.#window.length >= this.#limits.windowCommands) return undefined;
     if (this.#windowBytes >= this.#limits.waitingBytes) return undefined;
     this.#dropWithdrawn();
-    const item = this.#waiting.shift();
-    if (item === undefined) return undefined;
-    this.#waitingBytes -= bytesOf(item);
-    this.#windowBytes += bytesOf(item);
-    this.#window.push(item);
-    return item;
+    const queued = this.#waiting.shift();
+    if (queued === undefined) return undefined;
+    this.#waitingBytes -= bytesOf(queued);
+    this.#windowBytes += bytesOf(queued);
+    this.#window.push(queued);
+    return queued;
   }
 
   /** Frees the withdrawn commands at the front of the queue. Without a leader, nothing else would. */
@@ -299,7 +299,7 @@ interface CommandSlab {
 }
 
 /** A submitted command. It occupies `from` to `to` in `slab`, encoded as in a batch (u32 length, bytes). */
-interface KeptCommand {
+interface QueuedCommand {
   readonly id: SubmissionId;
   readonly slab: CommandSlab;
   readonly from: number;
@@ -308,7 +308,7 @@ interface KeptCommand {
 }
 
 /** Bytes of the command itself, without the length before it. */
-const bytesOf = ({ from, to }: KeptCommand): number => to - from - LENGTH_BYTES;
+const bytesOf = ({ from, to }: QueuedCommand): number => to - from - LENGTH_BYTES;
 
 /**
  * Stores commands consecutively in large slabs, so that consecutive submissions go into a batch as one piece. A slab is reused once all its commands
@@ -320,7 +320,7 @@ export class CommandPool {
   #used = 0;
 
   /** Copies a command into the current slab, after its length. */
-  keep(id: SubmissionId, command: Uint8Array): KeptCommand {
+  store(id: SubmissionId, command: Uint8Array): QueuedCommand {
     const from = this.#allocate(LENGTH_BYTES + command.length);
     const slab = this.#slab;
     const { bytes } = slab;
@@ -335,7 +335,7 @@ export class CommandPool {
   }
 
   /** Releases a command. Batch pieces that contain it must no longer be used. */
-  release({ slab }: KeptCommand): void {
+  release({ slab }: QueuedCommand): void {
     slab.commands -= 1;
     const isFree = slab.commands === 0 && slab !== this.#slab && slab.bytes.length === SLAB_BYTES;
     if (isFree && this.#spare.length < MAX_SPARE) this.#spare.push(slab);
@@ -367,7 +367,7 @@ export class BatchPieces {
     return this.#commands;
   }
 
-  add({ slab, from, to }: KeptCommand): void {
+  add({ slab, from, to }: QueuedCommand): void {
     this.#commands += 1;
     if (slab !== this.#slab || from !== this.#to) {
       this.#endPiece();

@@ -55,8 +55,8 @@ export const sessionBugs: readonly Mutant[] = [
     origin: shippedBy('hashicorp/raft', '#561; summitdb #5'),
     breaks: 'A command on its way into the log is called not done, and happens all the same.',
     file: 'src/raft/driver/submitter.ts',
-    find: "item.status === 'withdrawn') return 'in-doubt';",
-    replace: "item.status === 'withdrawn') return 'withdrawn';",
+    find: "queued.status === 'withdrawn') return 'in-doubt';",
+    replace: "queued.status === 'withdrawn') return 'withdrawn';",
   },
   {
     name: 'doubt-not-acted-on',

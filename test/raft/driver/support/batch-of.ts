@@ -11,6 +11,6 @@ export function batchOf(
 ): CommandBatch {
   const keeper = new CommandPool();
   const pieces = new BatchPieces();
-  for (const command of commands) pieces.add(keeper.keep(submissionId(1), command));
+  for (const command of commands) pieces.add(keeper.store(submissionId(1), command));
   return encodeCommandBatch(node, incarnation, firstSeq, commands.length, pieces.finish());
 }
