@@ -139,7 +139,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
 
   /** True if no command is queued or in flight. */
   get isIdle(): boolean {
-    return this.#submitter.unsettled === 0;
+    return this.#submitter.pendingCount === 0;
   }
 
   tick(): void {

@@ -56,7 +56,7 @@ export class Submitter {
     return oldest === undefined ? 0 : bytesOf(oldest);
   }
 
-  get unsettled(): number {
+  get pendingCount(): number {
     return this.#window.length + this.#waiting.length;
   }
 

@@ -224,7 +224,7 @@ describe('the submitter', () => {
     submitter.applied(1);
     submitter.withdraw(submissionId(4));
     expect(submitter.end()).toEqual([2, 3]);
-    expect(submitter.unsettled).toBe(0);
+    expect(submitter.pendingCount).toBe(0);
     expect(nextBatch(submitter)).toBeNull();
   });
 
@@ -257,6 +257,6 @@ describe('the submitter', () => {
       expect(answer.kind).toBe('accepted');
       if (answer.kind === 'accepted') expect(submitter.withdraw(answer.id)).toBe('withdrawn');
     }
-    expect(submitter.unsettled).toBe(0);
+    expect(submitter.pendingCount).toBe(0);
   });
 });
