@@ -215,7 +215,7 @@ export class Submitter {
  * While this many batches are in flight, commands accumulate for the next one. Even a small batch costs every node a write, a sync and two messages,
  * and sending earlier makes batches smaller.
  */
-const OPEN_BATCHES = 1;
+const MAX_BATCHES_IN_FLIGHT = 1;
 /** This many commands are sent without waiting. They justify a batch's cost, and the nodes process them while the last batch is synced. */
 const ENOUGH_COMMANDS = 128;
 
@@ -232,7 +232,7 @@ export interface BatchLimits {
   readonly batchBytes: number;
 }
 
-interface OpenBatch {
+interface InFlightBatch {
   /** The number of its last command. */
   readonly lastSeq: number;
   readonly commands: number;
@@ -246,7 +246,7 @@ interface OpenBatch {
 export class BatchPacing {
   readonly #limits: BatchLimits;
   /** The batches in flight. */
-  #open: OpenBatch[] = [];
+  #inFlight: InFlightBatch[] = [];
   /** How many commands the next batch is expected to have: those waiting, plus one per command of the last batch. Reset to 0 after waiting for them once. */
   #expected = 0;
 
@@ -259,7 +259,7 @@ export class BatchPacing {
     const { batchBytes, batchCommands } = this.#limits;
     if (waitingBytes >= batchBytes || waitingCommands >= Math.min(ENOUGH_COMMANDS, batchCommands))
       return 'go';
-    if (this.#open.length >= OPEN_BATCHES) return 'gather';
+    if (this.#inFlight.length >= MAX_BATCHES_IN_FLIGHT) return 'gather';
     if (waitingCommands === 0 || waitingCommands >= this.#expected) return 'go';
     this.#expected = 0;
     return 'next-input';
@@ -267,21 +267,21 @@ export class BatchPacing {
 
   /** Records a sent batch. */
   sent(lastSeq: number, commands: number): void {
-    this.#open.push({ lastSeq, commands });
+    this.#inFlight.push({ lastSeq, commands });
     this.#expected = 0;
   }
 
   /** Records that command `seq` was applied while `waitingCommands` others wait. */
   applied(seq: number, waitingCommands: number): void {
-    const [oldest] = this.#open;
+    const [oldest] = this.#inFlight;
     if (oldest?.lastSeq !== seq) return;
-    this.#open.shift();
+    this.#inFlight.shift();
     this.#expected = oldest.commands + waitingCommands;
   }
 
   /** Forgets the batches with commands after `seq`, because they will be resent. */
   resendAfter(seq: number): void {
-    this.#open = this.#open.filter(({ lastSeq }) => lastSeq <= seq);
+    this.#inFlight = this.#inFlight.filter(({ lastSeq }) => lastSeq <= seq);
     this.#expected = 0;
   }
 }
