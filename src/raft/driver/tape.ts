@@ -137,19 +137,19 @@ export class Tape {
   }
 
   #word(word: unknown): void {
-    let place = this.#words.get(word);
-    if (place === undefined) {
-      place = this.#words.size;
-      this.#words.set(word, place);
+    let position = this.#words.get(word);
+    if (position === undefined) {
+      position = this.#words.size;
+      this.#words.set(word, position);
     }
-    this.number(-1 - place);
+    this.number(-1 - position);
   }
 }
 
 /** Reads a tape from its beginning. */
 export class TapeReader {
   readonly #recorded: Recorded;
-  #place = 0;
+  #position = 0;
   #atMs = 0;
 
   constructor(recorded: Recorded) {
@@ -163,14 +163,14 @@ export class TapeReader {
 
   /** Returns the next recorded number. */
   number(): number {
-    const value = this.#recorded.numbers[this.#place] ?? -1;
+    const value = this.#recorded.numbers[this.#position] ?? -1;
     if (value < 0) throw new Error('the core asked for more numbers than were recorded');
-    this.#place += 1;
+    this.#position += 1;
     return value;
   }
 
   get isAtEnd(): boolean {
-    return this.#place >= this.#recorded.numbers.length;
+    return this.#position >= this.#recorded.numbers.length;
   }
 
   input(): Input {
@@ -211,10 +211,10 @@ export class TapeReader {
     const kind = this.#any() as Message['kind'];
     const fields = Object.fromEntries(FIELDS[kind].map((field) => [field, this.#any()]));
     if (kind !== 'append-entries') return { kind, ...fields } as unknown as Message;
-    const entries = Array.from({ length: this.number() }, (_, place) => {
+    const entries = Array.from({ length: this.number() }, (_, position) => {
       const [kind, term] = [this.#any(), this.number()];
       const payload = kind === 'members' ? this.#members() : NO_BYTES;
-      const index = (fields['prevLogIndex'] as number) + place + 1;
+      const index = (fields['prevLogIndex'] as number) + position + 1;
       return { term, index, kind, clusterTimeMs: 0, payload, bytes: NO_BYTES };
     });
     return { kind, ...fields, entries } as unknown as Message;
@@ -225,9 +225,9 @@ export class TapeReader {
   }
 
   #any(): unknown {
-    const value = this.#recorded.numbers[this.#place];
+    const value = this.#recorded.numbers[this.#position];
     if (value === undefined) throw new Error('the recording ends within an input');
-    this.#place += 1;
+    this.#position += 1;
     return value < 0 ? this.#recorded.words[-1 - value] : value;
   }
 }
