@@ -32,7 +32,7 @@ const FIELDS: Fields = {
 };
 
 const TIME = 'time';
-const LENGTH = 16_384;
+const INITIAL_LENGTH = 16_384;
 /** The free slots at which a tape counts as full. They are usually enough for one step, and a tape grows if they are not. */
 const MARGIN = 1_024;
 const NO_BYTES = new Uint8Array();
@@ -43,18 +43,18 @@ export const readRecordedMembership: ReadMembership = (payload) =>
 
 /** Encodes the core's inputs for the flight recorder. See `Recorded` for the format. */
 export class Tape {
-  #numbers = new Float64Array(LENGTH);
+  #numbers = new Float64Array(INITIAL_LENGTH);
   readonly #words = new Map<unknown, number>();
   #used = 0;
-  #room = LENGTH - MARGIN;
+  #fullAt = INITIAL_LENGTH - MARGIN;
 
   get isFull(): boolean {
-    return this.#used > this.#room;
+    return this.#used > this.#fullAt;
   }
 
   /** Marks the tape as full. */
   close(): void {
-    this.#room = 0;
+    this.#fullAt = 0;
   }
 
   number(value: number): void {
@@ -174,10 +174,10 @@ export class TapeReader {
   }
 
   input(): Input {
-    let word = this.#any();
+    let word = this.#nextValue();
     if (word === TIME) {
       this.#atMs = this.number();
-      word = this.#any();
+      word = this.#nextValue();
     }
     switch (word) {
       case 'tick':
@@ -187,14 +187,14 @@ export class TapeReader {
       case 'read':
         return { kind: 'read', id: this.number() } as Input;
       case 'hurry':
-        return { kind: 'hurry', to: this.#any() } as Input;
+        return { kind: 'hurry', to: this.#nextValue() } as Input;
       case 'receive':
-        return { kind: 'receive', from: this.#any(), message: this.#message() } as Input;
+        return { kind: 'receive', from: this.#nextValue(), message: this.#message() } as Input;
       case 'propose': {
-        const awaited = this.#any();
+        const awaited = this.#nextValue();
         const proposals = Array.from(
           { length: this.number() },
-          () => ({ kind: this.#any(), clusterTimeMs: 0, payload: NO_BYTES }) as Proposal,
+          () => ({ kind: this.#nextValue(), clusterTimeMs: 0, payload: NO_BYTES }) as Proposal,
         );
         return { kind: 'propose', proposals, awaited } as Input;
       }
@@ -208,11 +208,11 @@ export class TapeReader {
   }
 
   #message(): Message {
-    const kind = this.#any() as Message['kind'];
-    const fields = Object.fromEntries(FIELDS[kind].map((field) => [field, this.#any()]));
+    const kind = this.#nextValue() as Message['kind'];
+    const fields = Object.fromEntries(FIELDS[kind].map((field) => [field, this.#nextValue()]));
     if (kind !== 'append-entries') return { kind, ...fields } as unknown as Message;
     const entries = Array.from({ length: this.number() }, (_, position) => {
-      const [kind, term] = [this.#any(), this.number()];
+      const [kind, term] = [this.#nextValue(), this.number()];
       const payload = kind === 'members' ? this.#members() : NO_BYTES;
       const index = (fields['prevLogIndex'] as number) + position + 1;
       return { term, index, kind, clusterTimeMs: 0, payload, bytes: NO_BYTES };
@@ -221,10 +221,10 @@ export class TapeReader {
   }
 
   #members(): Uint8Array {
-    return new TextEncoder().encode(JSON.stringify(this.#any()));
+    return new TextEncoder().encode(JSON.stringify(this.#nextValue()));
   }
 
-  #any(): unknown {
+  #nextValue(): unknown {
     const value = this.#recorded.numbers[this.#position];
     if (value === undefined) throw new Error('the recording ends within an input');
     this.#position += 1;
