@@ -40,9 +40,9 @@ export class Monitor {
     snapshotsFailed: 0,
   };
   /** The last warning of each code, to suppress repeats. */
-  readonly #warned = new Map<ReplicaWarning['code'], string>();
+  readonly #lastWarnings = new Map<ReplicaWarning['code'], string>();
   #leader: string | null = null;
-  #ledTerm = 0;
+  #lastTermWithLeader = 0;
   #hasEnded = false;
 
   constructor(listeners: Listeners) {
@@ -63,8 +63,8 @@ export class Monitor {
    * happen inside the replica.
    */
   warn(code: ReplicaWarning['code'], message: string): void {
-    if (this.#hasEnded || this.#warned.get(code) === message) return;
-    this.#warned.set(code, message);
+    if (this.#hasEnded || this.#lastWarnings.get(code) === message) return;
+    this.#lastWarnings.set(code, message);
     const { onWarning } = this.#listeners;
     if (onWarning === undefined) process.emitWarning(message, { type: 'ConclaveWarning', code });
     else queueMicrotask(() => onWarning({ code, message }));
@@ -91,7 +91,7 @@ export class Monitor {
         break;
       case 'snapshot-taken':
         counters.snapshotsTaken += 1;
-        this.#warned.delete('snapshot-failed');
+        this.#lastWarnings.delete('snapshot-failed');
         break;
       case 'snapshot-sent':
         counters.snapshotsSent += 1;
@@ -109,11 +109,11 @@ export class Monitor {
   };
 
   #roleChanged({ role, leader, term }: Extract<RaftEvent, { kind: 'role-changed' }>): void {
-    const isNewTerm = leader !== null && term > this.#ledTerm;
+    const isNewTerm = leader !== null && term > this.#lastTermWithLeader;
     if (role === 'candidate') this.#counters.elections += 1;
     if (isNewTerm) {
       this.#counters.leaderChanges += 1;
-      this.#ledTerm = term;
+      this.#lastTermWithLeader = term;
     }
     if (leader === this.#leader && !isNewTerm) return;
     this.#leader = leader;
