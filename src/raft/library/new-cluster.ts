@@ -51,10 +51,10 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
   if (!existsSync(folder)) throw new ReplicaOptionsError(`There is no folder ${folder} to recover from.`);
   // Throws if a process still uses the folder.
   lockFolder(folder).release();
-  const fresh = `${folder}.recovered`;
-  if (existsSync(fresh))
+  const newFolder = `${folder}.recovered`;
+  if (existsSync(newFolder))
     throw new ReplicaOptionsError(
-      `${fresh} is left over from an interrupted recovery. Remove that folder and try again.`,
+      `${newFolder} is left over from an interrupted recovery. Remove that folder and try again.`,
     );
   const disk = new NodeDisk(folder);
   let found: Pick<RecoveredReplica, 'index' | 'problem'>;
@@ -65,18 +65,18 @@ export async function recoverReplica<Result>(options: RecoverOptions<Result>): P
     const applier = await replay(contents, withDefaultMethods(machine), PROGRAM);
     const problem = contents.problem?.summary ?? null;
     found = { index: applier.appliedIndex, problem };
-    await foundWithState(applier, clusterAt(fresh, options));
+    await foundWithState(applier, clusterAt(newFolder, options));
   } finally {
     await disk.close();
   }
-  const oldFolder = freeName(folder);
+  const oldFolder = unusedOldFolderName(folder);
   renameSync(folder, oldFolder);
-  renameSync(fresh, folder);
+  renameSync(newFolder, folder);
   syncFolder(dirname(folder));
   return { ...found, oldFolder };
 }
 
-function freeName(folder: string): string {
+function unusedOldFolderName(folder: string): string {
   for (let number = 1; ; number += 1) {
     const name = `${folder}.old-${number}`;
     if (!existsSync(name)) return name;
