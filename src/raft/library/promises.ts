@@ -319,7 +319,7 @@ export interface ReplicaAdmin {
 /** A promise-based wrapper around a node's administrative requests. */
 export class PromisedAdmin implements ReplicaAdmin {
   readonly #administer: (request: AdminWish, done: AdminDone) => void;
-  readonly #takesAddress: (id: string, address: string) => boolean;
+  readonly #isValidAddress: (id: string, address: string) => boolean;
   readonly #waiting = new Set<(error: AdminError) => void>();
   #ended = false;
 
@@ -329,11 +329,11 @@ export class PromisedAdmin implements ReplicaAdmin {
     takesAddress: (id: string, address: string) => boolean = () => true,
   ) {
     this.#administer = administer;
-    this.#takesAddress = takesAddress;
+    this.#isValidAddress = takesAddress;
   }
 
   addMember(id: string, address = '', { voter = true }: MemberOptions = {}): Promise<void> {
-    return this.#ask(() => {
+    return this.#request(() => {
       if (typeof voter !== 'boolean')
         throw new AdminError('REFUSED', `voter must be true or false, not ${describeValue(voter)}.`);
       return { kind: 'add-member', member: this.#memberOf(id, address), ...(voter ? {} : { voter }) };
@@ -341,7 +341,7 @@ export class PromisedAdmin implements ReplicaAdmin {
   }
 
   replaceMember(old: string, id: string, address = ''): Promise<void> {
-    return this.#ask(() => ({
+    return this.#request(() => ({
       kind: 'replace-member',
       old: nameOf(old),
       member: this.#memberOf(id, address),
@@ -349,15 +349,15 @@ export class PromisedAdmin implements ReplicaAdmin {
   }
 
   removeMember(id: string): Promise<void> {
-    return this.#ask(() => ({ kind: 'remove-member', id: nameOf(id) }));
+    return this.#request(() => ({ kind: 'remove-member', id: nameOf(id) }));
   }
 
   transferLeadership(to?: string): Promise<void> {
-    return this.#ask(() => ({ kind: 'transfer', to: to === undefined ? null : nameOf(to) }));
+    return this.#request(() => ({ kind: 'transfer', to: to === undefined ? null : nameOf(to) }));
   }
 
   takeSnapshot(): Promise<void> {
-    return this.#ask(() => ({ kind: 'take-snapshot' }));
+    return this.#request(() => ({ kind: 'take-snapshot' }));
   }
 
   /** Call this when the replica has stopped. Rejects all pending and future requests. */
@@ -369,12 +369,12 @@ export class PromisedAdmin implements ReplicaAdmin {
 
   #memberOf(id: string, peer: string): NewMember {
     const name = nameOf(id);
-    if (typeof peer !== 'string' || (peer !== '' && !this.#takesAddress(name, peer)))
+    if (typeof peer !== 'string' || (peer !== '' && !this.#isValidAddress(name, peer)))
       throw new AdminError('REFUSED', `An address must be host:port, not ${describeValue(peer)}.`);
     return { id: name, peer, client: '', http: '', folderId: null };
   }
 
-  #ask(requestOf: () => AdminWish): Promise<void> {
+  #request(requestOf: () => AdminWish): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#ended) throw hasStopped();
       const request = requestOf();
