@@ -29,7 +29,7 @@ export class ProposalError extends Error {
 }
 
 /** No leader could confirm that a read is safe. A retry may succeed. */
-class UnsafeRead extends ProposalError {}
+class UnconfirmedReadError extends ProposalError {}
 
 const READ_RETRY_MS = 50;
 
@@ -100,7 +100,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
   readonly #proposals = new Waiters<SubmissionId, Result>();
   readonly #reads = new Waiters<ReadId, void>();
   /** The wake-up functions of failed reads that wait to retry. */
-  readonly #asleep = new Set<() => void>();
+  readonly #retryWaiters = new Set<() => void>();
   /** Why all requests are refused (the replica was stopped or removed), or null. */
   #refusalReason: string | null = null;
 
@@ -129,9 +129,9 @@ export class PromisedLog<Result> implements LogListener<Result> {
       try {
         return await this.read(options);
       } catch (error) {
-        if (!(error instanceof UnsafeRead)) throw error;
+        if (!(error instanceof UnconfirmedReadError)) throw error;
         await this.#waitToRetry(options.signal);
-        if (options.signal?.aborted === true) throw endedRead(options.signal);
+        if (options.signal?.aborted === true) throw abortedReadError(options.signal);
       }
     }
   }
@@ -140,7 +140,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
   read({ signal }: WaitOptions = {}): Promise<void> {
     const refused = this.#refuse(signal);
     if (refused !== null) return Promise.reject(refused);
-    return this.#reads.wait(this.#log.read(), signal, () => endedRead(signal));
+    return this.#reads.wait(this.#log.read(), signal, () => abortedReadError(signal));
   }
 
   /** Call this when the replica has stopped. Rejects all pending and future requests. */
@@ -186,7 +186,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
   readFailed(id: ReadId, reason: string): void {
     this.#reads.reject(
       id,
-      new UnsafeRead('NOT_DONE', `The read could not be confirmed (${reason}). Try again.`),
+      new UnconfirmedReadError('NOT_DONE', `The read could not be confirmed (${reason}). Try again.`),
     );
   }
 
@@ -213,17 +213,17 @@ export class PromisedLog<Result> implements LogListener<Result> {
       const wake = (): void => {
         cancel();
         stopListening();
-        this.#asleep.delete(wake);
+        this.#retryWaiters.delete(wake);
         resolve();
       };
       const cancel = this.#after(READ_RETRY_MS, wake);
       const stopListening = whenAborted(signal, wake);
-      this.#asleep.add(wake);
+      this.#retryWaiters.add(wake);
     });
   }
 
   #wakeAll(): void {
-    for (const wake of this.#asleep) wake();
+    for (const wake of this.#retryWaiters) wake();
   }
 
   /** Returns the error with which to refuse a new request, or null if it may proceed. */
@@ -252,7 +252,7 @@ export class PromisedLog<Result> implements LogListener<Result> {
   }
 }
 
-const endedRead = (signal: AbortSignalLike | undefined): ProposalError =>
+const abortedReadError = (signal: AbortSignalLike | undefined): ProposalError =>
   new ProposalError('NOT_DONE', 'The signal was aborted before the read was confirmed.', {
     cause: signal?.reason,
   });
@@ -363,7 +363,7 @@ export class PromisedAdmin implements ReplicaAdmin {
   /** Call this when the replica has stopped. Rejects all pending and future requests. */
   end(): void {
     this.#ended = true;
-    for (const reject of this.#waiting) reject(hasStopped());
+    for (const reject of this.#waiting) reject(stoppedError());
     this.#waiting.clear();
   }
 
@@ -376,7 +376,7 @@ export class PromisedAdmin implements ReplicaAdmin {
 
   #request(requestOf: () => AdminWish): Promise<void> {
     return new Promise((resolve, reject) => {
-      if (this.#ended) throw hasStopped();
+      if (this.#ended) throw stoppedError();
       const request = requestOf();
       this.#waiting.add(reject);
       this.#administer(request, (answer) => {
@@ -389,7 +389,7 @@ export class PromisedAdmin implements ReplicaAdmin {
   }
 }
 
-const hasStopped = (): AdminError =>
+const stoppedError = (): AdminError =>
   new AdminError('STOPPED', 'The replica has stopped. The outcome of pending requests is unknown.');
 
 function errorOf(answer: AdminAnswer): AdminError | null {
