@@ -301,13 +301,13 @@ export interface ReplicaNetwork extends PeerNetwork {
 }
 
 /** A proxy for the real network, which is created after the node because it needs the node as its listener. */
-export class LateNetwork implements PeerNetwork {
+export class DeferredNetwork implements PeerNetwork {
   #network: ReplicaNetwork | null = null;
   #peers: readonly PeerAddress[] | null = null;
   #closed: Promise<void> | null = null;
 
   /** Sets the real network. Throws `ReplicaOptionsError` if it lacks `send` or `setPeers`. */
-  become(network: ReplicaNetwork): void {
+  attach(network: ReplicaNetwork): void {
     for (const name of ['send', 'setPeers'] as const)
       if (typeof (network as ReplicaNetwork | undefined)?.[name] !== 'function')
         throw new ReplicaOptionsError(

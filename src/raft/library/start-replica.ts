@@ -18,7 +18,7 @@ import { Monitor, type ReplicaCounters } from './monitor.ts';
 import { PromisedAdmin, PromisedLog, type After, type ReplicaAdmin, type WaitOptions } from './promises.ts';
 import {
   DEFAULT_TICK_MS,
-  LateNetwork,
+  DeferredNetwork,
   SEGMENT_BYTES,
   assertReplicaOptions,
   settingsOf,
@@ -169,7 +169,7 @@ function partsOf<Result>(
   platform: Platform,
   options: ReplicaOptions<Result>,
   folder: Folder,
-  network: LateNetwork,
+  network: DeferredNetwork,
   monitor: Monitor,
   { schedule, scheduleLater }: Pick<Turns, 'schedule' | 'scheduleLater'>,
 ): ClusterNodeParts<Result> {
@@ -231,7 +231,7 @@ async function run<Result>(
       failure.because(asError(error));
     }
   });
-  const network = new LateNetwork();
+  const network = new DeferredNetwork();
   const monitor = new Monitor(options);
   let log: PromisedLog<Result> | undefined;
   const node = new ClusterNode<Result>(
@@ -259,7 +259,7 @@ async function run<Result>(
   };
   // A turn may run before the network exists.
   let ticker: Pick<Ticker, 'look' | 'stop'> | null = null;
-  network.become(await options.network(node));
+  network.attach(await options.network(node));
   ticker = platform.ticker(options.tickMs ?? DEFAULT_TICK_MS, tick, () => node.nextTickMs);
   // Stops all activity, and settles pending promises, which would otherwise wait forever.
   const end = (): void => {
