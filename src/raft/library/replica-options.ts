@@ -113,19 +113,19 @@ export function settingsOf<Result>(options: ReplicaOptions<Result>): RaftSetting
       `${name} must be from tickMs (${tickMs}) to ${MAX_TICK_MS}, not ${describeValue(ms)}.`,
     );
   };
-  const usual = replicaSettings(options.snapshotEveryBytes);
+  const defaults = replicaSettings(options.snapshotEveryBytes);
   const heartbeat = ticksOf('heartbeatMs');
-  const electionTicks = ticksOf('electionTimeoutMs') ?? 6 * (heartbeat ?? usual.heartbeatTicks);
+  const electionTicks = ticksOf('electionTimeoutMs') ?? 6 * (heartbeat ?? defaults.heartbeatTicks);
   const heartbeatTicks = heartbeat ?? Math.max(1, Math.floor(electionTicks / 6));
   if (electionTicks < 3 * heartbeatTicks)
     throw new ReplicaOptionsError(
       `electionTimeoutMs must be at least three heartbeats (${3 * heartbeatTicks * tickMs}), not ${electionTicks * tickMs}.`,
     );
   const scaled = (ticks: number): number =>
-    Math.ceil(ticks * Math.max(1, electionTicks / usual.electionTicks));
-  const { silenceTicks, stopPhaseTicks, snapshots } = usual;
+    Math.ceil(ticks * Math.max(1, electionTicks / defaults.electionTicks));
+  const { silenceTicks, stopPhaseTicks, snapshots } = defaults;
   return {
-    ...usual,
+    ...defaults,
     electionTicks,
     heartbeatTicks,
     silenceTicks: scaled(silenceTicks),
@@ -254,7 +254,7 @@ export function withDefaultMethods<Result>(
   machine: ReplicaMachine<Result>,
   isAsync = (): void => undefined,
 ): StateMachine<Result> {
-  const whole: StateMachine<Result> = {
+  const withDefaults: StateMachine<Result> = {
     genesis: (body) => machine.genesis?.(body),
     apply(command) {
       const result = machine.apply(command);
@@ -268,8 +268,8 @@ export function withDefaultMethods<Result>(
     beginRestore: () => machine.beginRestore(),
   };
   return machine.takeConcerned === undefined
-    ? whole
-    : { ...whole, takeConcerned: () => machine.takeConcerned?.() ?? [] };
+    ? withDefaults
+    : { ...withDefaults, takeConcerned: () => machine.takeConcerned?.() ?? [] };
 }
 
 /** Requests the first piece immediately. A generator starts only then, and it must start before another command is applied. */
