@@ -90,29 +90,29 @@ export interface RunningReplica<Result> extends ReplicaAdmin {
 
 /** Records a replica's fatal error and notifies a handler, even one that is registered after the failure. */
 class Failure {
-  readonly happened: Promise<Error>;
+  readonly promise: Promise<Error>;
   #resolve: (error: Error) => void = () => undefined;
   #error: Error | null = null;
   #onFailure: () => void = () => undefined;
 
   constructor() {
-    this.happened = new Promise((resolve) => {
+    this.promise = new Promise((resolve) => {
       this.#resolve = resolve;
     });
   }
 
-  get hasHappened(): boolean {
+  get hasFailed(): boolean {
     return this.#error !== null;
   }
 
-  whenItHappens(onFailure: () => void): void {
+  onFailure(onFailure: () => void): void {
     this.#onFailure = onFailure;
-    if (this.hasHappened) onFailure();
+    if (this.hasFailed) onFailure();
   }
 
   /** Records the failure. Only the first error is kept. */
-  because(error: Error): void {
-    if (this.hasHappened) return;
+  record(error: Error): void {
+    if (this.hasFailed) return;
     this.#error = error;
     this.#onFailure();
     this.#resolve(error);
@@ -138,7 +138,7 @@ export async function startOn<Result>(
   try {
     return await run(platform, options, folder, failure);
   } catch (error) {
-    failure.because(asError(error));
+    failure.record(asError(error));
     await folder.close();
     throw error;
   }
@@ -156,7 +156,7 @@ async function openFolderOf<Result>(
     configured: options.nodes,
     onAlarm: (code, message) => reportDiskAlarm(diskAlarm(code, message), options.onDiskAlarm),
     onFolder: (alarm) => reportDiskAlarm(alarm, options.onDiskAlarm),
-    onFailure: (error) => failure.because(error),
+    onFailure: (error) => failure.record(error),
   });
   return folder.catch((error: unknown) => {
     throw forLibraryCallers(error);
@@ -219,7 +219,7 @@ async function run<Result>(
     onStopped = resolve;
   });
   const turns = platform.turns(() => {
-    if (failure.hasHappened) return;
+    if (failure.hasFailed) return;
     try {
       node.turn();
       promised.setLeftOut(node.isLeftOut);
@@ -228,7 +228,7 @@ async function run<Result>(
       tend();
       ticker?.look();
     } catch (error) {
-      failure.because(asError(error));
+      failure.record(asError(error));
     }
   });
   const network = new DeferredNetwork();
@@ -273,7 +273,7 @@ async function run<Result>(
     // `close` reports these errors to the caller that kills or stops the replica.
     network.close().catch(() => undefined);
   };
-  failure.whenItHappens(end);
+  failure.onFailure(end);
   const close = async (): Promise<void> => {
     await folder.close();
     await network.close();
@@ -305,7 +305,7 @@ async function run<Result>(
     stop,
     kill,
     [Symbol.asyncDispose]: stop,
-    failed: failure.happened,
+    failed: failure.promise,
   };
 }
 
