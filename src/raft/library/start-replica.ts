@@ -50,7 +50,7 @@ const ASYNC_APPLY =
   'apply returned a promise. It must be synchronous, or replicas may apply commands in different orders.';
 
 /** The interval between maintenance runs on the data folder. */
-const TEND_EVERY_MS = 1_000;
+const MAINTENANCE_INTERVAL_MS = 1_000;
 
 /** A replica that runs in this process. */
 export interface RunningReplica<Result> extends ReplicaAdmin {
@@ -225,7 +225,7 @@ async function run<Result>(
       promised.setLeftOut(node.isLeftOut);
       drain.look();
       if (node.stopped) onStopped();
-      tend();
+      maintainFolder();
       ticker?.look();
     } catch (error) {
       failure.record(asError(error));
@@ -246,16 +246,16 @@ async function run<Result>(
     (id, address) => network.takesAddress(id, address),
   );
   const drain = new Drain(() => node.pressure);
-  let tendedAtMs = 0;
-  const tend = (): void => {
-    if (platform.nowMs() - tendedAtMs < TEND_EVERY_MS) return;
-    tendedAtMs = platform.nowMs();
+  let maintainedAtMs = 0;
+  const maintainFolder = (): void => {
+    if (platform.nowMs() - maintainedAtMs < MAINTENANCE_INTERVAL_MS) return;
+    maintainedAtMs = platform.nowMs();
     folder.tend();
   };
   const tick = (): void => {
     node.tick();
     turns.runNow();
-    tend();
+    maintainFolder();
   };
   // A turn may run before the network exists.
   let ticker: Pick<Ticker, 'look' | 'stop'> | null = null;
