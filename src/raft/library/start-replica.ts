@@ -242,7 +242,7 @@ async function run<Result>(
   releaseRecoveredLog(folder);
   const promised = log ?? new PromisedLog<Result>(node);
   const admin = new PromisedAdmin(
-    (wish, done) => node.administer(wish, done),
+    (request, done) => node.administer(request, done),
     (id, address) => network.takesAddress(id, address),
   );
   const drain = new Drain(() => node.pressure);
