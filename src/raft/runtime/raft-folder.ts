@@ -140,7 +140,7 @@ interface FolderMonitorOptions {
 class FolderMonitor {
   readonly #options: FolderMonitorOptions;
   /** The message of the current `folder-gone` alarm, or null while the folder is present. */
-  #told: string | null = null;
+  #alarmMessage: string | null = null;
 
   constructor(options: FolderMonitorOptions) {
     this.#options = options;
@@ -148,12 +148,12 @@ class FolderMonitor {
 
   /** Whether the folder is missing from its path. Data written now may be lost when the process ends. */
   get isGone(): boolean {
-    return this.#told !== null;
+    return this.#alarmMessage !== null;
   }
 
   /** To be called about once a second. */
   tend(): void {
-    const state = this.#look();
+    const state = this.#checkFolder();
     if (state === null) return;
     switch (state.kind) {
       case 'there':
@@ -171,19 +171,19 @@ class FolderMonitor {
   }
 
   #reportMissing(message: string): void {
-    if (message === this.#told) return;
-    this.#told = message;
+    if (message === this.#alarmMessage) return;
+    this.#alarmMessage = message;
     this.#options.onAlarm({ code: 'folder-gone', about: 'folder', state: 'begun', message });
   }
 
   #reportPresent(message: string): void {
-    if (this.#told === null) return;
-    this.#told = null;
+    if (this.#alarmMessage === null) return;
+    this.#alarmMessage = null;
     this.#options.onAlarm({ code: 'folder-there-again', about: 'folder', state: 'over', message });
   }
 
   /** Returns the folder's state. If another process now writes there, reports a failure and returns null, because continuing would damage the data of both. */
-  #look(): FolderState | null {
+  #checkFolder(): FolderState | null {
     try {
       return this.#options.disk.checkFolder();
     } catch (error) {
