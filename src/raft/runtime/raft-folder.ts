@@ -243,10 +243,10 @@ const ALARMS: Readonly<Record<LogStoreAlarm, Row>> = {
 
 /** Passes an alarm to `listener`. Without one, the start of an alarm is emitted as a process warning. */
 export function reportDiskAlarm(
-  news: LogStoreAlarm | DiskAlarm,
+  codeOrAlarm: LogStoreAlarm | DiskAlarm,
   listener?: (alarm: DiskAlarm) => void,
 ): void {
-  const alarm = typeof news === 'string' ? diskAlarm(news) : news;
+  const alarm = typeof codeOrAlarm === 'string' ? diskAlarm(codeOrAlarm) : codeOrAlarm;
   if (listener !== undefined) listener(alarm);
   else if (alarm.state === 'begun') process.emitWarning(alarm.message, 'ConclaveDiskWarning');
 }
