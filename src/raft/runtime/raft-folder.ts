@@ -340,16 +340,16 @@ export async function foundWithState(applier: Applier<unknown>, cluster: NewClus
   const clusterId = newFolderId(randomBytes);
   const folderId = newFolderId(randomBytes);
   const members = nodes.map((node) =>
-    node.id === founder ? foundingMember(node, folderId) : learnerToBe(node),
+    node.id === founder ? foundingMember(node, folderId) : promotableLearner(node),
   );
   endIncarnations(applier);
   const { meta, pieces } = applier.freeze();
-  const begins = { ...meta, members: encodeMembers({ clusterId, members, genesis: new Uint8Array() }) };
+  const newMeta = { ...meta, members: encodeMembers({ clusterId, members, genesis: new Uint8Array() }) };
   const unfinished = `${path}.unfinished`;
   await rm(unfinished, { recursive: true, force: true });
   const disk = new NodeDisk(unfinished);
   try {
-    const snapshot = await write(disk, { meta: begins, pieces });
+    const snapshot = await write(disk, { meta: newMeta, pieces });
     await beginLog(disk, folderId, snapshot, segmentBytes);
     writeIdentity(disk, {
       nodeId: founder,
@@ -367,7 +367,7 @@ export async function foundWithState(applier: Applier<unknown>, cluster: NewClus
   syncFolder(dirname(path));
 }
 
-const learnerToBe = (node: MemberAddresses): ClusterMember => ({
+const promotableLearner = (node: MemberAddresses): ClusterMember => ({
   ...foundingMember(node, ''),
   role: 'learner',
   promote: true,
