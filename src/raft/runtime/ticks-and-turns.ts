@@ -70,7 +70,7 @@ export class Ticker {
 }
 
 /** How long `scheduleLater` waits for an input, at most. */
-const LATER_MS = 1;
+const MAX_DELAY_MS = 1;
 
 /**
  * Schedules turns, in which a node processes its queued inputs. Any number of requests lead to one turn, which runs after the inputs that are already
@@ -78,8 +78,8 @@ const LATER_MS = 1;
  */
 export class Turns {
   readonly #turn: () => void;
-  #asked: NodeJS.Immediate | null = null;
-  #later: NodeJS.Timeout | null = null;
+  #immediate: NodeJS.Immediate | null = null;
+  #delayTimer: NodeJS.Timeout | null = null;
   #state: 'running' | 'stopped' = 'running';
 
   constructor(turn: () => void) {
@@ -87,30 +87,30 @@ export class Turns {
   }
 
   readonly schedule = (): void => {
-    if (this.#state === 'running') this.#asked ??= setImmediate(() => this.runNow());
+    if (this.#state === 'running') this.#immediate ??= setImmediate(() => this.runNow());
   };
 
   /** Schedules a turn in a millisecond, unless another turn runs first. */
   readonly scheduleLater = (): void => {
-    if (this.#state === 'running') this.#later ??= setTimeout(this.schedule, LATER_MS);
+    if (this.#state === 'running') this.#delayTimer ??= setTimeout(this.schedule, MAX_DELAY_MS);
   };
 
   /** Runs the scheduled turn at once, if there is one. For callers that already run after the waiting inputs, such as a tick. */
   runNow(): void {
-    if (this.#asked === null) return;
-    this.#forgetAsked();
+    if (this.#immediate === null) return;
+    this.#cancelScheduled();
     this.#turn();
   }
 
   stop(): void {
     this.#state = 'stopped';
-    this.#forgetAsked();
+    this.#cancelScheduled();
   }
 
-  #forgetAsked(): void {
-    if (this.#asked !== null) clearImmediate(this.#asked);
-    if (this.#later !== null) clearTimeout(this.#later);
-    this.#asked = null;
-    this.#later = null;
+  #cancelScheduled(): void {
+    if (this.#immediate !== null) clearImmediate(this.#immediate);
+    if (this.#delayTimer !== null) clearTimeout(this.#delayTimer);
+    this.#immediate = null;
+    this.#delayTimer = null;
   }
 }
