@@ -1,5 +1,5 @@
 /** The longest delay that a Node timer supports. */
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Delivers ticks so that a stalled event loop cannot bunch them up. Timers run before sockets are read. After a stall, an overdue tick would precede
@@ -47,10 +47,10 @@ export class Ticker {
     const nowMs = performance.now();
     this.#atMs = atMs;
     this.#endsAtMs = Math.max(atMs, nowMs + 1);
-    this.#timer = setTimeout(() => this.#due(), Math.min(this.#endsAtMs - nowMs, LONGEST_MS));
+    this.#timer = setTimeout(() => this.#onTimer(), Math.min(this.#endsAtMs - nowMs, MAX_TIMER_MS));
   }
 
-  #due(): void {
+  #onTimer(): void {
     this.#state = 'due';
     this.#lateMs = Math.max(0, performance.now() - this.#endsAtMs);
     this.#atMs = null;
