@@ -10,7 +10,7 @@ import type { FolderOptions } from './open-folder.ts';
 
 /** The format of identity.json. `format` and `check` keep their meaning in all future formats, so that a flipped digit is not mistaken for a later format. */
 const FORMAT = 2;
-const PUT_BACK = `Nothing was changed. Restore the file; ${OR_NAME_OTHERS}`;
+const RESTORE_ADVICE = `Nothing was changed. Restore the file; ${OR_NAME_OTHERS}`;
 const HEX_ID = /^[0-9a-f]{32}$/;
 
 /** The contents of identity.json, which records the folder's node and cluster. */
@@ -77,21 +77,21 @@ function parse(path: string, text: string): Identity {
   try {
     value = JSON.parse(text);
   } catch (cause) {
-    throw new IdentityError(path, `it is not JSON. ${PUT_BACK}`, {
+    throw new IdentityError(path, `it is not JSON. ${RESTORE_ADVICE}`, {
       cause,
     });
   }
   const { check, ...fields } = (value ?? {}) as Readonly<Record<string, unknown>>;
   const { format, nodeId, folderId, pastFolderIds, clusterId, voters, doubt } = fields;
   const forgotCluster = fields['forgotCluster'] === true;
-  if (check !== checkOf(fields)) throw new IdentityError(path, `it does not match its checksum. ${PUT_BACK}`);
+  if (check !== checkOf(fields)) throw new IdentityError(path, `it does not match its checksum. ${RESTORE_ADVICE}`);
   if (typeof format === 'number' && format !== FORMAT) throw new LogFormatError(path, format, FORMAT);
   const names = typeof format === 'number' && typeof nodeId === 'string' && nodeId !== '';
   const ids = isId(folderId) && (clusterId === null || isId(clusterId));
   const lists = isIdList(pastFolderIds) && isNameList(voters);
   const isNoted = doubt === null || isStoredDoubt(doubt);
   if (!names || !ids || !lists || !isNoted) {
-    throw new IdentityError(path, `it does not hold a node, a folder and a cluster. ${PUT_BACK}`);
+    throw new IdentityError(path, `it does not hold a node, a folder and a cluster. ${RESTORE_ADVICE}`);
   }
   return { nodeId, folderId, pastFolderIds, clusterId, voters, forgotCluster, doubt };
 }
@@ -267,44 +267,44 @@ function newIdentity(
  * such as `aside-0001-damaged-log-0000000003.seg`, and a running node ignores them. All files of one repair share a number. The operator removes them
  * when they are no longer needed.
  */
-const NAME = /^aside-(\d{4,})-/;
+const ASIDE_NUMBER = /^aside-(\d{4,})-/;
 
 /** Returns the name under which a file is set aside, such as `aside-0001-suspect-log-0000000003.seg`. */
 export function asideName(number: number, why: DoubtKind, name: string): string {
   return `aside-${String(number).padStart(4, '0')}-${why}-${name}`;
 }
 
-const SET_ASIDE = /^aside-\d{4,}-[a-z]+-(?:\d+-)?/;
+const ASIDE_PREFIX = /^aside-\d{4,}-[a-z]+-(?:\d+-)?/;
 
 /** Returns a file's name without its aside prefix, if it has one. */
 function nameBeforeAside(name: string): string {
-  return name.replace(SET_ASIDE, '');
+  return name.replace(ASIDE_PREFIX, '');
 }
 
 /** Whether a file was set aside. */
 function isAside(name: string): boolean {
-  return NAME.test(name);
+  return ASIDE_NUMBER.test(name);
 }
 
 /** Returns a reader for the `suspect` files set aside under this number, which presents them under their original names. */
 export function asideReader(disk: DiskReader, number: number): DiskReader {
-  const before = asideName(number, 'suspect', '');
+  const prefix = asideName(number, 'suspect', '');
   return {
     list: () =>
       disk
         .list()
-        .filter((name) => name.startsWith(before))
-        .map((name) => name.slice(before.length)),
-    pathOf: (name) => disk.pathOf(before + name),
-    readFile: (name) => disk.readFile(before + name),
-    readRange: (name, offset, into) => disk.readRange(before + name, offset, into),
-    read: (name, offset, into, done) => disk.read(before + name, offset, into, done),
+        .filter((name) => name.startsWith(prefix))
+        .map((name) => name.slice(prefix.length)),
+    pathOf: (name) => disk.pathOf(prefix + name),
+    readFile: (name) => disk.readFile(prefix + name),
+    readRange: (name, offset, into) => disk.readRange(prefix + name, offset, into),
+    read: (name, offset, into, done) => disk.read(prefix + name, offset, into, done),
   };
 }
 
 /** Returns an unused number for setting files aside. */
 export function nextAside(names: readonly string[]): number {
-  return names.reduce((next, name) => Math.max(next, Number(NAME.exec(name)?.[1] ?? 0) + 1), 1);
+  return names.reduce((next, name) => Math.max(next, Number(ASIDE_NUMBER.exec(name)?.[1] ?? 0) + 1), 1);
 }
 
 /** Moves a file aside, durably. */
