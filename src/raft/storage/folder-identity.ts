@@ -68,7 +68,7 @@ export function readIdentity(disk: DiskReader): Identity | null {
 /** Creates or replaces identity.json, atomically and durably. */
 export function writeIdentity(disk: Disk, identity: Identity): void {
   const fields = { format: FORMAT, ...FOR_EARLIER_RELEASES, ...identity };
-  const text = `${JSON.stringify({ ...fields, check: checkOf(fields) }, null, 2)}\n`;
+  const text = `${JSON.stringify({ ...fields, check: checksumOf(fields) }, null, 2)}\n`;
   disk.replaceFile(IDENTITY_FILE, new TextEncoder().encode(text));
 }
 
@@ -84,20 +84,20 @@ function parse(path: string, text: string): Identity {
   const { check, ...fields } = (value ?? {}) as Readonly<Record<string, unknown>>;
   const { format, nodeId, folderId, pastFolderIds, clusterId, voters, doubt } = fields;
   const forgotCluster = fields['forgotCluster'] === true;
-  if (check !== checkOf(fields)) throw new IdentityError(path, `it does not match its checksum. ${RESTORE_ADVICE}`);
+  if (check !== checksumOf(fields)) throw new IdentityError(path, `it does not match its checksum. ${RESTORE_ADVICE}`);
   if (typeof format === 'number' && format !== FORMAT) throw new LogFormatError(path, format, FORMAT);
   const names = typeof format === 'number' && typeof nodeId === 'string' && nodeId !== '';
   const ids = isId(folderId) && (clusterId === null || isId(clusterId));
   const lists = isIdList(pastFolderIds) && isNameList(voters);
-  const isNoted = doubt === null || isStoredDoubt(doubt);
-  if (!names || !ids || !lists || !isNoted) {
+  const hasValidDoubt = doubt === null || isStoredDoubt(doubt);
+  if (!names || !ids || !lists || !hasValidDoubt) {
     throw new IdentityError(path, `it does not hold a node, a folder and a cluster. ${RESTORE_ADVICE}`);
   }
   return { nodeId, folderId, pastFolderIds, clusterId, voters, forgotCluster, doubt };
 }
 
 /** The checksum of all other fields, in file order. It is needed because a name or number with a flipped bit may still look valid. */
-function checkOf(fields: Readonly<Record<string, unknown>>): number {
+function checksumOf(fields: Readonly<Record<string, unknown>>): number {
   return crc32(JSON.stringify(fields));
 }
 
@@ -154,7 +154,7 @@ export function identifyFolder(options: FolderOptions): Identity {
   const found = findIdentity(disk, nodeId);
   if (found.kind === 'own') return found.identity;
   if (found.kind === 'none') {
-    const made = newIdentity(nodeId, newFolderId(randomBytes), NOTHING_HELD);
+    const made = newIdentity(nodeId, newFolderId(randomBytes), EMPTY_FOLDER);
     writeIdentity(disk, made);
     return made;
   }
@@ -245,12 +245,12 @@ function holdsRecords(disk: Disk): boolean {
   });
 }
 
-const NOTHING_HELD = { forgotCluster: false, doubt: null };
+const EMPTY_FOLDER = { forgotCluster: false, doubt: null };
 
 function newIdentity(
   nodeId: string,
   folderId: string,
-  held: Pick<Identity, 'forgotCluster' | 'doubt'>,
+  history: Pick<Identity, 'forgotCluster' | 'doubt'>,
 ): Identity {
   return {
     nodeId,
@@ -258,7 +258,7 @@ function newIdentity(
     pastFolderIds: [],
     clusterId: null,
     voters: [],
-    ...held,
+    ...history,
   };
 }
 
@@ -323,14 +323,14 @@ export function copyAside(disk: Disk, number: number, why: DoubtKind, name: stri
   const names = disk.list();
   let aside = asideName(number, why, name);
   for (let copy = 2; names.includes(aside); copy += 1) {
-    if (holds(disk.readFile(aside), bytes)) return;
+    if (containsNonZeroBytes(disk.readFile(aside), bytes)) return;
     aside = asideName(number, why, `${copy}-${name}`);
   }
   disk.replaceFile(aside, bytes);
 }
 
 /** Whether `kept` contains every non-zero byte of `bytes` at the same offset. */
-const holds = (kept: Uint8Array, bytes: Uint8Array): boolean =>
+const containsNonZeroBytes = (kept: Uint8Array, bytes: Uint8Array): boolean =>
   bytes.every((byte, at) => byte === 0 || byte === kept[at]);
 
 /** The number and total size of a folder's aside files. */

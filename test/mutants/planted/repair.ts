@@ -108,8 +108,8 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       'A bit that has flipped in the note of whose folder this is changes its cluster, and keeps its node out for ever.',
     file: 'src/raft/storage/folder-identity.ts',
-    find: 'if (check !== checkOf(fields))',
-    replace: 'if (typeof check !== typeof checkOf(fields))',
+    find: "if (check !== checksumOf(fields))",
+    replace: "if (typeof check !== typeof checksumOf(fields))",
     heldBy: 'test/raft/storage/identity.test.ts',
   },
   {
