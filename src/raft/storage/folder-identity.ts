@@ -270,8 +270,8 @@ function newIdentity(
 const ASIDE_NUMBER = /^aside-(\d{4,})-/;
 
 /** Returns the name under which a file is set aside, such as `aside-0001-suspect-log-0000000003.seg`. */
-export function asideName(number: number, why: DoubtKind, name: string): string {
-  return `aside-${String(number).padStart(4, '0')}-${why}-${name}`;
+export function asideName(number: number, reason: DoubtKind, name: string): string {
+  return `aside-${String(number).padStart(4, '0')}-${reason}-${name}`;
 }
 
 const ASIDE_PREFIX = /^aside-\d{4,}-[a-z]+-(?:\d+-)?/;
@@ -308,10 +308,10 @@ export function nextAside(names: readonly string[]): number {
 }
 
 /** Moves a file aside, durably. */
-export function moveAside(disk: Disk, number: number, why: DoubtKind, name: string): void {
+export function moveAside(disk: Disk, number: number, reason: DoubtKind, name: string): void {
   const names = disk.list();
-  let aside = asideName(number, why, name);
-  for (let copy = 2; names.includes(aside); copy += 1) aside = asideName(number, why, `${copy}-${name}`);
+  let aside = asideName(number, reason, name);
+  for (let copy = 2; names.includes(aside); copy += 1) aside = asideName(number, reason, `${copy}-${name}`);
   disk.rename(name, aside);
 }
 
@@ -319,12 +319,12 @@ export function moveAside(disk: Disk, number: number, why: DoubtKind, name: stri
  * Durably sets aside a copy of a file's first bytes. An existing copy from an earlier attempt is complete, and is kept even if parts of the file have
  * been zeroed since. Any other difference means new damage, and then both copies are kept.
  */
-export function copyAside(disk: Disk, number: number, why: DoubtKind, name: string, bytes: Uint8Array): void {
+export function copyAside(disk: Disk, number: number, reason: DoubtKind, name: string, bytes: Uint8Array): void {
   const names = disk.list();
-  let aside = asideName(number, why, name);
+  let aside = asideName(number, reason, name);
   for (let copy = 2; names.includes(aside); copy += 1) {
     if (containsNonZeroBytes(disk.readFile(aside), bytes)) return;
-    aside = asideName(number, why, `${copy}-${name}`);
+    aside = asideName(number, reason, `${copy}-${name}`);
   }
   disk.replaceFile(aside, bytes);
 }
