@@ -277,7 +277,7 @@ export type EntryId = Pick<Entry, 'index' | 'term'>;
  * Receives the entries, or null if they cannot be read. The failure is temporary (`for-now`) if they were dropped meanwhile, or if the disk lacks a
  * resource. Otherwise the entries are permanently damaged.
  */
-export type EntriesRead = (entries: readonly Entry[] | null, hindrance?: 'for-now') => void;
+export type EntriesRead = (entries: readonly Entry[] | null, transient?: 'for-now') => void;
 
 const PIECE_BYTES = 256 * 1024;
 /** How many read positions are cached, so that each follower's next read continues where its last one ended. */
@@ -378,8 +378,8 @@ export class EntryReader {
 
 /** Reports a failed read. A missing file counts as temporary, because it was dropped or will return with its folder. */
 function failRead(done: EntriesRead, error: DiskError | null): void {
-  const isForNow = error !== null && (shortageOf(error) !== null || error.code === 'closed');
-  if (isForNow) done(null, 'for-now');
+  const isTransient = error !== null && (shortageOf(error) !== null || error.code === 'closed');
+  if (isTransient) done(null, 'for-now');
   else done(null);
 }
 
