@@ -279,7 +279,7 @@ export type EntryId = Pick<Entry, 'index' | 'term'>;
  */
 export type EntriesRead = (entries: readonly Entry[] | null, transient?: 'for-now') => void;
 
-const PIECE_BYTES = 256 * 1024;
+const BLOCK_BYTES = 256 * 1024;
 /** How many read positions are cached, so that each follower's next read continues where its last one ended. */
 const MAX_POSITIONS = 8;
 const TERM_OFFSET = 8;
@@ -345,26 +345,26 @@ export class EntryReader {
     wanted: readonly EntryId[],
     found: readonly Entry[],
     done: EntriesRead,
-    pieceBytes = PIECE_BYTES,
+    blockBytes = BLOCK_BYTES,
   ): void {
-    this.#disk.read(place.name, place.position, new Uint8Array(pieceBytes), (error, bytes) => {
+    this.#disk.read(place.name, place.position, new Uint8Array(blockBytes), (error, bytes) => {
       if (bytes === null) {
         failRead(done, error);
         return;
       }
-      const piece = tryReadPiece(bytes, place.identity, wanted.slice(found.length));
-      if (piece === null) {
+      const block = tryScanBlock(bytes, place.identity, wanted.slice(found.length));
+      if (block === null) {
         done(null);
         return;
       }
-      const all = [...found, ...piece.entries];
-      const next = { ...place, position: place.position + piece.end };
+      const all = [...found, ...block.entries];
+      const next = { ...place, position: place.position + block.end };
       if (all.length === wanted.length) {
         this.#positions.set((wanted.at(-1)?.index ?? 0) + 1, next);
         done(all);
-      } else if (piece.wants === 'nothing' || bytes.byteLength < pieceBytes)
+      } else if (block.neededBytes === 'nothing' || bytes.byteLength < blockBytes)
         this.#openNext(place.name, wanted, all, done);
-      else this.#scan(next, wanted, all, done, Math.max(PIECE_BYTES, piece.wants));
+      else this.#scan(next, wanted, all, done, Math.max(BLOCK_BYTES, block.neededBytes));
     });
   }
 
@@ -384,18 +384,18 @@ function failRead(done: EntriesRead, error: DiskError | null): void {
 }
 
 /** The result of scanning one block of a segment. */
-interface Piece {
+interface BlockScan {
   readonly entries: readonly Entry[];
   /** The offset of the first record that was not examined. */
   readonly end: number;
   /** The bytes needed from `end` on to continue, or `nothing` if the records end there. */
-  readonly wants: number | 'nothing';
+  readonly neededBytes: number | 'nothing';
 }
 
-/** Runs `readPiece`, and returns null if a record is damaged. */
-function tryReadPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryId[]): Piece | null {
+/** Runs `scanBlock`, and returns null if a record is damaged. */
+function tryScanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryId[]): BlockScan | null {
   try {
-    return readPiece(bytes, identity, wanted);
+    return scanBlock(bytes, identity, wanted);
   } catch (error) {
     if (error instanceof CodecError) return null;
     throw error;
@@ -403,16 +403,16 @@ function tryReadPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly 
 }
 
 /** Finds the wanted entries among the records of a piece. Throws `CodecError`. */
-function readPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryId[]): Piece {
+function scanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryId[]): BlockScan {
   const file: RecordFile = { bytes, view: viewOf(bytes) };
   const entries: Entry[] = [];
   let end = 0;
   while (entries.length < wanted.length) {
-    if (end + RECORD_HEADER_BYTES > bytes.byteLength) return { entries, end, wants: RECORD_HEADER_BYTES };
+    if (end + RECORD_HEADER_BYTES > bytes.byteLength) return { entries, end, neededBytes: RECORD_HEADER_BYTES };
     const header = readRecordHeader(file, end, identity);
-    if (header === null) return { entries, end, wants: 'nothing' };
+    if (header === null) return { entries, end, neededBytes: 'nothing' };
     const whole = recordBytes(header.length);
-    if (end + whole > bytes.byteLength) return { entries, end, wants: whole };
+    if (end + whole > bytes.byteLength) return { entries, end, neededBytes: whole };
     const name = wanted[entries.length];
     if (name !== undefined && isNamed(file, end + RECORD_HEADER_BYTES, header, name)) {
       const record = decodeBody(file, end + RECORD_HEADER_BYTES, header);
@@ -420,7 +420,7 @@ function readPiece(bytes: Uint8Array, identity: Uint8Array, wanted: readonly Ent
     }
     end += whole;
   }
-  return { entries, end, wants: 'nothing' };
+  return { entries, end, neededBytes: 'nothing' };
 }
 
 const isNamed = (
