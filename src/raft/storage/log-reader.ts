@@ -129,7 +129,7 @@ export class LogReplay {
         this.#beginsInTheMiddle = false;
         return;
       case 'hard-state':
-        this.#hardState = successor(this.#hardState ?? NO_HARD_STATE, record.hardState);
+        this.#hardState = checkHardStateChange(this.#hardState ?? NO_HARD_STATE, record.hardState);
         return;
       default:
         record satisfies never;
@@ -153,7 +153,7 @@ const withoutCommands = (entry: Entry): Entry =>
   entry.kind === 'commands' ? withoutContent(entry) : detached(entry);
 
 /** Returns `after`. Throws if the term has decreased, or the vote has changed within a term (§5.2). */
-function successor(before: HardState, after: HardState): HardState {
+function checkHardStateChange(before: HardState, after: HardState): HardState {
   if (after.term < before.term)
     throw new RaftInvariantError(`term ${after.term} cannot follow term ${before.term}`);
   const voted = before.votedFor !== null && after.term === before.term;
@@ -414,7 +414,7 @@ function scanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly Ent
     const whole = recordBytes(header.length);
     if (end + whole > bytes.byteLength) return { entries, end, neededBytes: whole };
     const name = wanted[entries.length];
-    if (name !== undefined && isNamed(file, end + RECORD_HEADER_BYTES, header, name)) {
+    if (name !== undefined && isWantedEntry(file, end + RECORD_HEADER_BYTES, header, name)) {
       const record = decodeBody(file, end + RECORD_HEADER_BYTES, header);
       if (record.kind === 'entry') entries.push(record.entry);
     }
@@ -423,7 +423,7 @@ function scanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly Ent
   return { entries, end, neededBytes: 'nothing' };
 }
 
-const isNamed = (
+const isWantedEntry = (
   { view }: RecordFile,
   start: number,
   header: RecordHeader,

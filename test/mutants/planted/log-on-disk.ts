@@ -50,7 +50,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Recovery takes the first term and vote that were ever written.',
     file: 'src/raft/storage/log-reader.ts',
-    find: 'this.#hardState = successor(this.#hardState ?? NO_HARD_STATE, record.hardState);',
+    find: "this.#hardState = checkHardStateChange(this.#hardState ?? NO_HARD_STATE, record.hardState);",
     replace: 'this.#hardState ??= record.hardState;',
   },
   {
