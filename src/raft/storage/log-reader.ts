@@ -196,9 +196,9 @@ export interface SegmentReading {
   /** The highest batch number in any record here, including torn batches. */
   readonly highestBatch: number;
   /** Why reading stopped at `end`. */
-  readonly why: string;
+  readonly stopReason: string;
   /** The first record after `end` that follows an unreadable batch, or null. */
-  readonly later: { readonly offset: number; readonly batch: number } | null;
+  readonly laterRecord: { readonly offset: number; readonly batch: number } | null;
 }
 
 /**
@@ -222,16 +222,16 @@ export function readSegment(
     next = readBatch(file, end, identity, lastBatch);
   }
   let highestBatch = lastBatch;
-  let later: SegmentReading['later'] = null;
+  let later: SegmentReading['laterRecord'] = null;
   for (const { offset, header } of recordHeadersFrom(file, end, identity)) {
     highestBatch = Math.max(highestBatch, header.batch);
     if (header.previousBatch > lastBatch) later ??= { offset, batch: header.batch };
   }
-  return { end, lastBatch, highestBatch, why: next.why, later };
+  return { end, lastBatch, highestBatch, stopReason: next.stopReason, laterRecord: later };
 }
 
 type BatchReading =
-  { readonly kind: 'batch'; readonly batch: FoundBatch } | { readonly kind: 'none'; readonly why: string };
+  { readonly kind: 'batch'; readonly batch: FoundBatch } | { readonly kind: 'none'; readonly stopReason: string };
 
 function readBatch(file: RecordFile, start: number, identity: Uint8Array, before: number): BatchReading {
   const records: LogRecord[] = [];
@@ -268,7 +268,7 @@ function readBatch(file: RecordFile, start: number, identity: Uint8Array, before
 }
 
 function none(why: string): BatchReading {
-  return { kind: 'none', why };
+  return { kind: 'none', stopReason: why };
 }
 
 /** Identifies an entry. The term is needed because truncations can leave several records with the same index on disk. */

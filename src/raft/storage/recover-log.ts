@@ -361,7 +361,7 @@ class LogWalk {
     if (header.previousBatch > this.#lastBatch) {
       const before = this.#current;
       const at = before === null ? { file, offset: 0 } : this.#place(before.segment.name, before.reading.end);
-      const why = before?.reading.why ?? 'nothing precedes the first segment';
+      const why = before?.reading.stopReason ?? 'nothing precedes the first segment';
       throw new LogDamagedError(
         at,
         `${why}, though the next segment was started after batch ${header.previousBatch}`,
@@ -416,11 +416,11 @@ class LogWalk {
     });
     this.#lastBatch = reading.lastBatch;
     this.#highestBatch = Math.max(this.#highestBatch, reading.highestBatch, mark?.batch ?? 0);
-    if (reading.later !== null) {
-      const { batch, offset } = reading.later;
+    if (reading.laterRecord !== null) {
+      const { batch, offset } = reading.laterRecord;
       throw new LogDamagedError(
         this.#place(name, reading.end),
-        `${reading.why}, though a record of the later batch ${batch} is at byte ${offset}`,
+        `${reading.stopReason}, though a record of the later batch ${batch} is at byte ${offset}`,
       );
     }
     if (mark !== null && mark.position <= reading.end && !agreed) {
@@ -476,7 +476,7 @@ class LogWalk {
       );
     }
     if (mark !== null && mark.position > reading.end) {
-      throw new LogSuspectError(this.#place(segment.name, reading.end), mark, reading.why);
+      throw new LogSuspectError(this.#place(segment.name, reading.end), mark, reading.stopReason);
     }
   }
 

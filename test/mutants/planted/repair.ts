@@ -126,7 +126,7 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       'A damaged record in the middle passes for a torn end: a cluster of one forgets all behind it, and goes on.',
     file: 'src/raft/storage/recover-log.ts',
-    find: '    if (reading.later !== null) {',
-    replace: '    if (reading.later !== null && reading.later.offset < 0) {',
+    find: "    if (reading.laterRecord !== null) {",
+    replace: "    if (reading.laterRecord !== null && reading.laterRecord.offset < 0) {",
   },
 ];
