@@ -53,30 +53,30 @@ interface LogHistory {
   readonly done: () => void;
 }
 
-const WHOLE: LogHistory = { isInDoubt: false, termAbove: NO_TERM, done: () => undefined };
+const INTACT_HISTORY: LogHistory = { isInDoubt: false, termAbove: NO_TERM, done: () => undefined };
 
 /**
  * Opens a recovered log for appending. The returned state is durable, or follows from durable data. A log that does not match the snapshot is reset.
  * That reset, and any term that the log lacks, are written before all later appends.
  */
-export function startLog(options: LogOptions, found: FoundLog, past: LogHistory = WHOLE): OpenedLog {
+export function startLog(options: LogOptions, found: FoundLog, history: LogHistory = INTACT_HISTORY): OpenedLog {
   const { snapshot, disk } = options;
   if (found.current !== null) {
     const { name, capacity } = found.current;
-    writeAgain(disk, name, past.isInDoubt ? { from: 0, to: capacity } : found.unmarked);
+    rewriteUnmarked(disk, name, history.isInDoubt ? { from: 0, to: capacity } : found.unmarked);
   }
   const settled = makeDurable(disk, found);
   const store = new LogWriter(options, settled);
   const { hardState, tornTail } = settled.log;
   const { base, log, reset } = alignLogWithSnapshot(snapshot, settled.log.base, settled.log.entries);
   // The snapshot's term may be newer than the log's. That term had a leader, and this node did not vote in it, or the vote would be on disk.
-  const known = term(Math.max(snapshot?.term ?? 0, past.termAbove));
+  const known = term(Math.max(snapshot?.term ?? 0, history.termAbove));
   const isBehind = hardState.term < known;
   const state: HardState = isBehind
     ? { term: known, votedFor: null, standing: 'voting' }
     : { ...hardState, standing: 'voting' };
-  if (reset !== null || isBehind || past.isInDoubt)
-    store.append({ hardState: state, reset, truncateFrom: null, entries: [] }, past.done);
+  if (reset !== null || isBehind || history.isInDoubt)
+    store.append({ hardState: state, reset, truncateFrom: null, entries: [] }, history.done);
   return { recovered: { hardState: state, base, entries: log, tornTail }, store };
 }
 
@@ -85,7 +85,7 @@ export function startLog(options: LogOptions, found: FoundLog, past: LogHistory 
  * A failed sync can leave pages in the system's cache that count as written but never reached the disk. They read normally, and no later sync writes
  * them.
  */
-function writeAgain(disk: Disk, name: string, { from, to }: FoundLog['unmarked']): void {
+function rewriteUnmarked(disk: Disk, name: string, { from, to }: FoundLog['unmarked']): void {
   for (let at = from; at < to; at += REWRITE_BLOCK_BYTES) {
     const bytes = disk.readRange(name, at, new Uint8Array(Math.min(REWRITE_BLOCK_BYTES, to - at)));
     disk.writeDurably(name, at, bytes);
