@@ -120,7 +120,7 @@ function makeDurable(disk: Disk, found: FoundLog): FoundLog {
 }
 
 /** A batch that waits to be written. */
-interface Waiting {
+interface QueuedBatch {
   readonly bodies: readonly RecordBody[];
   readonly bytes: number;
   /** The log's end, and its term and vote, once this batch has been written. */
@@ -135,7 +135,7 @@ interface Waiting {
 interface RefusedWrite {
   readonly lack: Lack;
   /** Retries the write. Null while a retry is in progress. */
-  readonly again: (() => void) | null;
+  readonly retry: (() => void) | null;
 }
 
 /** The space that the last available segment keeps for votes, no-ops, memberships and resets. The smaller of the two values applies. */
@@ -161,7 +161,7 @@ class LogWriter implements DiskLogStore {
   /** The terms of the log, including the waiting batches. */
   readonly #terms: TermRuns;
   #waitingHardState: HardState;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: QueuedBatch[] = [];
   #waitingBytes = 0;
   /** Bytes being written after the segment's position, which advances only once they are durable. */
   #writingBytes = 0;
@@ -261,19 +261,19 @@ class LogWriter implements DiskLogStore {
     if (this.#state !== 'idle' || segment === null || this.#isMarked) return;
     this.#state = 'busy';
     const mark = nextMark(segment, this.#end, 'open');
-    const goOn = (): void => {
+    const proceed = (): void => {
       this.#state = 'idle';
       this.#writeNext();
     };
     const written = (): void => {
       this.#segment = mark.segment;
       this.#isMarked = true;
-      goOn();
+      proceed();
     };
     // Nothing depends on the mark, so waiting batches are tried at once.
     const refused = (lack: Lack): void => {
-      this.#nowRefused({ lack, again: () => this.markEnd() });
-      goOn();
+      this.#nowRefused({ lack, retry: () => this.markEnd() });
+      proceed();
     };
     this.#disk.write(segment.name, mark.offset, [mark.bytes], this.#then(written, refused));
   }
@@ -302,8 +302,8 @@ class LogWriter implements DiskLogStore {
   retryReserve(): void {
     if (this.#state === 'failed') return;
     if (this.#refused !== null) {
-      const { lack, again } = this.#refused;
-      this.#refused = { lack, again: null };
+      const { lack, retry: again } = this.#refused;
+      this.#refused = { lack, retry: null };
       again?.();
     }
     this.#reserver.retry();
@@ -348,7 +348,7 @@ class LogWriter implements DiskLogStore {
     return segment.position === RECORDS_START ? [hardStateBody(this.#hardState)] : [];
   }
 
-  #writeBatch(segment: OpenSegment, group: readonly Waiting[]): void {
+  #writeBatch(segment: OpenSegment, group: readonly QueuedBatch[]): void {
     const last = group.at(-1);
     if (last === undefined) return;
     const bodies = this.#opening(segment).concat(...group.map((waiting) => waiting.bodies));
@@ -389,7 +389,7 @@ class LogWriter implements DiskLogStore {
       markCounter: 0,
       cutTo: 0,
     };
-    const goOn = (): void => {
+    const proceed = (): void => {
       if (this.#segment !== null) this.#older.add(this.#segment, follows);
       this.#segment = begun;
       this.#isMarked = true;
@@ -400,15 +400,15 @@ class LogWriter implements DiskLogStore {
     };
     const before = this.#segment;
     this.#write(name, [{ offset: 0, chunks: [header] }], () => {
-      if (before === null) goOn();
-      else this.#write(before.name, [partOf(nextMark(before, this.#end, 'sealed'))], goOn);
+      if (before === null) proceed();
+      else this.#write(before.name, [partOf(nextMark(before, this.#end, 'sealed'))], proceed);
     });
   }
 
   /** Writes these parts durably. If there is no space, the identical write is retried later, and all other writes wait. */
   #write(name: string, parts: readonly FilePart[], next: () => void): void {
     const write = (): void => {
-      const refused = (lack: Lack): void => this.#nowRefused({ lack, again: write });
+      const refused = (lack: Lack): void => this.#nowRefused({ lack, retry: write });
       this.#disk.writeInOrder(name, parts, this.#then(next, refused));
     };
     write();

@@ -113,7 +113,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
       'A batch that the disk had no room for is not written again: nothing is ever acknowledged after it.',
     file: 'src/raft/storage/log-writer.ts',
     find: '      again?.();\n',
-    replace: '      if (lack !== lack) again?.();\n',
+    replace: "      if (lack !== lack) retry?.();\n",
     heldBy: 'test/raft/storage/log-writing.test.ts',
   },
   {
