@@ -272,10 +272,10 @@ class LogWriter implements DiskLogStore {
     };
     // Nothing depends on the mark, so waiting batches are tried at once.
     const refused = (lack: Lack): void => {
-      this.#nowRefused({ lack, retry: () => this.markEnd() });
+      this.#setRefusedWrite({ lack, retry: () => this.markEnd() });
       proceed();
     };
-    this.#disk.write(segment.name, mark.offset, [mark.bytes], this.#then(written, refused));
+    this.#disk.write(segment.name, mark.offset, [mark.bytes], this.#onWriteDone(written, refused));
   }
 
   get roomBytes(): number {
@@ -329,11 +329,11 @@ class LogWriter implements DiskLogStore {
     );
     if (reserved === null) return;
     this.#state = 'busy';
-    this.#begin(reserved);
+    this.#beginSegment(reserved);
   }
 
   #countThatFit(segment: OpenSegment): number {
-    let room = segment.capacity - segment.position - bytesOf(this.#opening(segment));
+    let room = segment.capacity - segment.position - bytesOf(this.#segmentPreamble(segment));
     let count = 0;
     for (const { bytes } of this.#waiting) {
       if (bytes > room) break;
@@ -344,14 +344,14 @@ class LogWriter implements DiskLogStore {
   }
 
   /** A segment begins with the term and vote, so that earlier segments can be deleted later. */
-  #opening(segment: OpenSegment): readonly RecordBody[] {
+  #segmentPreamble(segment: OpenSegment): readonly RecordBody[] {
     return segment.position === RECORDS_START ? [hardStateBody(this.#hardState)] : [];
   }
 
   #writeBatch(segment: OpenSegment, group: readonly QueuedBatch[]): void {
     const last = group.at(-1);
     if (last === undefined) return;
-    const bodies = this.#opening(segment).concat(...group.map((waiting) => waiting.bodies));
+    const bodies = this.#segmentPreamble(segment).concat(...group.map((waiting) => waiting.bodies));
     const batch = this.#highestBatch + 1;
     const stamp = { identity: segment.identity, batch, previousBatch: this.#end.batch };
     const { chunks, bytes } = encodeBatch(bodies, stamp);
@@ -374,7 +374,7 @@ class LogWriter implements DiskLogStore {
   }
 
   /** Starts a segment. First its header is made durable, then the previous segment's seal, and only then are records written. */
-  #begin(reserved: ReservedSegment): void {
+  #beginSegment(reserved: ReservedSegment): void {
     const { name, sequence, bytes } = reserved;
     const identity = this.#options.randomBytes(SEGMENT_IDENTITY_BYTES);
     const previousBatch = this.#end.batch;
@@ -408,27 +408,27 @@ class LogWriter implements DiskLogStore {
   /** Writes these parts durably. If there is no space, the identical write is retried later, and all other writes wait. */
   #write(name: string, parts: readonly FilePart[], next: () => void): void {
     const write = (): void => {
-      const refused = (lack: Lack): void => this.#nowRefused({ lack, retry: write });
-      this.#disk.writeInOrder(name, parts, this.#then(next, refused));
+      const refused = (lack: Lack): void => this.#setRefusedWrite({ lack, retry: write });
+      this.#disk.writeInOrder(name, parts, this.#onWriteDone(next, refused));
     };
     write();
   }
 
   /** Returns a write callback. It calls `next` on success and `refused` on a resource shortage. Any other error fails the log. */
-  #then(next: () => void, refused: (lack: Lack) => void): DiskDone {
+  #onWriteDone(next: () => void, refused: (lack: Lack) => void): DiskDone {
     return (error) => {
       if (this.#state === 'failed') return;
       const lack = error === null ? null : shortageOf(error);
       if (lack !== null) refused(lack);
       else if (error !== null) this.#fail(error);
       else {
-        this.#nowRefused(null);
+        this.#setRefusedWrite(null);
         next();
       }
     };
   }
 
-  #nowRefused(refused: RefusedWrite | null): void {
+  #setRefusedWrite(refused: RefusedWrite | null): void {
     this.#refused = refused;
     this.#reportLack();
   }
