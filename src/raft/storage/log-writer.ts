@@ -139,7 +139,7 @@ interface RefusedWrite {
 }
 
 /** The space that the last available segment keeps for votes, no-ops, memberships and resets. The smaller of the two values applies. */
-const KEPT_FOR_ESSENTIALS = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
+const ESSENTIAL_RESERVE = { bytes: 1024 * 1024, ofSegment: 1 / 4 };
 
 /**
  * Writes batches in order, with one sync per write. Batches that arrive meanwhile are written together with the next one. The mark records how far
@@ -289,10 +289,10 @@ class LogWriter implements DiskLogStore {
     if (spareBytes > 0 && this.#waitingBytes === 0 && this.lacks === 'nothing')
       return Number.MAX_SAFE_INTEGER;
     const { capacity = 0, position = 0 } = this.#segment ?? {};
-    const room = spareBytes > 0 ? spareBytes - RECORDS_START : capacity - position - this.#writingBytes;
-    const { bytes, ofSegment } = KEPT_FOR_ESSENTIALS;
+    const freeBytes = spareBytes > 0 ? spareBytes - RECORDS_START : capacity - position - this.#writingBytes;
+    const { bytes, ofSegment } = ESSENTIAL_RESERVE;
     const kept = Math.min(bytes, this.#options.segmentBytes * ofSegment);
-    return Math.max(0, Math.floor(room - kept - this.#waitingBytes));
+    return Math.max(0, Math.floor(freeBytes - kept - this.#waitingBytes));
   }
 
   get lacks(): Lack {
@@ -333,11 +333,11 @@ class LogWriter implements DiskLogStore {
   }
 
   #countThatFit(segment: OpenSegment): number {
-    let room = segment.capacity - segment.position - bytesOf(this.#segmentPreamble(segment));
+    let freeBytes = segment.capacity - segment.position - bytesOf(this.#segmentPreamble(segment));
     let count = 0;
     for (const { bytes } of this.#waiting) {
-      if (bytes > room) break;
-      room -= bytes;
+      if (bytes > freeBytes) break;
+      freeBytes -= bytes;
       count += 1;
     }
     return count;
