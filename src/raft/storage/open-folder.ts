@@ -148,12 +148,12 @@ function setAllAside(disk: Disk, identity: Identity): Identity {
 const votersOf = ({ voters }: Identity, { configured }: FolderOptions): readonly string[] =>
   voters.length === 0 ? configured : voters;
 
-const isAlone = (identity: Identity, options: FolderOptions): boolean =>
+const isSoleVoter = (identity: Identity, options: FolderOptions): boolean =>
   votersOf(identity, options).every((voter) => voter === options.nodeId);
 
 /** Returns the identity with the doubt recorded. The folder also gets a new ID, unless this node is the sole voter. */
 function withDoubt(options: FolderOptions, identity: Identity, doubt: StoredDoubt): Identity {
-  if (isAlone(identity, options)) return { ...identity, doubt };
+  if (isSoleVoter(identity, options)) return { ...identity, doubt };
   const { folderId, pastFolderIds } = identity;
   return {
     ...identity,
@@ -182,8 +182,8 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
   if (recovery.kind === 'broken') {
     const { problem, kept } = recovery;
     // A sole voter may continue after losing its log's tail. Any other problem needs nodes that can restore the data.
-    const isEndOfOneAlone = problem instanceof LogSuspectError && kept !== null && isAlone(identity, options);
-    if (!hasOthers && !isEndOfOneAlone) throw problem;
+    const isSoleVotersLostTail = problem instanceof LogSuspectError && kept !== null && isSoleVoter(identity, options);
+    if (!hasOthers && !isSoleVotersLostTail) throw problem;
     return { kind: 'doubted', doubt: doubtOf(options, snapshots, problem, kept, hasOthers), kept };
   }
   // The log is readable. If it is empty although the folder belongs to a cluster, the whole log was lost.
