@@ -178,20 +178,20 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
     snapshot: newest?.meta ?? null,
     ...(options.keptCommands !== undefined && { keptCommands: options.keptCommands }),
   });
-  const hasOthers = areMajorityWithout(nodeId, votersOf(identity, options));
+  const canOthersRestore = areMajorityWithout(nodeId, votersOf(identity, options));
   if (recovery.kind === 'broken') {
     const { problem, kept } = recovery;
     // A sole voter may continue after losing its log's tail. Any other problem needs nodes that can restore the data.
     const isSoleVotersLostTail = problem instanceof LogSuspectError && kept !== null && isSoleVoter(identity, options);
-    if (!hasOthers && !isSoleVotersLostTail) throw problem;
-    return { kind: 'doubted', doubt: doubtOf(options, snapshots, problem, kept, hasOthers), kept };
+    if (!canOthersRestore && !isSoleVotersLostTail) throw problem;
+    return { kind: 'doubted', doubt: doubtOf(options, snapshots, problem, kept, canOthersRestore), kept };
   }
   // The log is readable. If it is empty although the folder belongs to a cluster, the whole log was lost.
-  const belongs = identity.clusterId !== null || newest !== null;
-  if (!belongs || recovery.found.end.batch > 0) return { kind: 'sound', found: recovery.found };
+  const belongsToCluster = identity.clusterId !== null || newest !== null;
+  if (!belongsToCluster || recovery.found.end.batch > 0) return { kind: 'sound', found: recovery.found };
   const file = disk.pathOf(IDENTITY_FILE);
   const sentence = `this folder belongs to cluster ${identity.clusterId ?? 'unknown'}, but its log is empty: the log has been lost or removed.`;
-  if (!hasOthers)
+  if (!canOthersRestore)
     throw new IdentityError(
       file,
       `${sentence} Nothing was changed. Restore the log, because a node that has lost its log must not vote as if it were new. ${OR_RECOVER}`,
@@ -206,14 +206,14 @@ function doubtOf(
   { newest, invalid }: FoundSnapshots,
   problem: LogProblem,
   kept: ValidPrefix | null,
-  hasOthers: boolean,
+  canOthersRestore: boolean,
 ): StoredDoubt {
   const kind = problem instanceof LogSuspectError ? 'suspect' : 'damaged';
   const aside = nextAside(disk.list());
   const names = asidesOfCut(disk, kept, { number: aside, why: kind });
   const setAside = names.length === 0 ? '' : ` Set aside: ${names.join(', ')}.`;
   const unusable = invalid.map(({ name, why }) => ` The snapshot ${name} cannot be used: ${why}.`).join('');
-  const then = hasOthers ? RECOVERS : CONTINUES_ALONE;
+  const then = canOthersRestore ? RECOVERS : CONTINUES_ALONE;
   const what = `${problem.summary}${unusable} ${intactMessage(kept, newest)}${setAside} ${then}`;
   const { file, offset } = problem;
   const lostTerm = problem instanceof LogSuspectError ? problem.mark.term : 0;

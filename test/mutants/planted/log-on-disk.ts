@@ -129,8 +129,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: shippedBy('etcd', '#10166, #21178'),
     breaks: 'A node whose log was removed starts as if it were new, and votes.',
     file: 'src/raft/storage/open-folder.ts',
-    find: 'if (!belongs || recovery.found.end.batch > 0)',
-    replace: 'if (!belongs || recovery.found.end.batch >= 0)',
+    find: "if (!belongsToCluster || recovery.found.end.batch > 0)",
+    replace: "if (!belongsToCluster || recovery.found.end.batch >= 0)",
   },
   {
     name: 'folder-of-another-node',
