@@ -213,8 +213,8 @@ function doubtOf(
   const names = asidesOfCut(disk, kept, { number: aside, why: kind });
   const setAside = names.length === 0 ? '' : ` Set aside: ${names.join(', ')}.`;
   const unusable = invalid.map(({ name, why }) => ` The snapshot ${name} cannot be used: ${why}.`).join('');
-  const then = canOthersRestore ? RECOVERS : CONTINUES_ALONE;
-  const what = `${problem.summary}${unusable} ${intactMessage(kept, newest)}${setAside} ${then}`;
+  const nextStep = canOthersRestore ? RECOVERS : CONTINUES_ALONE;
+  const what = `${problem.summary}${unusable} ${intactMessage(kept, newest)}${setAside} ${nextStep}`;
   const { file, offset } = problem;
   const lostTerm = problem instanceof LogSuspectError ? problem.mark.term : 0;
   return { kind, what, file, offset, aside, lostTerm };
@@ -243,7 +243,7 @@ function open(
 ): OpenedFolder {
   const { disk } = options;
   let identity = found;
-  const note = (changes: Partial<Identity>): void => {
+  const persist = (changes: Partial<Identity>): void => {
     const changed = { ...identity, ...changes };
     writeIdentity(disk, changed);
     identity = changed;
@@ -257,7 +257,7 @@ function open(
     // The term of the lost entries must not be used again.
     termAbove: term(doubt?.lostTerm ?? 0),
     done: () => {
-      if (identity.doubt === doubt && doubt !== null) writeIfPossible(() => note({ doubt: null }));
+      if (identity.doubt === doubt && doubt !== null) writeIfPossible(() => persist({ doubt: null }));
     },
   });
   const isEmpty = newest === null && recovered.base.index === 0 && recovered.entries.length === 0;
@@ -269,33 +269,33 @@ function open(
     snapshots: new SnapshotFolder(disk, newest, options.onAlarm),
     doubt,
     forgotCluster: forgotCluster || (isEmpty && clusterId !== null),
-    rememberCluster: (clusterId) => note({ clusterId }),
+    rememberCluster: (clusterId) => persist({ clusterId }),
     rememberVoters: (voters) =>
-      voters.join() === identity.voters.join() ? 'noted' : writeIfPossible(() => note({ voters })),
+      voters.join() === identity.voters.join() ? 'noted' : writeIfPossible(() => persist({ voters })),
     noteForgotten: (what, log = 'incomplete') => {
       const file = disk.pathOf(IDENTITY_FILE);
       const aside = nextAside(disk.list());
       // Keep the log if the other nodes are no majority without this one, because they need its data.
       const setsAllAside =
         log === 'useless' && areMajorityWithout(options.nodeId, votersOf(identity, options));
-      const then = setsAllAside ? `${asideMessage(aside)} ${RECOVERS}` : RECOVERS;
-      const told = {
+      const nextStep = setsAllAside ? `${asideMessage(aside)} ${RECOVERS}` : RECOVERS;
+      const reportedDoubt = {
         kind: 'suspect',
-        what: `${what}. ${then}`,
+        what: `${what}. ${nextStep}`,
         file,
         offset: 0,
         aside,
         setsAllAside,
       } as const;
-      note(withDoubt(options, identity, told));
+      persist(withDoubt(options, identity, reportedDoubt));
     },
   };
 }
 
 /** Skips the write if disk space or another resource is short. The next start then detects the same state again, or is more cautious than necessary. */
-function writeIfPossible(note: () => void): 'noted' | 'no-room' {
+function writeIfPossible(persist: () => void): 'noted' | 'no-room' {
   try {
-    note();
+    persist();
     return 'noted';
   } catch (error) {
     if (!(error instanceof DiskError) || shortageOf(error) === null) throw error;

@@ -64,7 +64,7 @@ export const repairBugs: readonly Mutant[] = [
       'The doubt is forgotten before the log says that its node recovers: a crash in between, and it votes.',
     file: 'src/raft/storage/open-folder.ts',
     find: '  const { recovered, store } = startLog(',
-    replace: '  if (doubt !== null) note({ doubt: null });\n  const { recovered, store } = startLog(',
+    replace: "  if (doubt !== null) persist({ doubt: null });\n  const { recovered, store } = startLog(",
     heldBy: 'test/raft/storage/folder-doubt.test.ts',
   },
   {
