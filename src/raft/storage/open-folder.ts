@@ -210,7 +210,7 @@ function doubtOf(
 ): StoredDoubt {
   const kind = problem instanceof LogSuspectError ? 'suspect' : 'damaged';
   const aside = nextAside(disk.list());
-  const names = asidesOfCut(disk, kept, { number: aside, why: kind });
+  const names = namesSetAsideByTruncation(disk, kept, { number: aside, why: kind });
   const setAside = names.length === 0 ? '' : ` Set aside: ${names.join(', ')}.`;
   const unusable = invalid.map(({ name, why }) => ` The snapshot ${name} cannot be used: ${why}.`).join('');
   const nextStep = canOthersRestore ? RECOVERS : CONTINUES_ALONE;
@@ -334,11 +334,11 @@ interface Aside {
 }
 
 /** The names under which `truncateLog` sets files aside. */
-function asidesOfCut(disk: Disk, prefix: ValidPrefix | null, { number, why }: Aside): readonly string[] {
+function namesSetAsideByTruncation(disk: Disk, prefix: ValidPrefix | null, { number, why }: Aside): readonly string[] {
   const last = prefix?.segment.sequence ?? 0;
   const beyond = segmentsBeyond(disk, last).map((sequence) => segmentFileName(sequence));
   const cut =
-    prefix !== null && restOf(disk, prefix).end > prefix.segment.position ? [prefix.segment.name] : [];
+    prefix !== null && readLastSegment(disk, prefix).end > prefix.segment.position ? [prefix.segment.name] : [];
   return [...cut, ...beyond].map((name) => asideName(number, why, name));
 }
 
@@ -352,7 +352,7 @@ function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: As
     moveAside(disk, number, why, segmentFileName(sequence));
   if (prefix === null) return;
   const { segment, end } = prefix;
-  const rest = restOf(disk, prefix);
+  const rest = readLastSegment(disk, prefix);
   if (rest.end > segment.position) {
     copyAside(disk, number, why, segment.name, rest.file.subarray(0, rest.end));
     for (let at = segment.position; at < rest.end; at += ZEROS_BYTES)
@@ -363,7 +363,7 @@ function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: As
 }
 
 /** Reads the prefix's last segment. `end` is the offset after its last nonzero byte, and at least the end of the prefix within the file. */
-function restOf(disk: Disk, { segment }: ValidPrefix): { readonly file: Uint8Array; readonly end: number } {
+function readLastSegment(disk: Disk, { segment }: ValidPrefix): { readonly file: Uint8Array; readonly end: number } {
   const file = disk.readFile(segment.name);
   return { file, end: endOfData(file, Math.min(segment.position, file.byteLength)) };
 }
