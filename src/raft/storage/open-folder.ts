@@ -196,7 +196,7 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
       file,
       `${sentence} Nothing was changed. Restore the log, because a node that has lost its log must not vote as if it were new. ${OR_RECOVER}`,
     );
-  const what = `${file}: ${sentence} ${intactMessage(null, newest)} ${RECOVERS}`;
+  const what = `${file}: ${sentence} ${intactMessage(null, newest)} ${RECOVERY_MESSAGE}`;
   return { kind: 'doubted', doubt: { kind: 'lost', what, file, offset: 0, aside: nextAside(disk.list()) } };
 }
 
@@ -213,16 +213,16 @@ function doubtOf(
   const names = namesSetAsideByTruncation(disk, kept, { number: aside, why: kind });
   const setAside = names.length === 0 ? '' : ` Set aside: ${names.join(', ')}.`;
   const unusable = invalid.map(({ name, why }) => ` The snapshot ${name} cannot be used: ${why}.`).join('');
-  const nextStep = canOthersRestore ? RECOVERS : CONTINUES_ALONE;
+  const nextStep = canOthersRestore ? RECOVERY_MESSAGE : SOLE_VOTER_MESSAGE;
   const what = `${problem.summary}${unusable} ${intactMessage(kept, newest)}${setAside} ${nextStep}`;
   const { file, offset } = problem;
   const lostTerm = problem instanceof LogSuspectError ? problem.mark.term : 0;
   return { kind, what, file, offset, aside, lostTerm };
 }
 
-const RECOVERS =
+const RECOVERY_MESSAGE =
   'Nothing was deleted. This node cannot vote until it has copied the missing entries from the others.';
-const CONTINUES_ALONE =
+const SOLE_VOTER_MESSAGE =
   "Nothing was deleted. This is the cluster's only node, so it continues without the lost entries.";
 
 function intactMessage(kept: ValidPrefix | null, newest: StoredSnapshot | null): string {
@@ -278,7 +278,7 @@ function open(
       // Keep the log if the other nodes are no majority without this one, because they need its data.
       const setsAllAside =
         log === 'useless' && areMajorityWithout(options.nodeId, votersOf(identity, options));
-      const nextStep = setsAllAside ? `${asideMessage(aside)} ${RECOVERS}` : RECOVERS;
+      const nextStep = setsAllAside ? `${asideMessage(aside)} ${RECOVERY_MESSAGE}` : RECOVERY_MESSAGE;
       const reportedDoubt = {
         kind: 'suspect',
         what: `${what}. ${nextStep}`,
