@@ -86,8 +86,8 @@ export function tryRecoverLog(options: RecoverOptions): Recovery {
   // deletion that a crash interrupted. Only reading the run may reveal this, because a truncation in it can reach back before its start.
   const leftovers = runs.slice(0, -1).flatMap(({ run }) => run);
   const newest = recoverRun(options, last.run, last.needed, leftovers);
-  const goesOn = newest.kind === 'sound' && newest.found.current !== null;
-  if (last.needed >= 0 || runs.length <= 1 || goesOn) return newest;
+  const isUsable = newest.kind === 'sound' && newest.found.current !== null;
+  if (last.needed >= 0 || runs.length <= 1 || isUsable) return newest;
   const at = runs.findLastIndex(({ needed }) => needed >= 0);
   const before = runs[at];
   const [after = 0] = runs[at + 1]?.run ?? [];
@@ -148,9 +148,9 @@ function recoverRun(
     recovery = walk(options, run, start, leftovers);
   }
   if (recovery.kind === 'sound' || start >= needed) return recovery;
-  const least = walk(options, run, needed, leftovers);
-  if (least.kind === 'sound') return least.found.hasHardState ? least : recovery;
-  return least.kept === null ? recovery : least;
+  const minimal = walk(options, run, needed, leftovers);
+  if (minimal.kind === 'sound') return minimal.found.hasHardState ? minimal : recovery;
+  return minimal.kept === null ? recovery : minimal;
 }
 
 function walk(
@@ -190,8 +190,8 @@ function walk(
   } catch (problem) {
     if (!isLogProblem(problem)) throw problem;
     const kept = logWalk.prefix;
-    const belongs = kept !== null && kept.base.index <= snapshotIndex;
-    if (!belongs) return { kind: 'broken', problem, kept: null, entries: [] };
+    const hasNoGap = kept !== null && kept.base.index <= snapshotIndex;
+    if (!hasNoGap) return { kind: 'broken', problem, kept: null, entries: [] };
     return { kind: 'broken', problem, kept, entries: logWalk.entries };
   }
 }
@@ -388,10 +388,10 @@ class LogWalk {
 
   #read(name: string, bytes: Uint8Array, header: SegmentHeader): Visited {
     const mark = newestMark(bytes, header.identity);
-    let agreed = mark?.position === RECORDS_START;
+    let markMatches = mark?.position === RECORDS_START;
     // The last two batches may lack their marks, if the power failed before a sync made those durable.
     let previous = 0;
-    let marked = 0;
+    let mustBeMarked = 0;
     const { sequence, identity } = header;
     const segmentTo = (position: number): OpenSegment => ({
       name,
@@ -410,9 +410,9 @@ class LogWalk {
         base: this.#replay.terms.base,
         hardState: this.#replay.hardState,
       };
-      marked = previous;
+      mustBeMarked = previous;
       if (found.start > RECORDS_START) previous = found.previousBatch;
-      if (mark?.position === found.end) agreed = this.#matches(mark, found.batch);
+      if (mark?.position === found.end) markMatches = this.#matches(mark, found.batch);
     });
     this.#lastBatch = reading.lastBatch;
     this.#highestBatch = Math.max(this.#highestBatch, reading.highestBatch, mark?.batch ?? 0);
@@ -423,16 +423,16 @@ class LogWalk {
         `${reading.stopReason}, though a record of the later batch ${batch} is at byte ${offset}`,
       );
     }
-    if (mark !== null && mark.position <= reading.end && !agreed) {
+    if (mark !== null && mark.position <= reading.end && !markMatches) {
       throw new LogDamagedError(
         this.#place(name, markOffset(mark.counter)),
         `the mark names byte ${mark.position} and entry ${mark.index} of term ${mark.term}, and the log has no such position`,
       );
     }
-    if ((mark?.batch ?? 0) < marked) {
+    if ((mark?.batch ?? 0) < mustBeMarked) {
       throw new LogDamagedError(
         this.#place(name, SECTOR_BYTES),
-        `the mark of batch ${marked} cannot be read any more`,
+        `the mark of batch ${mustBeMarked} cannot be read any more`,
       );
     }
     const dataEnd = endOfData(bytes, reading.end);

@@ -117,8 +117,8 @@ export const repairBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A segment whose newest mark cannot be read is held against the one before.',
     file: 'src/raft/storage/recover-log.ts',
-    find: '    if ((mark?.batch ?? 0) < marked) {',
-    replace: '    if ((mark?.batch ?? 0) < 0 * marked) {',
+    find: "    if ((mark?.batch ?? 0) < mustBeMarked) {",
+    replace: "    if ((mark?.batch ?? 0) < 0 * mustBeMarked) {",
   },
   {
     name: 'damage-taken-for-torn-tail',
