@@ -282,7 +282,7 @@ class LogWalk {
   }
 
   /** Reads a segment. The walk may start at any segment whose predecessors were dropped. */
-  visit(sequence: number, place: 'inner' | 'last', keepsCommands: boolean): void {
+  visit(sequence: number, rank: 'inner' | 'last', keepsCommands: boolean): void {
     const name = segmentFileName(sequence);
     const file = this.#disk.pathOf(name);
     const bytes = keepsCommands ? this.#disk.readFile(name) : this.#files.read(this.#disk, name);
@@ -294,7 +294,7 @@ class LogWalk {
       case 'unknown-version':
         throw new LogFormatError(file, found.version, FORMAT_VERSION);
       case 'unreadable':
-        this.#acceptSpare(sequence, bytes, place, found.why);
+        this.#acceptSpare(sequence, bytes, rank, found.why);
         return;
       case 'header':
         this.#checkHeader(sequence, found.header);
@@ -335,9 +335,9 @@ class LogWalk {
   }
 
   /** Accepts a headerless segment as an unused spare. It must be the last one, hold no data, and not follow a sealed segment. */
-  #acceptSpare(sequence: number, bytes: Uint8Array, place: 'inner' | 'last', why: string): void {
+  #acceptSpare(sequence: number, bytes: Uint8Array, rank: 'inner' | 'last', why: string): void {
     const at = { file: this.#disk.pathOf(segmentFileName(sequence)), offset: 0 };
-    if (place === 'inner') throw new LogDamagedError(at, `${why}, though later segments exist`);
+    if (rank === 'inner') throw new LogDamagedError(at, `${why}, though later segments exist`);
     if (endOfData(bytes, SECTOR_BYTES) > SECTOR_BYTES)
       throw new LogDamagedError(at, `${why}, though more records follow`);
     if (this.#current?.mark?.sealed === true) {
@@ -360,7 +360,7 @@ class LogWalk {
     if (this.#current === null) this.#begin(header);
     if (header.previousBatch > this.#lastBatch) {
       const before = this.#current;
-      const at = before === null ? { file, offset: 0 } : this.#place(before.segment.name, before.reading.end);
+      const at = before === null ? { file, offset: 0 } : this.#locate(before.segment.name, before.reading.end);
       const why = before?.reading.stopReason ?? 'nothing precedes the first segment';
       throw new LogDamagedError(
         at,
@@ -419,19 +419,19 @@ class LogWalk {
     if (reading.laterRecord !== null) {
       const { batch, offset } = reading.laterRecord;
       throw new LogDamagedError(
-        this.#place(name, reading.end),
+        this.#locate(name, reading.end),
         `${reading.stopReason}, though a record of the later batch ${batch} is at byte ${offset}`,
       );
     }
     if (mark !== null && mark.position <= reading.end && !markMatches) {
       throw new LogDamagedError(
-        this.#place(name, markOffset(mark.counter)),
+        this.#locate(name, markOffset(mark.counter)),
         `the mark names byte ${mark.position} and entry ${mark.index} of term ${mark.term}, and the log has no such position`,
       );
     }
     if ((mark?.batch ?? 0) < mustBeMarked) {
       throw new LogDamagedError(
-        this.#place(name, SECTOR_BYTES),
+        this.#locate(name, SECTOR_BYTES),
         `the mark of batch ${mustBeMarked} cannot be read any more`,
       );
     }
@@ -449,7 +449,7 @@ class LogWalk {
     } catch (cause) {
       if (!(cause instanceof RaftInvariantError)) throw cause;
       throw new LogDamagedError(
-        this.#place(name, found.start),
+        this.#locate(name, found.start),
         `batch ${found.batch} is invalid: ${cause.message}`,
         { cause },
       );
@@ -476,17 +476,17 @@ class LogWalk {
       );
     }
     if (mark !== null && mark.position > reading.end) {
-      throw new LogSuspectError(this.#place(segment.name, reading.end), mark, reading.stopReason);
+      throw new LogSuspectError(this.#locate(segment.name, reading.end), mark, reading.stopReason);
     }
   }
 
   /** Returns the data after the log's end, unless it was already there when the log was last opened. */
   #tornTail({ segment, mark, reading, dataEnd }: Visited): RecoveredLog['tornTail'] {
     if (dataEnd <= Math.max(reading.end, mark?.cutTo ?? 0)) return null;
-    return { ...this.#place(segment.name, reading.end), bytes: dataEnd - reading.end };
+    return { ...this.#locate(segment.name, reading.end), bytes: dataEnd - reading.end };
   }
 
-  #place(name: string, offset: number): LogPlace {
+  #locate(name: string, offset: number): LogPlace {
     return { file: this.#disk.pathOf(name), offset };
   }
 }
