@@ -16,7 +16,7 @@ import {
   SEGMENT_IDENTITY_BYTES,
   SegmentReserver,
   encodeHeader,
-  grown,
+  withAdvancedPosition,
   nextMark,
   type LogEnd,
   type NextMark,
@@ -360,7 +360,7 @@ class LogWriter implements DiskLogStore {
     const mark = this.#isMarked ? null : nextMark(segment, this.#end, 'open');
     const records = { offset: segment.position, chunks };
     this.#write(segment.name, mark === null ? [records] : [partOf(mark), records], () => {
-      this.#segment = grown(mark?.segment ?? segment, bytes);
+      this.#segment = withAdvancedPosition(mark?.segment ?? segment, bytes);
       this.#isMarked = false;
       this.#writingBytes = 0;
       this.#end = { index: last.end.index, term: last.end.term, batch };

@@ -164,7 +164,7 @@ export function nextMark(segment: OpenSegment, end: LogEnd, state: 'open' | 'sea
 }
 
 /** Returns the segment with its position advanced by `bytes`. */
-export function grown(segment: OpenSegment, bytes: number): OpenSegment {
+export function withAdvancedPosition(segment: OpenSegment, bytes: number): OpenSegment {
   const { name, sequence, identity, capacity, position, markCounter, cutTo } = segment;
   return { name, sequence, identity, capacity, position: position + bytes, markCounter, cutTo };
 }

@@ -69,7 +69,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     file: 'src/raft/storage/log-writer.ts',
     find: "    const mark = this.#isMarked ? null : nextMark(segment, this.#end, 'open');\n    const records",
     replace:
-      "    const ahead = nextMark(grown(segment, bytes), { ...last.end, batch }, 'open');\n    const mark = { ...ahead, segment: { ...ahead.segment, position: segment.position } };\n    const records",
+      "    const ahead = nextMark(withAdvancedPosition(segment, bytes), { ...last.end, batch }, 'open');\n    const mark = { ...ahead, segment: { ...ahead.segment, position: segment.position } };\n    const records",
   },
   {
     name: 'append-behind-torn-tail',
