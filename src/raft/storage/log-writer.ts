@@ -199,7 +199,7 @@ class LogWriter implements DiskLogStore {
       segmentBytes: options.segmentBytes,
       spareBytes: found.spare?.bytes ?? 0,
       onReady: () => this.#writeNext(),
-      onLack: () => this.#reportLack(),
+      onShortageChange: () => this.#reportLack(),
       onFailure: (error) => this.#fail(error),
     });
     this.#reserver.prepare(0);

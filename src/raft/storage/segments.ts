@@ -312,7 +312,7 @@ interface ReserverOptions {
   /** Called when an attempt to reserve has ended, so `take` may now succeed. */
   readonly onReady: () => void;
   /** Called when `lacks`, the resource that is short, changes. */
-  readonly onLack: () => void;
+  readonly onShortageChange: () => void;
   readonly onFailure: (error: DiskError) => void;
 }
 
@@ -377,11 +377,11 @@ export class SegmentReserver {
       if (error === null) {
         this.#state = 'idle';
         this.#spareBytes = bytes;
-        this.#nowLacks('nothing');
+        this.#setShortage('nothing');
         this.#options.onReady();
       } else if (lack !== null) {
         this.#state = 'refused';
-        this.#nowLacks(lack);
+        this.#setShortage(lack);
         this.#options.onReady();
       } else {
         this.#options.onFailure(error);
@@ -389,9 +389,9 @@ export class SegmentReserver {
     });
   }
 
-  #nowLacks(lacks: Lack): void {
+  #setShortage(lacks: Lack): void {
     if (lacks === this.#lacks) return;
     this.#lacks = lacks;
-    this.#options.onLack();
+    this.#options.onShortageChange();
   }
 }

@@ -88,7 +88,7 @@ export class SnapshotFolder implements SnapshotStore {
     const freeBytes = (this.#disk.freeBytes ?? Infinity) + growing;
     if (bytes <= freeBytes) return true;
     const what = `this node cannot catch up: it needs a snapshot of ${shownMB(bytes)} MB, and its disk has ${shownMB(freeBytes)} MB left. Free disk space; the node resumes automatically`;
-    this.#nowLacks('space', what);
+    this.#reportShortage('space', what);
     return false;
   }
 
@@ -130,10 +130,10 @@ export class SnapshotFolder implements SnapshotStore {
 
   #failed(error: DiskError): void {
     const lack = shortageOf(error);
-    if (lack !== null) this.#nowLacks(lack);
+    if (lack !== null) this.#reportShortage(lack);
   }
 
-  #nowLacks(lack: Exclude<Lack, 'nothing'>, message?: string): void {
+  #reportShortage(lack: Exclude<Lack, 'nothing'>, message?: string): void {
     if (lack === this.#lacks) return;
     this.#lacks = lack;
     this.#onAlarm(`no-${lack}-for-snapshot`, message);
