@@ -182,7 +182,7 @@ export class PieceReader implements SnapshotReader {
   readonly #disk: DiskReader;
   readonly #name: string;
   readonly #fileBytes: number;
-  readonly #closed: () => void;
+  readonly #onClose: () => void;
   /** One buffer is filled while the caller processes the other. Allocating one per block would cost more than the read. */
   #reading: Uint8Array;
   #processing: Uint8Array;
@@ -192,14 +192,14 @@ export class PieceReader implements SnapshotReader {
   #isClosed = false;
 
   /** `closed` is called once, when the reader is closed. */
-  constructor(disk: DiskReader, name: string, fileBytes: number, closed: () => void) {
+  constructor(disk: DiskReader, name: string, fileBytes: number, onClose: () => void) {
     this.#disk = disk;
     this.#name = name;
     this.#fileBytes = fileBytes;
     const blockBytes = Math.min(BLOCK_BYTES, fileBytes);
     this.#reading = new Uint8Array(blockBytes);
     this.#processing = new Uint8Array(blockBytes);
-    this.#closed = closed;
+    this.#onClose = onClose;
   }
 
   next(done: PiecesDone): void {
@@ -210,7 +210,7 @@ export class PieceReader implements SnapshotReader {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#closed();
+    this.#onClose();
   }
 
   #readHead(done: PiecesDone): void {
@@ -288,17 +288,17 @@ export class VerifiedFile implements SnapshotFile {
   readonly stored: StoredSnapshot;
   readonly #disk: Disk;
   readonly #name: string;
-  readonly #closed: () => void;
+  readonly #onClose: () => void;
   /** The number of leading bytes that `#checksum` covers. */
   #summedBytes = 0;
   #checksum = 0;
 
   /** `closed` is called when the file is closed. */
-  constructor(disk: Disk, name: string, stored: StoredSnapshot, closed: () => void) {
+  constructor(disk: Disk, name: string, stored: StoredSnapshot, onClose: () => void) {
     this.stored = stored;
     this.#disk = disk;
     this.#name = name;
-    this.#closed = closed;
+    this.#onClose = onClose;
   }
 
   read(offset: number, bytes: number, done: DiskReadDone): void {
@@ -312,7 +312,7 @@ export class VerifiedFile implements SnapshotFile {
   }
 
   close(): void {
-    this.#closed();
+    this.#onClose();
   }
 
   /** Extends the checksum if the bytes continue the checked range. Returns false if the file's checksum is complete and does not match. */
