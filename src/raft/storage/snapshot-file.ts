@@ -143,9 +143,9 @@ export function readStart(bytes: Uint8Array): SnapshotStart {
 
 /** Whether the checksum confirms this unknown version, which rules out a flipped bit. */
 function isOfVersion(version: number, head: Uint8Array, headChecksum: number): boolean {
-  const named = new Uint8Array(4);
-  viewOf(named).setUint32(0, version, true);
-  return continueChecksum(crc32(named), head) === headChecksum;
+  const versionBytes = new Uint8Array(4);
+  viewOf(versionBytes).setUint32(0, version, true);
+  return continueChecksum(crc32(versionBytes), head) === headChecksum;
 }
 
 /** Reads a head. Throws `CodecError` if it does not match its checksum. */
@@ -306,7 +306,7 @@ export class VerifiedFile implements SnapshotFile {
       if (error !== null || found === null) done(error, found);
       else if (found.byteLength < bytes)
         done(this.#damaged(`it ends at byte ${offset + found.byteLength}`), null);
-      else if (this.#isWhole(offset, found)) done(null, found);
+      else if (this.#verifyChunk(offset, found)) done(null, found);
       else done(this.#damaged('it does not match its checksum any more'), null);
     });
   }
@@ -316,7 +316,7 @@ export class VerifiedFile implements SnapshotFile {
   }
 
   /** Extends the checksum if the bytes continue the checked range. Returns false if the file's checksum is complete and does not match. */
-  #isWhole(offset: number, bytes: Uint8Array): boolean {
+  #verifyChunk(offset: number, bytes: Uint8Array): boolean {
     if (offset === 0) {
       this.#summedBytes = 0;
       this.#checksum = 0;
@@ -328,10 +328,10 @@ export class VerifiedFile implements SnapshotFile {
     this.#summedBytes += bytes.byteLength;
     if (this.#summedBytes < sumEnd) return true;
     // The last bytes store the checksum of the rest.
-    const held = new Uint8Array(CHECKSUM_BYTES);
-    viewOf(held).setUint32(0, this.stored.checksum, true);
-    const holds = bytes.subarray(summed).every((byte, at) => byte === held[offset + summed + at - sumEnd]);
-    return holds && this.#checksum === this.stored.checksum;
+    const tailBytes = new Uint8Array(CHECKSUM_BYTES);
+    viewOf(tailBytes).setUint32(0, this.stored.checksum, true);
+    const storedChecksumMatches = bytes.subarray(summed).every((byte, at) => byte === tailBytes[offset + summed + at - sumEnd]);
+    return storedChecksumMatches && this.#checksum === this.stored.checksum;
   }
 
   #damaged(what: string): DiskError {
@@ -399,10 +399,10 @@ export function readSnapshotFile(disk: DiskReader, name: string): StoredSnapshot
   const { bytes, checksum, last } = checksumFile(disk, name);
   const stored: StoredSnapshot = { meta, bytes, checksum };
   const trailer = viewOf(last);
-  const isWhole =
+  const isIntact =
     bytes >= HEAD_START + headBytes + TRAILER_BYTES &&
     trailer.getUint32(last.byteLength - CHECKSUM_BYTES, true) === checksum;
-  return isWhole ? stored : 'it does not match its checksum';
+  return isIntact ? stored : 'it does not match its checksum';
 }
 
 /** Computes the CRC-32 of a file without its last 4 bytes. Reads in blocks, because a snapshot may be large. */
@@ -412,18 +412,18 @@ function checksumFile(
 ): { readonly bytes: number; readonly checksum: number; readonly last: Uint8Array } {
   let checksum = 0;
   let bytes = 0;
-  let held: Uint8Array = new Uint8Array();
+  let tailBytes: Uint8Array = new Uint8Array();
   const memory = new Uint8Array(CHECKSUM_BLOCK_BYTES);
   for (;;) {
     const block = disk.readRange(name, bytes, memory);
     bytes += block.byteLength;
     // The last 4 bytes read are held back, because they may be the stored checksum. They are data if at least 4 more bytes follow.
     const follows = block.byteLength >= CHECKSUM_BYTES;
-    if (follows) checksum = continueChecksum(checksum, held);
-    const all = follows ? block : Buffer.concat([held, block]);
+    if (follows) checksum = continueChecksum(checksum, tailBytes);
+    const all = follows ? block : Buffer.concat([tailBytes, block]);
     const summed = Math.max(0, all.byteLength - CHECKSUM_BYTES);
     checksum = continueChecksum(checksum, all.subarray(0, summed));
-    held = Uint8Array.from(all.subarray(summed));
-    if (block.byteLength < CHECKSUM_BLOCK_BYTES) return { bytes, checksum, last: held };
+    tailBytes = Uint8Array.from(all.subarray(summed));
+    if (block.byteLength < CHECKSUM_BLOCK_BYTES) return { bytes, checksum, last: tailBytes };
   }
 }
