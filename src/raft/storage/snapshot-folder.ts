@@ -35,7 +35,7 @@ import { CodecError, continueChecksum, joinChecksums, viewOf } from '../codec/by
 /** Receives disk alarms. `message` gives details and advice, if there are any beyond the alarm's code. */
 type AlarmListener = (alarm: LogStoreAlarm, message?: string) => void;
 
-const shownMB = (bytes: number): string => String(Number((bytes / 1e6).toPrecision(2)));
+const formatMB = (bytes: number): string => String(Number((bytes / 1e6).toPrecision(2)));
 
 /**
  * The snapshots of a folder, as files: the current one, older ones that are still being read, and those being written.
@@ -54,7 +54,7 @@ export class SnapshotFolder implements SnapshotStore {
   #newest: StoredSnapshot | null;
   #writing: OwnSnapshot | null = null;
   #receiving: ReceivedSnapshot | null = null;
-  #parts = 0;
+  #lastPartNumber = 0;
   /** The resource, such as disk space, whose shortage made the last snapshot fail. */
   #lacks: Lack = 'nothing';
 
@@ -68,7 +68,7 @@ export class SnapshotFolder implements SnapshotStore {
       failed: (error) => this.#failed(error),
     };
     const names = disk.list();
-    this.#parts = Math.max(0, ...names.map(partNumber));
+    this.#lastPartNumber = Math.max(0, ...names.map(partNumber));
     for (const name of obsoleteSnapshots(names, newest)) disk.remove(name);
   }
 
@@ -87,7 +87,7 @@ export class SnapshotFolder implements SnapshotStore {
     const growing = (this.#receiving?.unfinishedBytes ?? 0) + (this.#writing?.unfinishedBytes ?? 0);
     const freeBytes = (this.#disk.freeBytes ?? Infinity) + growing;
     if (bytes <= freeBytes) return true;
-    const what = `this node cannot catch up: it needs a snapshot of ${shownMB(bytes)} MB, and its disk has ${shownMB(freeBytes)} MB left. Free disk space; the node resumes automatically`;
+    const what = `this node cannot catch up: it needs a snapshot of ${formatMB(bytes)} MB, and its disk has ${formatMB(freeBytes)} MB left. Free disk space; the node resumes automatically`;
     this.#reportShortage('space', what);
     return false;
   }
@@ -100,18 +100,18 @@ export class SnapshotFolder implements SnapshotStore {
 
   open(stored: StoredSnapshot): SnapshotFile {
     const name = nameOf(stored);
-    return new VerifiedFile(this.#disk, name, stored, this.#hold(name));
+    return new VerifiedFile(this.#disk, name, stored, this.#pin(name));
   }
 
   read(stored: StoredSnapshot): SnapshotReader {
     const name = nameOf(stored);
-    return new PieceReader(this.#disk, name, stored.bytes, this.#hold(name));
+    return new PieceReader(this.#disk, name, stored.bytes, this.#pin(name));
   }
 
   /** Creates a `PartFile` with an unused number, because an abandoned or leftover file may still be being deleted. */
   #part(name: string): PartFile {
-    this.#parts += 1;
-    return new PartFile(this.#disk, `${name}-${this.#parts}`);
+    this.#lastPartNumber += 1;
+    return new PartFile(this.#disk, `${name}-${this.#lastPartNumber}`);
   }
 
   #published(stored: StoredSnapshot): void {
@@ -146,12 +146,12 @@ export class SnapshotFolder implements SnapshotStore {
   }
 
   /** Protects a file from deletion until the returned function is called. */
-  #hold(name: string): () => void {
+  #pin(name: string): () => void {
     this.#readers.set(name, (this.#readers.get(name) ?? 0) + 1);
-    let isHeld = true;
+    let isPinned = true;
     return () => {
-      if (!isHeld) return;
-      isHeld = false;
+      if (!isPinned) return;
+      isPinned = false;
       const left = (this.#readers.get(name) ?? 1) - 1;
       if (left > 0) this.#readers.set(name, left);
       else {
