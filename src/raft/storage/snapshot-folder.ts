@@ -64,8 +64,8 @@ export class SnapshotFolder implements SnapshotStore {
     this.#newest = newest;
     this.#onAlarm = onAlarm;
     this.#listener = {
-      published: (stored) => this.#published(stored),
-      failed: (error) => this.#failed(error),
+      published: (stored) => this.#onPublished(stored),
+      failed: (error) => this.#onFailed(error),
     };
     const names = disk.list();
     this.#lastPartNumber = Math.max(0, ...names.map(partNumber));
@@ -114,7 +114,7 @@ export class SnapshotFolder implements SnapshotStore {
     return new PartFile(this.#disk, `${name}-${this.#lastPartNumber}`);
   }
 
-  #published(stored: StoredSnapshot): void {
+  #onPublished(stored: StoredSnapshot): void {
     if (this.#lacks !== 'nothing') this.#onAlarm('snapshot-written-again');
     this.#lacks = 'nothing';
     const before = this.#newest;
@@ -128,7 +128,7 @@ export class SnapshotFolder implements SnapshotStore {
     if (before !== null && nameOf(before) !== nameOf(stored)) this.#retire(nameOf(before));
   }
 
-  #failed(error: DiskError): void {
+  #onFailed(error: DiskError): void {
     const lack = shortageOf(error);
     if (lack !== null) this.#reportShortage(lack);
   }
@@ -409,7 +409,7 @@ class PartFile {
     this.#sync(done, () => {
       this.#state = 'publishing';
       this.#disk.publish(this.#name, name, (error) =>
-        this.#settle(error, done, () => {
+        this.#afterOperation(error, done, () => {
           this.#state = 'gone';
           done(null);
         }),
@@ -427,14 +427,14 @@ class PartFile {
 
   #create(next: () => void, done: DiskDone): void {
     this.#state = 'busy';
-    this.#disk.create(this.#name, (error) => this.#settle(error, done, next));
+    this.#disk.create(this.#name, (error) => this.#afterOperation(error, done, next));
   }
 
   #write(chunks: readonly Uint8Array[], done: DiskDone): void {
     this.#state = 'busy';
     const bytes = chunks.reduce((sum, chunk) => sum + chunk.byteLength, 0);
     this.#disk.write(this.#name, this.#bytes, chunks, (error) =>
-      this.#settle(error, done, () => {
+      this.#afterOperation(error, done, () => {
         this.#bytes += bytes;
         this.#unsynced += bytes;
         const finish = (): void => {
@@ -449,7 +449,7 @@ class PartFile {
 
   #sync(done: DiskDone, next: () => void): void {
     this.#disk.sync(this.#name, (error) =>
-      this.#settle(error, done, () => {
+      this.#afterOperation(error, done, () => {
         this.#unsynced = 0;
         next();
       }),
@@ -457,7 +457,7 @@ class PartFile {
   }
 
   /** Calls `next`, unless the operation failed or the file was abandoned meanwhile. */
-  #settle(error: DiskError | null, done: DiskDone, next: () => void): void {
+  #afterOperation(error: DiskError | null, done: DiskDone, next: () => void): void {
     const abandoned = this.#state === 'gone';
     if (abandoned || error !== null) {
       this.#state = 'gone';
