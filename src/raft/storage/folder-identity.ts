@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { DiskError, IDENTITY_FILE, type Disk, type DiskReader } from '../../files/disk.ts';
-import { IdentityError, LogFormatError, OR_NAME_OTHERS } from './stores.ts';
+import { IdentityError, LogFormatError, UNKNOWN_OWNER_ADVICE } from './stores.ts';
 import { FOLDER_IDENTITY_BYTES, RECORDS_START, endOfData, sequenceOf } from './segments.ts';
 import { majorityOf } from '../core/quorum.ts';
 import { isSnapshotFileName } from './snapshot-file.ts';
@@ -10,7 +10,7 @@ import type { FolderOptions } from './open-folder.ts';
 
 /** The format of identity.json. `format` and `check` keep their meaning in all future formats, so that a flipped digit is not mistaken for a later format. */
 const FORMAT = 2;
-const RESTORE_ADVICE = `Nothing was changed. Restore the file; ${OR_NAME_OTHERS}`;
+const RESTORE_ADVICE = `Nothing was changed. Restore the file; ${UNKNOWN_OWNER_ADVICE}`;
 const HEX_ID = /^[0-9a-f]{32}$/;
 
 /** The contents of identity.json, which records the folder's node and cluster. */
@@ -201,7 +201,7 @@ function findIdentity(disk: Disk, nodeId: string): FoundIdentity {
       const summary = `This folder belongs to ${identity.nodeId}, but ${nodeId} was started on it.`;
       const error = new IdentityError(
         file,
-        `this folder belongs to ${identity.nodeId}, but ${nodeId} was started on it. Nothing was changed. Every node needs its own folder. Restore the folder of ${nodeId}; ${OR_NAME_OTHERS}`,
+        `this folder belongs to ${identity.nodeId}, but ${nodeId} was started on it. Nothing was changed. Every node needs its own folder. Restore the folder of ${nodeId}; ${UNKNOWN_OWNER_ADVICE}`,
       );
       const isOfCluster = identity.clusterId !== null || identity.forgotCluster;
       return { kind: 'not-ours', doubt: 'foreign', summary, isOfCluster, error };
@@ -216,7 +216,7 @@ function findIdentity(disk: Disk, nodeId: string): FoundIdentity {
   const error = new IdentityError(
     file,
     'the file is missing, though the folder holds a log. Nothing was changed. Without the file, the owner of this log is unknown. Restore it; ' +
-      OR_NAME_OTHERS,
+      UNKNOWN_OWNER_ADVICE,
   );
   return {
     kind: 'not-ours',

@@ -10,7 +10,7 @@ import {
 import {
   IdentityError,
   LogSuspectError,
-  OR_RECOVER,
+  RECOVERY_ADVICE,
   type DiskLogStore,
   type LogStoreAlarm,
   type RecoveredLog,
@@ -194,7 +194,7 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
   if (!canOthersRestore)
     throw new IdentityError(
       file,
-      `${sentence} Nothing was changed. Restore the log, because a node that has lost its log must not vote as if it were new. ${OR_RECOVER}`,
+      `${sentence} Nothing was changed. Restore the log, because a node that has lost its log must not vote as if it were new. ${RECOVERY_ADVICE}`,
     );
   const what = `${file}: ${sentence} ${intactMessage(null, newest)} ${RECOVERY_MESSAGE}`;
   return { kind: 'doubted', doubt: { kind: 'lost', what, file, offset: 0, aside: nextAside(disk.list()) } };

@@ -192,11 +192,11 @@ export interface LogPlace {
 }
 
 /** Further advice for the operator when, as far as the folder records, the other nodes cannot restore it. */
-export const OR_RECOVER =
+export const RECOVERY_ADVICE =
   'If the other nodes are running without this one, move this folder away and start with an empty one. The node then copies their data. ' +
   'If they are not, conclave recover starts a new cluster from the data in one folder.';
 
-const KEPT = `Nothing was changed. Keep the folder as it is and check the disk. ${OR_RECOVER}`;
+const UNCHANGED_ADVICE = `Nothing was changed. Keep the folder as it is and check the disk. ${RECOVERY_ADVICE}`;
 
 /**
  * The log has damage that no crash can explain. A record, header or file is damaged or missing, but later data is still there. Truncating the log
@@ -211,7 +211,7 @@ export class LogDamagedError extends Error {
   readonly summary: string;
   constructor(place: LogPlace, what: string, options?: ErrorOptions) {
     const summary = `The log is damaged in ${place.file} at byte ${place.offset}: ${what}.`;
-    super(`${summary} ${KEPT}`, options);
+    super(`${summary} ${UNCHANGED_ADVICE}`, options);
     this.summary = summary;
     this.file = place.file;
     this.offset = place.offset;
@@ -236,7 +236,7 @@ export class LogSuspectError extends Error {
     const summary =
       `The log ends in ${place.file} at byte ${place.offset} (${what}), but records were durable up to byte ${mark.position} ` +
       `(entry ${mark.index} of term ${mark.term}): the disk has lost them.`;
-    super(`${summary} ${KEPT}`, options);
+    super(`${summary} ${UNCHANGED_ADVICE}`, options);
     this.summary = summary;
     this.file = place.file;
     this.offset = place.offset;
@@ -277,7 +277,7 @@ export class LogForeignError extends Error {
 }
 
 /** The end of an error message about a folder whose owner is unknown. It names the alternative to a repair by hand. */
-export const OR_NAME_OTHERS =
+export const UNKNOWN_OWNER_ADVICE =
   'or, only if the other nodes are running without this one, list them in the configuration so that this node copies their data.';
 
 /** The folder's identity belongs to another node, cannot be read, or does not match the log. */
