@@ -38,9 +38,9 @@ interface Operation extends PendingOperation {
   readonly done: DiskDone;
 }
 
-type Half = Pick<Operation, 'takes' | 'fail' | 'half'>;
+type SideEffects = Pick<Operation, 'takes' | 'fail' | 'half'>;
 
-const NONE: Half = { takes: 0, fail: () => undefined, half: null };
+const NO_SIDE_EFFECTS: SideEffects = { takes: 0, fail: () => undefined, half: null };
 
 /**
  * A deterministic in-memory disk that loses what a real one may lose. Nothing completes by itself. The simulator completes the `pending` calls in any
@@ -201,7 +201,7 @@ export class SimDisk implements Disk {
     const file = this.#file(name);
     const covered = file.completedWrites();
     this.#enqueue('sync', name, 0, () => file.makeDurable(covered), done, {
-      ...NONE,
+      ...NO_SIDE_EFFECTS,
       fail: () => file.giveUp(covered),
     });
   }
@@ -221,7 +221,7 @@ export class SimDisk implements Disk {
       this.#take(bytes);
       finish();
     };
-    this.#enqueue('reserve', name, bytes, finish, done, { ...NONE, takes: bytes, half });
+    this.#enqueue('reserve', name, bytes, finish, done, { ...NO_SIDE_EFFECTS, takes: bytes, half });
   }
 
   read(name: string, offset: number, into: Uint8Array, done: DiskReadDone): void {
@@ -243,13 +243,13 @@ export class SimDisk implements Disk {
       this.#files.set(name, new SimFile(name, new Uint8Array()));
       this.#unpublished.add(name);
     };
-    this.#enqueue('create', name, 0, finish, done, { ...NONE, half: finish });
+    this.#enqueue('create', name, 0, finish, done, { ...NO_SIDE_EFFECTS, half: finish });
   }
 
   publish(from: string, to: string, done: DiskDone): void {
     const file = this.#file(from);
     const finish = (): void => this.#rename(from, to, file);
-    this.#enqueue('publish', from, 0, finish, done, { ...NONE, half: finish });
+    this.#enqueue('publish', from, 0, finish, done, { ...NO_SIDE_EFFECTS, half: finish });
   }
 
   removeNow(names: readonly string[]): void {
@@ -263,7 +263,7 @@ export class SimDisk implements Disk {
 
   remove(name: string): void {
     const finish = (): void => this.#remove(name);
-    this.#enqueue('remove', name, 0, finish, () => undefined, { ...NONE, half: finish });
+    this.#enqueue('remove', name, 0, finish, () => undefined, { ...NO_SIDE_EFFECTS, half: finish });
   }
 
   /** Corrupts a file directly, to test that damage is detected. */
@@ -299,7 +299,7 @@ export class SimDisk implements Disk {
     bytes: number,
     finish: () => void,
     done: DiskDone,
-    half: Half = NONE,
+    half: SideEffects = NO_SIDE_EFFECTS,
   ): void {
     this.#calls += 1;
     this.#pending.push({ id: this.#calls, kind, file, bytes, finish, done, ...half });
