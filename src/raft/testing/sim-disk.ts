@@ -65,7 +65,7 @@ export class SimDisk implements Disk {
   readonly #failures: { readonly kind: PendingKind; readonly code: DiskErrorCode }[] = [];
   #pending: Operation[] = [];
   #calls = 0;
-  #cut: { readonly call: number; readonly keep: KeepSector } | null = null;
+  #scheduledPowerCut: { readonly call: number; readonly keep: KeepSector } | null = null;
 
   constructor(folder = '/sim') {
     this.#folder = folder;
@@ -82,12 +82,12 @@ export class SimDisk implements Disk {
   }
 
   /** Completes the call at this index of `pending`. Returns false if there is none. */
-  complete(place: number): boolean {
-    const [operation] = this.#pending.splice(place, 1);
+  complete(index: number): boolean {
+    const [operation] = this.#pending.splice(index, 1);
     if (operation === undefined) return false;
     const code = this.#failureFor(operation);
     if (code === null) {
-      this.#take(operation.takes);
+      this.#consumeSpace(operation.takes);
       operation.finish();
     } else if (code === 'no-space' || operation.kind === 'sync') operation.fail();
     operation.done(
@@ -131,12 +131,12 @@ export class SimDisk implements Disk {
    * a write survive, or whether any other operation happens. That call throws `SimPowerCut`. Call `crash` afterwards.
    */
   cutPowerAt(call: number, keep: KeepSector): void {
-    this.#cut = { call: this.blockingCalls + call, keep };
+    this.#scheduledPowerCut = { call: this.blockingCalls + call, keep };
   }
 
   /** Cancels `cutPowerAt`. */
   noPowerCut(): void {
-    this.#cut = null;
+    this.#scheduledPowerCut = null;
   }
 
   list(): readonly string[] {
@@ -163,7 +163,7 @@ export class SimDisk implements Disk {
       this.#unpublished.delete(name);
       this.#syncFolder();
     };
-    this.#block(replace, (keep) => {
+    this.#runBlocking(replace, (keep) => {
       if (keep(name, 0)) replace();
     });
   }
@@ -172,7 +172,7 @@ export class SimDisk implements Disk {
     const file = this.#file(name);
     if (this.copiesOnWrite && bytes.byteLength > this.freeBytes)
       throw this.#error('no-space', name, 'there is no room to write over what is there');
-    this.#block(
+    this.#runBlocking(
       () => file.writeDurably(offset, bytes),
       (keep) => file.writeTorn(offset, bytes, keep),
     );
@@ -181,7 +181,7 @@ export class SimDisk implements Disk {
   rename(from: string, to: string): void {
     const file = this.#file(from);
     const rename = (): void => this.#rename(from, to, file);
-    this.#block(rename, (keep) => {
+    this.#runBlocking(rename, (keep) => {
       if (keep(to, 0)) rename();
     });
   }
@@ -218,7 +218,7 @@ export class SimDisk implements Disk {
     };
     const half = (): void => {
       if (bytes > this.freeBytes) return;
-      this.#take(bytes);
+      this.#consumeSpace(bytes);
       finish();
     };
     this.#enqueue('reserve', name, bytes, finish, done, { ...NO_SIDE_EFFECTS, takes: bytes, half });
@@ -255,7 +255,7 @@ export class SimDisk implements Disk {
   removeNow(names: readonly string[]): void {
     for (const name of names) {
       const remove = (): void => this.#remove(name);
-      this.#block(remove, (keep) => {
+      this.#runBlocking(remove, (keep) => {
         if (!keep(name, 0)) remove();
       });
     }
@@ -311,14 +311,14 @@ export class SimDisk implements Disk {
   }
 
   /** Runs a blocking call. If `cutPowerAt` scheduled a power failure for this call, runs `cut` instead and throws `SimPowerCut`. */
-  #block(carryOut: () => void, cut: (keep: KeepSector) => void): void {
+  #runBlocking(carryOut: () => void, cut: (keep: KeepSector) => void): void {
     this.blockingCalls += 1;
-    if (this.#cut?.call !== this.blockingCalls) {
+    if (this.#scheduledPowerCut?.call !== this.blockingCalls) {
       carryOut();
       return;
     }
-    const { keep } = this.#cut;
-    this.#cut = null;
+    const { keep } = this.#scheduledPowerCut;
+    this.#scheduledPowerCut = null;
     cut(keep);
     throw new SimPowerCut('the power failed in the middle of a blocking call');
   }
@@ -329,7 +329,7 @@ export class SimDisk implements Disk {
     this.#files.delete(name);
     this.#unpublished.delete(name);
     this.#removed.set(name, file);
-    this.#take(-file.size);
+    this.#consumeSpace(-file.size);
   }
 
   #rename(from: string, to: string, file: SimFile): void {
@@ -343,7 +343,7 @@ export class SimDisk implements Disk {
     this.#removed.clear();
   }
 
-  #take(bytes: number): void {
+  #consumeSpace(bytes: number): void {
     this.freeBytes = Math.min(Number.MAX_SAFE_INTEGER, this.freeBytes - bytes);
   }
 
