@@ -20,19 +20,19 @@ export class SimFile {
   readonly #name: string;
   #durable: Uint8Array;
   /** After a failed sync, the content that the page cache treats as clean. Reads return it, but a power failure reverts to `#durable`. */
-  #believed: Uint8Array | null = null;
+  #cached: Uint8Array | null = null;
   /** The content that reads return, including unsynced writes. */
-  #seen: Uint8Array;
+  #visible: Uint8Array;
   #unsynced: UnsyncedWrite[] = [];
 
   constructor(name: string, bytes: Uint8Array) {
     this.#name = name;
     this.#durable = bytes;
-    this.#seen = bytes.slice();
+    this.#visible = bytes.slice();
   }
 
   read(): Uint8Array {
-    return this.#seen.slice();
+    return this.#visible.slice();
   }
 
   /** The content after a worst-case power failure. */
@@ -41,13 +41,13 @@ export class SimFile {
   }
 
   get size(): number {
-    return this.#seen.byteLength;
+    return this.#visible.byteLength;
   }
 
   write(offset: number, chunks: readonly Uint8Array[]): SimWrite {
     const write: UnsyncedWrite = { offset, bytes: joined(chunks), completed: false };
     this.#unsynced.push(write);
-    this.#seen = put(this.#seen, offset, write.bytes);
+    this.#visible = put(this.#visible, offset, write.bytes);
     return {
       bytes: write.bytes,
       complete: () => {
@@ -62,71 +62,71 @@ export class SimFile {
 
   makeDurable(writes: ReadonlySet<object>): void {
     for (const write of this.#unsynced) {
-      if (writes.has(write)) this.#settle(write.offset, write.bytes);
+      if (writes.has(write)) this.#persist(write.offset, write.bytes);
     }
     this.#unsynced = this.#unsynced.filter((write) => !writes.has(write));
   }
 
   /** Simulates a failed sync. The system marks these writes as clean anyway, so no later sync makes them durable. */
   giveUp(writes: ReadonlySet<object>): void {
-    this.#believed ??= this.#durable.slice();
+    this.#cached ??= this.#durable.slice();
     for (const write of this.#unsynced) {
-      if (writes.has(write)) this.#believed = put(this.#believed, write.offset, write.bytes);
+      if (writes.has(write)) this.#cached = put(this.#cached, write.offset, write.bytes);
     }
     this.#unsynced = this.#unsynced.filter((write) => !writes.has(write));
   }
 
   writeDurably(offset: number, bytes: Uint8Array): void {
     this.makeDurable(new Set(this.#unsynced));
-    this.#settle(offset, bytes);
-    this.#seen = this.#settled();
+    this.#persist(offset, bytes);
+    this.#visible = this.#cleanContent();
   }
 
   /** Simulates a power failure during `writeDurably`. All earlier writes survive, and `keep` selects the sectors of this one. */
   writeTorn(offset: number, bytes: Uint8Array, keep: KeepSector): void {
     this.makeDurable(new Set(this.#unsynced));
-    for (const piece of this.#kept({ offset, bytes, completed: false }, keep)) {
-      this.#settle(piece.offset, piece.bytes);
+    for (const piece of this.#survivingParts({ offset, bytes, completed: false }, keep)) {
+      this.#persist(piece.offset, piece.bytes);
     }
-    this.#seen = this.#settled();
+    this.#visible = this.#cleanContent();
   }
 
   /** Undoes a write that failed because the disk was full. */
   dropWrite(bytes: Uint8Array): void {
     this.#unsynced = this.#unsynced.filter((write) => write.bytes !== bytes);
-    this.#seen = this.#settled();
-    for (const write of this.#unsynced) this.#seen = put(this.#seen, write.offset, write.bytes);
+    this.#visible = this.#cleanContent();
+    for (const write of this.#unsynced) this.#visible = put(this.#visible, write.offset, write.bytes);
   }
 
   losePower(keep: KeepSector): void {
     for (const write of this.#unsynced) {
-      for (const piece of this.#kept(write, keep))
+      for (const piece of this.#survivingParts(write, keep))
         this.#durable = put(this.#durable, piece.offset, piece.bytes);
     }
     this.#unsynced = [];
-    this.#believed = null;
-    this.#seen = this.#durable.slice();
+    this.#cached = null;
+    this.#visible = this.#durable.slice();
   }
 
   /** Simulates a killed process. Completed writes survive, and `keep` selects the sectors of the others. */
   loseUnfinished(keep: KeepSector): void {
-    this.#unsynced = this.#unsynced.flatMap((write) => (write.completed ? [write] : this.#kept(write, keep)));
-    this.#seen = this.#settled();
-    for (const { offset, bytes } of this.#unsynced) this.#seen = put(this.#seen, offset, bytes);
+    this.#unsynced = this.#unsynced.flatMap((write) => (write.completed ? [write] : this.#survivingParts(write, keep)));
+    this.#visible = this.#cleanContent();
+    for (const { offset, bytes } of this.#unsynced) this.#visible = put(this.#visible, offset, bytes);
   }
 
-  #settle(offset: number, bytes: Uint8Array): void {
+  #persist(offset: number, bytes: Uint8Array): void {
     this.#durable = put(this.#durable, offset, bytes);
-    if (this.#believed !== null) this.#believed = put(this.#believed, offset, bytes);
+    if (this.#cached !== null) this.#cached = put(this.#cached, offset, bytes);
   }
 
   /** Returns the readable content without the unsynced writes. */
-  #settled(): Uint8Array {
-    return (this.#believed ?? this.#durable).slice();
+  #cleanContent(): Uint8Array {
+    return (this.#cached ?? this.#durable).slice();
   }
 
   /** Returns the parts of a write that survive, split at sector boundaries. */
-  #kept(write: UnsyncedWrite, keep: KeepSector): UnsyncedWrite[] {
+  #survivingParts(write: UnsyncedWrite, keep: KeepSector): UnsyncedWrite[] {
     const pieces: UnsyncedWrite[] = [];
     const end = write.offset + write.bytes.byteLength;
     for (let from = write.offset; from < end;) {
