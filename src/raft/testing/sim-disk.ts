@@ -202,7 +202,7 @@ export class SimDisk implements Disk {
     const covered = file.completedWrites();
     this.#enqueue('sync', name, 0, () => file.makeDurable(covered), done, {
       ...NO_SIDE_EFFECTS,
-      fail: () => file.giveUp(covered),
+      fail: () => file.failSync(covered),
     });
   }
 

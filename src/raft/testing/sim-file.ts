@@ -68,7 +68,7 @@ export class SimFile {
   }
 
   /** Simulates a failed sync. The system marks these writes as clean anyway, so no later sync makes them durable. */
-  giveUp(writes: ReadonlySet<object>): void {
+  failSync(writes: ReadonlySet<object>): void {
     this.#cached ??= this.#durable.slice();
     for (const write of this.#unsynced) {
       if (writes.has(write)) this.#cached = put(this.#cached, write.offset, write.bytes);
