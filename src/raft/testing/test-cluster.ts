@@ -49,7 +49,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   readonly #disks = new Map<string, SimDisk>();
   readonly #running = new Map<string, Process<Machine>>();
   /** The reason why each stopped node is down. */
-  readonly #whyDown = new Map<string, string>();
+  readonly #downReasons = new Map<string, string>();
   #failure: Error | null = null;
 
   private constructor(options: TestClusterOptions<Machine>) {
@@ -102,7 +102,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   /** Cuts the node's power, if it runs. Each sector that was not synced is kept or lost at random. */
   async crash(id: string): Promise<void> {
     const process = this.#running.get(id);
-    if (this.#running.delete(id)) this.#whyDown.set(id, 'it was crashed');
+    if (this.#running.delete(id)) this.#downReasons.set(id, 'it was crashed');
     this.disk(id).crash(() => this.random.below(2) === 0);
     await process?.replica.kill();
   }
@@ -129,11 +129,11 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       network: (listener) => this.network.attach(id, listener),
     });
     this.#running.set(id, { replica, machine });
-    this.#whyDown.delete(id);
+    this.#downReasons.delete(id);
     void replica.failed.then((error) => {
       if (this.#running.get(id)?.replica !== replica) return;
       this.#running.delete(id);
-      this.#whyDown.set(id, `it failed: ${error.message}`);
+      this.#downReasons.set(id, `it failed: ${error.message}`);
       if (!(error instanceof DiskError)) this.#failure ??= error;
     });
   }
@@ -147,10 +147,10 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   /** Advances time until the promise settles or the condition holds. Throws after `withinMs` simulated milliseconds, by default a minute. */
   until<T>(promise: PromiseLike<T>, withinMs?: number): Promise<T>;
   until(condition: () => boolean, withinMs?: number): Promise<void>;
-  async until<T>(what: PromiseLike<T> | (() => boolean), withinMs = DEFAULT_TIMEOUT_MS): Promise<T | void> {
+  async until<T>(awaited: PromiseLike<T> | (() => boolean), withinMs = DEFAULT_TIMEOUT_MS): Promise<T | void> {
     let isSettled = false;
     const settled = (): void => void (isSettled = true);
-    if (typeof what !== 'function') what.then(settled, settled);
+    if (typeof awaited !== 'function') awaited.then(settled, settled);
     const endMs = this.clock.nowMs + withinMs;
     for (;;) {
       // Let pending promise callbacks run.
@@ -158,8 +158,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       const failure = this.#failure;
       this.#failure = null;
       if (failure !== null) throw failure;
-      if (typeof what === 'function' ? what() : isSettled)
-        return typeof what === 'function' ? undefined : what;
+      if (typeof awaited === 'function' ? awaited() : isSettled)
+        return typeof awaited === 'function' ? undefined : awaited;
       if (this.clock.nowMs >= endMs)
         throw new Error(`Still waiting after ${withinMs} simulated ms. ${this.#describe()}`);
       for (const id of this.running) if (!this.stalledDisks.has(id)) this.disk(id).completeAll();
@@ -192,7 +192,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   #process(id: string): Process<Machine> {
     const process = this.#running.get(id);
     if (process !== undefined) return process;
-    const why = this.#whyDown.get(id) ?? 'it was never started';
+    const why = this.#downReasons.get(id) ?? 'it was never started';
     throw new Error(
       `${id} does not run (running: ${this.running.join(', ')}), because ${why}. Call restart('${id}').`,
     );
@@ -200,7 +200,7 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
 
   #describe(): string {
     const states = this.running.map((id) => this.replica(id).snapshot());
-    const down = [...this.#whyDown.keys()].map((id) => `${id}: down.`);
+    const down = [...this.#downReasons.keys()].map((id) => `${id}: down.`);
     return states
       .map(
         ({ node, role, term, appliedIndex, lastIndex, waitingFor }) =>
@@ -226,11 +226,11 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       },
       turns: (turn) => turnsOn(clock, turn),
       ticker: (_tickMs, tick, nextMs) => {
-        const look = (): void => {
-          cancel = clock.after(1, look);
+        const poll = (): void => {
+          cancel = clock.after(1, poll);
           if (clock.nowMs >= (nextMs() ?? 0)) tick();
         };
-        let cancel = clock.after(1, look);
+        let cancel = clock.after(1, poll);
         return { look: () => undefined, stop: () => cancel() };
       },
     };
