@@ -42,14 +42,14 @@ export function adminSource(
     administer: (request, done) => node.administer(request, done),
     recording: () => node.recording,
     replayPage: () => replayPage(config),
-    httpOf: (id) => httpOf(id, node.snapshot().members, config),
+    httpAddressOf: (id) => httpOf(id, node.snapshot().members, config),
     conversationLimits: () => replication.machine.conversations()?.limits ?? null,
     limitConversations: (limits, done) => service.nodeCommands.limitConversations(limits, done),
     fileLimits: () => replication.machine.files()?.limits ?? null,
     limitFiles: (limits, done) => service.nodeCommands.limitFiles(limits, done),
     chatLimits: () => replication.chatLimits,
     limitChat: (changes, done) => service.nodeCommands.submit({ kind: 'limit-chat', ...changes }, done),
-    memoryObjection: (bytes) =>
+    checkMemory: (bytes) =>
       validateMemoryLimit(bytes, {
         self,
         ownBytes: getHeapStatistics().heap_size_limit,
@@ -57,7 +57,7 @@ export function adminSource(
         heapOf: (id) => files.peers.heapOf(id),
       }),
     ...settingsSource(parts.settings, replication, parts.release),
-    checkOutside: (mailTo) => replication.loginsAndMail.check(mailTo),
+    checkExternalServices: (mailTo) => replication.loginsAndMail.check(mailTo),
     signInProblems: () => replication.loginsAndMail.logins.recentProblems(),
     openBackup,
     people: {

@@ -29,7 +29,7 @@ export interface AdminSource {
   /** The last lines that the node logged. */
   recentLog?(): readonly string[];
   /** `host:port` of a member's HTTP server; null if it is unknown. */
-  httpOf(node: string): string | null;
+  httpAddressOf(node: string): string | null;
   /** The limits of conversations; null before version 2 of the rules (the versioned code that decides commands). */
   conversationLimits(): ConversationLimits | null;
   /** Sets the conversation limits for the whole cluster. Calls back once. */
@@ -43,11 +43,11 @@ export interface AdminSource {
   /** Changes some chat limits for the whole cluster. Calls back once. */
   limitChat(changes: ChatLimitChanges, done: TaskDone): void;
   /** Checks that every node has memory for a chat of this size. Returns the problem as a sentence without a full stop, or null. */
-  memoryObjection(bytes: number): Promise<string | null>;
+  checkMemory(bytes: number): Promise<string | null>;
   /** Opens a snapshot of the whole state for a backup. Returns an error message if none is available now. */
   openBackup(): Promise<SnapshotFile | string>;
   /** Tests single sign-on and email, and returns one sentence per problem. Sends a test email to `mailTo` unless it is empty. */
-  checkOutside(mailTo: string): Promise<readonly string[]>;
+  checkExternalServices(mailTo: string): Promise<readonly string[]>;
   /** Recent sign-ins that failed on this node, with what the provider sent. */
   signInProblems?(): readonly string[];
   /** Accounts and registration. */

@@ -73,7 +73,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
     admits('operators'),
     async ({ query: { mailTo = '' } }, reply) => ({
       // A provider or mail server may take longer than the connection's idle timeout.
-      wrong: await withKeepAlive(reply, () => source.checkOutside(String(mailTo))),
+      wrong: await withKeepAlive(reply, () => source.checkExternalServices(String(mailTo))),
       notes: source.signInProblems?.() ?? [],
     }),
   );
@@ -142,7 +142,7 @@ class AdminRequests {
       const message = 'Nothing was done: there is no leader at the moment. Try again shortly.';
       return { code: 'no-leader', message };
     }
-    const http = this.#source.httpOf(leader);
+    const http = this.#source.httpAddressOf(leader);
     if (http === null) {
       const message = `Nothing was done: only the leader, ${leader}, can do this, and its HTTP address is unknown here. Send the request to it directly.`;
       return { code: 'no-leader', message };
@@ -260,7 +260,7 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
     );
   const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
   if (memoryMB * MEGABYTE <= inForce.stateBytes) return null;
-  const why = await source.memoryObjection(memoryMB * MEGABYTE);
+  const why = await source.checkMemory(memoryMB * MEGABYTE);
   return why === null ? null : refused(why);
 }
 

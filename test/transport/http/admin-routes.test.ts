@@ -32,7 +32,7 @@ function nodeThatAnswers(answer: AdminAnswer): {
         wishes.push(wish);
         done(answer);
       },
-      httpOf: (node) => (node === 'n2' ? '127.0.0.1:8002' : null),
+      httpAddressOf: (node) => (node === 'n2' ? '127.0.0.1:8002' : null),
       settings: () => ({ openAccounts: 'loopback' }),
     }),
     maxConnections: 8,

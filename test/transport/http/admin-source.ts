@@ -15,7 +15,7 @@ const REFUSING: Partial<AdminSource> = {
     ticket: () => null,
     page: () => null,
   },
-  httpOf: () => null,
+  httpAddressOf: () => null,
   note: () => undefined,
   settings: () => ({}),
 };

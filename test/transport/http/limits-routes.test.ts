@@ -81,7 +81,7 @@ describe('limits of the whole chat', () => {
         wanted.push(changes);
         done('done', { kind: 'noted' });
       },
-      memoryObjection: (bytes) => {
+      checkMemory: (bytes) => {
         asked.push(bytes / MEGABYTE);
         return Promise.resolve(bytes > 900 * MEGABYTE ? 'n3 is too small' : null);
       },

@@ -145,7 +145,7 @@ describe('a connection is not silent for longer than it may be', () => {
           administer: never,
           limitConversations: never,
           openBackup: () => sleep(12_000, snapshot),
-          checkOutside: () => sleep(12_000, ['no mail goes out']),
+          checkExternalServices: () => sleep(12_000, ['no mail goes out']),
         }),
         files: { store, views: () => views },
       });
