@@ -21,7 +21,7 @@ import { nodeId } from '../../base/ordered-log.ts';
 /** What the admin routes need from the node. `node/start-node.ts` implements it. */
 export interface AdminSource {
   /** Runs or refuses an admin request. Calls back once. */
-  administer(wish: AdminWish, done: AdminDone): void;
+  administer(request: AdminWish, done: AdminDone): void;
   /** The recent inputs of the Raft core, as JSON; null before the node belongs to a cluster. */
   recording(): string | null;
   /** Renders the HTML page of `conclave replay`. Rejects with a message for the operator. */
@@ -130,14 +130,14 @@ export function refusalOf(result: ChatResult): AdminReply {
 }
 
 /** Resolves with the value that `ask` calls back with, or with `late` after `ms`. The operation is not canceled. */
-export const answerWithin = <Answer>(
+export const withCallbackTimeout = <Answer>(
   ms: number,
-  late: Answer,
-  ask: (answered: (answer: Answer) => void) => void,
+  timeoutValue: Answer,
+  start: (callback: (answer: Answer) => void) => void,
 ): Promise<Answer> =>
   new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(late), ms);
-    ask((answer) => {
+    const timer = setTimeout(() => resolve(timeoutValue), ms);
+    start((answer) => {
       clearTimeout(timer);
       resolve(answer);
     });
@@ -148,11 +148,11 @@ const KEEP_ALIVE_MS = 3_000;
 
 /** Sends `102 Processing` periodically while `work` runs, to keep the connection open until the final status is known. */
 export async function withKeepAlive<Done>({ raw }: FastifyReply, work: () => Promise<Done>): Promise<Done> {
-  const signs = setInterval(() => raw.writeProcessing(), KEEP_ALIVE_MS);
+  const timer = setInterval(() => raw.writeProcessing(), KEEP_ALIVE_MS);
   try {
     return await work();
   } finally {
-    clearInterval(signs);
+    clearInterval(timer);
   }
 }
 

@@ -17,7 +17,7 @@ import {
   EmptyBody,
   TransferBody,
   UNKNOWN,
-  answerWithin,
+  withCallbackTimeout,
   explainBody,
   badRequest,
   refusalOf,
@@ -105,7 +105,7 @@ class AdminRequests {
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
     this.#source.note(request.operator, `${request.method} ${request.url}`);
-    const answer = await answerWithin<AdminAnswer | null>(ANSWER_WITHIN_MS, null, (answered) =>
+    const answer = await withCallbackTimeout<AdminAnswer | null>(ANSWER_WITHIN_MS, null, (answered) =>
       this.#source.administer(requestOf(body.data), answered),
     );
     return send(reply, answer === null ? UNKNOWN : this.#replyTo(answer));
@@ -289,7 +289,7 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
     steps.push((done) => source.limitFiles(limits, done));
   }
   for (const step of steps) {
-    const [outcome, result] = await answerWithin<Parameters<TaskDone>>(
+    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
       untilMs - performance.now(),
       ['in-doubt'],
       (answered) => step((...answer) => answered(answer)),

@@ -16,7 +16,7 @@ import {
   CURRENT_WITHIN_MS,
   NO_MAJORITY,
   UNKNOWN,
-  answerWithin,
+  withCallbackTimeout,
   badRequest,
   send,
   type AdminSource,
@@ -201,7 +201,7 @@ export function addImportRoutes(
   };
   /** Submits a command and returns its result, or sends an error response and returns null. */
   const submit = async (reply: FastifyReply, command: ImportCommand): Promise<ChatResult | null> => {
-    const [outcome, result] = await answerWithin<Parameters<TaskDone>>(
+    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
       ANSWER_WITHIN_MS,
       ['in-doubt'],
       (answered) => source.importBatch(command, (...answer) => answered(answer)),

@@ -8,7 +8,7 @@ import { admits } from './admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
 import type { OutsideCommand, TaskDone } from '../pipe/submissions.ts';
-import { answerWithin } from './admin-answers.ts';
+import { withCallbackTimeout } from './admin-answers.ts';
 
 const COOKIE = 'conclave-login';
 /** The format of `for=HASH`, which is the hash of a code that the chat page generates for one sign-in. */
@@ -147,7 +147,7 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
         if (answers.isTooFast(ticket, nowMs))
           return pages.inPage(reply.header('retry-after', '60'), 429, pages.words.tooOften);
         answers.note(ticket, nowMs);
-        const [outcome, result] = await answerWithin<Parameters<TaskDone>>(
+        const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
           MAIL_WITHIN_MS,
           ['in-doubt'],
           (answered) => source.tell(linked.body, (...answer) => answered(answer)),

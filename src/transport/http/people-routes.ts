@@ -8,7 +8,7 @@ import {
   NO_MAJORITY,
   EmptyBody,
   UNKNOWN,
-  answerWithin,
+  withCallbackTimeout,
   badRequest,
   refusalOf,
   send,
@@ -331,7 +331,7 @@ export class PeopleRequests {
   /** Submits an order, and returns its result or an error reply. */
   async order(by: string, order: Order): Promise<Ordered | AdminReply> {
     const { timeoutMs: withinMs = ANSWER_WITHIN_MS }: OrderKind = ORDERS[order.kind];
-    const [outcome, result] = await answerWithin<Parameters<TaskDone>>(withinMs, ['in-doubt'], (answered) =>
+    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(withinMs, ['in-doubt'], (answered) =>
       this.#source.operate(by, order, (...answer) => answered(answer)),
     );
     if (outcome === 'refused') return NO_MAJORITY;

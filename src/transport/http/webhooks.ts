@@ -11,7 +11,7 @@ import { rateLimitKey } from '../pipe/rate-limits.ts';
 import type { NodeCommands, TaskDone } from '../pipe/submissions.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin-guard.ts';
-import { CURRENT_WITHIN_MS, answerWithin } from './admin-answers.ts';
+import { CURRENT_WITHIN_MS, withCallbackTimeout } from './admin-answers.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
 import { isObject, asText, slackText, slackTexts } from './slack-text.ts';
 
@@ -80,7 +80,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
       if (text === '')
         return sendText(reply, 400, 'There is no text in it. Send {"text": "…"}, or the text alone.');
       const key = hookKeyOf(request.params.code);
-      const [outcome, result] = await answerWithin<Parameters<TaskDone>>(
+      const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
         ANSWER_WITHIN_MS,
         ['in-doubt'],
         (answered) =>
