@@ -5,7 +5,7 @@ import type { AuthoredLines } from '../chat/views/people-views.ts';
 import { messageId, type AccountIndex, type MessageId } from '../chat/ids.ts';
 import type { NodeCommands, OutsideCommand, TaskDone } from '../transport/pipe/submissions.ts';
 import type { Replication } from './replication.ts';
-import { CURRENT_WITHIN_MS } from '../transport/http/admin-answers.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../transport/http/admin-answers.ts';
 
 /** `unsay` is the stored name of both the operator's purge order and the commands that carry it out. */
 type PurgeMessages = Extract<Order, { readonly kind: 'unsay' }>;
@@ -32,7 +32,7 @@ type Parts = Pick<Replication, 'isCurrentWithin'> & {
  * recorded in the audit journal before anything is removed. If the node crashes midway, repeating the order removes the rest.
  */
 export async function purgeMessages(parts: Parts, by: string, order: PurgeMessages): Promise<Outcome> {
-  if (!(await parts.isCurrentWithin(CURRENT_WITHIN_MS))) return ['refused'];
+  if (!(await parts.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return ['refused'];
   let written = await find(parts, order);
   const found = written.reduce((sum, { texts }) => sum + texts, 0);
   const [outcome, orderResult] = await outcomeOf((done) =>

@@ -8,7 +8,7 @@ import { Certificate } from '../keys/certificate.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { seededRandom } from '../raft/core/random.ts';
 import { PEER_PROTOCOL } from '../raft/driver/cluster-node.ts';
-import { CURRENT_WITHIN_MS } from '../transport/http/admin-answers.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../transport/http/admin-answers.ts';
 import { startHttpServer } from '../transport/http/http-server.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import { publicUrls, siteNodes, type SiteNode } from '../transport/http/http-gate.ts';
@@ -304,7 +304,7 @@ async function openServices(
     files: {
       store: files.store,
       views: () => replication.machine.files(),
-      untilCurrent: () => replication.isCurrentWithin(CURRENT_WITHIN_MS),
+      untilCurrent: () => replication.isCurrentWithin(CATCH_UP_TIMEOUT_MS),
       mayUpload: (account) => replication.machine.people()?.at(account)?.ban === null,
     },
     logins: replication.loginsAndMail.logins,

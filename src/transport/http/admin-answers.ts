@@ -96,9 +96,9 @@ export interface PeopleSource {
 }
 
 /** The timeout for admin requests, shorter than a connection's idle timeout. A change that is not committed by then may still take effect. */
-export const ANSWER_WITHIN_MS = 8_000;
+export const ADMIN_TIMEOUT_MS = 8_000;
 /** How long a route waits for its node to catch up before a linearizable read. */
-export const CURRENT_WITHIN_MS = 3_000;
+export const CATCH_UP_TIMEOUT_MS = 3_000;
 
 const STATUS: Readonly<Record<AdminReply['code'], number>> = {
   done: 200,
@@ -111,9 +111,9 @@ const STATUS: Readonly<Record<AdminReply['code'], number>> = {
 };
 
 /** The reply to a request that timed out, and may still take effect. */
-export const UNKNOWN: AdminReply = {
+export const OUTCOME_UNKNOWN: AdminReply = {
   code: 'unknown',
-  message: `Timed out: no majority confirmed this within ${ANSWER_WITHIN_MS / 1_000} s. It may still take effect, so check before you retry.`,
+  message: `Timed out: no majority confirmed this within ${ADMIN_TIMEOUT_MS / 1_000} s. It may still take effect, so check before you retry.`,
 };
 
 export const NO_MAJORITY: AdminReply = {

@@ -10,13 +10,13 @@ import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AdminAnswer, AdminWish } from '../../raft/driver/membership-policy.ts';
 import {
-  ANSWER_WITHIN_MS,
+  ADMIN_TIMEOUT_MS,
   NO_MAJORITY,
   NewMemberBody,
   NodeName,
   EmptyBody,
   TransferBody,
-  UNKNOWN,
+  OUTCOME_UNKNOWN,
   withCallbackTimeout,
   explainBody,
   badRequest,
@@ -105,10 +105,10 @@ class AdminRequests {
     const body = schema.safeParse(request.body ?? {});
     if (!body.success) return send(reply, badRequest(body.error));
     this.#source.note(request.operator, `${request.method} ${request.url}`);
-    const answer = await withCallbackTimeout<AdminAnswer | null>(ANSWER_WITHIN_MS, null, (answered) =>
+    const answer = await withCallbackTimeout<AdminAnswer | null>(ADMIN_TIMEOUT_MS, null, (answered) =>
       this.#source.administer(requestOf(body.data), answered),
     );
-    return send(reply, answer === null ? UNKNOWN : this.#replyTo(answer));
+    return send(reply, answer === null ? OUTCOME_UNKNOWN : this.#replyTo(answer));
   }
 
   /** Like `take`, for a route with a node ID in its path. */
@@ -266,7 +266,7 @@ async function validateChanges(source: AdminSource, changes: readonly Change[]):
 
 /** Applies the changes. The chat limits go first because they can be refused, so a refusal changes nothing. */
 async function applyChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
-  const untilMs = performance.now() + ANSWER_WITHIN_MS;
+  const untilMs = performance.now() + ADMIN_TIMEOUT_MS;
   const of = (is: (name: string) => boolean): Readonly<Record<string, number>> | null => {
     const some = changes.filter(([name]) => is(name));
     return some.length === 0 ? null : Object.fromEntries(some);
@@ -294,7 +294,7 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
       ['in-doubt'],
       (answered) => step((...answer) => answered(answer)),
     );
-    if (outcome === 'in-doubt') return UNKNOWN;
+    if (outcome === 'in-doubt') return OUTCOME_UNKNOWN;
     if (outcome === 'refused') return NO_MAJORITY;
     if (result !== undefined && result.kind !== 'noted') return refusalOf(result);
   }

@@ -12,10 +12,10 @@ import { displayNameFault, nameFault, profileFault } from '../../chat/text/visib
 import type { ExportViews } from '../../chat/views/export-views.ts';
 import type { TaskDone } from '../pipe/submissions.ts';
 import {
-  ANSWER_WITHIN_MS,
-  CURRENT_WITHIN_MS,
+  ADMIN_TIMEOUT_MS,
+  CATCH_UP_TIMEOUT_MS,
   NO_MAJORITY,
-  UNKNOWN,
+  OUTCOME_UNKNOWN,
   withCallbackTimeout,
   badRequest,
   send,
@@ -178,7 +178,7 @@ export function addImportRoutes(
 ): void {
   app.get('/import', admits('operators'), async (_, reply) => {
     // Another node may have imported users a moment ago.
-    if (!(await source.isCurrentWithin(CURRENT_WITHIN_MS))) return send(reply, BEHIND);
+    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, BEHIND);
     return reply
       .type('application/json; charset=utf-8')
       .send(Readable.from(factsInPieces(source.whole(), source.page())));
@@ -186,7 +186,7 @@ export function addImportRoutes(
   app.get('/import/lines', admits('operators'), async (request, reply) => {
     const query = LinesQuery.safeParse(request.query);
     if (!query.success) return send(reply, badRequest(query.error));
-    if (!(await source.isCurrentWithin(CURRENT_WITHIN_MS))) return send(reply, BEHIND);
+    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, BEHIND);
     return reply.send(source.whole().importedLines(query.data.origin, query.data.after));
   });
   const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
@@ -202,13 +202,13 @@ export function addImportRoutes(
   /** Submits a command and returns its result, or sends an error response and returns null. */
   const submit = async (reply: FastifyReply, command: ImportCommand): Promise<ChatResult | null> => {
     const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
-      ANSWER_WITHIN_MS,
+      ADMIN_TIMEOUT_MS,
       ['in-doubt'],
       (answered) => source.importBatch(command, (...answer) => answered(answer)),
     );
     if (outcome === 'done' && result !== undefined) return result;
     // Both cases are safe to retry, because import commands are idempotent.
-    send(reply, outcome === 'refused' ? { ...NO_MAJORITY, code: 'no-leader' } : UNKNOWN);
+    send(reply, outcome === 'refused' ? { ...NO_MAJORITY, code: 'no-leader' } : OUTCOME_UNKNOWN);
     return null;
   };
 

@@ -4,10 +4,10 @@ import { z } from 'zod';
 import { randomBytes, randomInt } from 'node:crypto';
 import type { PeopleViews, PersonSummary, WebhookSummary } from '../../chat/views/people-views.ts';
 import {
-  ANSWER_WITHIN_MS,
+  ADMIN_TIMEOUT_MS,
   NO_MAJORITY,
   EmptyBody,
-  UNKNOWN,
+  OUTCOME_UNKNOWN,
   withCallbackTimeout,
   badRequest,
   refusalOf,
@@ -330,12 +330,12 @@ export class PeopleRequests {
 
   /** Submits an order, and returns its result or an error reply. */
   async order(by: string, order: Order): Promise<Ordered | AdminReply> {
-    const { timeoutMs: withinMs = ANSWER_WITHIN_MS }: OrderKind = ORDERS[order.kind];
+    const { timeoutMs: withinMs = ADMIN_TIMEOUT_MS }: OrderKind = ORDERS[order.kind];
     const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(withinMs, ['in-doubt'], (answered) =>
       this.#source.operate(by, order, (...answer) => answered(answer)),
     );
     if (outcome === 'refused') return NO_MAJORITY;
-    if (outcome === 'in-doubt' || result === undefined) return UNKNOWN;
+    if (outcome === 'in-doubt' || result === undefined) return OUTCOME_UNKNOWN;
     return result.kind === 'ordered' ? result : refusalOf(result);
   }
 

@@ -11,7 +11,7 @@ import { rateLimitKey } from '../pipe/rate-limits.ts';
 import type { NodeCommands, TaskDone } from '../pipe/submissions.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin-guard.ts';
-import { CURRENT_WITHIN_MS, withCallbackTimeout } from './admin-answers.ts';
+import { CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from './admin-answers.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
 import { isObject, asText, slackText, slackTexts } from './slack-text.ts';
 
@@ -56,7 +56,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     const key = hookKeyOf(request.params.code);
     const isKnown = (): boolean => source.views()?.hasHook(key) === true;
     // The webhook may have been created on another node a moment ago.
-    if (!isKnown() && !(await source.isCurrentWithin(CURRENT_WITHIN_MS)))
+    if (!isKnown() && !(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS)))
       return retryLater(reply, 'Nothing was posted: the node could not reach the others.');
     if (!isKnown()) {
       wrongCodes.note(place, nowMs);
