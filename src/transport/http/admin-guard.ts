@@ -62,7 +62,7 @@ export class AdminGuard {
   }
 
   /** Whether the caller may use restricted routes, and so may see more in responses. */
-  trusts(request: FastifyRequest): boolean {
+  isTrusted(request: FastifyRequest): boolean {
     return this.#authorize(request, 'own-machine').kind === 'operator';
   }
 

@@ -248,7 +248,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
   app.get('/status', admits('anyone'), (request) => {
     const status = source.status();
     // The hash covers all messages. By comparing it before and after a message, a caller could test guesses of its text.
-    return guard.trusts(request) ? status : { ...status, stateHash: '', nodeJs: undefined };
+    return guard.isTrusted(request) ? status : { ...status, stateHash: '', nodeJs: undefined };
   });
   app.get('/healthz', admits('anyone'), () => ({ alive: true }));
   app.get('/readyz', admits('anyone'), async (_request, reply) => {
