@@ -158,36 +158,36 @@ const TLS = 0x16;
 /**
  * Adds key authentication to the HTTP port. A connection that begins with TLS must prove that it holds an operator key. Call this before other code
  * handles the server's connections.
- * @param silenceMs the timeout for the first bytes and the handshake.
+ * @param timeoutMs the timeout for the first bytes and the handshake.
  * @returns a function that closes the connections that are still in that phase.
  */
-export function enableKeyAuth(server: Server, find: FindOperator, silenceMs: number): () => void {
+export function enableKeyAuth(server: Server, find: FindOperator, timeoutMs: number): () => void {
   const waiting = new Set<Socket>();
   // Take over the HTTP server's connection listeners, and call them once the first byte has shown whether this is TLS.
-  const serving = server.listeners('connection') as Serve[];
+  const httpListeners = server.listeners('connection') as Serve[];
   const serve = (socket: Socket): void => {
-    for (const one of serving) one.call(server, socket);
+    for (const one of httpListeners) one.call(server, socket);
   };
   server.removeAllListeners('connection');
   server.on('connection', (socket: Socket) => {
-    const timer = setTimeout(() => socket.destroy(), silenceMs);
-    const began = (): void => {
+    const timer = setTimeout(() => socket.destroy(), timeoutMs);
+    const stopWaiting = (): void => {
       clearTimeout(timer);
       waiting.delete(socket);
     };
     waiting.add(socket);
-    socket.on('error', () => undefined).once('close', began);
+    socket.on('error', () => undefined).once('close', stopWaiting);
     socket.once('data', (first: Buffer) => {
       socket.pause().unshift(first);
       if (first[0] !== TLS) {
-        began();
+        stopWaiting();
         serve(socket);
         socket.resume();
         return;
       }
       const keyOf = (identity: string): Buffer | null => find(identity)?.key ?? null;
       acceptPsk(socket, keyOf, (proof) => {
-        began();
+        stopWaiting();
         markAuthenticated(proof.socket, proof.identity);
         serve(proof.socket);
       });
