@@ -21,10 +21,10 @@ type Caller =
 /** The name that is logged for a local operator without a key. */
 export const AT_THIS_MACHINE = 'this machine';
 
-const BY_KEYS =
+const NEEDS_KEY =
   'This request needs an operator key. Use the conclave command. On a machine of the cluster, ' +
   'it finds the secret through the configuration. Elsewhere, set CONCLAVE_KEY to a file created by "npx --no conclave keys add".';
-const BY_FOLDER =
+const NEEDS_FOLDER_ACCESS =
   "This request is only for operators. The cluster has no secret, so you need read access to this node's data folder. Run the conclave command on the " +
   "node's machine, in the folder where the node was started or with the same --config or --data. For remote access, create a secret: npx --no conclave secret new.";
 const FROM_ELSEWHERE =
@@ -79,8 +79,8 @@ export class AdminGuard {
     // Checked for each request, as a key may be revoked while its connection is open.
     const operator = identity === undefined ? null : (find?.(identity) ?? null);
     if (operator !== null) return { kind: 'operator', name: operator.name };
-    if (by === 'secret') return refused(BY_KEYS);
-    return admits === 'operators' ? refused(BY_FOLDER) : this.#authorizeLocal(request);
+    if (by === 'secret') return refused(NEEDS_KEY);
+    return admits === 'operators' ? refused(NEEDS_FOLDER_ACCESS) : this.#authorizeLocal(request);
   }
 
   #authorizeLocal(request: FastifyRequest): Caller {
