@@ -50,23 +50,23 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   );
   app.get('/log', admits('operators'), () => ({ lines: source.recentLog?.() ?? [] }));
   app.post('/members', admits('own-machine'), (request, reply) =>
-    requests.take(request, reply, NewMemberBody, (member) => ({ kind: 'add-member', member })),
+    requests.handle(request, reply, NewMemberBody, (member) => ({ kind: 'add-member', member })),
   );
   app.delete<{ Params: { id: string } }>('/members/:id', admits('own-machine'), (request, reply) =>
-    requests.takeNamed(request, reply, EmptyBody, (id) => ({ kind: 'remove-member', id })),
+    requests.handleWithNodeId(request, reply, EmptyBody, (id) => ({ kind: 'remove-member', id })),
   );
   app.post<{ Params: { id: string } }>('/members/:id/replace', admits('own-machine'), (request, reply) =>
-    requests.takeNamed(request, reply, NewMemberBody, (old, member) => ({
+    requests.handleWithNodeId(request, reply, NewMemberBody, (old, member) => ({
       kind: 'replace-member',
       old,
       member,
     })),
   );
   app.post('/transfer', admits('own-machine'), (request, reply) =>
-    requests.take(request, reply, TransferBody, ({ to }) => ({ kind: 'transfer', to })),
+    requests.handle(request, reply, TransferBody, ({ to }) => ({ kind: 'transfer', to })),
   );
   app.post('/upgrade', admits('own-machine'), (request, reply) =>
-    requests.take(request, reply, EmptyBody, () => ({ kind: 'raise-version' })),
+    requests.handle(request, reply, EmptyBody, () => ({ kind: 'raise-version' })),
   );
   app.get<{ Querystring: { readonly mailTo?: unknown } }>(
     '/checks',
@@ -84,7 +84,7 @@ export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void 
   addPeopleRoutes(app, source.people, source);
   addImportRoutes(app, source.imports, source);
   app.post('/snapshot', admits('own-machine'), (request, reply) =>
-    requests.take(request, reply, EmptyBody, () => ({ kind: 'take-snapshot' })),
+    requests.handle(request, reply, EmptyBody, () => ({ kind: 'take-snapshot' })),
   );
 }
 
@@ -96,7 +96,7 @@ class AdminRequests {
     this.#source = source;
   }
 
-  async take<Body>(
+  async handle<Body>(
     request: FastifyRequest,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
@@ -111,15 +111,15 @@ class AdminRequests {
     return send(reply, answer === null ? OUTCOME_UNKNOWN : this.#replyTo(answer));
   }
 
-  /** Like `take`, for a route with a node ID in its path. */
-  takeNamed<Body>(
+  /** Like `handle`, for a route with a node ID in its path. */
+  handleWithNodeId<Body>(
     request: FastifyRequest<{ Params: { id: string } }>,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
     requestOf: (id: z.output<typeof NodeName>, body: Body) => AdminWish,
   ): Promise<void> {
     const id = NodeName.safeParse(request.params.id);
-    if (id.success) return this.take(request, reply, schema, (body) => requestOf(id.data, body));
+    if (id.success) return this.handle(request, reply, schema, (body) => requestOf(id.data, body));
     const message = `The node in the path ${explainBody(id.error)}.`;
     return Promise.resolve(send(reply, { code: 'bad-request', message }));
   }
