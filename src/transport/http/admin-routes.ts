@@ -208,7 +208,7 @@ const OLD_RULES: AdminReply = {
     'The cluster has no conversations yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
 };
 
-const refused = (why: string): AdminReply => ({ code: 'refused', message: `Nothing was done: ${why}.` });
+const refused = (refusal: string): AdminReply => ({ code: 'refused', message: `Nothing was done: ${refusal}.` });
 
 type Change = readonly [name: string, value: number];
 
@@ -217,11 +217,11 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   app.get('/limits', admits('anyone'), async (_request, reply) => {
     const limits = source.conversationLimits();
     if (limits === null) return send(reply, OLD_RULES);
-    const ofChat = source.chatLimits();
+    const chatValues = source.chatLimits();
     return {
       ...limits,
       ...shownFileLimits(source.fileLimits()),
-      ...(ofChat === null ? {} : shownChatLimits(ofChat)),
+      ...(chatValues === null ? {} : shownChatLimits(chatValues)),
     };
   });
   app.post('/limits', admits('own-machine'), async (request, reply) => {
@@ -235,8 +235,8 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
       });
     }
     const changes = Object.entries(body.data).filter((one): one is [string, number] => one[1] !== undefined);
-    const why = await validateChanges(source, changes);
-    if (why !== null) return send(reply, why);
+    const refusal = await validateChanges(source, changes);
+    if (refusal !== null) return send(reply, refusal);
     source.note(request.operator, `${request.method} ${request.url}`);
     const outcome = await applyChanges(source, changes);
     if (outcome.code === 'done' && changes.length > 0) {
@@ -251,41 +251,41 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
 async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
   if (source.conversationLimits() === null) return OLD_RULES;
   if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return OLD_RULES;
-  const ofChat = changes.find(([name]) => isChatLimit(name));
-  if (ofChat === undefined) return null;
+  const chatValues = changes.find(([name]) => isChatLimit(name));
+  if (chatValues === undefined) return null;
   const inForce = source.chatLimits();
   if (inForce === null)
     return refused(
-      `${ofChat[0]} cannot be changed until the cluster uses version ${limitChat.since} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
+      `${chatValues[0]} cannot be changed until the cluster uses version ${limitChat.since} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
     );
   const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
   if (memoryMB * MEGABYTE <= inForce.stateBytes) return null;
-  const why = await source.checkMemory(memoryMB * MEGABYTE);
-  return why === null ? null : refused(why);
+  const refusal = await source.checkMemory(memoryMB * MEGABYTE);
+  return refusal === null ? null : refused(refusal);
 }
 
 /** Applies the changes. The chat limits go first because they can be refused, so a refusal changes nothing. */
 async function applyChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
   const untilMs = performance.now() + ADMIN_TIMEOUT_MS;
-  const of = (is: (name: string) => boolean): Readonly<Record<string, number>> | null => {
-    const some = changes.filter(([name]) => is(name));
+  const selectChanges = (matches: (name: string) => boolean): Readonly<Record<string, number>> | null => {
+    const some = changes.filter(([name]) => matches(name));
     return some.length === 0 ? null : Object.fromEntries(some);
   };
-  const ofChat = of(isChatLimit);
-  const ofFiles = of(isFileLimit);
-  const ofTalks = of((name) => !isChatLimit(name) && !isFileLimit(name));
+  const chatValues = selectChanges(isChatLimit);
+  const fileValues = selectChanges(isFileLimit);
+  const conversationValues = selectChanges((name) => !isChatLimit(name) && !isFileLimit(name));
   const before = { talks: source.conversationLimits(), files: source.fileLimits() };
   // Each group of limits is changed by its own command. The commands run in sequence, and share one deadline.
   const steps: ((done: TaskDone) => void)[] = [];
-  if (ofChat !== null) steps.push((done) => source.limitChat(chatChanges(ofChat), done));
-  if (before.talks !== null && (ofTalks !== null || changes.length === 0)) {
-    const limits = { ...before.talks, ...ofTalks };
+  if (chatValues !== null) steps.push((done) => source.limitChat(chatChanges(chatValues), done));
+  if (before.talks !== null && (conversationValues !== null || changes.length === 0)) {
+    const limits = { ...before.talks, ...conversationValues };
     steps.push((done) => source.limitConversations(limits, done));
   }
-  if (before.files !== null && ofFiles !== null) {
+  if (before.files !== null && fileValues !== null) {
     const limits = { ...before.files };
     for (const [name, limit] of FILE_NAMES)
-      if (ofFiles[name] !== undefined) limits[limit] = ofFiles[name] * MEGABYTE;
+      if (fileValues[name] !== undefined) limits[limit] = fileValues[name] * MEGABYTE;
     steps.push((done) => source.limitFiles(limits, done));
   }
   for (const step of steps) {
