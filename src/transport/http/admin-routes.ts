@@ -181,7 +181,7 @@ const LimitsBody = z.strictObject({
 });
 
 const MEGABYTE = 2 ** 20;
-const FILE_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
+const FILE_LIMIT_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
   ['fileMB', 'file'],
   ['filesMB', 'inAll'],
   ['filesOfSenderMB', 'ofSender'],
@@ -191,13 +191,13 @@ const FILE_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
 const shownFileLimits = (limits: FileLimits | null): Readonly<Record<string, number>> =>
   limits === null
     ? {}
-    : Object.fromEntries(FILE_NAMES.map(([name, limit]) => [name, limits[limit] / MEGABYTE]));
+    : Object.fromEntries(FILE_LIMIT_NAMES.map(([name, limit]) => [name, limits[limit] / MEGABYTE]));
 
 const isChatLimit = (name: string): name is ChatLimitName =>
   (CHAT_LIMITS as readonly string[]).includes(name);
-const isFileLimit = (name: string): boolean => FILE_NAMES.some(([known]) => known === name);
+const isFileLimit = (name: string): boolean => FILE_LIMIT_NAMES.some(([known]) => known === name);
 
-const NAMES = Object.keys(LimitsBody.shape)
+const LIMIT_NAMES = Object.keys(LimitsBody.shape)
   .filter((name) => !isChatLimit(name) || limitChat.since <= NEWEST)
   .join(', ');
 
@@ -231,7 +231,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
       const isUnknown = body.error.issues.some(({ code }) => code === 'unrecognized_keys');
       return send(reply, {
         code: 'bad-request',
-        message: isUnknown ? `${message} The limits are ${NAMES}.` : message,
+        message: isUnknown ? `${message} The limits are ${LIMIT_NAMES}.` : message,
       });
     }
     const changes = Object.entries(body.data).filter((one): one is [string, number] => one[1] !== undefined);
@@ -241,7 +241,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     const outcome = await applyChanges(source, changes);
     if (outcome.code === 'done' && changes.length > 0) {
       const note = limitsAuditEntry(request.operator, changes.map((change) => change.join('=')).join(' '));
-      await withKeepAlive(reply, () => noteInJournal(source, note));
+      await withKeepAlive(reply, () => writeAuditEntry(source, note));
     }
     return send(reply, outcome);
   });
@@ -284,7 +284,7 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
   }
   if (before.files !== null && fileValues !== null) {
     const limits = { ...before.files };
-    for (const [name, limit] of FILE_NAMES)
+    for (const [name, limit] of FILE_LIMIT_NAMES)
       if (fileValues[name] !== undefined) limits[limit] = fileValues[name] * MEGABYTE;
     steps.push((done) => source.limitFiles(limits, done));
   }
@@ -318,7 +318,7 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
     source.note(request.operator, 'GET /backup');
     const file = await withKeepAlive(reply, async () => {
       const opened = await source.openBackup();
-      if (typeof opened === 'object') await noteInJournal(source, backupAuditEntry(request.operator));
+      if (typeof opened === 'object') await writeAuditEntry(source, backupAuditEntry(request.operator));
       return opened;
     });
     if (typeof file !== 'object') return send(reply, { code: 'refused', message: file });
@@ -332,7 +332,7 @@ function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
  * Records an action in the audit journal. Ignores failures, because a backup is needed most when the cluster cannot write. The node logs the action
  * in any case.
  */
-async function noteInJournal({ people, ...source }: AdminSource, { by, order }: AuditNote): Promise<void> {
+async function writeAuditEntry({ people, ...source }: AdminSource, { by, order }: AuditNote): Promise<void> {
   if (people.views() === null) return;
   await new PeopleRequests(people, source).order(by, order);
 }
