@@ -9,7 +9,7 @@ import type { Order } from '../../chat/orders/index.ts';
 import type { AuditEntry } from '../../chat/state/people.ts';
 import { invitationKeyOf } from '../pipe/client-identity.ts';
 
-const MARKED = /^(.*), (backup|limits)$/s;
+const SUFFIXED_OPERATOR = /^(.*), (backup|limits)$/s;
 const PREFIX = 'no invitation: ';
 
 type Action = 'backup' | 'limits';
@@ -40,10 +40,10 @@ export const limitsAuditEntry = (operator: string, changes: string): AuditNote =
 
 /** Converts a journal entry for display, decoding the entries written by this file. */
 export function shownAuditEntry(
-  deed: AuditEntry,
+  entry: AuditEntry,
 ): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | Action } {
-  const [, by, action] = MARKED.exec(deed.by) ?? [];
-  if (deed.what !== 'invite' || by === undefined) return deed;
-  const note = action === 'limits' ? deed.note.slice(PREFIX.length) : '';
-  return { ...deed, by, what: action as Action, subject: 'the whole chat', note };
+  const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
+  if (entry.what !== 'invite' || by === undefined) return entry;
+  const note = action === 'limits' ? entry.note.slice(PREFIX.length) : '';
+  return { ...entry, by, what: action as Action, subject: 'the whole chat', note };
 }
