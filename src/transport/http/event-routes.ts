@@ -12,11 +12,11 @@ export interface EventStream {
    * Calls back with the current state first, then with each event.
    * @returns a function that unsubscribes.
    */
-  subscribe(take: StreamListener): () => void;
+  subscribe(listener: StreamListener): () => void;
 }
 
 /** Receives a `StreamMessage` as JSON. A `replaceable` message may be dropped, because the next of its kind supersedes it. */
-export type StreamListener = (json: string, worth: 'needed' | 'replaceable') => void;
+export type StreamListener = (json: string, priority: 'needed' | 'replaceable') => void;
 
 /** How long a browser waits before it reconnects. */
 const RETRY_MS = 500;
@@ -31,9 +31,9 @@ export function addEventsRoute(
     // The CORS header is already set for allowed origins. Other pages could not read the stream, but would occupy a slot.
     if (request.headers.origin !== undefined && !reply.hasHeader('access-control-allow-origin'))
       return refuse(reply, 403, 'not-allowed', 'Only pages of the nodes of this cluster may read this.');
-    const leave = takeSlot(stream, addresses.of(request.raw), () => reply.raw.destroy());
-    if (leave === null) return refuse(reply, 503, 'too-many', `${MAX_READERS} others read this already.`);
-    serve(reply, stream, leave);
+    const releaseSlot = takeSlot(stream, addresses.of(request.raw), () => reply.raw.destroy());
+    if (releaseSlot === null) return refuse(reply, 503, 'too-many', `${MAX_READERS} others read this already.`);
+    serve(reply, stream, releaseSlot);
     return reply;
   });
 }
@@ -42,17 +42,17 @@ function refuse(reply: FastifyReply, status: number, code: string, message: stri
   return reply.code(status).send({ code, message });
 }
 
-function serve(reply: FastifyReply, stream: EventStream, gone: () => void): void {
+function serve(reply: FastifyReply, stream: EventStream, onClose: () => void): void {
   reply.header('content-type', 'text/event-stream').hijack();
   const { raw } = reply;
   raw.writeHead(200, reply.getHeaders() as Record<string, string>);
   raw.write(`retry: ${RETRY_MS}\n\n`);
   const reader = new StreamReader(raw);
-  const end = stream.subscribe((json, worth) => reader.take(json, worth));
+  const end = stream.subscribe((json, priority) => reader.take(json, priority));
   raw.on('error', () => {});
   raw.once('close', () => {
     end();
-    gone();
+    onClose();
   });
 }
 
@@ -74,8 +74,8 @@ export class EventSockets {
   }
 
   readonly open: SocketHandler = (socket, _tcp, request) => {
-    const leave = takeSlot(this.#stream, this.#addresses.of(request), () => socket.terminate());
-    if (leave === null) return socket.close(TRY_AGAIN_LATER);
+    const releaseSlot = takeSlot(this.#stream, this.#addresses.of(request), () => socket.terminate());
+    if (releaseSlot === null) return socket.close(TRY_AGAIN_LATER);
     const output = {
       get writableLength() {
         return socket.bufferedAmount;
@@ -84,13 +84,13 @@ export class EventSockets {
       destroy: () => socket.terminate(),
     };
     const reader = new StreamReader(output, (json) => json);
-    const end = this.#stream.subscribe((json, worth) => reader.take(json, worth));
+    const end = this.#stream.subscribe((json, priority) => reader.take(json, priority));
     this.#sockets.add(socket);
     socket.on('error', () => {});
     socket.once('close', () => {
       this.#sockets.delete(socket);
       end();
-      leave();
+      releaseSlot();
     });
   };
 
@@ -103,7 +103,7 @@ export class EventSockets {
 /** More than enough for the operators who watch a cluster. */
 const MAX_READERS = 64;
 /** The reader slots that are reserved for the node's own machine. */
-const OWN_MACHINE = 8;
+const RESERVED_LOCAL_SLOTS = 8;
 
 /** The reader slots of each stream. A slot holds the function that disconnects its reader. */
 const readers = new WeakMap<EventStream, FairSlots<() => void>>();
@@ -121,8 +121,8 @@ export function takeSlot(stream: EventStream, address: string, end: () => void):
     const other = slots.nextToGo();
     const own = slots.countOf(owner);
     // Evict only if the other address holds at least two more slots than this one, or if a reserved slot is due to the node's own machine.
-    const isKept = isOwnMachine(owner) && own < OWN_MACHINE && other?.owner !== owner;
-    if (other === undefined || (other.count <= own + 1 && !isKept)) return null;
+    const hasReservedSlot = isOwnMachine(owner) && own < RESERVED_LOCAL_SLOTS && other?.owner !== owner;
+    if (other === undefined || (other.count <= own + 1 && !hasReservedSlot)) return null;
     slots.leave(other.owner, other.holder);
     other.holder();
   }
@@ -153,9 +153,9 @@ export class StreamReader {
     this.#frame = frame;
   }
 
-  take(json: string, worth: 'needed' | 'replaceable'): void {
+  take(json: string, priority: 'needed' | 'replaceable'): void {
     const waiting = this.#output.writableLength;
-    if (worth === 'replaceable' && waiting > SLOW_BYTES) return;
+    if (priority === 'replaceable' && waiting > SLOW_BYTES) return;
     if (waiting > MAX_WAITING_BYTES) this.#output.destroy();
     else this.#output.write(this.#frame(json));
   }
