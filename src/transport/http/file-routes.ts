@@ -33,7 +33,7 @@ export interface FileRouteSource {
 /** The idle timeout of a transfer. It is long because phones lose their network for a while. */
 const IDLE_TIMEOUT_MS = 60_000;
 /** The timeout for fetching a missing file from the other nodes. */
-const FOUND_WITHIN_MS = 20_000;
+const FETCH_TIMEOUT_MS = 20_000;
 
 /** Types that browsers can safely show in the page. All others are downloaded. */
 const INLINE_TYPES = new Set([
@@ -108,10 +108,10 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
       if (file === null || file.name !== name)
         return refuse(reply, 404, 'not-found', 'There is no such file, or not any more.');
       const etag = `"${file.checksum}"`;
-      const shown = INLINE_TYPES.has(file.type) ? file.type : undefined;
+      const inlineType = INLINE_TYPES.has(file.type) ? file.type : undefined;
       reply.headers({
         'cache-control': 'private, no-cache',
-        'content-security-policy': policyFor(shown ?? ''),
+        'content-security-policy': policyFor(inlineType ?? ''),
         'referrer-policy': 'no-referrer',
         etag,
       });
@@ -120,7 +120,7 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
         return refuse(reply, 412, 'changed', 'This is not the file of which you have a part: begin again.');
       if (status === 304) return reply.code(304).send();
       request.raw.socket.setTimeout(IDLE_TIMEOUT_MS);
-      if ((await source.store.find(id, FOUND_WITHIN_MS)) === null)
+      if ((await source.store.find(id, FETCH_TIMEOUT_MS)) === null)
         return refuse(
           reply.header('retry-after', '5'),
           503,
@@ -128,9 +128,9 @@ export function addFileRoutes(app: FastifyInstance, source: FileRouteSource): vo
           'No node that can be reached has this file just now: try again later.',
         );
       reply.headers({
-        'content-type': shown ?? 'application/octet-stream',
+        'content-type': inlineType ?? 'application/octet-stream',
         // The browser takes the file name from the URL.
-        'content-disposition': shown === undefined ? 'attachment' : 'inline',
+        'content-disposition': inlineType === undefined ? 'attachment' : 'inline',
       });
       return sendBytes(request, reply, source.store, id, etag);
     },
@@ -150,23 +150,23 @@ async function find(
 }
 
 /** Wraps `ask` so that only one call runs at a time, because anybody can request nonexistent files. Calls during a run share the next run. */
-function coalesced(ask: () => Promise<unknown>): () => Promise<unknown> {
+function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | null = null;
   return () =>
     (next ??= running.then(() => {
       next = null;
-      running = ask().catch(() => undefined);
+      running = run().catch(() => undefined);
       return running;
     }));
 }
 
 /** Evaluates `If-Match` and `If-None-Match` against the ETag (RFC 9110, section 13.2.2). */
 function statusByTag(headers: IncomingHttpHeaders, etag: string): 200 | 304 | 412 {
-  const names = (header = '*'): boolean => header.split(',').some((tag) => ['*', etag].includes(tag.trim()));
-  if (!names(headers['if-match'])) return 412;
+  const matchesEtag = (header = '*'): boolean => header.split(',').some((tag) => ['*', etag].includes(tag.trim()));
+  if (!matchesEtag(headers['if-match'])) return 412;
   const { 'if-none-match': known } = headers;
-  return known !== undefined && names(known.replaceAll('W/', '')) ? 304 : 200;
+  return known !== undefined && matchesEtag(known.replaceAll('W/', '')) ? 304 : 200;
 }
 
 /** Sends a file, or the requested range of it. */
@@ -291,7 +291,7 @@ export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
       // The content type has no boundary.
       return resolve(null);
     }
-    const broken = new Promise<never>((_, reject) => {
+    const formFailed = new Promise<never>((_, reject) => {
       const end = (error: Error): void => {
         request.unpipe(parser);
         reject(error);
@@ -302,13 +302,13 @@ export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
         if (!request.readableEnded) end(new Error('the form broke off'));
       });
     });
-    broken.catch(() => undefined);
-    const whole = new Promise<void>((done) => void parser.once('finish', () => done()));
+    formFailed.catch(() => undefined);
+    const formParsed = new Promise<void>((done) => void parser.once('finish', () => done()));
     parser.once('file', (_field, file, name: string | undefined) => {
       file.on('error', () => undefined);
-      resolve({ name: name ?? '', body: bodyOf(file, whole, broken) });
+      resolve({ name: name ?? '', body: bodyOf(file, formParsed, formFailed) });
     });
-    void whole.then(() => resolve(null));
+    void formParsed.then(() => resolve(null));
     request.pipe(parser);
     return undefined;
   });
@@ -317,16 +317,16 @@ export function fileInForm(request: IncomingMessage): Promise<FormFile | null> {
 /** Yields the file's bytes, and finishes only when the whole form has been parsed. Otherwise a truncated file would look complete. */
 async function* bodyOf(
   file: AsyncIterable<Uint8Array>,
-  whole: Promise<void>,
-  broken: Promise<never>,
+  formParsed: Promise<void>,
+  formFailed: Promise<never>,
 ): AsyncGenerator<Uint8Array> {
   const pieces = file[Symbol.asyncIterator]();
   for (;;) {
-    const piece = await Promise.race([pieces.next(), broken]);
+    const piece = await Promise.race([pieces.next(), formFailed]);
     if (piece.done === true) break;
     yield piece.value;
   }
-  await Promise.race([whole, broken]);
+  await Promise.race([formParsed, formFailed]);
 }
 
 /** A signed permission to upload one file. A client requests it over the chat connection, and presents it to `POST /files`. */
@@ -347,10 +347,10 @@ export function writeTicket(key: string, { id, account, untilMs }: UploadTicket)
 
 /** Verifies and decodes a ticket. Returns null if it is invalid, from another cluster, or expired. */
 function readTicket(key: string, ticket: string, nowMs: number): UploadTicket | null {
-  const [, id, account, until, proof = ''] = TICKET.exec(ticket) ?? [];
+  const [, id, account, until, signature = ''] = TICKET.exec(ticket) ?? [];
   if (!isFileId(id)) return null;
   const expected = signatureOf(key, `${id}.${account}.${until}`);
-  if (!timingSafeEqual(Buffer.from(proof), Buffer.from(expected))) return null;
+  if (!timingSafeEqual(Buffer.from(signature), Buffer.from(expected))) return null;
   const untilMs = Number(until);
   return nowMs < untilMs ? { id, account: Number(account), untilMs } : null;
 }
