@@ -216,7 +216,7 @@ async function receive(
   const { socket } = request.raw;
   socket.setTimeout(IDLE_TIMEOUT_MS);
   const { server } = request.server;
-  server.emit(BUSY, socket);
+  server.emit(TRANSFER_STARTED, socket);
   try {
     // Keep the request open after an error, because the client reads the response only when it has sent everything.
     const plain = { name: '', body: request.raw.iterator({ destroyOnReturn: false }) };
@@ -241,13 +241,13 @@ async function receive(
     if (!(error instanceof UploadError || error instanceof FileFolderError)) throw error;
     return refuse(reply, STATUS[error.code], error.code, `Nothing was uploaded: ${error.message}.`);
   } finally {
-    server.emit(FREE, socket);
+    server.emit(TRANSFER_ENDED, socket);
   }
 }
 
-/** Events on the HTTP server. `BUSY` exempts a connection from eviction during a long transfer, and `FREE` ends the exemption. */
-export const BUSY = 'conclave.busy';
-export const FREE = 'conclave.free';
+/** Events on the HTTP server. `TRANSFER_STARTED` exempts a connection from eviction during a long transfer, and `TRANSFER_ENDED` ends the exemption. */
+export const TRANSFER_STARTED = 'conclave.busy';
+export const TRANSFER_ENDED = 'conclave.free';
 
 const tooLarge = (reply: FastifyReply, mostBytes: number): FastifyReply =>
   refuse(reply, 413, 'too-large', `A file may have ${Math.floor(mostBytes / 2 ** 20)} MB at most.`);

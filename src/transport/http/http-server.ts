@@ -22,7 +22,7 @@ import { addAdminRoutes } from './admin-routes.ts';
 import type { AdminSource } from './admin-answers.ts';
 import { FairSlots, boundBodies, limitHandlerTime } from './http-limits.ts';
 import { EventSockets, addEventsRoute, type EventStream } from './event-routes.ts';
-import { BUSY, FREE, addFileRoutes, type FileRouteSource } from './file-routes.ts';
+import { TRANSFER_STARTED, TRANSFER_ENDED, addFileRoutes, type FileRouteSource } from './file-routes.ts';
 import { addHookRoute, isHookRequest, type HookSource } from './webhooks.ts';
 import type { SingleSignOn } from '../logins/single-sign-on.ts';
 import { addLoginRoutes, addMailRoutes, type MailSource } from './login-routes.ts';
@@ -303,8 +303,8 @@ function boundConnections(server: Server, most: number): void {
     socket.once('close', () => leave(socket));
   });
   // Uploads have their own limit.
-  server.on(BUSY, leave);
-  server.on(FREE, (socket: Socket) => {
+  server.on(TRANSFER_STARTED, leave);
+  server.on(TRANSFER_ENDED, (socket: Socket) => {
     if (!socket.destroyed) enter(socket);
   });
   // A WebSocket counts as a client of the chat instead.
