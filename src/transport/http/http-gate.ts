@@ -29,14 +29,14 @@ export class HttpGate {
   }
 
   /** Whether `Host` names this node: a loopback name, its configured host, a public name, or the socket's local address. */
-  isForUs({ headers, socket }: IncomingMessage): boolean {
+  hasAllowedHost({ headers, socket }: IncomingMessage): boolean {
     const { localAddress } = socket;
     const known = localAddress === undefined ? this.#own : [...this.#own, localAddress];
     return isAllowedHost(headers.host, known) || isAllowedHost(headers.host, this.#publicHosts());
   }
 
   /** Whether the request comes from a page that a node of this cluster served, or not from a web page at all. */
-  isFromUs({ headers }: IncomingMessage): boolean {
+  hasAllowedOrigin({ headers }: IncomingMessage): boolean {
     const { origin, host } = headers;
     if (origin === undefined) return true;
     if (host !== undefined && /^https?:\/\/(.*)$/.exec(origin)?.[1] === host.toLowerCase()) return true;
@@ -44,9 +44,9 @@ export class HttpGate {
   }
 
   /** Returns the status and message for refusing a WebSocket; null if it is accepted. */
-  whyNoSocket(request: IncomingMessage): readonly [number, string] | null {
-    if (!this.isForUs(request)) return [421, 'This server does not answer under that host name.'];
-    return this.isFromUs(request) ? null : [403, 'Only pages of the nodes of this cluster may connect.'];
+  webSocketRefusal(request: IncomingMessage): readonly [number, string] | null {
+    if (!this.hasAllowedHost(request)) return [421, 'This server does not answer under that host name.'];
+    return this.hasAllowedOrigin(request) ? null : [403, 'Only pages of the nodes of this cluster may connect.'];
   }
 
   #publicHosts(): readonly string[] {

@@ -114,7 +114,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const eventSockets = events && new EventSockets(events, addresses);
   if (eventSockets !== undefined) socketHandlers.set('/events', eventSockets.open);
   const gate = gateOf(options);
-  openWebSockets(app.server, (request) => gate.whyNoSocket(request), socketHandlers);
+  openWebSockets(app.server, (request) => gate.webSocketRefusal(request), socketHandlers);
   const accept = (socket: Socket): void => void app.server.emit('connection', socket);
   const listeners: Server[] = [];
   const close = async (): Promise<void> => {
@@ -209,12 +209,12 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
     if (count === MAX_REQUESTS) reply.header('connection', 'close');
     const { origin } = request.headers;
     // A page served by one node may read the responses of the others.
-    if (origin !== undefined && request.method === 'GET' && gate.isFromUs(request.raw))
+    if (origin !== undefined && request.method === 'GET' && gate.hasAllowedOrigin(request.raw))
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
     if (operatorsBy === 'folder' && !isOldMonitor(request) && isThroughProxy(request.raw)) onProxied?.();
     // Check `Host` against DNS rebinding, except for requests with a key, old health checks and webhooks.
     const isForAnyName = isAuthenticated(request) || isOldMonitor(request) || isHookRequest(request);
-    if (!isForAnyName && !gate.isForUs(request.raw))
+    if (!isForAnyName && !gate.hasAllowedHost(request.raw))
       return reply.code(421).send({
         code: 'wrong-host',
         message: 'This server does not answer under that host name; use localhost or its configured address.',
@@ -264,7 +264,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
   if (logins !== undefined) addLoginRoutes(app, logins, new ClientAddresses(proxies));
   if (mail !== undefined) addMailRoutes(app, mail);
   if (files !== undefined)
-    addFileRoutes(app, { ...files, isFromUs: (request) => gate.isFromUs(request.raw) });
+    addFileRoutes(app, { ...files, isFromUs: (request) => gate.hasAllowedOrigin(request.raw) });
   addWebRoutes(app, siteOfProgram(), () => {
     const people = admin.people?.views();
     return {

@@ -25,7 +25,7 @@ it('a page that was opened before the nodes had a public name may go on at anoth
     () => ['http://192.0.2.12:8001', 'http://'],
   );
   const isFromUs = (origin: string): boolean =>
-    gate.isFromUs({ headers: { origin, host: '192.0.2.11:8001' } } as IncomingMessage);
+    gate.hasAllowedOrigin({ headers: { origin, host: '192.0.2.11:8001' } } as IncomingMessage);
   expect(isFromUs('http://192.0.2.12:8001')).toBe(true);
   expect(isFromUs('https://chat.example.com')).toBe(true);
   expect(['http://192.0.2.12', 'http://chat.example.com', 'null', 'http://'].filter(isFromUs)).toEqual([]);
@@ -37,7 +37,7 @@ it("a node's own HTTPS name is allowed next to a publicUrl", () => {
     () => [{ id: 'n1', url: 'https://chat.example.com', isPublic: true }],
     () => ['https://oslo.example.com:8443'],
   );
-  const isAllowed = (host: string): boolean => gate.isForUs({ headers: { host }, socket: {} } as never);
+  const isAllowed = (host: string): boolean => gate.hasAllowedHost({ headers: { host }, socket: {} } as never);
   expect(['chat.example.com', 'oslo.example.com:8443', 'other.example.com'].map(isAllowed)).toEqual([
     true,
     true,

@@ -40,7 +40,7 @@ beforeAll(async () => {
     ['/pipe', pipe],
     ['/events', events.open],
   ]);
-  openWebSockets(server, (request) => gate.whyNoSocket(request), doors);
+  openWebSockets(server, (request) => gate.webSocketRefusal(request), doors);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   ({ port } = server.address() as AddressInfo);
 });
