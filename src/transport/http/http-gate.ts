@@ -10,7 +10,7 @@ import { isLoopback, isThroughProxy } from './admin-guard.ts';
 
 /** Decides which browser requests a node accepts. It checks `Host` against DNS rebinding, and `Origin` against pages of other sites. */
 export class HttpGate {
-  readonly #own: readonly string[];
+  readonly #ownHosts: readonly string[];
   readonly #nodes: () => readonly SiteNode[];
   readonly #origins: () => readonly string[];
 
@@ -23,7 +23,7 @@ export class HttpGate {
     nodes: () => readonly SiteNode[],
     origins: () => readonly string[] = () => [],
   ) {
-    this.#own = own;
+    this.#ownHosts = own;
     this.#nodes = nodes;
     this.#origins = origins;
   }
@@ -31,7 +31,7 @@ export class HttpGate {
   /** Whether `Host` names this node: a loopback name, its configured host, a public name, or the socket's local address. */
   hasAllowedHost({ headers, socket }: IncomingMessage): boolean {
     const { localAddress } = socket;
-    const known = localAddress === undefined ? this.#own : [...this.#own, localAddress];
+    const known = localAddress === undefined ? this.#ownHosts : [...this.#ownHosts, localAddress];
     return isAllowedHost(headers.host, known) || isAllowedHost(headers.host, this.#publicHosts());
   }
 
@@ -61,7 +61,7 @@ export class HttpGate {
 export function isAllowedHost(header: string | undefined, own: readonly string[]): boolean {
   if (header === undefined) return false;
   const host = hostOf(header);
-  return host !== undefined && [...LOOPBACK, ...own].some((allowed) => plain(allowed) === host);
+  return host !== undefined && [...LOOPBACK, ...own].some((allowed) => normalizeHost(allowed) === host);
 }
 
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
@@ -69,11 +69,11 @@ const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
 /** The host of `host`, `host:port`, `[v6]` or `[v6]:port`. */
 function hostOf(header: string): string | undefined {
   const match = /^(\[[0-9A-Fa-f:.]+\]|[^:[\]]+)(:[0-9]{1,5})?$/.exec(header);
-  return match?.[1] === undefined ? undefined : plain(match[1]);
+  return match?.[1] === undefined ? undefined : normalizeHost(match[1]);
 }
 
 /** Normalizes a host to lower case, without brackets or the prefix of an IPv4-mapped address. */
-function plain(host: string): string {
+function normalizeHost(host: string): string {
   return host
     .toLowerCase()
     .replace(/^\[|\]$/g, '')
@@ -115,11 +115,11 @@ export const publicUrls = (
 
 /** Whether an origin belongs to a node. `localhost` and `127.0.0.1` count as the same host. */
 export function isOriginOf(nodes: readonly SiteNode[], origin: string): boolean {
-  const wanted = plainOrigin(origin);
-  return wanted !== null && nodes.some(({ url }) => plainOrigin(url) === wanted);
+  const wanted = normalizeOrigin(origin);
+  return wanted !== null && nodes.some(({ url }) => normalizeOrigin(url) === wanted);
 }
 
-function plainOrigin(url: string): string | null {
+function normalizeOrigin(url: string): string | null {
   if (!URL.canParse(url)) return null;
   const { protocol, hostname, port } = new URL(url);
   const host = /^(localhost|127\.0\.0\.1|\[::1\])$/.test(hostname) ? 'loopback' : hostname;
@@ -162,18 +162,18 @@ export interface Sender {
 /** `X-Forwarded-For` stays in memory while a WebSocket is open. Only its end is kept, because only the last entries can be trusted. */
 const MAX_FORWARDED = 1_000;
 /** Returns the last `MAX_FORWARDED` characters as a copy, because a slice would keep the whole text in memory. */
-const lastOf = (text: string): string =>
+const tailOf = (text: string): string =>
   text.length <= MAX_FORWARDED ? text : Buffer.from(text.slice(-MAX_FORWARDED)).toString();
 
 export function senderOf(request: RequestHead): Sender {
   const { remoteAddress = UNKNOWN, localAddress } = request.socket;
   const { host = '', origin = '' } = request.headers;
-  const direct = plainAddress(remoteAddress);
+  const direct = normalizeAddress(remoteAddress);
   return {
     direct,
-    isOwnMachine: isLoopback(direct) || direct === plainAddress(localAddress ?? ''),
+    isOwnMachine: isLoopback(direct) || direct === normalizeAddress(localAddress ?? ''),
     isThroughProxy: isThroughProxy(request),
-    forwarded: lastOf(String(request.headers['x-forwarded-for'] ?? '')),
+    forwarded: tailOf(String(request.headers['x-forwarded-for'] ?? '')),
     names: [`http://${host}`, origin].map(nameInUrl),
   };
 }
@@ -184,11 +184,11 @@ const UNKNOWN = 'unknown';
 /** Finds the client's address, for limits. Only the operator's own proxies are trusted to name it in `X-Forwarded-For`. */
 export class ClientAddresses {
   readonly #rules: ProxyRules;
-  readonly #named: Networks;
+  readonly #trustedProxies: Networks;
 
   constructor(rules: ProxyRules = {}) {
     this.#rules = rules;
-    this.#named = new Networks(() => rules.httpProxies ?? NONE);
+    this.#trustedProxies = new Networks(() => rules.httpProxies ?? NONE);
   }
 
   of(request: RequestHead): string {
@@ -198,7 +198,7 @@ export class ClientAddresses {
   find(sender: Sender): string {
     const { direct, isOwnMachine, forwarded } = sender;
     // The peer is not a trusted proxy, so it counts as the client.
-    if (!isOwnMachine && !this.#named.has(direct)) {
+    if (!isOwnMachine && !this.#trustedProxies.has(direct)) {
       if (forwarded !== '' && (this.#rules.publicUrls ?? NONE).length > 0)
         this.#rules.onTrouble?.(
           direct,
@@ -209,12 +209,12 @@ export class ClientAddresses {
       return direct;
     }
     // Walk `X-Forwarded-For` from the right, up to the first address that is not a trusted proxy.
-    const headers = { 'x-forwarded-for': forwarded.split(',').map(plainAddress).join(', ') };
-    const trusts = (address: string, place: number): boolean =>
-      place === 0 || isLoopback(address) || this.#named.has(address);
-    const told = proxyAddr({ headers, socket: { remoteAddress: direct } } as never, trusts);
+    const headers = { 'x-forwarded-for': forwarded.split(',').map(normalizeAddress).join(', ') };
+    const trusts = (address: string, hop: number): boolean =>
+      hop === 0 || isLoopback(address) || this.#trustedProxies.has(address);
+    const clientAddress = proxyAddr({ headers, socket: { remoteAddress: direct } } as never, trusts);
     // Accept the result, unless it is no IP address, or a local proxy did not forward the client's address.
-    if (isIP(told) !== 0 && !(forwarded === '' && isOwnMachine && this.#isProxied(sender))) return told;
+    if (isIP(clientAddress) !== 0 && !(forwarded === '' && isOwnMachine && this.#isProxied(sender))) return clientAddress;
     this.#rules.onTrouble?.(
       direct,
       forwarded === ''
@@ -234,7 +234,7 @@ export class ClientAddresses {
 const nameInUrl = (url: string): string => (URL.canParse(url) ? new URL(url).hostname : '');
 
 /** Strips the port, brackets and quotes that some proxies add to an address. Text that is no address is only trimmed and unquoted. */
-function plainAddress(text: string): string {
+function normalizeAddress(text: string): string {
   const bare = text.trim().replace(/^"(.*)"$/, '$1');
   const [, inBrackets = '', withPort = ''] = /^(?:\[([^\]]+)\](?::\d+)?|([\d.]+):\d+)$/.exec(bare) ?? [];
   const address = (inBrackets || withPort || bare).replace(/^::ffff:(?=\d+\.)/i, '');
