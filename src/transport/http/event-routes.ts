@@ -118,16 +118,16 @@ export function takeSlot(stream: EventStream, address: string, end: () => void):
   readers.set(stream, slots);
   const owner = rateLimitKey(address);
   if (slots.isFull) {
-    const other = slots.nextToGo();
+    const other = slots.nextToEvict();
     const own = slots.countOf(owner);
     // Evict only if the other address holds at least two more slots than this one, or if a reserved slot is due to the node's own machine.
     const hasReservedSlot = isOwnMachine(owner) && own < RESERVED_LOCAL_SLOTS && other?.owner !== owner;
     if (other === undefined || (other.count <= own + 1 && !hasReservedSlot)) return null;
-    slots.leave(other.owner, other.holder);
+    slots.release(other.owner, other.holder);
     other.holder();
   }
   slots.take(owner, end);
-  return () => slots.leave(owner, end);
+  return () => slots.release(owner, end);
 }
 
 /** The part of an HTTP response that a stream is written to. */

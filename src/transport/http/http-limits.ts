@@ -97,7 +97,7 @@ export class FairSlots<Holder> {
   }
 
   /** Frees a slot. Call it once for each `take`. */
-  leave(owner: string, holder: Holder): void {
+  release(owner: string, holder: Holder): void {
     const own = this.#byOwner.get(owner);
     if (own?.delete(holder) !== true) return;
     this.#size -= 1;
@@ -105,7 +105,7 @@ export class FairSlots<Holder> {
   }
 
   /** Returns the slot to evict, which is the oldest one of the owner with the most slots; undefined if none is taken. */
-  nextToGo(): { readonly holder: Holder; readonly owner: string; readonly count: number } | undefined {
+  nextToEvict(): { readonly holder: Holder; readonly owner: string; readonly count: number } | undefined {
     let owner = '';
     let most: ReadonlySet<Holder> = new Set();
     for (const [one, own] of this.#byOwner) if (own.size > most.size) [owner, most] = [one, own];

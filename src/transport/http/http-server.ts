@@ -290,13 +290,13 @@ function gateOf({
 function boundConnections(server: Server, most: number): void {
   const slots = new FairSlots<Socket>(most);
   const owners = new WeakMap<Socket, string>();
-  const leave = (socket: Socket): void => slots.leave(owners.get(socket) ?? '', socket);
+  const leave = (socket: Socket): void => slots.release(owners.get(socket) ?? '', socket);
   const enter = (socket: Socket): void => {
     const owner = rateLimitKey(socket.remoteAddress ?? '');
     const isFull = slots.isFull;
     owners.set(socket, owner);
     slots.take(owner, socket);
-    if (isFull) slots.nextToGo()?.holder.destroy();
+    if (isFull) slots.nextToEvict()?.holder.destroy();
   };
   server.on('connection', (socket: Socket) => {
     enter(socket);
