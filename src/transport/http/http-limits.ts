@@ -114,31 +114,31 @@ export class FairSlots<Holder> {
   }
 }
 
-const MAX_KNOWN = 10_000;
+const MAX_KEYS = 10_000;
 
 /** A rate limiter with one token bucket per key, such as an address. It keeps a bounded number of keys. */
 export class KeyedRateLimiter {
-  readonly #pace: RateLimit;
+  readonly #limit: RateLimit;
   /** The most recently used key is last. */
-  readonly #known = new RecentMap<string, TokenBucket>(MAX_KNOWN);
+  readonly #buckets = new RecentMap<string, TokenBucket>(MAX_KEYS);
 
   constructor(atOnce: number, aSecond: number) {
-    this.#pace = { atOnce, perSecond: aSecond };
+    this.#limit = { atOnce, perSecond: aSecond };
   }
 
-  isTooFast(name: string, nowMs: number): boolean {
-    return this.#known.get(name)?.isEmpty(nowMs) === true;
+  isLimited(key: string, nowMs: number): boolean {
+    return this.#buckets.get(key)?.isEmpty(nowMs) === true;
   }
 
   /** Takes one token from the key's bucket. */
-  note(name: string, nowMs: number): void {
-    const bucket = this.#known.get(name) ?? new TokenBucket(this.#pace, nowMs);
+  consume(key: string, nowMs: number): void {
+    const bucket = this.#buckets.get(key) ?? new TokenBucket(this.#limit, nowMs);
     bucket.take();
-    this.#known.set(name, bucket);
+    this.#buckets.set(key, bucket);
   }
 
-  /** Refunds the token that `note` took. */
-  forgive(name: string): void {
-    this.#known.get(name)?.take(-1);
+  /** Refunds the token that `consume` took. */
+  refund(key: string): void {
+    this.#buckets.get(key)?.take(-1);
   }
 }

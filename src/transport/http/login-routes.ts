@@ -35,17 +35,17 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
   ): Promise<FastifyReply> => {
     const place = rateLimitKey(addresses.of(request.raw));
     const nowMs = performance.now();
-    if (tries.isTooFast(place, nowMs))
+    if (tries.isLimited(place, nowMs))
       return sendNotice(
         reply.header('retry-after', '10'),
         429,
         'Too many sign-in attempts from this address. Try again in a minute.',
       );
-    tries.note(place, nowMs);
+    tries.consume(place, nowMs);
     try {
       const url = await go();
       // A whole company may share one address, so only failed attempts count.
-      tries.forgive(place);
+      tries.refund(place);
       return await reply.header('referrer-policy', 'no-referrer').redirect(url, 302);
     } catch (error) {
       if (!(error instanceof ProviderError)) throw error;
@@ -144,9 +144,9 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
         const linked = source.linked(what, ticket, pages.words);
         if (linked === null) return pages.unknown(reply);
         const nowMs = performance.now();
-        if (answers.isTooFast(ticket, nowMs))
+        if (answers.isLimited(ticket, nowMs))
           return pages.inPage(reply.header('retry-after', '60'), 429, pages.words.tooOften);
-        answers.note(ticket, nowMs);
+        answers.consume(ticket, nowMs);
         const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
           MAIL_WITHIN_MS,
           ['in-doubt'],

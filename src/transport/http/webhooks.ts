@@ -51,7 +51,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
   ): Promise<FastifyReply | undefined> {
     const place = rateLimitKey(addresses.of(request.raw));
     const nowMs = performance.now();
-    if (wrongCodes.isTooFast(place, nowMs))
+    if (wrongCodes.isLimited(place, nowMs))
       return retryLater(reply, 'Too many wrong codes have come from this address.');
     const key = hookKeyOf(request.params.code);
     const isKnown = (): boolean => source.views()?.hasHook(key) === true;
@@ -59,11 +59,11 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     if (!isKnown() && !(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS)))
       return retryLater(reply, 'Nothing was posted: the node could not reach the others.');
     if (!isKnown()) {
-      wrongCodes.note(place, nowMs);
+      wrongCodes.consume(place, nowMs);
       return sendText(reply, 404, 'No webhook has this code.');
     }
-    if (posts.isTooFast(key, nowMs)) return refused(reply, refuse('hook-busy', '', MAX_BURST));
-    posts.note(key, nowMs);
+    if (posts.isLimited(key, nowMs)) return refused(reply, refuse('hook-busy', '', MAX_BURST));
+    posts.consume(key, nowMs);
     return undefined;
   }
 

@@ -297,9 +297,9 @@ export class AccountMail {
     if (this.#parts.server() === null || key === null || site === null) return 'off';
     const nowMs = performance.now();
     const to = mail.toLowerCase();
-    if (this.#emailLimits.isTooFast(to, nowMs) || paces.isTooFast(asker, nowMs)) return 'too-many';
-    this.#emailLimits.note(to, nowMs);
-    paces.note(asker, nowMs);
+    if (this.#emailLimits.isLimited(to, nowMs) || paces.isLimited(asker, nowMs)) return 'too-many';
+    this.#emailLimits.consume(to, nowMs);
+    paces.consume(asker, nowMs);
     return { key, site };
   }
 
