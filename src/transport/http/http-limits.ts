@@ -17,8 +17,8 @@ export function boundBodies(app: FastifyInstance, withinMs: number): void {
   app.addHook('onRequest', async ({ raw, routeOptions }) => {
     if (!hasBody(raw) || routeOptions.url === '/files') return;
     const timer = setTimeout(() => raw.destroy(), withinMs);
-    const over = (): void => clearTimeout(timer);
-    raw.once('end', over).once('close', over);
+    const stopWaiting = (): void => clearTimeout(timer);
+    raw.once('end', stopWaiting).once('close', stopWaiting);
   });
   // Otherwise Node reads the whole body of a refused request.
   app.addHook('onSend', ({ raw }, reply, payload, done) => {
@@ -26,7 +26,7 @@ export function boundBodies(app: FastifyInstance, withinMs: number): void {
     if (!isRead) reply.header('connection', 'close');
     if (isRead || (typeof payload !== 'string' && !Buffer.isBuffer(payload))) return done(null, payload);
     reply.header('content-length', Buffer.byteLength(payload));
-    return done(null, Readable.from(thenWait(payload, raw), { objectMode: false }));
+    return done(null, Readable.from(sendThenLinger(payload, raw), { objectMode: false }));
   });
 }
 
@@ -51,16 +51,16 @@ const hasBody = ({ headers }: IncomingMessage): boolean =>
   (headers['content-length'] ?? '0') !== '0' || headers['transfer-encoding'] !== undefined;
 
 /** Sends the payload, then keeps the connection open briefly. After an immediate close, many clients would report an error instead of the response. */
-async function* thenWait(payload: string | Buffer, raw: IncomingMessage): AsyncGenerator<string | Buffer> {
+async function* sendThenLinger(payload: string | Buffer, raw: IncomingMessage): AsyncGenerator<string | Buffer> {
   yield payload;
   await new Promise<void>((resolve) => {
     let bytes = 0;
-    const over = (): void => {
+    const stopWaiting = (): void => {
       clearTimeout(timer);
       resolve();
     };
-    const timer = setTimeout(over, GRACE_MS);
-    raw.once('end', over).once('close', over).once('error', over);
+    const timer = setTimeout(stopWaiting, GRACE_MS);
+    raw.once('end', stopWaiting).once('close', stopWaiting).once('error', stopWaiting);
     raw.on('data', (chunk: Buffer) => {
       bytes += chunk.byteLength;
       if (bytes > GRACE_BYTES) raw.pause();
@@ -73,16 +73,16 @@ async function* thenWait(payload: string | Buffer, raw: IncomingMessage): AsyncG
  * one address cannot lock out the others.
  */
 export class FairSlots<Holder> {
-  readonly #most: number;
+  readonly #capacity: number;
   readonly #byOwner = new Map<string, Set<Holder>>();
   #size = 0;
 
   constructor(most: number) {
-    this.#most = most;
+    this.#capacity = most;
   }
 
   get isFull(): boolean {
-    return this.#size >= this.#most;
+    return this.#size >= this.#capacity;
   }
 
   /** The number of slots that this owner holds. */
