@@ -445,7 +445,7 @@ export class NodeMetrics implements MetricsSource {
     return renderMetrics(METRICS, inputs);
   }
 
-  answered(status: number): void {
+  countResponse(status: number): void {
     const code = `${Math.floor(status / 100)}xx`;
     this.#http.set(code, (this.#http.get(code) ?? 0) + 1);
   }

@@ -102,11 +102,11 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const { address, listenHosts = [address.host] } = options;
   const [host = address.host, ...others] = listenHosts;
   const { findOperator } = options;
-  const endWaiting = findOperator && enableKeyAuth(app.server, findOperator, REQUEST_TIMEOUT_MS);
+  const closePendingHandshakes = findOperator && enableKeyAuth(app.server, findOperator, REQUEST_TIMEOUT_MS);
   boundConnections(app.server, options.maxConnections);
   const { pipe, irc, events, proxies, alsoOn = [] } = options;
-  const isListeningOnlyHere = [...listenHosts, ...alsoOn].every(isLoopback);
-  const reach = () => (isListeningOnlyHere && !hasProxy(proxies) ? 'loopback' : 'network');
+  const isLoopbackOnly = [...listenHosts, ...alsoOn].every(isLoopback);
+  const reach = () => (isLoopbackOnly && !hasProxy(proxies) ? 'loopback' : 'network');
   const addresses = new ClientAddresses(proxies);
   const socketHandlers = new Map<string, SocketHandler>();
   if (pipe !== undefined) socketHandlers.set('/pipe', pipeSocketHandler({ pipe, reach, addresses }));
@@ -118,7 +118,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const accept = (socket: Socket): void => void app.server.emit('connection', socket);
   const listeners: Server[] = [];
   const close = async (): Promise<void> => {
-    endWaiting?.();
+    closePendingHandshakes?.();
     eventSockets?.close();
     for (const listener of listeners) listener.close();
     await app.close();
@@ -213,8 +213,8 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
       reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' });
     if (operatorsBy === 'folder' && !isOldMonitor(request) && isThroughProxy(request.raw)) onProxied?.();
     // Check `Host` against DNS rebinding, except for requests with a key, old health checks and webhooks.
-    const isForAnyName = isAuthenticated(request) || isOldMonitor(request) || isHookRequest(request);
-    if (!isForAnyName && !gate.hasAllowedHost(request.raw))
+    const skipsHostCheck = isAuthenticated(request) || isOldMonitor(request) || isHookRequest(request);
+    if (!skipsHostCheck && !gate.hasAllowedHost(request.raw))
       return reply.code(421).send({
         code: 'wrong-host',
         message: 'This server does not answer under that host name; use localhost or its configured address.',
@@ -313,8 +313,8 @@ function boundConnections(server: Server, most: number): void {
 
 /** Whether this is a health check without a Host header, or in HTTP/1.0. No browser sends those, so it cannot be DNS rebinding. */
 function isOldMonitor({ headers, raw, routeOptions }: FastifyRequest): boolean {
-  const isOfNoBrowser = (headers.host ?? '') === '' || raw.httpVersion === '1.0';
-  return isOfNoBrowser && HEALTH_PATHS.has(routeOptions.url ?? '');
+  const isNonBrowser = (headers.host ?? '') === '' || raw.httpVersion === '1.0';
+  return isNonBrowser && HEALTH_PATHS.has(routeOptions.url ?? '');
 }
 
 /**
@@ -343,7 +343,7 @@ export interface MetricsSource {
   /** Returns the current values in Prometheus' text format. */
   scrape(): Promise<{ readonly type: string; readonly text: string }>;
   /** Counts a response with this status. */
-  answered(status: number): void;
+  countResponse(status: number): void;
 }
 
 /**
@@ -362,7 +362,7 @@ function addTargetsRoute(app: FastifyInstance, source: StatusSource): void {
 
 /** `GET /metrics` is open to anyone, like `/status`. */
 function addMetricsRoute(app: FastifyInstance, metrics: MetricsSource): void {
-  app.addHook('onResponse', async (_request, reply) => metrics.answered(reply.statusCode));
+  app.addHook('onResponse', async (_request, reply) => metrics.countResponse(reply.statusCode));
   // Requests that arrive during a scrape share its result. Otherwise each would compute its own, and together they would block the event loop.
   let scraping: ReturnType<MetricsSource['scrape']> | null = null;
   app.get('/metrics', admits('anyone'), async (_request, reply) => {

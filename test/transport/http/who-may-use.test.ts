@@ -94,7 +94,7 @@ const options: HttpServerOptions = {
   address: { host: '127.0.0.1', port: 0 },
   source: { status: () => statusWith({ stateHash: 'abcd' }), ready: () => ({ ready: true, why: '' }) },
   admin: adminSourceWith({ sharedSettings: () => ({ stored: null, nodes: [] }) }),
-  metrics: { scrape: async () => ({ type: 'text/plain', text: '' }), answered: () => undefined },
+  metrics: { scrape: async () => ({ type: 'text/plain', text: '' }), countResponse: () => undefined },
   events: { subscribe: () => () => undefined },
   hooks: {
     views: () => null,
