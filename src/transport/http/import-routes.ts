@@ -51,15 +51,15 @@ export type ImportAnswer =
 
 const MAX_BODY_BYTES = 2 ** 20;
 
-const whole = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
-const account = whole.transform(accountIndex);
+const wholeNumber = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
+const account = wholeNumber.transform(accountIndex);
 /** The schema of a list of account numbers. It is checked by hand, because a schema per element is slow, and a request can name 100,000 accounts. */
 const accounts = (max: number) =>
   z.custom<AccountIndex[]>(
     (it) => Array.isArray(it) && it.length <= max && it.every((one) => Number.isSafeInteger(one) && one >= 0),
     `must be a list of at most ${max} account numbers`,
   );
-const short = z.string().max(1_000);
+const shortString = z.string().max(1_000);
 const fileId = z.string().regex(/^[0-9a-f]{32}$/);
 /** An author's name may end in `~`, which no account name can. */
 const AUTHOR = /^[A-Za-z0-9_.-]{1,31}~?$/;
@@ -67,12 +67,12 @@ const roomName = z.string().refine((name) => name.startsWith('#') && nameFault(n
 
 /** The body of `POST /import`, which is one batch of a conversation's history. Its fields are those of the import command in the log. */
 const BatchBody = z.strictObject({
-  origin: short.min(1),
+  origin: shortString.min(1),
   beginning: z.discriminatedUnion('kind', [
     z.strictObject({
       kind: z.literal('room'),
       name: roomName,
-      topic: short,
+      topic: shortString,
       aside: z.union([z.literal(''), roomName]),
     }),
     z.strictObject({ kind: z.literal('pair'), one: account, other: account }),
@@ -80,22 +80,22 @@ const BatchBody = z.strictObject({
       kind: z.literal('talk'),
       people: z.array(account).max(20),
       names: z.array(z.string().refine((name) => nameFault(name) === null)).max(20),
-      topic: short,
+      topic: shortString,
     }),
   ]),
-  after: whole,
+  after: wholeNumber,
   authors: z.array(z.strictObject({ account, name: z.string().regex(AUTHOR) })).max(500),
   lines: z
     .array(
       z.strictObject({
-        by: whole,
-        laterMs: whole,
-        answersBeforeMs: whole,
+        by: wholeNumber,
+        laterMs: wholeNumber,
+        answersBeforeMs: wholeNumber,
         kind: z.enum(['text', 'edited', 'notice']),
         text: z.string().max(8_192),
         reactions: z.array(z.strictObject({ emoji: z.string().min(1).max(32), by: accounts(1_000) })).max(20),
         file: z
-          .strictObject({ id: fileId, name: short, type: short, bytes: whole, checksum: short })
+          .strictObject({ id: fileId, name: shortString, type: shortString, bytes: wholeNumber, checksum: shortString })
           .nullable(),
         isPinned: z.boolean(),
       }),
@@ -118,38 +118,38 @@ const BatchBody = z.strictObject({
     .min(1)
     .refine((name) => displayNameFault(name) === null)
     .optional(),
-  comments: z.array(whole).max(500).optional(),
+  comments: z.array(wholeNumber).max(500).optional(),
 });
 
 const PeopleBody = z.strictObject({
-  from: short,
+  from: shortString,
   people: z
     .array(
       z.strictObject({
-        origin: short.min(1),
+        origin: shortString.min(1),
         account,
         name: z.string().refine((name) => nameFault(name) === null),
         displayName: z.string().refine((name) => profileFault('name', name) === null),
         mail: z.string().max(254),
-        passwordHash: short,
-        forMs: whole,
+        passwordHash: shortString,
+        forMs: wholeNumber,
       }),
     )
     .max(500),
 });
 
-const UndoBody = z.strictObject({ from: short, origins: z.array(short.min(1)).max(500) });
+const UndoBody = z.strictObject({ from: shortString, origins: z.array(shortString.min(1)).max(500) });
 
 const RevokeBody = z.strictObject({
-  origin: short.min(1),
+  origin: shortString.min(1),
   members: z.array(z.strictObject({ account, rank: z.enum(['none', 'member', 'speaker']) })).max(MAX_REVOKED),
   closes: z.boolean(),
   archives: z.boolean(),
 });
 
-const LinesQuery = z.strictObject({ origin: short.min(1), after: z.coerce.number().pipe(whole).default(0) });
+const LinesQuery = z.strictObject({ origin: shortString.min(1), after: z.coerce.number().pipe(wholeNumber).default(0) });
 
-const TicketBody = z.strictObject({ id: fileId, account: whole.min(1) });
+const TicketBody = z.strictObject({ id: fileId, account: wholeNumber.min(1) });
 
 const NO_KEY = {
   code: 'no-leader',
@@ -281,14 +281,14 @@ async function* factsInPieces(chat: ExportViews, page: string | null): AsyncGene
 
 async function* listInPieces(name: string, all: Iterable<object | undefined>): AsyncGenerator<string> {
   let piece = `,"${name}":[`;
-  let [looks, comma] = [0, ''];
+  let [visited, comma] = [0, ''];
   for (const one of all) {
-    looks += 1;
+    visited += 1;
     if (one !== undefined) {
       piece += comma + JSON.stringify(one);
       comma = ',';
     }
-    if (looks % PIECE !== 0 && piece.length < PIECE_CHARACTERS) continue;
+    if (visited % PIECE !== 0 && piece.length < PIECE_CHARACTERS) continue;
     yield piece;
     piece = '';
     await setImmediate();
