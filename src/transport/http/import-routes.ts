@@ -159,7 +159,7 @@ const BEHIND = {
   code: 'no-leader',
   message: 'This node cannot reach the other nodes, so its data may be out of date. Try again in a moment.',
 } as const;
-const NOT_YET = {
+const IMPORTS_UNSUPPORTED = {
   code: 'refused',
   message:
     'This cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.',
@@ -181,7 +181,7 @@ export function addImportRoutes(
     if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, BEHIND);
     return reply
       .type('application/json; charset=utf-8')
-      .send(Readable.from(factsInPieces(source.whole(), source.page())));
+      .send(Readable.from(streamImportContext(source.whole(), source.page())));
   });
   app.get('/import/lines', admits('operators'), async (request, reply) => {
     const query = LinesQuery.safeParse(request.query);
@@ -194,7 +194,7 @@ export function addImportRoutes(
   /** Returns the parsed body, or sends an error response and returns null. */
   const read = <Body>(request: FastifyRequest, reply: FastifyReply, schema: z.ZodType<Body>): Body | null => {
     const body = schema.safeParse(request.body);
-    if (!source.whole().supportsImports) send(reply, NOT_YET);
+    if (!source.whole().supportsImports) send(reply, IMPORTS_UNSUPPORTED);
     else if (!body.success) send(reply, badRequest(body.error));
     else return body.data;
     return null;
@@ -267,33 +267,33 @@ export function addImportRoutes(
 }
 
 /** The users or rooms per chunk. A large chat has many, so the response yields to the event loop between chunks. */
-const PIECE = 250;
+const ITEMS_PER_CHUNK = 250;
 /** The size limit of a chunk, which rooms with many members reach first. */
-const PIECE_CHARACTERS = 65_536;
+const MAX_CHUNK_CHARACTERS = 65_536;
 
 /** Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing users and rooms. */
-async function* factsInPieces(chat: ExportViews, page: string | null): AsyncGenerator<string> {
+async function* streamImportContext(chat: ExportViews, page: string | null): AsyncGenerator<string> {
   yield JSON.stringify({ ...chat.importLimits(), page }).slice(0, -1);
-  yield* listInPieces('people', chat.knownPeople());
-  yield* listInPieces('rooms', chat.knownRooms());
+  yield* streamJsonList('people', chat.knownPeople());
+  yield* streamJsonList('rooms', chat.knownRooms());
   yield '}';
 }
 
-async function* listInPieces(name: string, all: Iterable<object | undefined>): AsyncGenerator<string> {
-  let piece = `,"${name}":[`;
+async function* streamJsonList(name: string, all: Iterable<object | undefined>): AsyncGenerator<string> {
+  let chunk = `,"${name}":[`;
   let [visited, comma] = [0, ''];
   for (const one of all) {
     visited += 1;
     if (one !== undefined) {
-      piece += comma + JSON.stringify(one);
+      chunk += comma + JSON.stringify(one);
       comma = ',';
     }
-    if (visited % PIECE !== 0 && piece.length < PIECE_CHARACTERS) continue;
-    yield piece;
-    piece = '';
+    if (visited % ITEMS_PER_CHUNK !== 0 && chunk.length < MAX_CHUNK_CHARACTERS) continue;
+    yield chunk;
+    chunk = '';
     await setImmediate();
   }
-  yield `${piece}]`;
+  yield `${chunk}]`;
 }
 
 function answerOf(result: ChatResult): ImportAnswer {
