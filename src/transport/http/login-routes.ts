@@ -107,7 +107,7 @@ interface LinkAction {
 /** What the routes for links in emails need from the node. */
 export interface MailSource {
   /** Returns the action of a link, or null if its ticket (the token in the link) is invalid or expired. `end` means unsubscribe. */
-  readonly linked: (what: 'confirm' | 'end', ticket: string, words: MailWords) => LinkAction | null;
+  readonly resolveLink: (what: 'confirm' | 'end', ticket: string, words: MailWords) => LinkAction | null;
   /** Submits a command to the cluster. */
   readonly tell: (body: OutsideCommand, done: TaskDone) => void;
 }
@@ -135,14 +135,14 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
     for (const what of ['confirm', 'end'] as const) {
       routes.get<Ticketed>(`/mail/${what}`, admits('anyone'), (request, reply) => {
         const pages = pagesFor(request);
-        const linked = source.linked(what, request.query.ticket ?? '', pages.words);
-        return linked === null ? pages.unknown(reply) : pages.inPage(reply, 200, linked.question, linked);
+        const action = source.resolveLink(what, request.query.ticket ?? '', pages.words);
+        return action === null ? pages.unknown(reply) : pages.inPage(reply, 200, action.question, action);
       });
       routes.post<Ticketed>(`/mail/${what}`, admits('anyone'), async (request, reply) => {
         const { ticket = '' } = request.query;
         const pages = pagesFor(request);
-        const linked = source.linked(what, ticket, pages.words);
-        if (linked === null) return pages.unknown(reply);
+        const action = source.resolveLink(what, ticket, pages.words);
+        if (action === null) return pages.unknown(reply);
         const nowMs = performance.now();
         if (answers.isLimited(ticket, nowMs))
           return pages.inPage(reply.header('retry-after', '60'), 429, pages.words.tooOften);
@@ -150,11 +150,11 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
         const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
           MAIL_WITHIN_MS,
           ['in-doubt'],
-          (answered) => source.tell(linked.body, (...answer) => answered(answer)),
+          (answered) => source.tell(action.body, (...answer) => answered(answer)),
         );
         if (result?.kind === 'refused') return pages.unknown(reply);
         return outcome === 'done'
-          ? pages.inPage(reply, 200, linked.done)
+          ? pages.inPage(reply, 200, action.done)
           : pages.inPage(reply.header('retry-after', '10'), 503, pages.words.noAnswer);
       });
     }

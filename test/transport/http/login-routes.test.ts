@@ -42,7 +42,7 @@ function node(provider: Partial<Provider> = {}, ended: TaskOutcome = 'done') {
     admin: adminSourceWith(),
     logins,
     mail: {
-      linked: (what, ticket) =>
+      resolveLink: (what, ticket) =>
         ticket === 'good'
           ? {
               question: `${what}?`,
