@@ -18,40 +18,40 @@ const BURST = 20;
 const PER_SECOND = 0.2;
 
 /** Shown when single sign-on is unavailable. */
-const OTHER_WAYS = 'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
+const FALLBACK_ADVICE = 'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
 
 /**
  * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider. With `ask=who`, the provider shows its account chooser.
  * `GET /login/done` is the callback, which redirects to the chat page with a login ticket. Any node can handle the callback.
  */
 export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addresses: ClientAddresses): void {
-  const tries = new KeyedRateLimiter(BURST, PER_SECOND);
+  const attemptLimiter = new KeyedRateLimiter(BURST, PER_SECOND);
 
   /** Runs one rate-limited step of a sign-in, and redirects to the URL that it returns. A provider error becomes an error page. */
   const attempt = async (
     request: FastifyRequest,
     reply: FastifyReply,
-    go: () => Promise<string>,
+    step: () => Promise<string>,
   ): Promise<FastifyReply> => {
-    const place = rateLimitKey(addresses.of(request.raw));
+    const limitKey = rateLimitKey(addresses.of(request.raw));
     const nowMs = performance.now();
-    if (tries.isLimited(place, nowMs))
+    if (attemptLimiter.isLimited(limitKey, nowMs))
       return sendNotice(
         reply.header('retry-after', '10'),
         429,
         'Too many sign-in attempts from this address. Try again in a minute.',
       );
-    tries.consume(place, nowMs);
+    attemptLimiter.consume(limitKey, nowMs);
     try {
-      const url = await go();
+      const url = await step();
       // A whole company may share one address, so only failed attempts count.
-      tries.refund(place);
+      attemptLimiter.refund(limitKey);
       return await reply.header('referrer-policy', 'no-referrer').redirect(url, 302);
     } catch (error) {
       if (!(error instanceof ProviderError)) throw error;
       const { name = 'your company' } = logins.provider ?? {};
       return error.code === 'unreachable'
-        ? sendNotice(reply, 503, `Sign-in with ${name} is unavailable: ${error.message}. ${OTHER_WAYS}`)
+        ? sendNotice(reply, 503, `Sign-in with ${name} is unavailable: ${error.message}. ${FALLBACK_ADVICE}`)
         : sendNotice(reply, 403, `Sign-in failed: ${error.message}. Go back to the chat and try again.`);
     }
   };
@@ -82,9 +82,9 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
 }
 
 /** Sets the sign-in cookie, and returns the provider's URL. */
-function toProvider(reply: FastifyReply, begun: SignInRedirect): string {
-  setCookie(reply, begun);
-  return begun.url;
+function toProvider(reply: FastifyReply, redirect: SignInRedirect): string {
+  setCookie(reply, redirect);
+  return redirect.url;
 }
 
 const cookieIn = ({ headers }: FastifyRequest): string =>
@@ -127,7 +127,7 @@ interface Ticketed {
  * links too. Mail programs post directly to `/mail/end` to unsubscribe (RFC 8058).
  */
 export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
-  const answers = new KeyedRateLimiter(CONFIRM_BURST, CONFIRMS_PER_SECOND);
+  const confirmLimiter = new KeyedRateLimiter(CONFIRM_BURST, CONFIRMS_PER_SECOND);
   void app.register((routes, _options, registered) => {
     // The body is ignored, because a mail program's one-click request carries no information.
     routes.removeAllContentTypeParsers();
@@ -144,9 +144,9 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
         const action = source.resolveLink(what, ticket, pages.words);
         if (action === null) return pages.unknown(reply);
         const nowMs = performance.now();
-        if (answers.isLimited(ticket, nowMs))
+        if (confirmLimiter.isLimited(ticket, nowMs))
           return pages.inPage(reply.header('retry-after', '60'), 429, pages.words.tooOften);
-        answers.consume(ticket, nowMs);
+        confirmLimiter.consume(ticket, nowMs);
         const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
           MAIL_WITHIN_MS,
           ['in-doubt'],
@@ -166,8 +166,8 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
 function pagesFor({ headers }: FastifyRequest) {
   const language = languageFor(headers['accept-language']);
   const words: MailWords = MAIL_WORDS[language];
-  const inPage = (reply: FastifyReply, status: number, sentence: string, asks: Asks = {}): FastifyReply =>
-    sendNotice(reply, status, sentence, { ...asks, language });
+  const inPage = (reply: FastifyReply, status: number, sentence: string, noticeOptions: NoticeOptions = {}): FastifyReply =>
+    sendNotice(reply, status, sentence, { ...noticeOptions, language });
   return { words, inPage, unknown: (reply: FastifyReply) => inPage(reply, 404, words.linkUnknown) };
 }
 
@@ -184,7 +184,7 @@ const STYLE_HASH = createHash('sha256').update(STYLE).digest('base64');
 const escaped = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 
-interface Asks {
+interface NoticeOptions {
   /** The label of a button that posts to the current URL. */
   readonly button?: string;
 }
@@ -194,7 +194,7 @@ const sendNotice = (
   reply: FastifyReply,
   status: number,
   sentence: string,
-  { button, language = 'en' }: Asks & { readonly language?: MailLanguage } = {},
+  { button, language = 'en' }: NoticeOptions & { readonly language?: MailLanguage } = {},
 ): FastifyReply =>
   reply
     .code(status)
