@@ -29,7 +29,7 @@ type HashResponse = z.infer<typeof HashResponse>;
 
 /** Offers this node's idle threads to the other nodes, and lets it use theirs. */
 export function sharePasswordHashing(self: NodeId, { node, scrypt }: Replication, files: NodeFiles): void {
-  files.peerServer.confidential.set(SCRYPT_PATH, (body) => hashForPeer(scrypt, body));
+  files.peerServer.confidentialHandlers.set(SCRYPT_PATH, (body) => hashForPeer(scrypt, body));
   scrypt.remote = new PeerThreads({
     others: () => node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id)),
     send: (to, body) => files.peers.askConfidentially(to, SCRYPT_PATH, body),

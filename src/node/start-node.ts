@@ -264,12 +264,12 @@ async function openServices(
     nodesOfSite,
     operatorKeyOf: (account) => keys?.operatorKeyOf(account),
   };
-  files.peerServer.takers.set(RESETS_PATH, (body) =>
+  files.peerServer.messageHandlers.set(RESETS_PATH, (body) =>
     replication.loginsAndMail.accountMail.resets.receive(body),
   );
   // The IRC, HTTP and TLS listeners.
   const ircContext = ircContextOf(parts);
-  files.peerServer.takers.set(IRC_NEWS_PATH, (body) => takeNews(ircContext, body));
+  files.peerServer.messageHandlers.set(IRC_NEWS_PATH, (body) => takeNews(ircContext, body));
   irc = new IrcServer({
     context: ircContext,
     pipe,

@@ -126,7 +126,7 @@ describe('a confidential request', () => {
   /** A node without a secret. `received`: how its connections began. */
   async function plainNode(): Promise<{ readonly address: string; readonly received: string[] }> {
     const peerServer = new PeerFilesServer({} as FileStore, () => 'cluster');
-    peerServer.confidential.set('/echo', async (body) => body);
+    peerServer.confidentialHandlers.set('/echo', async (body) => body);
     const received: string[] = [];
     const server = createServer((socket) => {
       peerServer.serve(socket);

@@ -51,9 +51,9 @@ export class PeerFilesServer {
   readonly #clusterId: () => string | null;
   readonly #server: Server;
   /** Handlers of one-way messages from peers, by path. They must not throw. */
-  readonly takers = new Map<string, (body: string) => void>();
+  readonly messageHandlers = new Map<string, (body: string) => void>();
   /** Handlers of requests that must be encrypted, by path. Each resolves with the body of the response. */
-  readonly confidential = new Map<string, (body: string) => Promise<string>>();
+  readonly confidentialHandlers = new Map<string, (body: string) => Promise<string>>();
 
   constructor(store: FileStore, clusterId: () => string | null) {
     this.#store = store;
@@ -81,14 +81,14 @@ export class PeerFilesServer {
       response.setHeader(HEAP_HEADER, getHeapStatistics().heap_size_limit);
       return end(response, 204);
     }
-    const taker = request.method === 'PUT' ? this.takers.get(request.url ?? '') : undefined;
-    if (taker !== undefined) {
+    const messageHandler = request.method === 'PUT' ? this.messageHandlers.get(request.url ?? '') : undefined;
+    if (messageHandler !== undefined) {
       const body = await bodyOf(request);
       if (body === null) return end(response, 413);
-      taker(body);
+      messageHandler(body);
       return end(response, 204);
     }
-    const handler = request.method === 'PUT' ? this.confidential.get(request.url ?? '') : undefined;
+    const handler = request.method === 'PUT' ? this.confidentialHandlers.get(request.url ?? '') : undefined;
     if (handler !== undefined) {
       if (!(request.socket instanceof TLSSocket)) return end(response, 403);
       const body = await bodyOf(request);
@@ -239,7 +239,7 @@ export class HttpPeers implements FilePeers {
     return bytes;
   }
 
-  /** Sends a one-way message to a peer's handler in `takers`. Rejects if the path has no handler. */
+  /** Sends a one-way message to a peer's handler in `messageHandlers`. Rejects if the path has no handler. */
   async tell(to: NodeId, path: string, text: string): Promise<void> {
     const request = await this.#ask(to, 'PUT', path.slice(1));
     request.end(text);
@@ -247,7 +247,7 @@ export class HttpPeers implements FilePeers {
     if (statusCode !== 204) throw new Error(`answered ${statusCode}`);
   }
 
-  /** Calls a peer's `confidential` handler, and resolves with its response. Rejects instead of using an unencrypted connection. */
+  /** Calls a peer's `confidentialHandlers` handler, and resolves with its response. Rejects instead of using an unencrypted connection. */
   async askConfidentially(to: NodeId, path: string, text: string): Promise<string> {
     const credentials = this.#options.credentials().filter(({ kind }) => kind !== 'plain');
     if (credentials.length === 0) throw new Error('the cluster has no secret');
