@@ -32,7 +32,7 @@ export function sharePasswordHashing(self: NodeId, { node, scrypt }: Replication
   files.peerServer.confidentialHandlers.set(SCRYPT_PATH, (body) => hashForPeer(scrypt, body));
   scrypt.remote = new PeerThreads({
     others: () => node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id)),
-    send: (to, body) => files.peers.askConfidentially(to, SCRYPT_PATH, body),
+    send: (to, body) => files.peers.requestConfidential(to, SCRYPT_PATH, body),
     nowMs: () => performance.now(),
   });
 }

@@ -187,7 +187,7 @@ async function openServices(
     random: seededRandom(randomInt(2 ** 31)),
     randomBytes,
     network: links,
-    peers: { others: () => othersIn(replication, self.id), tell: (...note) => files.peers.tell(...note) },
+    peers: { others: () => othersIn(replication, self.id), tell: (...note) => files.peers.sendMessage(...note) },
     files,
     watch,
     maxConnections: () => bounds().clients,
@@ -388,7 +388,7 @@ async function openServices(
 function ircContextOf({ config, self, logger, release, replication, files, site }: NodeParts): IrcContext {
   const otherNodes = new OtherNodes({
     others: () => othersIn(replication, self),
-    send: (to, body) => files.peers.tell(to, IRC_NEWS_PATH, body),
+    send: (to, body) => files.peers.sendMessage(to, IRC_NEWS_PATH, body),
     nowMs: () => performance.now(),
   });
   return {

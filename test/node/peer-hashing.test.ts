@@ -147,7 +147,7 @@ describe('a confidential request', () => {
       credentials: () => credentials,
       clusterId: () => 'cluster',
     });
-    await expect(peers.askConfidentially(n2, '/echo', 'hunter2')).rejects.toBeInstanceOf(Error);
+    await expect(peers.requestConfidential(n2, '/echo', 'hunter2')).rejects.toBeInstanceOf(Error);
     expect(received.join('')).not.toMatch(/PUT|hunter2/);
   });
 

@@ -38,7 +38,7 @@ const HEAP_WITHIN_MS = 3_000;
 /** Long enough for a password hash on an overloaded machine, which would otherwise be computed twice. */
 const CONFIDENTIAL_WITHIN_MS = 20_000;
 /** The idle timeout between nodes. It is long, because a file is relayed while a client uploads it, and that client may pause. */
-const PEER_SILENCE_MS = 60_000;
+const PEER_IDLE_TIMEOUT_MS = 60_000;
 
 const PATH = /^\/([0-9a-f]{32})$/;
 
@@ -59,9 +59,9 @@ export class PeerFilesServer {
     this.#store = store;
     this.#clusterId = clusterId;
     this.#server = createServer({ requestTimeout: 0 }, (request, response) => {
-      this.#answer(request, response).catch((error: unknown) => fail(response, error));
+      this.#handle(request, response).catch((error: unknown) => fail(response, error));
     });
-    this.#server.setTimeout(PEER_SILENCE_MS);
+    this.#server.setTimeout(PEER_IDLE_TIMEOUT_MS);
   }
 
   readonly serve = (socket: Socket): void => {
@@ -73,7 +73,7 @@ export class PeerFilesServer {
     return Promise.resolve();
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const id = PATH.exec(request.url ?? '')?.[1];
     const clusterId = this.#clusterId();
     if (clusterId === null || request.headers[CLUSTER_HEADER] !== clusterId) return end(response, 403);
@@ -181,10 +181,10 @@ export class HttpPeers implements FilePeers {
 
   /** Streams a file to another node. Its metadata follows in a trailer. Rejects unless the node has stored it. */
   async send(to: NodeId, id: string, source: FileSource): Promise<void> {
-    const request = await this.#ask(to, 'PUT', id);
+    const request = await this.#beginRequest(to, 'PUT', id);
     try {
       request.setHeader('trailer', UPLOAD_HEADER);
-      const answered = answerOf(request);
+      const answered = responseOf(request);
       // A refusal may arrive before the end. Then nothing more is sent.
       const refused = answered.then((answer) => {
         throw new Error(`answered ${answer.statusCode}`);
@@ -210,19 +210,19 @@ export class HttpPeers implements FilePeers {
 
   /** Whether a node has this upload, to which no message refers yet. */
   async holdsUnsent(at: NodeId, id: string, checksum: string | null): Promise<boolean> {
-    const request = await this.#ask(at, 'HEAD', id);
+    const request = await this.#beginRequest(at, 'HEAD', id);
     if (checksum !== null) request.setHeader(CHECKSUM_HEADER, checksum);
     request.end();
-    return (await answerOf(request)).resume().statusCode === 200;
+    return (await responseOf(request)).resume().statusCode === 200;
   }
 
   async fetch(
     from: NodeId,
     id: string,
   ): Promise<{ readonly upload: Upload; readonly body: Readable } | null> {
-    const request = await this.#ask(from, 'GET', id);
+    const request = await this.#beginRequest(from, 'GET', id);
     request.end();
-    const answer = await answerOf(request);
+    const answer = await responseOf(request);
     const upload = uploadIn(answer.headers[UPLOAD_HEADER]);
     if (answer.statusCode === 200 && upload !== null) return { upload, body: answer };
     answer.destroy();
@@ -232,29 +232,29 @@ export class HttpPeers implements FilePeers {
 
   /** Returns a node's heap limit in bytes. Rejects if the node does not report it within a few seconds. */
   async heapOf(node: NodeId): Promise<number> {
-    const request = await this.#ask(node, 'GET', HEAP_PATH.slice(1));
+    const request = await this.#beginRequest(node, 'GET', HEAP_PATH.slice(1));
     request.setTimeout(HEAP_WITHIN_MS).end();
-    const bytes = Number((await answerOf(request)).resume().headers[HEAP_HEADER]);
+    const bytes = Number((await responseOf(request)).resume().headers[HEAP_HEADER]);
     if (!Number.isSafeInteger(bytes)) throw new Error(`${node} does not say how much memory it has`);
     return bytes;
   }
 
   /** Sends a one-way message to a peer's handler in `messageHandlers`. Rejects if the path has no handler. */
-  async tell(to: NodeId, path: string, text: string): Promise<void> {
-    const request = await this.#ask(to, 'PUT', path.slice(1));
+  async sendMessage(to: NodeId, path: string, text: string): Promise<void> {
+    const request = await this.#beginRequest(to, 'PUT', path.slice(1));
     request.end(text);
-    const { statusCode } = (await answerOf(request)).resume();
+    const { statusCode } = (await responseOf(request)).resume();
     if (statusCode !== 204) throw new Error(`answered ${statusCode}`);
   }
 
   /** Calls a peer's `confidentialHandlers` handler, and resolves with its response. Rejects instead of using an unencrypted connection. */
-  async askConfidentially(to: NodeId, path: string, text: string): Promise<string> {
+  async requestConfidential(to: NodeId, path: string, text: string): Promise<string> {
     const credentials = this.#options.credentials().filter(({ kind }) => kind !== 'plain');
     if (credentials.length === 0) throw new Error('the cluster has no secret');
-    const request = await this.#ask(to, 'PUT', path.slice(1), credentials);
+    const request = await this.#beginRequest(to, 'PUT', path.slice(1), credentials);
     const deadline = setTimeout(() => request.destroy(new Error('timed out')), CONFIDENTIAL_WITHIN_MS);
     try {
-      const answer = await answerOf(request.end(text));
+      const answer = await responseOf(request.end(text));
       const body = await bodyOf(answer);
       if (answer.statusCode !== 200 || body === null) throw new Error(`answered ${answer.statusCode}`);
       return body;
@@ -264,7 +264,7 @@ export class HttpPeers implements FilePeers {
   }
 
   /** Connects to a node and begins a request, which the caller must end. */
-  async #ask(
+  async #beginRequest(
     node: NodeId,
     method: string,
     id: string,
@@ -279,14 +279,14 @@ export class HttpPeers implements FilePeers {
     });
     // Errors are handled where the answer is awaited.
     request.on('error', () => undefined);
-    return request.setTimeout(PEER_SILENCE_MS, () => request.destroy(new Error('fell silent')));
+    return request.setTimeout(PEER_IDLE_TIMEOUT_MS, () => request.destroy(new Error('fell silent')));
   }
 
   async #connect(node: NodeId, credentials: readonly Credentials[]): Promise<Socket> {
     const address = parseAddress(this.#options.addressOf(node) ?? '');
     if (address === undefined) throw new Error(`the address of ${node} is not known`);
     if (this.#state === 'closed') throw new Error('this node stops');
-    let why: unknown;
+    let lastError: unknown;
     for (const credential of credentials) {
       const tcp = connect({ ...address, noDelay: true });
       this.#sockets.add(tcp);
@@ -298,10 +298,10 @@ export class HttpPeers implements FilePeers {
           : await opened(connectPsk(tcp, credential.key), 'secureConnect');
       } catch (error) {
         tcp.destroy();
-        why = error;
+        lastError = error;
       }
     }
-    throw why;
+    throw lastError;
   }
 }
 
@@ -312,7 +312,7 @@ async function opened<Opening extends Socket>(socket: Opening, event: string): P
   return socket;
 }
 
-async function answerOf(request: ClientRequest): Promise<IncomingMessage> {
+async function responseOf(request: ClientRequest): Promise<IncomingMessage> {
   const answered = once(request, 'response') as Promise<[IncomingMessage]>;
   answered.catch(() => undefined);
   return (await answered)[0];
