@@ -52,22 +52,22 @@ export function addPeopleRoutes(
   addOrderRoutes(app, requests, source);
 
   app.get('/registration', admits('operators'), (_request, reply) =>
-    requests.look(reply, ({ registration }) => ({ registration })),
+    requests.handleRead(reply, ({ registration }) => ({ registration })),
   );
   app.get('/invitations', admits('operators'), (_request, reply) =>
-    requests.look(reply, ({ invitations }) => ({
+    requests.handleRead(reply, ({ invitations }) => ({
       invitations: invitations.map(({ number, uses, note }) => ({ number, uses, note })),
     })),
   );
   app.get('/webhooks', admits('operators'), (_request, reply) =>
-    requests.look(reply, ({ webhooks }) => ({ webhooks })),
+    requests.handleRead(reply, ({ webhooks }) => ({ webhooks })),
   );
   app.get('/journal', admits('operators'), (_request, reply) =>
-    requests.look(reply, ({ auditLog: journal }) => ({ journal: journal.map(shownAuditEntry) })),
+    requests.handleRead(reply, ({ auditLog: journal }) => ({ journal: journal.map(shownAuditEntry) })),
   );
 
   app.get('/people', admits('operators'), (request, reply) =>
-    requests.look(reply, (views) => {
+    requests.handleRead(reply, (views) => {
       const query = ListQuery.safeParse(request.query);
       if (!query.success) {
         send(reply, badRequest(query.error));
@@ -87,7 +87,7 @@ export function addPeopleRoutes(
     }),
   );
   app.get<Named>('/people/:name', admits('operators'), (request, reply) =>
-    requests.look(reply, (views) => {
+    requests.handleRead(reply, (views) => {
       const person = views.byName(request.params.name);
       if (person !== null) return shown(person);
       send(reply, { code: 'refused', message: `There is no account ${request.params.name}.` });
@@ -107,8 +107,8 @@ export function addPeopleRoutes(
     };
     const body = ExportBody.safeParse(request.body ?? {});
     if (body.success && pages.goesOn(operator, name, body.data.after))
-      return requests.look(reply, () => give(name, body.data.after));
-    return requests.take(
+      return requests.handleRead(reply, () => give(name, body.data.after));
+    return requests.handleOrder(
       request,
       reply,
       ExportBody,
@@ -151,7 +151,7 @@ function addOrderRoute(
     handler: (request, reply) => {
       const secret = stores === 'hook' ? hookCode() : oneTimeSecret();
       const withPath = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
-      return requests.take<unknown>(
+      return requests.handleOrder<unknown>(
         request,
         reply,
         schema,
@@ -163,7 +163,7 @@ function addOrderRoute(
           const key = kind === 'ban' || kind === 'delete' ? source.operatorKeyOf?.(subject) : undefined;
           const message = says(told as never, withPath(body)) + (key === undefined ? '' : toRevoke(key));
           return done(
-            `${message}${requests.mailed(withPath(body), page === null ? message : invitationTo(`${page}/#invitation=${secret}`, withPath(body)))}`,
+            `${message}${requests.emailInvitation(withPath(body), page === null ? message : invitationTo(`${page}/#invitation=${secret}`, withPath(body)))}`,
             {
               ...(stores !== undefined && { secret }),
               ...(counts === true && { count }),
@@ -273,13 +273,13 @@ export class PeopleRequests {
   }
 
   /** Responds with the result of `read`, which may also send its own response, such as a refusal. */
-  look(reply: FastifyReply, read: (views: PeopleViews) => unknown): unknown {
+  handleRead(reply: FastifyReply, read: (views: PeopleViews) => unknown): unknown {
     const views = this.#views(reply);
     return views === null ? reply : read(views);
   }
 
   /** Validates the body, submits the order that `orderOf` builds, and responds with the result of `say` or with a refusal. */
-  async take<Body>(
+  async handleOrder<Body>(
     request: FastifyRequest,
     reply: FastifyReply,
     schema: z.ZodType<Body>,
@@ -317,7 +317,7 @@ export class PeopleRequests {
   }
 
   /** Emails an invitation to the addresses in `to`. @returns text to append to the operator's message. */
-  mailed({ to = '' }: { readonly to?: string }, invitation: string): string {
+  emailInvitation({ to = '' }: { readonly to?: string }, invitation: string): string {
     const addresses = addressesIn(to);
     if (addresses.length === 0) return '';
     const sent = addresses.map(
