@@ -100,20 +100,20 @@ export function addPeopleRoutes(
   app.post<Named>('/people/:name/export', admits('operators'), async (request, reply) => {
     const { name } = request.params;
     const { operator } = request;
-    const give = async (subject: string, after: number): Promise<PeopleDone & ExportPage> => {
+    const servePage = async (subject: string, after: number): Promise<PeopleDone & ExportPage> => {
       const page = await pageOf(subject, after);
       pages.gave(operator, name, page.next);
       return page;
     };
     const body = ExportBody.safeParse(request.body ?? {});
     if (body.success && pages.goesOn(operator, name, body.data.after))
-      return requests.handleRead(reply, () => give(name, body.data.after));
+      return requests.handleRead(reply, () => servePage(name, body.data.after));
     return requests.handleOrder(
       request,
       reply,
       ExportBody,
       () => ({ kind: 'export', name }),
-      ({ subject }, { after }) => give(subject, after),
+      ({ subject }, { after }) => servePage(subject, after),
     );
   });
 
@@ -140,32 +140,32 @@ function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: 
 function addOrderRoute(
   app: FastifyInstance,
   requests: PeopleRequests,
-  { kind, method, path, parameters: given = {}, secret: stores, returnsCount: counts, toFields: from, formatReply: says }: OrderKind,
+  { kind, method, path, parameters: given = {}, secret: secretKind, returnsCount: counts, toFields: from, formatReply: says }: OrderKind,
   source: PeopleSource,
 ): void {
-  const schema = Object.keys(given).length === 0 ? EmptyBody : bodyOf(given);
+  const schema = Object.keys(given).length === 0 ? EmptyBody : bodySchema(given);
   app.route({
     ...admits('operators'),
     method,
     url: path,
     handler: (request, reply) => {
-      const secret = stores === 'hook' ? hookCode() : oneTimeSecret();
+      const secret = secretKind === 'hook' ? hookCode() : oneTimeSecret();
       const withPath = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
       return requests.handleOrder<unknown>(
         request,
         reply,
         schema,
-        async (body) => ({ kind, ...from(withPath(body), await storedOf(secret, stores)) }) as Order,
+        async (body) => ({ kind, ...from(withPath(body), await hashSecret(secret, secretKind)) }) as Order,
         ({ subject, count }, body) => {
           const webhooks = requests.webhooksOf(subject);
           const [page, pages] = [source.page?.() ?? null, source.pages?.() ?? []];
-          const told = { subject, count, secret, page, pages, webhooks };
+          const outcomeDetails = { subject, count, secret, page, pages, webhooks };
           const key = kind === 'ban' || kind === 'delete' ? source.operatorKeyOf?.(subject) : undefined;
-          const message = says(told as never, withPath(body)) + (key === undefined ? '' : toRevoke(key));
+          const message = says(outcomeDetails as never, withPath(body)) + (key === undefined ? '' : revokeKeyAdvice(key));
           return done(
             `${message}${requests.emailInvitation(withPath(body), page === null ? message : invitationTo(`${page}/#invitation=${secret}`, withPath(body)))}`,
             {
-              ...(stores !== undefined && { secret }),
+              ...(secretKind !== undefined && { secret }),
               ...(counts === true && { count }),
             },
           );
@@ -175,11 +175,11 @@ function addOrderRoute(
   });
 }
 
-const toRevoke = (key: string): string =>
+const revokeKeyAdvice = (key: string): string =>
   `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key}`;
 
 /** Returns the hash of a secret, which is all that the cluster stores. */
-async function storedOf(secret: string, as: OrderKind['secret']): Promise<string> {
+async function hashSecret(secret: string, as: OrderKind['secret']): Promise<string> {
   switch (as) {
     case 'password':
       return hashed(secret);
@@ -193,8 +193,8 @@ async function storedOf(secret: string, as: OrderKind['secret']): Promise<string
 }
 
 /** Builds the schema of a request body from an order's declared parameters. */
-const bodyOf = (given: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
-  z.strictObject(Object.fromEntries(Object.entries(given).map(([name, it]) => [name, valueOf(it)])));
+const bodySchema = (given: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
+  z.strictObject(Object.fromEntries(Object.entries(given).map(([name, it]) => [name, parameterSchema(it)])));
 
 const NOTE = z
   .string({ error: 'must be a string' })
@@ -204,7 +204,7 @@ const SECRET = z
   .string({ error: 'must be a string' })
   .max(1_000, { error: 'must be at most 1,000 characters long' });
 
-function valueOf({ type, max: most = 0, defaultValue: usual, words = [] }: Parameter<unknown>): z.ZodType {
+function parameterSchema({ type, max: most = 0, defaultValue: usual, words = [] }: Parameter<unknown>): z.ZodType {
   switch (type) {
     case 'new-name':
       return z.string({ error: 'must be the name of an account' }).superRefine((name, context) => {
@@ -284,7 +284,7 @@ export class PeopleRequests {
     reply: FastifyReply,
     schema: z.ZodType<Body>,
     orderOf: (body: Body) => Order | Promise<Order>,
-    say: (ordered: Ordered, body: Body) => PeopleDone | Promise<PeopleDone>,
+    respondWith: (ordered: Ordered, body: Body) => PeopleDone | Promise<PeopleDone>,
   ): Promise<FastifyReply> {
     const views = this.#views(reply);
     if (views === null) return reply;
@@ -296,18 +296,18 @@ export class PeopleRequests {
     const { operator } = request;
     this.#admin.note(operator, `${request.method} ${request.url}`);
     const order = await orderOf(body.data);
-    const { validate: validateChanges, since }: OrderKind = ORDERS[order.kind];
+    const { validate: validateOrder, since }: OrderKind = ORDERS[order.kind];
     if (since > views.rules) {
       send(reply, OLD_RULES);
       return reply;
     }
-    const why = validateChanges?.(order as never, views) ?? null;
+    const problem = validateOrder?.(order as never, views) ?? null;
     const result: Ordered | AdminReply =
-      why === null
+      problem === null
         ? await withKeepAlive(reply, () => this.order(operator, order))
-        : { code: 'refused', message: `Nothing was done: ${why}.` };
+        : { code: 'refused', message: `Nothing was done: ${problem}.` };
     if ('code' in result) send(reply, result);
-    else void reply.code(200).send(await say(result, body.data));
+    else void reply.code(200).send(await respondWith(result, body.data));
     return reply;
   }
 
