@@ -6,7 +6,7 @@ import { sendAdminRequest, pickNodeAddress, type AdminRequest } from './admin-re
 import { visibleText } from '../chat/text/visible-text.ts';
 import type { WebhookSummary } from '../chat/views/people-views.ts';
 import type { AuditEntry } from '../chat/state/people.ts';
-import type { ExportPage, shown } from '../transport/http/person-export.ts';
+import type { ExportPage, toApiUser } from '../transport/http/person-export.ts';
 import { RESTORED, WEBHOOKS_OFF, botOf } from '../chat/state/settings-and-hooks.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import type { AdminReply } from '../transport/http/admin-answers.ts';
@@ -16,7 +16,7 @@ import { requestHttp } from './query-node.ts';
 /** Returns the HTTP path of an account. */
 const pathOf = (name: string): string => `/people/${encodeURIComponent(name)}`;
 
-type ShownPerson = ReturnType<typeof shown>;
+type ShownPerson = ReturnType<typeof toApiUser>;
 
 interface ListOptions extends ClusterOptions {
   readonly json?: boolean;

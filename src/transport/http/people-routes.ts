@@ -26,7 +26,7 @@ import { timeOf as timeIn } from '../../chat/text/search-terms.ts';
 import { nameFault } from '../../chat/text/visible-text.ts';
 import { hookKeyOf, invitationKeyOf } from '../pipe/client-identity.ts';
 import { addressesIn } from '../../chat/state/login-and-mail.ts';
-import { ExportPages, exportPage, shown, type ExportPage } from './person-export.ts';
+import { ExportPages, exportPage, toApiUser, type ExportPage } from './person-export.ts';
 import { ADDRESS_LIST } from './address-list.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import { shownAuditEntry } from './audit-notes.ts';
@@ -83,13 +83,13 @@ export function addPeopleRoutes(
         const person = views.at(at, wanted);
         if (person !== null) people.push(person);
       }
-      return { people: people.map(shown), next: at < views.lastAccountIndex ? at : null };
+      return { people: people.map(toApiUser), next: at < views.lastAccountIndex ? at : null };
     }),
   );
   app.get<Named>('/people/:name', admits('operators'), (request, reply) =>
     requests.handleRead(reply, (views) => {
       const person = views.byName(request.params.name);
-      if (person !== null) return shown(person);
+      if (person !== null) return toApiUser(person);
       send(reply, { code: 'refused', message: `There is no account ${request.params.name}.` });
       return reply;
     }),
@@ -102,11 +102,11 @@ export function addPeopleRoutes(
     const { operator } = request;
     const servePage = async (subject: string, after: number): Promise<PeopleDone & ExportPage> => {
       const page = await pageOf(subject, after);
-      pages.gave(operator, name, page.next);
+      pages.recordPage(operator, name, page.next);
       return page;
     };
     const body = ExportBody.safeParse(request.body ?? {});
-    if (body.success && pages.goesOn(operator, name, body.data.after))
+    if (body.success && pages.isNextPage(operator, name, body.data.after))
       return requests.handleRead(reply, () => servePage(name, body.data.after));
     return requests.handleOrder(
       request,

@@ -13,12 +13,12 @@ export class ExportPages {
   readonly #next = new RecentMap<string, number>(MAX_TRACKED);
 
   /** Whether this page follows the one that this operator read last. */
-  goesOn(operator: string, name: string, after: number): boolean {
+  isNextPage(operator: string, name: string, after: number): boolean {
     return after > 0 && this.#next.get(keyOf(operator, name)) === after;
   }
 
   /** Records that a page was sent. @param next where the next page begins; null after the last page. */
-  gave(operator: string, name: string, next: number | null): void {
+  recordPage(operator: string, name: string, next: number | null): void {
     const key = keyOf(operator, name);
     if (next === null) this.#next.delete(key);
     else this.#next.set(key, next);
@@ -28,9 +28,9 @@ export class ExportPages {
 const keyOf = (operator: string, name: string): string => `${operator} ${name}`;
 
 /** Messages per page. More would block the event loop for too long. */
-const LINES_OF_PAGE = 200;
+const LINES_PER_PAGE = 200;
 /** The rooms that are read before yielding to the event loop. */
-const ROOMS_A_TURN = 200;
+const ROOMS_PER_TURN = 200;
 
 export interface ExportPage {
   readonly records: readonly object[];
@@ -50,9 +50,9 @@ export function* exportPage(
 ): Generator<Pause, ExportPage> {
   const { account } = person;
   const about =
-    after > 0 ? [] : [...(yield* aboutPerson(person, conversations)), ...outside(person, webhooks)];
+    after > 0 ? [] : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
   const { lines } = yield* conversations.loadLines(account, after, {
-    max: LINES_OF_PAGE,
+    max: LINES_PER_PAGE,
     of: 'all',
     scanBudget: Infinity,
   });
@@ -62,13 +62,13 @@ export function* exportPage(
     type,
     at: new Date(wallTimeMs).toISOString(),
   }));
-  const last = lines.length < LINES_OF_PAGE ? undefined : lines.at(-1);
+  const last = lines.length < LINES_PER_PAGE ? undefined : lines.at(-1);
   yield;
   return { records: [...about, ...messages], next: last?.id ?? null };
 }
 
 /** Returns the records of the user's push subscriptions and webhooks. */
-const outside = ({ browsers }: PersonSummary, webhooks: readonly WebhookSummary[]): readonly object[] => [
+const browserAndWebhookRecords = ({ browsers }: PersonSummary, webhooks: readonly WebhookSummary[]): readonly object[] => [
   ...browsers.map(({ address, renewedMs }) => ({
     kind: 'browser',
     address,
@@ -82,19 +82,19 @@ const outside = ({ browsers }: PersonSummary, webhooks: readonly WebhookSummary[
   })),
 ];
 
-function* aboutPerson(
+function* accountRecords(
   person: PersonSummary,
   conversations: ConversationViews,
 ): Generator<Pause, readonly object[]> {
   const rooms: object[] = [];
   for (const [at, name] of conversations.roomNamesOf(person.account).toSorted().entries()) {
-    if (at % ROOMS_A_TURN === 0) yield;
+    if (at % ROOMS_PER_TURN === 0) yield;
     const room = conversations.room(person.account, name);
     if (room?.role === 'owner' || room?.role === 'member') rooms.push({ kind: 'room', ...room });
   }
   yield;
   return [
-    { kind: 'account', ...shown(person), ...ownSettings(person) },
+    { kind: 'account', ...toApiUser(person), ...ownSettings(person) },
     { kind: 'blocked', names: conversations.blocked(person.account) },
     ...rooms,
   ];
@@ -118,7 +118,7 @@ function ownSettings({
 const timeOf = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
 
 /** Converts a user to the format of the admin API. */
-export const shown = (person: PersonSummary) => ({
+export const toApiUser = (person: PersonSummary) => ({
   name: person.name,
   id: `${person.name}123`,
   created: timeOf(person.createdMs),
