@@ -22,7 +22,7 @@ export function addRestartRoutes(
   admin: Pick<AdminSource, 'note'>,
 ): void {
   let permit: Permit | null = null;
-  const take = (node: string): AdminReply => {
+  const acquire = (node: string): AdminReply => {
     const { role, term } = source.status();
     if (role !== 'leader') return { code: 'refused', message: 'Only the leader permits restarts.' };
     const now = performance.now();
@@ -35,8 +35,8 @@ export function addRestartRoutes(
     if (permit?.node === node) permit = null;
     return { code: 'done', message: `${node} holds no restart permit.` };
   };
-  for (const [method, act] of [
-    ['post', take],
+  for (const [method, handle] of [
+    ['post', acquire],
     ['delete', release],
   ] as const)
     app[method]<{ Params: { id: string } }>(
@@ -44,7 +44,7 @@ export function addRestartRoutes(
       admits('own-machine'),
       (request, reply) => {
         const id = NodeName.safeParse(request.params.id);
-        const answer = id.success ? act(id.data) : badRequest(id.error);
+        const answer = id.success ? handle(id.data) : badRequest(id.error);
         if (answer.code === 'done') admin.note(request.operator, `${request.method} ${request.url}`);
         send(reply, answer);
       },
