@@ -48,34 +48,34 @@ export interface SlackContext {
 
 /**
  * The text of a Slack message. Empty if it has none.
- * @param most the number of characters after which the text may be cut.
+ * @param maxCharacters the number of characters after which the text may be cut.
  */
-export function slackText(message: Fields, most: number, context?: SlackContext): string {
-  return slackTexts([message], most, context);
+export function slackText(message: Fields, maxCharacters: number, context?: SlackContext): string {
+  return slackTexts([message], maxCharacters, context);
 }
 
 /** The texts of several messages, which share one budget. */
-export function slackTexts(messages: readonly unknown[], most: number, context?: SlackContext): string {
-  const reader = new SlackReader(most, context);
-  return reader.upTo(reader.messages(messages)).join('\n');
+export function slackTexts(messages: readonly unknown[], maxCharacters: number, context?: SlackContext): string {
+  const reader = new SlackReader(maxCharacters, context);
+  return reader.takeWithinLimit(reader.messages(messages)).join('\n');
 }
 
 /** Converts Slack messages to lines of text. Budgets for parts and characters bound its work, whatever the shape of the message. */
 class SlackReader {
-  readonly #most: number;
+  readonly #maxCharacters: number;
   readonly #context: SlackContext | undefined;
   #partsLeft = MAX_PARTS;
   #charactersLeft: number;
 
-  constructor(most: number, context: SlackContext | undefined) {
-    this.#most = most;
+  constructor(maxCharacters: number, context: SlackContext | undefined) {
+    this.#maxCharacters = maxCharacters;
     this.#context = context;
-    this.#charactersLeft = INPUT_FACTOR * most;
+    this.#charactersLeft = INPUT_FACTOR * maxCharacters;
   }
 
   *messages(messages: readonly unknown[]): Lines {
     for (const message of this.#objects(messages)) {
-      const lines = this.upTo(this.#message(message));
+      const lines = this.takeWithinLimit(this.#message(message));
       // The other fields of an exported message are IDs and times.
       const isPosted = this.#context === undefined;
       yield* lines.length > 0 ? lines : this.#others(message, isPosted);
@@ -83,13 +83,13 @@ class SlackReader {
   }
 
   /** Collects lines until their total length exceeds the character limit. */
-  upTo(lines: Iterable<string>): readonly string[] {
+  takeWithinLimit(lines: Iterable<string>): readonly string[] {
     const taken: string[] = [];
     let characters = 0;
     for (const line of lines) {
       taken.push(line);
       characters += line.length + 1;
-      if (characters > this.#most) break;
+      if (characters > this.#maxCharacters) break;
     }
     return taken;
   }
@@ -110,12 +110,12 @@ class SlackReader {
 
   /** Returns the lines of a message's `text` and `blocks`. With blocks, Slack shows `text` only in notifications, so it is kept only if it adds something. */
   #body({ text, blocks, bot_id: bot }: Fields): readonly string[] {
-    const words = this.upTo(this.#words(text));
+    const words = this.takeWithinLimit(this.#words(text));
     // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
     const isStoredTwice =
       this.#context !== undefined && Array.isArray(blocks) && blocks.every((it) => it?.type === 'rich_text');
     if (isStoredTwice && asText(bot) === '' && words.length > 0) return words;
-    const laidOut = this.upTo(this.#blocks(blocks, 0));
+    const laidOut = this.takeWithinLimit(this.#blocks(blocks, 0));
     if (laidOut.length === 0) return words;
     // If a bot sends only one of the two, Slack generates the other.
     if (this.#context !== undefined && repeats(words, laidOut)) {
