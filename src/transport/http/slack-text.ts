@@ -31,7 +31,7 @@ const TEXT_FIELDS = new Set([
 const URL_FIELDS = new Set(['url', 'title_url', 'image_url', 'external_url']);
 /** Fields of interactive controls, which are skipped. */
 const SKIPPED_FIELDS = new Set(['confirm', 'placeholder', 'options', 'option_groups', 'initial_option']);
-/** The standard fields of a Slack message, which `#others` does not treat as unknown. */
+/** The standard fields of a Slack message, which `#fallbackLines` does not treat as unknown. */
 const STANDARD_FIELDS =
   /^(?:text|blocks|attachments|channel|username|icon_\w+|as_user|parse|link_names|mrkdwn\w*|unfurl_\w+|thread_ts|reply_broadcast|response_type|replace_original|delete_original|type|ts|color)$/;
 
@@ -77,8 +77,8 @@ class SlackReader {
     for (const message of this.#objects(messages)) {
       const lines = this.takeWithinLimit(this.#message(message));
       // The other fields of an exported message are IDs and times.
-      const isPosted = this.#context === undefined;
-      yield* lines.length > 0 ? lines : this.#others(message, isPosted);
+      const isWebhook = this.#context === undefined;
+      yield* lines.length > 0 ? lines : this.#fallbackLines(message, isWebhook);
     }
   }
 
@@ -110,25 +110,25 @@ class SlackReader {
 
   /** Returns the lines of a message's `text` and `blocks`. With blocks, Slack shows `text` only in notifications, so it is kept only if it adds something. */
   #body({ text, blocks, bot_id: bot }: Fields): readonly string[] {
-    const words = this.takeWithinLimit(this.#words(text));
+    const words = this.takeWithinLimit(this.#textLines(text));
     // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
     const isStoredTwice =
       this.#context !== undefined && Array.isArray(blocks) && blocks.every((it) => it?.type === 'rich_text');
     if (isStoredTwice && asText(bot) === '' && words.length > 0) return words;
-    const laidOut = this.takeWithinLimit(this.#blocks(blocks, 0));
-    if (laidOut.length === 0) return words;
+    const blockLines = this.takeWithinLimit(this.#blocks(blocks, 0));
+    if (blockLines.length === 0) return words;
     // If a bot sends only one of the two, Slack generates the other.
-    if (this.#context !== undefined && repeats(words, laidOut)) {
+    if (this.#context !== undefined && containsAllWords(words, blockLines)) {
       if (isStoredTwice) return words;
-      if (repeats(laidOut, words)) return laidOut;
+      if (containsAllWords(blockLines, words)) return blockLines;
     }
-    const known = new Set(laidOut.map(withoutMarks));
+    const known = new Set(blockLines.map(withoutMarks));
     const addsNothing = words.every((line) => known.has(withoutMarks(line)) || PLACEHOLDER.test(line));
-    return addsNothing ? laidOut : [...words, ...laidOut];
+    return addsNothing ? blockLines : [...words, ...blockLines];
   }
 
   /** The fallback for a message without text in the usual fields. It can include unknown fields, because an odd-looking alert is better than a lost one. */
-  *#others(message: Fields, withUnknownFields: boolean): Lines {
+  *#fallbackLines(message: Fields, withUnknownFields: boolean): Lines {
     yield* this.#controls(message['blocks'], 0);
     for (const attachment of this.#objects(message['attachments'])) {
       yield* this.#controls(attachment['blocks'], 0);
@@ -145,28 +145,28 @@ class SlackReader {
   *#attachment(attachment: Fields, username: string): Lines {
     const quote = attachment['is_share'] === true || attachment['is_msg_unfurl'] === true ? '> ' : '';
     let isEmpty = true;
-    for (const line of this.#parts(attachment, username)) {
+    for (const line of this.#attachmentLines(attachment, username)) {
       isEmpty = false;
       yield `${quote}${line}`;
     }
-    if (isEmpty) yield* this.#words(attachment['fallback']);
+    if (isEmpty) yield* this.#textLines(attachment['fallback']);
   }
 
-  *#parts(attachment: Fields, username: string): Lines {
+  *#attachmentLines(attachment: Fields, username: string): Lines {
     const { pretext, title, title_link: link, text, footer } = attachment;
-    yield* this.#words(pretext);
-    yield* this.#words(attachment['author_name']);
-    yield* addressIn(attachment['author_link']);
-    if (![link, pretext].includes(title)) yield* this.#words(title);
+    yield* this.#textLines(pretext);
+    yield* this.#textLines(attachment['author_name']);
+    yield* urlIn(attachment['author_link']);
+    if (![link, pretext].includes(title)) yield* this.#textLines(title);
     const links = new Set<string>();
-    if (text !== title) yield* this.#words(text, links);
+    if (text !== title) yield* this.#textLines(text, links);
     for (const field of this.#objects(attachment['fields'])) yield* this.#field(field);
     yield* this.#blocks(attachment['blocks'], 0);
-    if (!links.has(asText(link)) && !isPrefixOfAnother(asText(link), links)) yield* addressIn(link);
+    if (!links.has(asText(link)) && !isPrefixOfAnother(asText(link), links)) yield* urlIn(link);
     yield* this.#blocks(attachment['actions'], 0);
-    yield* addressIn(attachment['image_url']);
+    yield* urlIn(attachment['image_url']);
     // Senders put their name and version in the footer. Skip it, because the bot already has a name.
-    if (username === '' || !asText(footer).startsWith(username)) yield* this.#words(footer);
+    if (username === '' || !asText(footer).startsWith(username)) yield* this.#textLines(footer);
   }
 
   /** Yields the lines of a list of blocks, or of a block's elements. */
@@ -200,19 +200,19 @@ class SlackReader {
         if (asText(block['url']) !== '') yield `${this.#label(block['text'])} ${asText(block['url'])}`.trim();
         return;
       default:
-        yield* this.#named(block, level);
+        yield* this.#blockByFieldNames(block, level);
     }
   }
 
   /** Reads a block of any type by its field names. */
-  *#named(block: Fields, level: number): Lines {
+  *#blockByFieldNames(block: Fields, level: number): Lines {
     for (const name of Object.keys(block).slice(0, MAX_KEYS)) {
       const value = block[name];
       if (SKIPPED_FIELDS.has(name)) continue;
       if (name === 'fields')
         for (const field of this.#objects(value)) yield lineOf(this.#blocks([field], level + 1));
-      else if (URL_FIELDS.has(name)) yield* addressIn(value);
-      else if (TEXT_FIELDS.has(name) && !isObject(value)) yield* this.#words(value);
+      else if (URL_FIELDS.has(name)) yield* urlIn(value);
+      else if (TEXT_FIELDS.has(name) && !isObject(value)) yield* this.#textLines(value);
       // An image beside a text is only decoration.
       else if (isObject(value) && !(name === 'accessory' && value['type'] === 'image'))
         yield* this.#blocks(Array.isArray(value) ? value : [value], level + 1);
@@ -225,11 +225,11 @@ class SlackReader {
     const { type, style, elements } = part;
     if (type === 'rich_text_list') {
       const indent = '  '.repeat(Math.min(MAX_LEVELS, countIn(part['indent'])));
-      let place = countIn(part['offset']);
+      let itemNumber = countIn(part['offset']);
       for (const item of this.#objects(elements)) {
-        place += 1;
+        itemNumber += 1;
         const [words = '', ...others] = this.#rich(item, level + 1);
-        yield `${indent}${style === 'ordered' ? `${place}.` : '-'} ${words}`;
+        yield `${indent}${style === 'ordered' ? `${itemNumber}.` : '-'} ${words}`;
         for (const line of others) yield `${indent}  ${line}`;
       }
       return;
@@ -243,16 +243,16 @@ class SlackReader {
   *#controls(parts: unknown, level: number): Lines {
     if (level > MAX_LEVELS) return;
     for (const part of this.#objects(parts)) {
-      yield* this.#words(this.#label(part['text']));
-      yield* this.#words(part['alt_text']);
+      yield* this.#textLines(this.#label(part['text']));
+      yield* this.#textLines(part['alt_text']);
       yield* this.#controls(part['elements'], level + 1);
       yield* this.#controls([part['accessory']], level + 1);
     }
   }
 
   *#field({ title, value }: Fields): Lines {
-    const name = lineOf(this.#words(title));
-    const [first = '', ...others] = this.#words(value);
+    const name = lineOf(this.#textLines(title));
+    const [first = '', ...others] = this.#textLines(value);
     if (name !== '' && first !== '') yield `${name}${name.endsWith(':') ? '' : ':'} ${first}`;
     else if (name !== first) yield `${name}${first}`;
     yield* others;
@@ -260,11 +260,11 @@ class SlackReader {
 
   /** The text of a string, or of an object with a `text`, in one line. */
   #label(text: unknown): string {
-    return lineOf(this.#words(isObject(text) ? text['text'] : text));
+    return lineOf(this.#textLines(isObject(text) ? text['text'] : text));
   }
 
   /** The lines of a text with Slack's markup. @param links collects the URLs shown in them. */
-  *#words(value: unknown, links?: Set<string>): Lines {
+  *#textLines(value: unknown, links?: Set<string>): Lines {
     const text = this.#read(value);
     if (this.#context !== undefined) yield* linesIn(this.#context.convert(text));
     else for (const line of linesIn(withBold(text))) yield plainLine(line, links);
@@ -307,7 +307,7 @@ const lineOf = (lines: Lines): string => [...lines].join(' ');
 const withoutMarks = (line: string): string => line.replace(/[*_~`\s]/g, '');
 
 /** Whether `first` contains all words of `second`, apart from list numbers and the names that Slack gives to controls. */
-function repeats(first: readonly string[], second: readonly string[]): boolean {
+function containsAllWords(first: readonly string[], second: readonly string[]): boolean {
   const wordsIn = (lines: readonly string[]): readonly string[] =>
     lines
       .join('\n')
@@ -351,7 +351,7 @@ function plainLine(line: string, all: Set<string> | undefined): string {
   const links = new Set<string>();
   const words = line.replace(
     MARKUP,
-    (sign, inside: string | undefined) => ENTITIES[sign] ?? partOf(inside ?? sign, links),
+    (sign, inside: string | undefined) => ENTITIES[sign] ?? referenceText(inside ?? sign, links),
   );
   const shown = [...links].filter((link) => !isPrefixOfAnother(link, links));
   for (const link of shown) if (all !== undefined && all.size < MAX_LINKS) all.add(link);
@@ -363,7 +363,7 @@ const isPrefixOfAnother = (link: string, links: ReadonlySet<string>): boolean =>
   [...links].some((other) => other !== link && other.startsWith(link));
 
 /** Converts a reference to text. `https://…|words` becomes the words, and `!channel` mentions everyone. */
-function partOf(inside: string, links: Set<string>): string {
+function referenceText(inside: string, links: Set<string>): string {
   const { kind, target, words } = referenceIn(inside);
   if (kind === 'person') return `@${words}`;
   if (kind === 'link' && links.size < MAX_LINKS) links.add(target);
@@ -438,7 +438,7 @@ export const unescaped = (text: string): string =>
 
 const isForAll = (range: string): boolean => /^(?:channel|here|everyone|group)\b/.test(range);
 
-function* addressIn(value: unknown): Lines {
+function* urlIn(value: unknown): Lines {
   if (/^https?:/i.test(asText(value))) yield asText(value);
 }
 
