@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastify from 'fastify';
 import type { WebSocket } from 'ws';
 import { z } from 'zod';
-import { CONTROL_ACTIONS, type About, type ControlsMessage } from '../transport/http/stream-message.ts';
+import { CONTROL_ACTIONS, type NodeInfoMessage, type ControlsMessage } from '../transport/http/stream-message.ts';
 import { addWebRoutes, type Site } from '../transport/http/web-routes.ts';
 import { openWebSockets, type Refusal, type SocketHandler } from '../transport/http/web-sockets.ts';
 import type { NodeControls, LinkTokens } from './node-controls.ts';
@@ -223,7 +223,7 @@ class StreamRelay {
     const json = event.slice('data: '.length);
     // An `about` event lists the cluster's members, which may include new nodes.
     if (json.startsWith('{"kind":"about"'))
-      for (const { id, http } of (JSON.parse(json) as About).members) this.follow(id, http);
+      for (const { id, http } of (JSON.parse(json) as NodeInfoMessage).members) this.follow(id, http);
     if (this.#output.write(json)) return;
     if (this.#waiting.size === 0) this.#output.onceReady(() => this.#resumeSources());
     this.#waiting.add(source);

@@ -2,8 +2,8 @@ import type { Raft } from '../raft/core/raft.ts';
 import type { RaftEvent } from '../raft/driver/node-status.ts';
 import type {
   FilesStatus,
-  Happened,
-  Happening,
+  NodeEventMessage,
+  NodeEventDetails,
   Sample,
   StreamEntry,
   StreamMember,
@@ -115,7 +115,7 @@ export class ClusterEvents implements EventStream {
     };
   }
 
-  #publish(what: Happening): void {
+  #publish(what: NodeEventDetails): void {
     this.#seq += 1;
     const { node, nowMs } = this.#parts;
     const happened = { kind: 'happened', node, seq: this.#seq, atMs: nowMs(), what } as const;
@@ -173,17 +173,17 @@ const MAX_OTHERS = 300;
 
 /** The most recent events, for new subscribers. */
 export class RecentEvents {
-  readonly #votes: Happened[] = [];
-  readonly #others: Happened[] = [];
+  readonly #votes: NodeEventMessage[] = [];
+  readonly #others: NodeEventMessage[] = [];
 
-  add(happened: Happened): void {
+  add(happened: NodeEventMessage): void {
     const [list, most] =
       happened.what.kind === 'vote' ? [this.#votes, MAX_VOTES] : [this.#others, MAX_OTHERS];
     list.push(happened);
     if (list.length > most) list.shift();
   }
 
-  get all(): readonly Happened[] {
+  get all(): readonly NodeEventMessage[] {
     return [...this.#votes, ...this.#others].sort((a, b) => a.seq - b.seq);
   }
 }
@@ -195,7 +195,7 @@ interface LastMoments {
 }
 
 /** Converts a Raft event to a stream event; null if it is too frequent or irrelevant to the cluster. Pure. */
-function happeningOf(event: RaftEvent, last: () => LastMoments): Happening | null {
+function happeningOf(event: RaftEvent, last: () => LastMoments): NodeEventDetails | null {
   switch (event.kind) {
     case 'role-changed': {
       const { role, term, leader, reason } = event;

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterEvents } from '../../src/node/cluster-events.ts';
 import { PROGRAM } from '../../src/raft/driver/payloads.ts';
-import type { Happened, Happening, Sample, StreamMessage } from '../../src/transport/http/stream-message.ts';
+import type { NodeEventMessage, NodeEventDetails, Sample, StreamMessage } from '../../src/transport/http/stream-message.ts';
 import { NodeLab, type LabNode } from '../raft/driver/support/node-lab.ts';
 
 const SAMPLE_MS = 100;
@@ -52,8 +52,8 @@ function read(lab: LabNode): Reading {
   return { messages, end };
 }
 
-const happened = ({ messages }: Reading): readonly Happening[] =>
-  messages.filter((message): message is Happened => message.kind === 'happened').map(({ what }) => what);
+const happened = ({ messages }: Reading): readonly NodeEventDetails[] =>
+  messages.filter((message): message is NodeEventMessage => message.kind === 'happened').map(({ what }) => what);
 
 const lastSample = ({ messages }: Reading): Sample =>
   messages.findLast((message): message is Sample => message.kind === 'sample')!;

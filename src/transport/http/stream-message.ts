@@ -4,10 +4,10 @@
  *
  * Times (`atMs`) are fractional milliseconds since 1970, by the node's monotonic clock.
  */
-export type StreamMessage = About | Happened | Sample;
+export type StreamMessage = NodeInfoMessage | NodeEventMessage | Sample;
 
 /** Describes the node and its cluster. It is the first message of a stream, and is repeated when the members change. */
-export interface About {
+export interface NodeInfoMessage {
   readonly kind: 'about';
   readonly node: string;
   /** The version of the program, such as `0.5.0`. */
@@ -27,16 +27,16 @@ export interface StreamMember {
 }
 
 /** An infrequent event, sent immediately. A new stream begins with the most recent ones. */
-export interface Happened {
+export interface NodeEventMessage {
   readonly kind: 'happened';
   readonly node: string;
   /** Counts up from 1 in each run of a node. */
   readonly seq: number;
   readonly atMs: number;
-  readonly what: Happening;
+  readonly what: NodeEventDetails;
 }
 
-export type Happening =
+export type NodeEventDetails =
   /** A role, a term or the known leader changed (§5.1). */
   | {
       readonly kind: 'role';

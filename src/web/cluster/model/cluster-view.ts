@@ -1,9 +1,9 @@
 import type {
-  About,
+  NodeInfoMessage,
   ControlledNode,
   ControlsMessage,
-  Happened,
-  Happening,
+  NodeEventMessage,
+  NodeEventDetails,
   RaftRole,
   Sample,
   StreamMessage,
@@ -31,7 +31,7 @@ export interface NodeView {
   /** When the page last received a message from the node; null if never. */
   readonly heardAtMs: number | null;
   /** The message that describes the node's process and lists the cluster's members. */
-  readonly about: About | null;
+  readonly about: NodeInfoMessage | null;
   /** The node's latest periodic report of its Raft state and metrics. */
   readonly sample: Sample | null;
   readonly clock: Clock;
@@ -40,7 +40,7 @@ export interface NodeView {
 export interface ClusterEvent {
   readonly node: string;
   readonly atMs: number;
-  readonly what: Happening;
+  readonly what: NodeEventDetails;
   /** The process that reported the event. A restarted process has not followed a leader yet. */
   readonly pid: number;
   /** Unique per event. */
@@ -82,7 +82,7 @@ export function applyMessage(view: ClusterView, message: PageMessage, nowMs: num
 }
 
 /** Updates the list of nodes from the message: adds new members and removes former ones. */
-function applyAbout(view: ClusterView, about: About, nowMs: number): ClusterView {
+function applyAbout(view: ClusterView, about: NodeInfoMessage, nowMs: number): ClusterView {
   const known = new Map(view.nodes.map((node) => [node.id, node]));
   const nodes = about.members.map(({ id, role }): NodeView => {
     const node = known.get(id) ?? newNode(id);
@@ -124,7 +124,7 @@ const updateNode = (view: ClusterView, id: string, changed: (node: NodeView) => 
 });
 
 /** Inserts an event in time order. Duplicates are skipped, because a reopened stream repeats earlier events. */
-function withEvent(view: ClusterView, { node: id, seq, atMs, what }: Happened): readonly ClusterEvent[] {
+function withEvent(view: ClusterView, { node: id, seq, atMs, what }: NodeEventMessage): readonly ClusterEvent[] {
   const node = view.nodes.find((candidate) => candidate.id === id);
   const pid = node?.about?.pid ?? 0;
   const key = `${id} ${pid} ${seq}`;

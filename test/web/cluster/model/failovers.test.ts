@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { failoversIn, leaderTermsIn, stepsOf } from '../../../../src/web/cluster/model/failovers.ts';
 import type { PageMessage } from '../../../../src/web/cluster/model/cluster-view.ts';
-import type { Happening } from '../../../../src/transport/http/stream-message.ts';
+import type { NodeEventDetails } from '../../../../src/transport/http/stream-message.ts';
 import { FAILOVER, viewOf } from '../support.ts';
 
 const { events } = viewOf(FAILOVER);
@@ -46,12 +46,12 @@ it('an outage that nobody watched lasts from the death of the leader, though who
   const diedAtMs = FAILOVER.findLast(({ kind, node }) => kind === 'happened' && node === 'n1')!.atMs + 4_000;
   const before = FAILOVER.filter(({ kind, atMs }) => kind === 'about' || atMs < diedAtMs);
   const about = FAILOVER.find(({ kind, node }) => kind === 'about' && node === 'n2');
-  const happened = (node: string, seq: number, afterMs: number, what: Partial<Happening>): PageMessage => ({
+  const happened = (node: string, seq: number, afterMs: number, what: Partial<NodeEventDetails>): PageMessage => ({
     kind: 'happened',
     node,
     seq,
     atMs: diedAtMs + afterMs,
-    what: { term: 4, leader: null, leaderHeardAtMs: null, committedAtMs: null, ...what } as Happening,
+    what: { term: 4, leader: null, leaderHeardAtMs: null, committedAtMs: null, ...what } as NodeEventDetails,
   });
   const { events: outage } = viewOf([
     ...before,
