@@ -193,37 +193,37 @@ export interface Copies {
  * once a node lacks older files, recent ones count too, because it may have been in that majority and lost its disk since. This function is pure.
  */
 export function assessCopies(holders: readonly FileHolder[]): Copies {
-  const known = holders.flatMap(({ node, appliedIndex, files }) =>
+  const reports = holders.flatMap(({ node, appliedIndex, files }) =>
     files === null ? [] : [{ node, appliedIndex, ...files }],
   );
-  const [first] = known;
-  if (first === undefined || known.every(({ count }) => count === 0))
+  const [first] = reports;
+  if (first === undefined || reports.every(({ count }) => count === 0))
     return { spare: null, lacking: [], lost: 0 };
-  const newest = known.reduce((one, other) => (other.appliedIndex > one.appliedIndex ? other : one), first);
+  const newest = reports.reduce((one, other) => (other.appliedIndex > one.appliedIndex ? other : one), first);
   // Counts the files that a lagging node has no record of yet, without those of the last minute.
-  const unheardBy = ({ count }: FilesStatus): number =>
+  const unknownFilesOf = ({ count }: FilesStatus): number =>
     Math.max(0, newest.count - (newest.recent ?? 0) - count);
   // A file that one node has is not lost, even if the others do not know of that copy yet.
   const lost = Math.min(
-    Math.max(...known.map((files) => files.lost ?? 0)),
-    ...known.filter(({ isCatchingUp }) => isCatchingUp !== true).map(({ missing }) => missing),
+    Math.max(...reports.map((files) => files.lost ?? 0)),
+    ...reports.filter(({ isCatchingUp }) => isCatchingUp !== true).map(({ missing }) => missing),
   );
-  const lackOf = (files: FilesStatus, missing: number): number =>
-    Math.max(0, missing - lost) + unheardBy(files);
+  const lackingCount = (files: FilesStatus, missing: number): number =>
+    Math.max(0, missing - lost) + unknownFilesOf(files);
   // True if all nodes have caught up, and lack only files that are recent or lost.
-  const isSettled = known.every((files) => {
+  const isSettled = reports.every((files) => {
     const { missing, overdue = missing, lost: lostHere = 0 } = files;
-    return files.isCatchingUp !== true && lackOf(files, Math.min(missing, overdue + lostHere)) === 0;
+    return files.isCatchingUp !== true && lackingCount(files, Math.min(missing, overdue + lostHere)) === 0;
   });
   const lacking = isSettled
     ? []
-    : known
-        .filter((files) => files.isCatchingUp === true || lackOf(files, files.missing) > 0)
+    : reports
+        .filter((files) => files.isCatchingUp === true || lackingCount(files, files.missing) > 0)
         .map((files) => ({
           node: files.node,
-          files: files.isCatchingUp === true ? 0 : lackOf(files, files.missing),
+          files: files.isCatchingUp === true ? 0 : lackingCount(files, files.missing),
         }));
-  return { spare: Math.max(0, known.length - lacking.length - 1), lacking, lost };
+  return { spare: Math.max(0, reports.length - lacking.length - 1), lacking, lost };
 }
 
 /** `n1 still lacks 1,203 files, n2 still lacks 12 files` */
