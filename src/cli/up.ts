@@ -24,7 +24,7 @@ import {
 } from './local-cluster.ts';
 import { dialAddress, formatAddress, type Address } from '../config/address.ts';
 import type { NodeAddresses } from './node.ts';
-import { siteOfProgram } from '../transport/http/web-routes.ts';
+import { createSiteLoader } from '../transport/http/web-routes.ts';
 import { queryNode } from './query-node.ts';
 import type { ButtonsServer } from './buttons-server.ts';
 import { NodeControls, LinkTokens } from './node-controls.ts';
@@ -425,7 +425,7 @@ class ClusterPage {
         const { file, dataDir } = this.#options.config;
         return (await import('./replay.ts')).replayPage({ config: file, data: dataDir });
       },
-      findSite: siteOfProgram(),
+      findSite: createSiteLoader(),
       onLinkUsed: () => this.#options.onNewLink(this.#link(server)),
     });
     return server;

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { expect, it } from 'vitest';
-import { Compressed, type Site } from '../../src/transport/http/web-routes.ts';
+import { CompressionCache, type Site } from '../../src/transport/http/web-routes.ts';
 
 const MAX_BYTES = 60_000;
 /** What browsers load beside what the page names: the worker that keeps it, and what an installed page needs. */
@@ -37,7 +37,7 @@ it('the first visit loads less than 60 kB in every language, as nodes send it', 
   for (const [, address = ''] of html.matchAll(/(?:href|src)="(\/[^"]+)"/g))
     withImports(site, address, loaded);
   for (const address of ALSO) loaded.add(address);
-  const compressed = new Compressed();
+  const compressed = new CompressionCache();
   const sizes = await Promise.all(
     [
       Buffer.from(html),

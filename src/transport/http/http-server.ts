@@ -33,7 +33,7 @@ import type { IrcServer } from '../irc/irc-server.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import { ircSocketHandler, openWebSockets, pipeSocketHandler, type SocketHandler } from './web-sockets.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
-import { addWebRoutes, siteOfProgram } from './web-routes.ts';
+import { addWebRoutes, createSiteLoader } from './web-routes.ts';
 
 export interface HttpServerOptions {
   /** Where to listen. Port 0 picks a free port. The host is also accepted in the `Host` header. */
@@ -265,7 +265,7 @@ export function buildHttpApp(options: Omit<HttpServerOptions, 'maxConnections'>)
   if (mail !== undefined) addMailRoutes(app, mail);
   if (files !== undefined)
     addFileRoutes(app, { ...files, isFromUs: (request) => gate.hasAllowedOrigin(request.raw) });
-  addWebRoutes(app, siteOfProgram(), () => {
+  addWebRoutes(app, createSiteLoader(), () => {
     const people = admin.people?.views();
     return {
       nodes: nodes(),

@@ -27,9 +27,9 @@ const FOREVER = 'public, max-age=31536000, immutable';
 export function addWebRoutes(
   app: FastifyInstance,
   findSite: () => Promise<Site>,
-  facts: () => PageFacts,
+  facts: () => PageData,
 ): void {
-  const compressed = new Compressed();
+  const compressed = new CompressionCache();
   /** Caches files by path. It keeps those of earlier builds, which open pages may still load. */
   const files = new Map<string, Buffer>();
 
@@ -81,7 +81,7 @@ export function addWebRoutes(
 }
 
 /** Data that is embedded in a page. */
-interface PageFacts {
+interface PageData {
   /** All nodes, so that the page can fail over if its own goes down. */
   readonly nodes: readonly SiteNode[];
   /** Who may create an account. */
@@ -94,7 +94,7 @@ interface PageFacts {
 }
 
 /** Inserts the embedded data into a page as meta tags. */
-function pageHtml(html: string, known: PageFacts): string {
+function pageHtml(html: string, known: PageData): string {
   const { nodes, registration, mayUsersInvite = false, company = null, mail = 'none' } = known;
   const meta = (name: string, content: string): string =>
     `<meta name="conclave-${name}" content="${escapeAttribute(content)}" />`;
@@ -113,7 +113,7 @@ function pageHtml(html: string, known: PageFacts): string {
  * content, framing, and turning strings into HTML.
  */
 function pagePolicy(nodes: readonly SiteNode[]): string {
-  const sites = nodes.map(({ url }) => sourceOf(url));
+  const sites = nodes.map(({ url }) => policySourceOf(url));
   const origins = sites.flatMap((url) => [url, url.replace(/^http/, 'ws')]);
   return [
     "default-src 'none'",
@@ -133,7 +133,7 @@ function pagePolicy(nodes: readonly SiteNode[]): string {
 }
 
 /** Replaces an IPv6 host with a wildcard and keeps the port, because browsers ignore IPv6 addresses in a policy. */
-const sourceOf = (url: string): string => url.replace(/^(https?:\/\/)\[[^\]]*\]/, '$1*');
+const policySourceOf = (url: string): string => url.replace(/^(https?:\/\/)\[[^\]]*\]/, '$1*');
 
 const escapeAttribute = (text: string): string =>
   text.replace(/[&"<>]/g, (character) => `&#${character.charCodeAt(0)};`);
@@ -155,8 +155,8 @@ interface Bundler {
  * Returns the loader of the web pages. A build reads `dist/web` at startup, because a later release may be installed there while this one runs. When
  * run from source, it bundles again for each page load, so that a reload shows changes.
  */
-export function siteOfProgram(): () => Promise<Site> {
-  if (import.meta.url.endsWith('.ts')) return bundledNow();
+export function createSiteLoader(): () => Promise<Site> {
+  if (import.meta.url.endsWith('.ts')) return bundlingLoader();
   const site = new Promise<Site>((resolve) => resolve(builtSite()));
   // The error is reported when a page is requested.
   site.catch(() => undefined);
@@ -174,7 +174,7 @@ function builtSite(): Site {
   };
 }
 
-function bundledNow(): () => Promise<Site> {
+function bundlingLoader(): () => Promise<Site> {
   let running: Promise<Site> | null = null;
   const bundle = async (): Promise<Site> => {
     const bundler = (await import(pathToFileURL(programFile('bin/build/web.js')).href)) as Bundler;
@@ -201,8 +201,8 @@ const compress = {
 type Encoding = keyof typeof compress;
 
 /** Compressed files. Each is compressed once per encoding, on the first request. */
-export class Compressed {
-  readonly #made = {
+export class CompressionCache {
+  readonly #cache = {
     br: new WeakMap<Buffer, Promise<Buffer>>(),
     gzip: new WeakMap<Buffer, Promise<Buffer>>(),
   };
@@ -214,9 +214,9 @@ export class Compressed {
   ): Promise<{ readonly encoding: Encoding | null; readonly bytes: Buffer }> {
     const encoding = preferred(accepted);
     if (encoding === null) return { encoding, bytes: file };
-    const made = this.#made[encoding].get(file) ?? compress[encoding](file);
-    this.#made[encoding].set(file, made);
-    return { encoding, bytes: await made };
+    const pending = this.#cache[encoding].get(file) ?? compress[encoding](file);
+    this.#cache[encoding].set(file, pending);
+    return { encoding, bytes: await pending };
   }
 }
 

@@ -3,7 +3,7 @@ import fastify from 'fastify';
 import { expect, it } from 'vitest';
 import type { Registration } from '../../../src/chat/state/people.ts';
 import { isOriginOf, type SiteNode } from '../../../src/transport/http/http-gate.ts';
-import { addWebRoutes, siteOfProgram } from '../../../src/transport/http/web-routes.ts';
+import { addWebRoutes, createSiteLoader } from '../../../src/transport/http/web-routes.ts';
 
 const script = Buffer.from('say("hello");'.repeat(20));
 const nodes: SiteNode[] = [{ id: 'n1', url: 'http://10.0.0.1:8001' }];
@@ -97,7 +97,7 @@ it('only pages of the nodes count as ours', () => {
 });
 
 it('the pages of the sources can be bundled, and refer to files that are there', async () => {
-  const { pages, files } = await siteOfProgram()();
+  const { pages, files } = await createSiteLoader()();
   expect([...pages.keys()]).toEqual(['/', '/cluster']);
   for (const html of pages.values())
     for (const [, address = ''] of html.matchAll(/(?:src|href)="([^"]*)"/g))
@@ -105,7 +105,7 @@ it('the pages of the sources can be bundled, and refer to files that are there',
 });
 
 it('scripts with a policy of their own bring along all that they need', async () => {
-  const { files } = await siteOfProgram()();
+  const { files } = await createSiteLoader()();
   for (const address of ['/connections.js', '/service-worker.js'])
     expect(String(files.get(address)), address).not.toMatch(/\b(import|from)\s*["'(]/);
 });
