@@ -48,12 +48,12 @@ export function openWebSockets(
 }
 
 function keepAlive(socket: WebSocket, tcp: Socket): void {
-  const signs = new LivenessCheck(PING_EVERY_MS);
+  const liveness = new LivenessCheck(PING_EVERY_MS);
   const ping = setInterval(() => {
-    if (signs.look(tcp) === 'gone') socket.terminate();
+    if (liveness.check(tcp) === 'gone') socket.terminate();
     else socket.ping(String(tcp.bytesWritten));
   }, PING_EVERY_MS);
-  socket.on('pong', (data) => signs.answered(Number(data.toString()) || 0));
+  socket.on('pong', (data) => liveness.onPong(Number(data.toString()) || 0));
   socket.on('close', () => clearInterval(ping));
 }
 
@@ -86,28 +86,28 @@ interface Counters {
  * flight.
  */
 export class LivenessCheck {
-  readonly #turnMs: number;
+  readonly #intervalMs: number;
   /** The bytes that have certainly arrived. */
-  #arrived = 0;
+  #acknowledgedBytes = 0;
   #bytesRead = 0;
-  #silentTurns = 0;
+  #silentIntervals = 0;
 
-  /** @param turnMs the interval between checks. */
-  constructor(turnMs: number) {
-    this.#turnMs = turnMs;
+  /** @param intervalMs the interval between checks. */
+  constructor(intervalMs: number) {
+    this.#intervalMs = intervalMs;
   }
 
   /** Records the pong for a ping that carried `bytesWritten`. */
-  answered(bytesWritten: number): void {
-    this.#arrived = Math.max(this.#arrived, bytesWritten);
+  onPong(bytesWritten: number): void {
+    this.#acknowledgedBytes = Math.max(this.#acknowledgedBytes, bytesWritten);
   }
 
   /** Checks the connection. Call it once per interval, before the next ping. */
-  look({ bytesRead, bytesWritten }: Counters): 'there' | 'gone' {
-    this.#silentTurns = bytesRead === this.#bytesRead ? this.#silentTurns + 1 : 0;
+  check({ bytesRead, bytesWritten }: Counters): 'there' | 'gone' {
+    this.#silentIntervals = bytesRead === this.#bytesRead ? this.#silentIntervals + 1 : 0;
     this.#bytesRead = bytesRead;
-    const neededMs = ((bytesWritten - this.#arrived) * 1_000) / SLOWEST_BYTES_A_SECOND;
-    return this.#silentTurns * this.#turnMs > neededMs ? 'gone' : 'there';
+    const neededMs = ((bytesWritten - this.#acknowledgedBytes) * 1_000) / SLOWEST_BYTES_A_SECOND;
+    return this.#silentIntervals * this.#intervalMs > neededMs ? 'gone' : 'there';
   }
 }
 

@@ -153,8 +153,8 @@ it('a browser that reads slowly is not taken for gone, and one that has gone is'
   const signs = new LivenessCheck(20_000);
   // 385 kB are on their way, at 8 kB a second. The ping waits behind them.
   for (let turn = 0; turn < 3; turn += 1)
-    expect(signs.look({ bytesRead: 500, bytesWritten: 385_000 })).toBe('there');
-  signs.answered(385_000);
-  expect(signs.look({ bytesRead: 510, bytesWritten: 385_010 })).toBe('there');
-  expect(signs.look({ bytesRead: 510, bytesWritten: 385_020 })).toBe('gone');
+    expect(signs.check({ bytesRead: 500, bytesWritten: 385_000 })).toBe('there');
+  signs.onPong(385_000);
+  expect(signs.check({ bytesRead: 510, bytesWritten: 385_010 })).toBe('there');
+  expect(signs.check({ bytesRead: 510, bytesWritten: 385_020 })).toBe('gone');
 });
