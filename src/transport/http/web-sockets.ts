@@ -21,10 +21,10 @@ export type SocketHandler = (socket: WebSocket, tcp: Socket, request: IncomingMe
 
 export type Refusal = readonly [status: number, message: string];
 
-/** Accepts WebSockets on an HTTP server. @param whyRefused returns null to accept a request. @param handlers by path. */
+/** Accepts WebSockets on an HTTP server. @param refusalFor returns null to accept a request. @param handlers by path. */
 export function openWebSockets(
   server: Server,
-  whyRefused: (request: IncomingMessage) => Refusal | null,
+  refusalFor: (request: IncomingMessage) => Refusal | null,
   handlers: ReadonlyMap<string, SocketHandler>,
 ): void {
   const sockets = new WebSocketServer({
@@ -35,7 +35,7 @@ export function openWebSockets(
   });
   server.on('upgrade', (request: IncomingMessage, tcp: Socket, head: Buffer) => {
     tcp.on('error', () => {});
-    const refusal = whyRefused(request);
+    const refusal = refusalFor(request);
     if (refusal !== null) return refuse(tcp, refusal);
     const handler = handlers.get(request.url?.split('?')[0] ?? '');
     if (handler === undefined)
@@ -112,14 +112,14 @@ export class LivenessCheck {
 }
 
 /** What a WebSocket handler needs to determine where a client connects from. */
-interface Callers {
+interface ClientContext {
   /** Who can reach this HTTP server now, if no proxy is in between. */
   readonly reach: () => 'loopback' | 'network';
   readonly addresses: ClientAddresses;
 }
 
 /** Describes a WebSocket's client. The values follow the current settings, because the socket may stay open for days. */
-function clientOf({ reach, addresses }: Callers, request: IncomingMessage) {
+function clientOf({ reach, addresses }: ClientContext, request: IncomingMessage) {
   const sender = senderOf(request);
   return {
     get reach() {
@@ -129,17 +129,17 @@ function clientOf({ reach, addresses }: Callers, request: IncomingMessage) {
   };
 }
 
-interface PipeSocketParts extends Callers {
+interface PipeSocketParts extends ClientContext {
   readonly pipe: PipeServer;
 }
 
 /** Serves the pipe protocol at `ws://HOST:PORT/pipe`, for web pages and other WebSocket clients. */
 export const pipeSocketHandler =
-  ({ pipe, ...callers }: PipeSocketParts): SocketHandler =>
+  ({ pipe, ...context }: PipeSocketParts): SocketHandler =>
   (socket, tcp, request) => {
     // Keep only the chosen language, because the whole header would stay in memory while the socket is open.
     const languages = languageFor(request.headers['accept-language']);
-    const listener = Object.assign(clientOf(callers, request), { framing: 'lines', languages } as const);
+    const listener = Object.assign(clientOf(context, request), { framing: 'lines', languages } as const);
     pipe.accept({ stream: new WebSocketStream(socket), tcp, listener, remoteAddress: listener.from() });
   };
 
@@ -185,17 +185,17 @@ class WebSocketStream extends Duplex {
   }
 }
 
-interface IrcSocketParts extends Callers {
+interface IrcSocketParts extends ClientContext {
   readonly irc: IrcServer;
 }
 
 /** Serves IRC at `ws://HOST:PORT/irc`, for clients in browsers. */
 export const ircSocketHandler =
-  ({ irc, ...callers }: IrcSocketParts): SocketHandler =>
+  ({ irc, ...context }: IrcSocketParts): SocketHandler =>
   (socket, tcp, request) => {
-    const credential = clientOf(callers, request);
+    const client = clientOf(context, request);
     irc.accept(
-      Object.assign(credential, { stream: new IrcWebSocket(socket), tcp, remoteAddress: credential.from() }),
+      Object.assign(client, { stream: new IrcWebSocket(socket), tcp, remoteAddress: client.from() }),
     );
   };
 
