@@ -21,10 +21,10 @@ const MAX_BODY_BYTES = 256 * 1_024;
 const ANSWER_WITHIN_MS = 6_000;
 /** Larger bodies are parsed one per iteration of the event loop. */
 const SMALL_BODY_CHARACTERS = 2_000;
-const URL = '/hooks/:code';
+const HOOK_PATH = '/hooks/:code';
 
 /** A path that carries the code of a webhook. */
-interface Coded {
+interface HookParams {
   readonly Params: { readonly code: string };
 }
 
@@ -32,7 +32,7 @@ interface Coded {
  * Whether this is a webhook request. Those skip the `Host` and `Origin` checks, because senders may use any name for this node, and a browser never
  * adds the secret code by itself.
  */
-export const isHookRequest = ({ routeOptions }: FastifyRequest): boolean => routeOptions.url === URL;
+export const isHookRequest = ({ routeOptions }: FastifyRequest): boolean => routeOptions.url === HOOK_PATH;
 
 /**
  * `POST /hooks/CODE` posts to a webhook's room. Alertmanager and Grafana treat any response other than `ok` with type `text/html` as an error.
@@ -45,13 +45,13 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
   let lastTurn = Promise.resolve();
 
   /** Checks the code and the rate limits before the body is read. */
-  async function judge(
-    request: FastifyRequest<Coded>,
+  async function authorize(
+    request: FastifyRequest<HookParams>,
     reply: FastifyReply,
   ): Promise<FastifyReply | undefined> {
-    const place = rateLimitKey(addresses.of(request.raw));
+    const addressKey = rateLimitKey(addresses.of(request.raw));
     const nowMs = performance.now();
-    if (wrongCodes.isLimited(place, nowMs))
+    if (wrongCodes.isLimited(addressKey, nowMs))
       return retryLater(reply, 'Too many wrong codes have come from this address.');
     const key = hookKeyOf(request.params.code);
     const isKnown = (): boolean => source.views()?.hasHook(key) === true;
@@ -59,7 +59,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     if (!isKnown() && !(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS)))
       return retryLater(reply, 'Nothing was posted: the node could not reach the others.');
     if (!isKnown()) {
-      wrongCodes.consume(place, nowMs);
+      wrongCodes.consume(addressKey, nowMs);
       return sendText(reply, 404, 'No webhook has this code.');
     }
     if (posts.isLimited(key, nowMs)) return refused(reply, refuse('hook-busy', '', MAX_BURST));
@@ -71,8 +71,8 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
     // Detect the format from the body, because scripts send malformed JSON and wrong content types.
     hooks.removeAllContentTypeParsers();
     hooks.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
-    const options = { ...admits('anyone'), bodyLimit: MAX_BODY_BYTES, onRequest: judge };
-    hooks.post<Coded & { Body?: string }>(URL, options, async (request, reply) => {
+    const options = { ...admits('anyone'), bodyLimit: MAX_BODY_BYTES, onRequest: authorize };
+    hooks.post<HookParams & { Body?: string }>(HOOK_PATH, options, async (request, reply) => {
       const { body = '', headers } = request;
       const type = headers['content-type'];
       if (body.length > SMALL_BODY_CHARACTERS) await (lastTurn = lastTurn.then(() => setImmediate()));
@@ -108,13 +108,13 @@ function refused(reply: FastifyReply, result: ChatResult): FastifyReply {
   // The caller may have left the room, and must not learn its current name.
   if (result.kind === 'refused' && result.why === 'nobody-writes')
     return sendText(reply, 403, 'Nothing was posted: the room is archived.');
-  const why = `Nothing was posted: ${withoutBrackets(text)}.`;
-  if (result.kind !== 'refused' || result.why === 'hook-busy') return retryLater(reply, why);
-  return sendText(reply, result.why === 'no-hook' ? 404 : 403, why);
+  const message = `Nothing was posted: ${withoutBrackets(text)}.`;
+  if (result.kind !== 'refused' || result.why === 'hook-busy') return retryLater(reply, message);
+  return sendText(reply, result.why === 'no-hook' ? 404 : 403, message);
 }
 
-const retryLater = (reply: FastifyReply, why: string): FastifyReply =>
-  sendText(reply.header('retry-after', '1'), 503, `${why} Send it again.`);
+const retryLater = (reply: FastifyReply, message: string): FastifyReply =>
+  sendText(reply.header('retry-after', '1'), 503, `${message} Send it again.`);
 
 const sendText = (reply: FastifyReply, status: number, text: string): FastifyReply =>
   reply
@@ -133,7 +133,7 @@ export interface HookSource {
 
 /** The longest text, in bytes of UTF-8. */
 const MAX_BYTES = 8_000;
-const CUT = '…';
+const ELLIPSIS = '…';
 /** Larger forms are posted unparsed, because parsing many parts would block the node. */
 const MAX_FORM_CHARACTERS = 32_000;
 const MAX_FORM_PARTS = 100;
@@ -157,7 +157,7 @@ export function postedText(body: unknown, type = ''): string {
   else if (isObject(body)) text = slackText(body, MAX_BYTES);
   // Bound the work before the exact cut. Twice the limit is enough, because a character takes at least a byte, and CRLF shrinks to one.
   const start = text.trim().slice(0, 2 * MAX_BYTES + 2);
-  return cut(start.replaceAll(/\r\n?/g, '\n'));
+  return truncate(start.replaceAll(/\r\n?/g, '\n'));
 }
 
 /** The form field `payload`, decoded in one pass. The other fields are not parsed. Null if the body is no such form. */
@@ -193,7 +193,7 @@ export async function unwrapMultipart(body: string, type = ''): Promise<string> 
 function textIn(body: string, type: string): string {
   const isJson = /^application\/(?:[\w.-]+\+)?json/i.test(type);
   if (!isJson && !/^\s*(?:\{|\[\s*\{)/.test(body)) return body;
-  const message = valueIn(body);
+  const message = parseLenientJson(body);
   // Plain text may begin with a brace, too.
   if (message === undefined) return body;
   if (!isObject(message)) return asText(message);
@@ -201,16 +201,16 @@ function textIn(body: string, type: string): string {
 }
 
 /** Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts often send. */
-function valueIn(text: string): unknown {
+function parseLenientJson(text: string): unknown {
   try {
-    return JSON.parse(escaped(text.trim()));
+    return JSON.parse(repairJsonEscapes(text.trim()));
   } catch {
     return undefined;
   }
 }
 
 /** Escapes control characters and stray backslashes in the strings of a JSON text, in one pass over its bytes. Valid JSON stays as it is. */
-function escaped(json: string): string {
+function repairJsonEscapes(json: string): string {
   const bytes = Buffer.from(json);
   const out = Buffer.allocUnsafe(6 * bytes.length);
   let length = 0;
@@ -238,11 +238,11 @@ function beginsEscape(bytes: Buffer, at: number): boolean {
 }
 
 /** Truncates a text to `MAX_BYTES`, with an ellipsis at the end. */
-function cut(text: string): string {
+function truncate(text: string): string {
   const bytes = Buffer.from(text);
   if (bytes.length <= MAX_BYTES) return text;
-  let end = MAX_BYTES - Buffer.byteLength(CUT);
+  let end = MAX_BYTES - Buffer.byteLength(ELLIPSIS);
   // Don't cut inside a UTF-8 character.
   while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
-  return `${bytes.toString('utf8', 0, end)}${CUT}`;
+  return `${bytes.toString('utf8', 0, end)}${ELLIPSIS}`;
 }
