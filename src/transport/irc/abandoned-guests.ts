@@ -11,14 +11,14 @@ import type { IrcContext } from './irc-context.ts';
 
 /** Picks an unused client ID for a guest at random, so that two nodes admitting the same nick at once rarely collide. */
 export function guestId({ chat, newId }: Pick<IrcContext, 'chat' | 'newId'>, nick: string): string {
-  const other = newId();
+  const randomId = newId();
   const ids = [...guestIdsOf(chat, nick)].filter((it) => chat.client(clientKeyOf(it)) === undefined);
-  return ids[Number.parseInt(clientKeyOf(other).slice(0, 8), 16) % Math.max(1, ids.length)] ?? other;
+  return ids[Number.parseInt(clientKeyOf(randomId).slice(0, 8), 16) % Math.max(1, ids.length)] ?? randomId;
 }
 
 export const POLL_EVERY_MS = 1_000;
 /** The grace period, in which the guest's own node or the next client with this nick may clean up first. */
-const LEFT_FOR_MS = 10_000;
+const GRACE_PERIOD_MS = 10_000;
 /** The limits of one scan, for all accounts and for those without a password. Each of the latter takes a millisecond of hashing. */
 const MAX_NAMES = 1_000;
 const MAX_WITHOUT_PASSWORD = 8;
@@ -29,39 +29,39 @@ const MAX_AT_ONCE = 50;
 export class AbandonedGuests {
   readonly #chat: ChatViews;
   /** When each guest's account was first seen without a connection. */
-  readonly #since = new Map<string, number>();
-  #place = 0;
+  readonly #offlineSince = new Map<string, number>();
+  #cursor = 0;
 
   constructor(chat: ChatViews) {
     this.#chat = chat;
   }
 
   /** Scans the next batch of accounts. @returns the names of those to delete. */
-  look(nowMs: number): readonly string[] {
-    this.#lookFurther(nowMs);
+  scan(nowMs: number): readonly string[] {
+    this.#scanNextBatch(nowMs);
     const due: string[] = [];
-    for (const [name, sinceMs] of this.#since)
-      if (this.#accountLeft(name) === null) this.#since.delete(name);
-      else if (nowMs - sinceMs >= LEFT_FOR_MS && due.length < MAX_AT_ONCE) due.push(name);
+    for (const [name, sinceMs] of this.#offlineSince)
+      if (this.#offlineAccountWithoutPassword(name) === null) this.#offlineSince.delete(name);
+      else if (nowMs - sinceMs >= GRACE_PERIOD_MS && due.length < MAX_AT_ONCE) due.push(name);
     return due;
   }
 
-  #lookFurther(nowMs: number): void {
+  #scanNextBatch(nowMs: number): void {
     const names = this.#chat.freezeNames();
-    const end = Math.min(names.length, this.#place + MAX_NAMES);
+    const end = Math.min(names.length, this.#cursor + MAX_NAMES);
     let left = MAX_WITHOUT_PASSWORD;
-    for (; this.#place < end && left > 0; this.#place += 1) {
-      const name = names.at(this.#place);
-      const account = name === undefined || this.#since.has(name) ? null : this.#accountLeft(name);
+    for (; this.#cursor < end && left > 0; this.#cursor += 1) {
+      const name = names.at(this.#cursor);
+      const account = name === undefined || this.#offlineSince.has(name) ? null : this.#offlineAccountWithoutPassword(name);
       if (name === undefined || account === null) continue;
       left -= 1;
-      if (guestOf(this.#chat, name, account) !== null) this.#since.set(name, nowMs);
+      if (guestOf(this.#chat, name, account) !== null) this.#offlineSince.set(name, nowMs);
     }
-    if (this.#place >= names.length) this.#place = 0;
+    if (this.#cursor >= names.length) this.#cursor = 0;
   }
 
   /** Returns the account if it has no password and is offline, and otherwise null. */
-  #accountLeft(name: string): AccountIndex | null {
+  #offlineAccountWithoutPassword(name: string): AccountIndex | null {
     // In the pipe protocol, an account's ID is its name followed by `123`.
     const credential = this.#chat.credentialById(`${name}123`);
     if (credential === undefined || credential.passwordHash !== null) return null;

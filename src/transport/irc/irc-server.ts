@@ -160,7 +160,7 @@ export class IrcServer {
   endLeftGuests(): void {
     const { context, pipe, isLeader } = this.#parts;
     if (!isLeader() || !context.isCurrent()) return;
-    const names = this.#abandonedGuests.look(context.clock.nowMs());
+    const names = this.#abandonedGuests.scan(context.clock.nowMs());
     if (names.length === 0) return;
     const [toChat, ofChat] = duplexPair();
     const listener = { reach: 'loopback', framing: 'lines', by: 'irc' } as const;

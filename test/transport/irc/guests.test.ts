@@ -114,12 +114,12 @@ test('the account of a guest is found whose node has died, also while it was mad
     client.guests = 'welcome';
     client.says('NICK flora', 'USER flora 0 * :flora');
     settle(harness, client, turns);
-    expect(left.look(0)).toEqual([]);
+    expect(left.scan(0)).toEqual([]);
     client.losesNode();
     harness.pass(100);
     const wasMade = machine.credentialById('flora123') !== undefined;
-    expect(left.look(1_000)).toEqual([]);
-    expect(left.look(60_000), `after ${turns} turns`).toEqual(wasMade ? ['flora'] : []);
+    expect(left.scan(1_000)).toEqual([]);
+    expect(left.scan(60_000), `after ${turns} turns`).toEqual(wasMade ? ['flora'] : []);
   }
 });
 
