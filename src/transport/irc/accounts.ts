@@ -12,7 +12,7 @@ import type { IrcSession, Person } from './session.ts';
 
 /** The form of a new account's name, valid both in IRC and in the chat. */
 export const NEW_NICK = /^[A-Za-z_][A-Za-z0-9_-]{0,31}$/;
-export const NEW_NICK_FORM =
+export const NEW_NICK_HINT =
   'A new nick must start with a letter or _, and have up to 32 characters of A-Z a-z 0-9 _ -';
 /** `ann@phone` is the account `ann` on its device `phone`. */
 const LOGIN = /^([^@/]+)(?:[@/]([A-Za-z0-9_.-]{1,32}))?$/;
@@ -31,29 +31,29 @@ export function loginOf(name: string, password: string): Login | null {
 }
 
 /** Returns the error text for a refused login. The chat does not distinguish an unknown name from a wrong password. */
-export const whyNoLogin = (reply: ChatReply): string =>
+export const loginErrorText = (reply: ChatReply): string =>
   reply.code === 'not-found' ? 'Wrong name or password' : errorText(reply);
 
 /**
  * Logs in a client that has no login yet, or is a guest.
- * @param answer writes the reply, which must precede the welcome or the new nick. It gets null on success, or else the reason of the failure.
+ * @param sendReply writes the reply, which must precede the welcome or the new nick. It gets null on success, or else the reason of the failure.
  */
-export function* logIn(session: IrcSession, login: Login, answer: (why: string | null) => void): Flow {
+export function* logIn(session: IrcSession, login: Login, sendReply: (reason: string | null) => void): Flow {
   const { registration, person } = session;
   if (person === null) {
     yield* untilCurrent(session);
     const reply = yield* registration.attach(login);
-    if (reply.code !== 'ok') return answer(whyNoLogin(reply));
-    answer(null);
+    if (reply.code !== 'ok') return sendReply(loginErrorText(reply));
+    sendReply(null);
     return registration.proceed();
   }
   // A guest must not take over another guest's account. An account's ID is its name followed by `123`.
   if (session.context.chat.credentialById(`${login.account}123`)?.passwordHash === null)
-    return answer(`${login.account} is a guest. Enter the name and password of your account`);
+    return sendReply(`${login.account} is a guest. Enter the name and password of your account`);
   const { mask } = session;
   const reply = yield* replaceGuest(session, person, registration.attach(login));
-  if (reply.code !== 'ok') return answer(whyNoLogin(reply));
-  answer(null);
+  if (reply.code !== 'ok') return sendReply(loginErrorText(reply));
+  sendReply(null);
   return announceNick(session, mask);
 }
 
@@ -63,7 +63,7 @@ export function* changeNick(session: IrcSession, nick: string): Flow {
   if (person === null || session.isMe(nick)) return undefined;
   if (cardOf(session, nick) !== null) return session.reply('433', nick, 'Nickname is already in use');
   if (!person.isGuest) return yield* refuseNick(session, person, nick);
-  if (!NEW_NICK.test(nick)) return session.reply('432', nick, NEW_NICK_FORM);
+  if (!NEW_NICK.test(nick)) return session.reply('432', nick, NEW_NICK_HINT);
   const reply = yield* replaceGuest(session, person, registration.createGuest(nick));
   return reply.code === 'ok' ? announceNick(session, mask) : session.reply('432', nick, errorText(reply));
 }
@@ -100,8 +100,8 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
     return reply;
   }
   // A client cannot merge two members of a room, so it leaves the rooms that the account is already in.
-  const known = new Set(session.views.roomNamesOf(session.account).map((name) => name.toLowerCase()));
-  for (const room of rooms.all) if (known.has(room.toLowerCase())) rooms.forget(room, mask);
+  const joinedRooms = new Set(session.views.roomNamesOf(session.account).map((name) => name.toLowerCase()));
+  for (const room of rooms.all) if (joinedRooms.has(room.toLowerCase())) rooms.forget(room, mask);
   for (const room of rooms.all) yield* ask(session, `join|${room}`);
   yield* wait<void>((done) => session.endGuest(guest, `is ${session.nick} now`, done));
   return reply;
@@ -118,16 +118,16 @@ function announceNick(session: IrcSession, formerMask: string): void {
 }
 
 /** Records that this person's client has quit, and notifies the other nodes. `then` is called once they have been notified. */
-export function noteGone(
+export function recordQuit(
   session: IrcSession,
   { name, isGuest }: Person,
-  why: string,
+  reason: string,
   then?: () => void,
 ): void {
   const { guestList, localClients, clock, otherNodes } = session.context;
   const card = cardOf(session, name);
   const realName = card === null ? name : realNameOf(session, card);
-  const gone = { name, user: session.userOf(name), realName, why };
+  const gone = { name, user: session.userOf(name), realName, why: reason };
   const atMs = clock.wallTimeMs();
   if (isGuest) {
     guestList.leave({ ...gone, atMs });
@@ -142,11 +142,11 @@ export function noteGone(
 export function* register(session: IrcSession, account: string, password: string): Flow {
   const { person, registration } = session;
   const name = account === '*' ? (person?.name ?? registration.nick ?? '') : account;
-  const refuse = (code: string, why: string): void => session.fail('REGISTER', code, name, why);
+  const refuse = (code: string, reason: string): void => session.fail('REGISTER', code, name, reason);
   if (person?.isGuest === false) return refuse('ALREADY_AUTHENTICATED', 'You are already logged in');
   if (registration.nick !== null && !isSameName(name, person?.name ?? registration.nick))
     return refuse('ACCOUNT_NAME_MUST_BE_NICK', 'The account name must be your nick');
-  if (!NEW_NICK.test(name)) return refuse('BAD_ACCOUNT_NAME', NEW_NICK_FORM);
+  if (!NEW_NICK.test(name)) return refuse('BAD_ACCOUNT_NAME', NEW_NICK_HINT);
   return yield* createAccount(session, name, password, (reply) => {
     if (reply.code !== 'ok') return refuse(FAULTS[reply.code] ?? 'TEMPORARILY_UNAVAILABLE', errorText(reply));
     session.answer({ command: 'REGISTER', params: ['SUCCESS', name, 'Your account is ready'] });
@@ -159,22 +159,22 @@ const FAULTS: Readonly<Record<string, string>> = { taken: 'ACCOUNT_EXISTS', inva
 
 /**
  * Creates an account, and logs the client in.
- * @param answer writes the reply, which must precede the welcome.
+ * @param sendReply writes the reply, which must precede the welcome.
  */
 export function* createAccount(
   session: IrcSession,
   name: string,
   password: string,
-  answer: (reply: ChatReply) => void,
+  sendReply: (reply: ChatReply) => void,
 ): Flow {
   const { person, registration } = session;
-  if (person !== null) return answer(yield* keepGuest(session, person, password));
+  if (person !== null) return sendReply(yield* promoteGuest(session, person, password));
   yield* untilCurrent(session);
   // Pipe command `1` creates an account.
   const created = yield* askWithRetries(session, `1|${name}|${password}`);
-  if (created.code !== 'ok') return answer(created);
+  if (created.code !== 'ok') return sendReply(created);
   const attached = yield* registration.attach({ account: name, device: '', password });
-  answer(created);
+  sendReply(created);
   // The pipe command `welcome` joins the default rooms. If the login failed, the account still exists, and the usual login can try again.
   if (attached.code === 'ok') yield* ask(session, 'welcome');
   else registration.pass(password);
@@ -182,7 +182,7 @@ export function* createAccount(
 }
 
 /** Gives a guest's account a password, so that it outlives the connection. */
-function* keepGuest(session: IrcSession, guest: Person, password: string): Flow<ChatReply> {
+function* promoteGuest(session: IrcSession, guest: Person, password: string): Flow<ChatReply> {
   const { context } = session;
   const reply = yield* askWithRetries(session, `password||${password}`);
   if (reply.code !== 'ok') return reply;

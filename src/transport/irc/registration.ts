@@ -5,7 +5,7 @@ import { isSameName } from './irc-context.ts';
 import type { Guest } from './guest-list.ts';
 import { firstCharacters, fromIrc } from './irc-line.ts';
 import { guestId } from './abandoned-guests.ts';
-import { NEW_NICK, NEW_NICK_FORM, changeNick, logIn, loginOf, whyNoLogin, type Login } from './accounts.ts';
+import { NEW_NICK, NEW_NICK_HINT, changeNick, logIn, loginOf, loginErrorText, type Login } from './accounts.ts';
 import { askForPassword } from './commands/services.ts';
 import { REAL_NAME_CHARACTERS, greet, welcome } from './commands/server.ts';
 import type { IrcSession } from './session.ts';
@@ -204,7 +204,7 @@ export class Registration {
     }
     const isWrong = reply.code === 'not-found';
     const advice = isWrong ? `. Set the password of ${login.account} as the server password` : '';
-    session.reply('464', `${whyNoLogin(reply)}${advice}`);
+    session.reply('464', `${loginErrorText(reply)}${advice}`);
     session.close('login failed');
   }
 
@@ -216,7 +216,7 @@ export class Registration {
       session.reply(number, nick, why);
     };
     const credential = session.context.chat.credentialById(`${nick}123`);
-    if (credential === undefined && !NEW_NICK.test(nick)) return refuse('432', NEW_NICK_FORM);
+    if (credential === undefined && !NEW_NICK.test(nick)) return refuse('432', NEW_NICK_HINT);
     if (credential !== undefined && credential.passwordHash !== null)
       return refuse('433', `${IN_USE}. If it is yours, set its password as the server password or for SASL`);
     if (this.#isOnline(nick)) return refuse('433', IN_USE);

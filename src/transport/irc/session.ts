@@ -1,7 +1,7 @@
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
 import { TokenBucket } from '../pipe/rate-limits.ts';
-import { noteGone } from './accounts.ts';
+import { recordQuit } from './accounts.ts';
 import { Reactions } from './conversation-lines.ts';
 import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
 import { ChatLinks, parseFields, takePush, type ChatReply, type OpenChat } from './chat-link.ts';
@@ -380,18 +380,18 @@ export class IrcSession {
       if (person?.isGuest === true && person !== leaving) this.links.first.endGuest(person.name);
       this.links.end();
     };
-    if (person?.isGuest === false) noteGone(this, person, why);
+    if (person?.isGuest === false) recordQuit(this, person, why);
     const guests = [...new Set([person, leaving])].filter((it) => it?.isGuest === true);
     if (guests.length === 0) end();
     for (const guest of guests)
-      if (guest !== null) noteGone(this, guest, why, guest === guests.at(-1) ? end : undefined);
+      if (guest !== null) recordQuit(this, guest, why, guest === guests.at(-1) ? end : undefined);
     this.#output.end();
   }
 
   /** Deletes the client's former guest account. The client's next command waits for that. */
   endGuest(guest: Person, why: string, then: () => void): void {
     this.#pending += 1;
-    noteGone(this, guest, why, () => {
+    recordQuit(this, guest, why, () => {
       // Clear this first, because another guest may take the name a moment later.
       this.leaving = null;
       this.links.endGuest(guest.name, () => {

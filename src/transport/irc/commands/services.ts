@@ -1,5 +1,5 @@
 import { isMailAddress } from '../../../chat/state/login-and-mail.ts';
-import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_FORM } from '../accounts.ts';
+import { createAccount, logIn, loginOf, NEW_NICK, NEW_NICK_HINT } from '../accounts.ts';
 import { parseFields, errorText } from '../chat-link.ts';
 import { accountOf, awayText, cardOf, realNameOf } from '../conversation-lines.ts';
 import { run } from '../flow.ts';
@@ -150,7 +150,7 @@ function registerNick({ session, say, rest, words }: ServiceCall): void {
   const password = words.length === 2 && isMailAddress(words[1] ?? '') ? (words[0] ?? '') : rest;
   if (person?.isGuest === false) say(`${nick} is your account already`);
   else if (password === '') say('The password is missing: REGISTER password');
-  else if (!NEW_NICK.test(nick)) say(`${NEW_NICK_FORM}. Choose one with /nick first`);
+  else if (!NEW_NICK.test(nick)) say(`${NEW_NICK_HINT}. Choose one with /nick first`);
   else {
     const done = `${nick} is your account now. Set its password in your client, as the server password or for SASL`;
     run(
