@@ -48,7 +48,7 @@ export class ChatLink implements ChatListener {
   #onPush: (push: ChatPush) => void;
   readonly #waiting = new Map<
     string,
-    { readonly answered: (reply: ChatReply) => void; readonly lines: string[] }
+    { readonly onReply: (reply: ChatReply) => void; readonly lines: string[] }
   >();
   #next = 1;
   #settledBelow = 1;
@@ -71,19 +71,19 @@ export class ChatLink implements ChatListener {
   }
 
   /** Sends a command to the chat. `then` is called once. */
-  ask(command: string, then: (reply: ChatReply) => void): void {
+  request(command: string, callback: (reply: ChatReply) => void): void {
     // A SASL message may contain any bytes, and a line break would inject another command.
     if (/[\r\n]/.test(command)) {
-      then(LINE_BREAK);
+      callback(LINE_BREAK);
       return;
     }
     if (this.#isOver) {
-      then(CUT_OFF);
+      callback(CUT_OFF);
       return;
     }
     const tag = String(this.#next);
     this.#next += 1;
-    this.#waiting.set(tag, { answered: then, lines: [] });
+    this.#waiting.set(tag, { onReply: callback, lines: [] });
     this.#pipe.write(`#${tag}|${command}\n`);
     if (this.#as === 'client' && this.#next >= this.#settledBelow + SETTLE_EVERY) this.#settle();
   }
@@ -145,7 +145,7 @@ export class ChatLink implements ChatListener {
     this.#state = 'cut-off';
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();
-    for (const { answered } of waiting) answered(CUT_OFF);
+    for (const { onReply } of waiting) onReply(CUT_OFF);
   }
 
   /** Closes the connection. */
@@ -162,8 +162,8 @@ export class ChatLink implements ChatListener {
   endGuest(name: string, deleted: () => void = () => undefined): void {
     this.#onPush = () => undefined;
     // Pipe command `6` acknowledges messages up to an ID, and `5` deletes an account. An account's ID is its name followed by `123`.
-    this.ask(`6|${Number.MAX_SAFE_INTEGER}`, () => undefined);
-    this.ask(`5|${name}123`, () => {
+    this.request(`6|${Number.MAX_SAFE_INTEGER}`, () => undefined);
+    this.request(`5|${name}123`, () => {
       this.end();
       deleted();
     });
@@ -185,14 +185,14 @@ export class ChatLink implements ChatListener {
     } else if (line.startsWith('#')) {
       const [tag, answer] = cut(line.slice(1));
       const [code, text] = cut(answer);
-      const question = this.#waiting.get(tag);
-      if (question === undefined) return;
+      const pending = this.#waiting.get(tag);
+      if (pending === undefined) return;
       if (code === '+') {
-        question.lines.push(text);
+        pending.lines.push(text);
         return;
       }
       this.#waiting.delete(tag);
-      question.answered({ code, text, lines: question.lines });
+      pending.onReply({ code, text, lines: pending.lines });
     }
   }
 }
@@ -229,11 +229,11 @@ export class ChatLinks {
   }
 
   /** Deletes the account of the guest on the older connection. */
-  endGuest(name: string, then: () => void = () => undefined): void {
+  endGuest(name: string, callback: () => void = () => undefined): void {
     const [first, before] = this.#links;
     before?.endGuest(name, () => {
       this.#links = [first];
-      then();
+      callback();
     });
   }
 

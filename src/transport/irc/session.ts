@@ -297,7 +297,7 @@ export class IrcSession {
     this.#chatCommands += 1;
     // `JOIN #a,#b,#c` costs as much as three commands.
     if (this.#chatCommands > 1) this.#bucket.take();
-    this.links.first.ask(command, (reply) => {
+    this.links.first.request(command, (reply) => {
       this.#pending -= 1;
       this.#allowTime();
       if (this.state !== 'ended') then(reply);
@@ -346,7 +346,7 @@ export class IrcSession {
 
   /** Sends a command to the chat without blocking the client's next command. */
   tell(command: string, then: (reply: ChatReply) => void = () => undefined): void {
-    this.links.first.ask(command, then);
+    this.links.first.request(command, then);
   }
 
   /** Closes the session after the client has confirmed the lines it was sent, or after a timeout. Its next connection would get unconfirmed lines again. */
