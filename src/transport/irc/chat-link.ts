@@ -102,7 +102,7 @@ export class ChatLink implements ChatListener {
   }
 
   /** The number of received characters that are not processed yet. */
-  get heldCharacters(): number {
+  get bufferedCharacters(): number {
     return this.#buffer.length - this.#from;
   }
 
@@ -111,16 +111,16 @@ export class ChatLink implements ChatListener {
   }
 
   /** Processes the next complete line, if there is one. */
-  takeLine(): void {
+  processLine(): void {
     const end = this.#buffer.indexOf('\n', this.#from);
     if (end === -1) return;
     const line = this.#buffer.slice(this.#from, end);
     this.#from = end + 1;
-    this.#line(line);
+    this.#handleLine(line);
   }
 
   get isBusy(): boolean {
-    return this.heldCharacters > MAX_WAITING_CHARACTERS;
+    return this.bufferedCharacters > MAX_WAITING_CHARACTERS;
   }
 
   /** Records that the service has closed the connection. Buffered lines are still processed first, because they may give the reason. */
@@ -177,7 +177,7 @@ export class ChatLink implements ChatListener {
   }
 
   /** Dispatches a line by its prefix. `@` marks a conversation's line, `!` a notice, and `#` the reply to a numbered command. */
-  #line(line: string): void {
+  #handleLine(line: string): void {
     if (line.startsWith('@')) this.#onPush({ kind: 'line', text: line.slice(1) });
     else if (line.startsWith('!')) {
       const [word, rest] = cut(line.slice(1));
@@ -241,16 +241,16 @@ export class ChatLinks {
     return this.#links.some((it) => it.isBusy);
   }
 
-  get heldCharacters(): number {
-    return this.#links.reduce((sum, it) => sum + it.heldCharacters, 0);
+  get bufferedCharacters(): number {
+    return this.#links.reduce((sum, it) => sum + it.bufferedCharacters, 0);
   }
 
   get hasLine(): boolean {
     return this.#links.some((it) => it.hasLine);
   }
 
-  takeLine(): void {
-    this.#links.find((it) => it.hasLine)?.takeLine();
+  processLine(): void {
+    this.#links.find((it) => it.hasLine)?.processLine();
   }
 
   /** Whether the service has just closed a connection, or the only remaining one is cut off. */
@@ -259,7 +259,7 @@ export class ChatLinks {
   }
 
   /** Fails the pending commands of a connection that the service has closed. Returns whether the client has lost `one` of two connections, or `all`. */
-  lose(): 'all' | 'one' {
+  failEndedLink(): 'all' | 'one' {
     const remains = this.#links.length > 1 ? 'one' : 'all';
     this.#links.find((it) => it.hasEnded)?.cutOff();
     return remains;
@@ -285,7 +285,7 @@ export const parseFields = (text: string): ReadonlyMap<string, string> =>
   );
 
 /** Handles a push from the chat on behalf of an IRC client. */
-export function takePush(session: IrcSession, push: ChatPush): void {
+export function handlePush(session: IrcSession, push: ChatPush): void {
   if (session.state === 'ended') return;
   if (push.kind === 'line') {
     session.feed.take(push.text);

@@ -4,7 +4,7 @@ import { TokenBucket } from '../pipe/rate-limits.ts';
 import { recordQuit } from './accounts.ts';
 import { Reactions } from './conversation-lines.ts';
 import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
-import { ChatLinks, parseFields, takePush, type ChatReply, type OpenChat } from './chat-link.ts';
+import { ChatLinks, parseFields, handlePush, type ChatReply, type OpenChat } from './chat-link.ts';
 import { dispatch } from './commands/index.ts';
 import { Feed } from './feed.ts';
 import { HOST, isSameName, type IrcContext } from './irc-context.ts';
@@ -111,7 +111,7 @@ export class IrcSession {
     this.#lastInputAtMs = this.openedAtMs;
     this.#loginDueAtMs = this.openedAtMs + REGISTER_WITHIN_MS;
     this.#bucket = new TokenBucket(PACE, this.openedAtMs);
-    this.links = new ChatLinks(output.openChat, (push) => takePush(this, push));
+    this.links = new ChatLinks(output.openChat, (push) => handlePush(this, push));
     this.responses = new Responses((line) => this.write(line));
     this.registration = new Registration(this);
     this.rooms = new RoomList(this);
@@ -174,7 +174,7 @@ export class IrcSession {
 
   /** The size of the buffered input. */
   get heldBytes(): number {
-    return this.#reader.heldBytes + this.links.heldCharacters;
+    return this.#reader.heldBytes + this.links.bufferedCharacters;
   }
 
   /** Whether accounts without a password may be created here. */
@@ -184,7 +184,7 @@ export class IrcSession {
 
   #loseLink(): void {
     // A guest that switches accounts has a second chat connection. If only that one was lost, the client stays a guest.
-    if (this.links.lose() === 'all') this.close('this node is restarting or unavailable');
+    if (this.links.failEndedLink() === 'all') this.close('this node is restarting or unavailable');
   }
 
   /** Handles the end of the client's input. Commands already received are still run. */
@@ -242,7 +242,7 @@ export class IrcSession {
   #step(): void {
     if (this.#output.isFull) this.#loseLink();
     else if (!this.#jobs.areDone) this.#jobs.step(() => this.#output.wake?.());
-    else if (this.links.hasLine) this.links.takeLine();
+    else if (this.links.hasLine) this.links.processLine();
     else if (this.links.hasEnded) this.#loseLink();
     else if (this.state === 'open' && this.#postponed.length > 0) this.#carryOut(this.#postponed.shift());
     else {

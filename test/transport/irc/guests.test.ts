@@ -76,17 +76,17 @@ test('a client whose last connection to the chat has ended learns that, whicheve
     links.add();
     listeners[first === 'new' ? 1 : 0]?.ended();
     expect(links.hasEnded).toBe(true);
-    expect(links.lose()).toBe('one');
+    expect(links.failEndedLink()).toBe('one');
     expect(links.hasEnded).toBe(false);
     // It goes on with the one that is gone.
     if (first === 'old') links.dropFirst();
     else {
       links.endGuest('flora');
       for (const tag of [1, 2]) listeners[0]?.received(`#${tag}|ok|\n`);
-      while (links.hasLine) links.takeLine();
+      while (links.hasLine) links.processLine();
     }
     expect(links.hasEnded).toBe(true);
-    expect(links.lose()).toBe('all');
+    expect(links.failEndedLink()).toBe('all');
   }
 });
 
