@@ -35,7 +35,7 @@ export type ChatPush =
   | { readonly kind: 'notice'; readonly word: string; readonly rest: string };
 
 /** After this many commands, the link acknowledges their results. The chat stores only a limited number of them. */
-const SETTLE_EVERY = 256;
+const ACKNOWLEDGE_EVERY = 256;
 /** The most characters to buffer. Above that, the connection is not read. */
 const MAX_WAITING_CHARACTERS = 16 * 1_024;
 
@@ -51,9 +51,9 @@ export class ChatLink implements ChatListener {
     { readonly onReply: (reply: ChatReply) => void; readonly lines: string[] }
   >();
   #next = 1;
-  #settledBelow = 1;
+  #acknowledgedBelow = 1;
   /** For a `client`, the service stores each command's result until the link acknowledges it. A `stranger` has not identified itself as a client yet. */
-  #as: 'stranger' | 'client' = 'stranger';
+  #role: 'stranger' | 'client' = 'stranger';
   /** Text received from the service. The unprocessed part starts at `#from`. */
   #buffer = '';
   #from = 0;
@@ -85,14 +85,14 @@ export class ChatLink implements ChatListener {
     this.#next += 1;
     this.#waiting.set(tag, { onReply: callback, lines: [] });
     this.#pipe.write(`#${tag}|${command}\n`);
-    if (this.#as === 'client' && this.#next >= this.#settledBelow + SETTLE_EVERY) this.#settle();
+    if (this.#role === 'client' && this.#next >= this.#acknowledgedBelow + ACKNOWLEDGE_EVERY) this.#acknowledgeResults();
   }
 
   /** Marks the connection as a client with numbered commands. `next` is its next command number. */
   becomeClient(next: number): void {
-    this.#as = 'client';
+    this.#role = 'client';
     this.#next = next;
-    this.#settledBelow = next;
+    this.#acknowledgedBelow = next;
   }
 
   received(text: string): void {
@@ -170,9 +170,9 @@ export class ChatLink implements ChatListener {
   }
 
   /** Acknowledges earlier results, so that the chat can discard them. */
-  #settle(): void {
+  #acknowledgeResults(): void {
     const [oldest = String(this.#next)] = this.#waiting.keys();
-    this.#settledBelow = Number(oldest);
+    this.#acknowledgedBelow = Number(oldest);
     this.#pipe.write(`settle|${oldest}\n`);
   }
 
@@ -180,11 +180,11 @@ export class ChatLink implements ChatListener {
   #handleLine(line: string): void {
     if (line.startsWith('@')) this.#onPush({ kind: 'line', text: line.slice(1) });
     else if (line.startsWith('!')) {
-      const [word, rest] = cut(line.slice(1));
+      const [word, rest] = splitAtBar(line.slice(1));
       this.#onPush({ kind: 'notice', word, rest });
     } else if (line.startsWith('#')) {
-      const [tag, answer] = cut(line.slice(1));
-      const [code, text] = cut(answer);
+      const [tag, answer] = splitAtBar(line.slice(1));
+      const [code, text] = splitAtBar(answer);
       const pending = this.#waiting.get(tag);
       if (pending === undefined) return;
       if (code === '+') {
@@ -260,9 +260,9 @@ export class ChatLinks {
 
   /** Fails the pending commands of a connection that the service has closed. Returns whether the client has lost `one` of two connections, or `all`. */
   failEndedLink(): 'all' | 'one' {
-    const remains = this.#links.length > 1 ? 'one' : 'all';
+    const lost = this.#links.length > 1 ? 'one' : 'all';
     this.#links.find((it) => it.hasEnded)?.cutOff();
-    return remains;
+    return lost;
   }
 
   end(): void {
@@ -270,7 +270,7 @@ export class ChatLinks {
   }
 }
 
-const cut = (text: string): readonly [string, string] => {
+const splitAtBar = (text: string): readonly [string, string] => {
   const bar = text.indexOf('|');
   return bar === -1 ? [text, ''] : [text.slice(0, bar), text.slice(bar + 1)];
 };
@@ -278,9 +278,9 @@ const cut = (text: string): readonly [string, string] => {
 /** Parses key-value pairs such as `id=17;at=…;state=said`. */
 export const parseFields = (text: string): ReadonlyMap<string, string> =>
   new Map(
-    text.split(';').map((fact) => {
-      const equals = fact.indexOf('=');
-      return equals === -1 ? [fact, ''] : [fact.slice(0, equals), fact.slice(equals + 1)];
+    text.split(';').map((field) => {
+      const equals = field.indexOf('=');
+      return equals === -1 ? [field, ''] : [field.slice(0, equals), field.slice(equals + 1)];
     }),
   );
 
@@ -317,7 +317,7 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
     case 'logged-out':
       // Ignore it while a login is still pending, because it then concerns an earlier login of the same device.
       if (session.person === session.leaving) return;
-      session.close(WHY[push.rest] ?? 'you were logged out');
+      session.close(LOGOUT_MESSAGES[push.rest] ?? 'you were logged out');
       return;
     case 'shutdown':
       session.close('this node is restarting, please reconnect');
@@ -327,7 +327,7 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
 }
 
 /** The closing message for each reason of a `logged-out` notice. */
-const WHY: Readonly<Record<string, string>> = {
+const LOGOUT_MESSAGES: Readonly<Record<string, string>> = {
   deleted: 'your account was deleted',
   password: 'you were logged out: the password was changed, or this app password was revoked',
   operator: 'you were logged out by an operator',
