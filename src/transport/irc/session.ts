@@ -190,7 +190,7 @@ export class IrcSession {
   /** Handles the end of the client's input. Commands already received are still run. */
   inputEnded(): void {
     this.#input = 'ended';
-    if (!this.#reader.hasLine && this.#pending === 0 && this.#jobs.areDone) this.clientEnded();
+    if (!this.#reader.hasLine && this.#pending === 0 && this.#jobs.isIdle) this.clientEnded();
   }
 
   /** Ends the session because the client has disconnected. */
@@ -209,8 +209,8 @@ export class IrcSession {
     if (this.state === 'ended') return false;
     // A client that reads nothing must not keep a node from stopping.
     if (this.#output.isFull) return this.links.hasEnded;
-    if (this.#jobs.areLoading) return false;
-    return !this.#jobs.areDone || this.links.hasLine || this.links.hasEnded || this.#mayTakeCommand;
+    if (this.#jobs.isLoading) return false;
+    return !this.#jobs.isIdle || this.links.hasLine || this.links.hasEnded || this.#mayTakeCommand;
   }
 
   /** Works until about `lines` lines were written or examined. @returns the actual number. */
@@ -241,7 +241,7 @@ export class IrcSession {
 
   #step(): void {
     if (this.#output.isFull) this.#loseLink();
-    else if (!this.#jobs.areDone) this.#jobs.step(() => this.#output.wake?.());
+    else if (!this.#jobs.isIdle) this.#jobs.step(() => this.#output.wake?.());
     else if (this.links.hasLine) this.links.processLine();
     else if (this.links.hasEnded) this.#loseLink();
     else if (this.state === 'open' && this.#postponed.length > 0) this.#carryOut(this.#postponed.shift());
@@ -263,7 +263,7 @@ export class IrcSession {
 
   /** Ends the reply to the current command if nothing is pending. */
   #settle(): void {
-    if (this.#pending === 0 && this.#jobs.areDone) this.responses.end();
+    if (this.#pending === 0 && this.#jobs.isIdle) this.responses.end();
   }
 
   // ---- output ----

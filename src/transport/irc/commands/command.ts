@@ -39,25 +39,25 @@ export function matcherOf(mask: string): (text: string) => boolean {
   const wanted = mask.toLowerCase();
   return (text) => {
     const given = text.toLowerCase();
-    let at = 0;
-    let place = 0;
+    let textIndex = 0;
+    let maskIndex = 0;
     /** Backtracking state: the mask position after the last `*`, and the end of the text that this `*` has matched. */
     let star = -1;
     let starEnd = 0;
-    while (at < given.length)
-      if (wanted[place] === '*') {
-        place += 1;
-        star = place;
-        starEnd = at;
-      } else if (place < wanted.length && (wanted[place] === '?' || wanted[place] === given[at])) {
-        place += 1;
-        at += 1;
+    while (textIndex < given.length)
+      if (wanted[maskIndex] === '*') {
+        maskIndex += 1;
+        star = maskIndex;
+        starEnd = textIndex;
+      } else if (maskIndex < wanted.length && (wanted[maskIndex] === '?' || wanted[maskIndex] === given[textIndex])) {
+        maskIndex += 1;
+        textIndex += 1;
       } else if (star !== -1) {
         starEnd += 1;
-        at = starEnd;
-        place = star;
+        textIndex = starEnd;
+        maskIndex = star;
       } else return false;
-    return /^\**$/.test(wanted.slice(place));
+    return /^\**$/.test(wanted.slice(maskIndex));
   };
 }
 
@@ -72,36 +72,36 @@ export const read = <Result>(
 
 /** A stack of one client's multi-step jobs. The most recently started job runs first, together with any jobs that it starts. */
 export class Jobs {
-  #open: Steps[] = [];
+  #stack: Steps[] = [];
   /** Jobs started since the last step, in order. */
-  #begun: Steps[] = [];
+  #newlyStarted: Steps[] = [];
   #awaited: PendingReads | undefined;
 
   begin(steps: Steps): void {
-    this.#begun.push(steps);
+    this.#newlyStarted.push(steps);
   }
 
-  get areDone(): boolean {
-    return this.#open.length === 0 && this.#begun.length === 0;
+  get isIdle(): boolean {
+    return this.#stack.length === 0 && this.#newlyStarted.length === 0;
   }
 
   /** Whether the last step has begun reads of the history file that have not finished. */
-  get areLoading(): boolean {
+  get isLoading(): boolean {
     return this.#awaited?.isDone === false;
   }
 
   /** Runs one step of the first job, if there is one. Calls `onLoaded` when that step's disk reads have finished. */
   step(onLoaded: () => void): void {
-    this.#open.unshift(...this.#begun.splice(0));
-    const [first] = this.#open;
+    this.#stack.unshift(...this.#newlyStarted.splice(0));
+    const [first] = this.#stack;
     const step = first?.next();
-    if (step?.done === true) this.#open.shift();
+    if (step?.done === true) this.#stack.shift();
     this.#awaited = step?.value ?? undefined;
-    if (this.areLoading) this.#awaited?.whenDone(onLoaded);
+    if (this.isLoading) this.#awaited?.whenDone(onLoaded);
   }
 
   drop(): void {
-    this.#open = [];
-    this.#begun = [];
+    this.#stack = [];
+    this.#newlyStarted = [];
   }
 }
