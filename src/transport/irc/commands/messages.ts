@@ -15,10 +15,10 @@ import type { MessageId } from '../../../chat/ids.ts';
 
 /** Commands for messages and reactions. */
 export const messageCommands: Commands = {
-  PRIVMSG: { when: 'open', params: 0, run: (session, params, tags) => say(session, 'PRIVMSG', params, tags) },
-  NOTICE: { when: 'open', params: 0, run: (session, params, tags) => say(session, 'NOTICE', params, tags) },
+  PRIVMSG: { when: 'open', params: 0, run: (session, params, tags) => handleMessage(session, 'PRIVMSG', params, tags) },
+  NOTICE: { when: 'open', params: 0, run: (session, params, tags) => handleMessage(session, 'NOTICE', params, tags) },
   /** An old command for messages to services. */
-  SQUERY: { when: 'open', params: 0, run: (session, params, tags) => say(session, 'PRIVMSG', params, tags) },
+  SQUERY: { when: 'open', params: 0, run: (session, params, tags) => handleMessage(session, 'PRIVMSG', params, tags) },
   TAGMSG: { when: 'open', params: 1, run: react },
   REDACT: { when: 'open', params: 2, run: redact },
 };
@@ -27,10 +27,10 @@ type Command = 'PRIVMSG' | 'NOTICE';
 type Tags = ReadonlyMap<string, string>;
 
 /** The first version of the chat's rules with notices, replies and reactions. */
-const SINCE = 4;
+const NOTICES_SINCE_VERSION = 4;
 
 /** Handles `PRIVMSG` and `NOTICE`. */
-function say(
+function handleMessage(
   session: IrcSession,
   command: Command,
   [targets, text = '']: readonly string[],
@@ -53,20 +53,20 @@ function say(
         targets,
         'A message to a service cannot have other recipients, because it may contain a password',
       );
-    else tellAnyService(session, command, all[0] ?? '', words ?? '');
+    else sendToService(session, command, all[0] ?? '', words ?? '');
     return;
   }
   if (words === null && command === 'PRIVMSG') answerCtcp(session, targets, text);
   if (text === '' || words === '') refuse('412', 'No text to send');
   if (words === null || words === '') return;
   // Older rules have no notices. Sent as normal messages, they could make two bots reply to each other forever.
-  if (command === 'NOTICE' && session.context.chat.rulesVersion < SINCE) return;
-  for (const target of all.slice(0, MAX_TARGETS)) sayTo(session, command, target, words, tags, refuse);
+  if (command === 'NOTICE' && session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return;
+  for (const target of all.slice(0, MAX_TARGETS)) sendTo(session, command, target, words, tags, refuse);
   for (const target of all.slice(MAX_TARGETS)) refuse('407', target, 'Too many targets');
 }
 
 /** Handles a message to a service name. It never reaches a user of that name, who could otherwise collect passwords. */
-function tellAnyService(session: IrcSession, command: Command, target: string, text: string): void {
+function sendToService(session: IrcSession, command: Command, target: string, text: string): void {
   if (command === 'NOTICE') return;
   const service = serviceCalled(target);
   if (service === null) session.reply('401', target, 'No such service (services: NickServ, ChanServ)');
@@ -99,7 +99,7 @@ function answerCtcp(session: IrcSession, targets: string, text: string): void {
 }
 
 /** Sends a message to one room or user, through the matching command of the pipe protocol. */
-function sayTo(
+function sendTo(
   session: IrcSession,
   command: Command,
   target: string,
@@ -120,10 +120,10 @@ function sayTo(
   const written = escapeText(text);
   const about = command === 'PRIVMSG' ? replyTargetOf(session, target, tags) : null;
   // Pipe command `3` sends an ordinary message.
-  let order = about === null ? `3|${target}` : `reply|${about}`;
-  if (command === 'NOTICE') order = `notice|${target}`;
+  let chatCommand = about === null ? `3|${target}` : `reply|${about}`;
+  if (command === 'NOTICE') chatCommand = `notice|${target}`;
   session.act(
-    `${order}|${written}`,
+    `${chatCommand}|${written}`,
     (reply) => refuse(!isRoom && reply.code === 'not-found' ? '401' : '404', target, errorText(reply)),
     () => {
       const away = card === null || command === 'NOTICE' ? null : awayText(card);
@@ -136,7 +136,7 @@ function sayTo(
 function replyTargetOf(session: IrcSession, target: string, tags: Tags): number | null {
   const id = Number.parseInt(tags.get('+reply') ?? tags.get('+draft/reply') ?? '', 10);
   if (id > 0) session.hasReplied = true;
-  if (!(id > 0) || session.context.chat.rulesVersion < SINCE) return null;
+  if (!(id > 0) || session.context.chat.rulesVersion < NOTICES_SINCE_VERSION) return null;
   const line = session.views.line(session.account, id as Parameters<typeof session.views.line>[1]);
   const name = session.rooms.find(target)?.name ?? target;
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
@@ -152,11 +152,11 @@ function react(session: IrcSession, [target = '']: readonly string[], tags: Tags
     return;
   }
   const about = replyTargetOf(session, target, tags);
-  const given = tags.get('+draft/react');
-  const taken = tags.get('+draft/unreact');
-  if (about === null || (given === undefined && taken === undefined)) return;
-  const order = given === undefined ? `unreact|${about}|${taken}` : `react|${about}|${given}`;
-  session.ask(order, (reply) => {
+  const addedEmoji = tags.get('+draft/react');
+  const removedEmoji = tags.get('+draft/unreact');
+  if (about === null || (addedEmoji === undefined && removedEmoji === undefined)) return;
+  const chatCommand = addedEmoji === undefined ? `unreact|${about}|${removedEmoji}` : `react|${about}|${addedEmoji}`;
+  session.ask(chatCommand, (reply) => {
     if (reply.code !== 'ok') session.fail('TAGMSG', 'INVALID_REACTION', target, errorText(reply));
   });
 }
