@@ -208,7 +208,7 @@ class HistoryReader {
    * Returns the IDs of up to `max` wanted lines between `from` and `upTo`, oldest first. Texts are loaded later, because keeping them for slow
    * readers would take much memory.
    */
-  *take(
+  *findIds(
     direction: PageQuery['direction'],
     from: number,
     upTo: number,
@@ -289,37 +289,37 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     session.fail('CHATHISTORY', 'INVALID_TARGET', word, target, 'There is no such conversation');
     return;
   }
-  const places = yield* read(session, () => rest.slice(0, -1).map((it) => parsePosition(reader, it)));
-  const [first, second] = places;
-  if (first === undefined || places.includes(null) || first === null) {
+  const positions = yield* read(session, () => rest.slice(0, -1).map((it) => parsePosition(reader, it)));
+  const [first, second] = positions;
+  if (first === undefined || positions.includes(null) || first === null) {
     session.fail('CHATHISTORY', 'INVALID_MSGREFTYPE', word, target, 'Use msgid=NUMBER or timestamp=TIME');
     return;
   }
-  const isWanted = wantedBy(session);
-  const take = (credential: PageQuery['direction'], from: number, upTo: number, max = limit): Found =>
-    reader.take(credential, from, upTo, max, isWanted);
+  const isWanted = historyFilter(session);
+  const findIds = (pageDirection: PageQuery['direction'], from: number, upTo: number, max = limit): Found =>
+    reader.findIds(pageDirection, from, upTo, max, isWanted);
   let ids: readonly MessageId[];
   switch (direction) {
     case 'LATEST':
-      ids = yield* take('before', Number.MAX_SAFE_INTEGER, first === END ? 0 : first.after);
+      ids = yield* findIds('before', Number.MAX_SAFE_INTEGER, first === END ? 0 : first.after);
       break;
     case 'BEFORE':
-      ids = yield* take('before', first.before, 0);
+      ids = yield* findIds('before', first.before, 0);
       break;
     case 'AFTER':
-      ids = yield* take('after', first.after, Number.MAX_SAFE_INTEGER);
+      ids = yield* findIds('after', first.after, Number.MAX_SAFE_INTEGER);
       break;
     case 'AROUND': {
-      const before = yield* take('before', first.before, 0, Math.floor(limit / 2));
+      const before = yield* findIds('before', first.before, 0, Math.floor(limit / 2));
       const left = limit - before.length;
-      ids = [...before, ...(yield* take('after', first.before - 1, Number.MAX_SAFE_INTEGER, left))];
+      ids = [...before, ...(yield* findIds('after', first.before - 1, Number.MAX_SAFE_INTEGER, left))];
       break;
     }
     case 'BETWEEN': {
       const other = second ?? END;
       ids = yield* other.before >= first.before
-        ? take('after', first.after, other.before)
-        : take('before', first.before, other.after);
+        ? findIds('after', first.after, other.before)
+        : findIds('before', first.before, other.after);
       break;
     }
     default:
@@ -339,7 +339,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
 }
 
 /** Returns the filter for history. It omits deleted lines and lines that refer to other lines. Events such as joins need `draft/event-playback`. */
-const wantedBy =
+const historyFilter =
   ({ capabilities }: IrcSession) =>
   ({ kind }: Line): boolean =>
     kind === 'text' ||
@@ -368,15 +368,15 @@ function* inBatch<Item>(
 }
 
 /** Returns the time of the last line that history shows, or 0 if there is none. */
-function* lastSaid(session: IrcSession, name: string, last: MessageId): Generator<Pause, number, undefined> {
+function* lastMessageTime(session: IrcSession, name: string, last: MessageId): Generator<Pause, number, undefined> {
   const { account } = session;
-  const isWanted = wantedBy(session);
+  const isWanted = historyFilter(session);
   const line = yield* read(session, (views) => views.line(account, last));
   session.chargeWork(1);
   yield;
   if (line !== null && isWanted(line)) return line.wallTimeMs;
-  const [said] = yield* new HistoryReader(session, name).take('before', last, 0, 1, isWanted);
-  return said === undefined ? 0 : (session.views.line(account, said)?.wallTimeMs ?? 0);
+  const [messageId] = yield* new HistoryReader(session, name).findIds('before', last, 0, 1, isWanted);
+  return messageId === undefined ? 0 : (session.views.line(account, messageId)?.wallTimeMs ?? 0);
 }
 
 /** Handles `CHATHISTORY TARGETS`, which lists the conversations whose last message lies between two times. */
@@ -394,8 +394,8 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
     const { name = '', last = 0, lastMs = 0 } = chat ?? {};
     yield;
     // The last line's time is only an upper bound, because that line may be an event such as a join.
-    const saidMs = last === 0 || lastMs <= low ? 0 : yield* lastSaid(session, name, last);
-    if (saidMs > low && saidMs < high) found.push({ name, lastMs: saidMs });
+    const messageMs = last === 0 || lastMs <= low ? 0 : yield* lastMessageTime(session, name, last);
+    if (messageMs > low && messageMs < high) found.push({ name, lastMs: messageMs });
   }
   found.sort((one, other) => one.lastMs - other.lastMs);
   const shown = (times[0] ?? 0) <= (times[1] ?? 0) ? found.slice(0, limit) : found.slice(-limit);
