@@ -27,9 +27,9 @@ export const peopleCommands: Commands = {
     run: (session, params) => {
       const cards = params.flatMap((it) => it.split(' ')).flatMap((it) => cardOf(session, it) ?? []);
       const services = params.flatMap((it) => it.split(' ')).flatMap((it) => serviceCalled(it) ?? []);
-      const here = new Set([...services, ...cards.filter((it) => it.isOnline).map((it) => it.name)]);
-      const lines = inLines([...here], ' ', LIST_CHARACTERS);
-      for (const line of here.size === 0 ? [''] : lines) session.reply('303', line);
+      const online = new Set([...services, ...cards.filter((it) => it.isOnline).map((it) => it.name)]);
+      const lines = inLines([...online], ' ', LIST_CHARACTERS);
+      for (const line of online.size === 0 ? [''] : lines) session.reply('303', line);
     },
   },
   USERHOST: {
@@ -58,12 +58,12 @@ const flagsOf = (card: PersonCard, rank: string): string =>
 
 /** Handles `WHO`. Options such as `%tcn,7` (WHOX) select the fields of the reply by letter, and give a token to echo. */
 function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]): Steps {
-  const [, wanted = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
-  const say = (card: PersonCard, room: string, rank: string): void => {
+  const [, requestedFields = '', token = '0'] = /^[^%]*%([a-z]*)(?:,(\w+))?/i.exec(options) ?? [];
+  const sendEntry = (card: PersonCard, room: string, rank: string): void => {
     const { name } = card;
     const realName = realNameOf(session, card);
     const user = session.userOf(name);
-    if (wanted === '') {
+    if (requestedFields === '') {
       session.reply('352', room, user, HOST, NO_SERVER, name, flagsOf(card, rank), `0 ${realName}`);
       return;
     }
@@ -86,7 +86,7 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
       '354',
       ...'tcuihsnfdlaor'
         .split('')
-        .filter((it) => wanted.includes(it))
+        .filter((it) => requestedFields.includes(it))
         .map((it) => fields[it] ?? ''),
     );
   };
@@ -94,12 +94,12 @@ function* who(session: IrcSession, [mask = '*', options = '']: readonly string[]
     const room = session.rooms.find(mask)?.name ?? mask;
     for (const member of session.rooms.members(mask)) {
       const card = cardOf(session, member.name);
-      if (card !== null) say(card, room, prefixOf(member));
+      if (card !== null) sendEntry(card, room, prefixOf(member));
       yield;
     }
   } else
     for (const card of matching(session, mask)) {
-      if (card !== null) say(card, '*', '');
+      if (card !== null) sendEntry(card, '*', '');
       yield;
     }
   session.reply('315', mask, 'End of WHO list');
@@ -131,8 +131,8 @@ function* matching(session: IrcSession, mask: string): Iterable<PersonCard | nul
 }
 
 function whois(session: IrcSession, params: readonly string[]): void {
-  const asked = params.at(-1) ?? '';
-  const [name] = listOf(asked);
+  const query = params.at(-1) ?? '';
+  const [name] = listOf(query);
   const [server = ''] = params.length > 1 ? params : [];
   if (name === undefined) session.reply('431', 'No nickname given');
   else if (server !== '' && !isThisServer(session, server)) session.reply('402', server, 'No such server');
@@ -144,7 +144,7 @@ function whois(session: IrcSession, params: readonly string[]): void {
       session.reply('312', service, session.context.server, NETWORK);
     } else if (card === null) session.reply('401', name, 'No such nick');
     else describe(session, card);
-    session.reply('318', asked, 'End of /WHOIS list');
+    session.reply('318', query, 'End of /WHOIS list');
   }
 }
 
@@ -213,16 +213,16 @@ const plain = (text: string): string => (fromIrc(text) ?? '').replaceAll('|', '/
 function monitor(session: IrcSession, [word = '', names = '']: readonly string[]): void {
   const { watch } = session;
   const show = (listed: readonly string[]): void => {
-    const here: string[] = [];
+    const online: string[] = [];
     const gone: string[] = [];
     for (const name of listed) {
       const card = cardOf(session, name);
       if (card?.isOnline === true) {
-        here.push(session.maskOf(card.name));
+        online.push(session.maskOf(card.name));
         watch.isHere(card.name);
       } else gone.push(name);
     }
-    for (const line of inLines(here, ',', LIST_CHARACTERS)) session.reply('730', line);
+    for (const line of inLines(online, ',', LIST_CHARACTERS)) session.reply('730', line);
     for (const line of inLines(gone, ',', LIST_CHARACTERS)) session.reply('731', line);
   };
   switch (word.toUpperCase()) {
