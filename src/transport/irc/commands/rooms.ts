@@ -10,7 +10,7 @@ import { MAX_MODES } from './server.ts';
 
 const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
 /** The name of a group conversation, as in `#ann-ben-zoe~17`. */
-const TALK = /^#[A-Za-z0-9_.-]+~\d+$/;
+const GROUP_CONVERSATION = /^#[A-Za-z0-9_.-]+~\d+$/;
 
 /** Commands for rooms and their members. */
 export const roomCommands: Commands = {
@@ -18,8 +18,8 @@ export const roomCommands: Commands = {
   PART: {
     when: 'open',
     params: 1,
-    run: (session, [names = '', why = '']) => {
-      for (const name of listOf(names)) part(session, name, why);
+    run: (session, [names = '', reason = '']) => {
+      for (const name of listOf(names)) part(session, name, reason);
     },
   },
   TOPIC: { when: 'open', params: 1, run: topic },
@@ -52,7 +52,7 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
     const name = room?.displayName === undefined ? typed : room.name;
     if (session.rooms.has(name)) continue;
     if (ROOM.test(name)) joinOrCreate(session, name);
-    else if (TALK.test(name))
+    else if (GROUP_CONVERSATION.test(name))
       session.reply(
         '473',
         name,
@@ -86,16 +86,16 @@ function refuseEntry(session: IrcSession, name: string): void {
 }
 
 /** Checks that the client is in the room. If it is not, sends an error reply and returns `outside`. Otherwise returns null. */
-function outside(session: IrcSession, name: string): 'outside' | null {
+function checkMembership(session: IrcSession, name: string): 'outside' | null {
   if (session.rooms.has(name)) return null;
   if (session.rooms.find(name) === null) session.reply('403', name, 'No such channel');
   else session.reply('442', name, "You're not on that channel");
   return 'outside';
 }
 
-function part(session: IrcSession, name: string, why = ''): void {
-  if (outside(session, name) !== null) return;
-  session.explain(actions.leaves(session.nick, name), why, () =>
+function part(session: IrcSession, name: string, reason = ''): void {
+  if (checkMembership(session, name) !== null) return;
+  session.explain(actions.leaves(session.nick, name), reason, () =>
     session.ask(`leave|${name}`, (reply) => {
       if (reply.code === 'ok') session.rooms.left(name, null);
       // Another client of the same person was faster.
@@ -109,7 +109,7 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
   const room = session.rooms.find(name);
   // Anyone may read the topic of an open room. Everything else needs membership.
   if (text === undefined && room !== null && room.entry === 'open') session.rooms.topic(room);
-  else if (outside(session, name) !== null || room === null) return;
+  else if (checkMembership(session, name) !== null || room === null) return;
   else if (text === undefined) session.rooms.topic(room);
   else
     session.act(`topic|${name}|${text.replaceAll('\\', '\\\\')}`, (reply) =>
@@ -124,7 +124,7 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): vo
     for (const it of rooms) if (it.role === 'invited') session.reply('336', it.name);
     session.reply('337', 'End of /INVITE list');
   } else if (room === undefined) session.reply('461', 'INVITE', 'Not enough parameters');
-  else if (outside(session, room) !== null) return;
+  else if (checkMembership(session, room) !== null) return;
   else if (cardOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (session.views.member(session.account, room, name) !== null)
     session.reply('443', name, room, 'is already on channel');
@@ -140,26 +140,26 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): vo
 }
 
 /** Handles `KICK #a ann,bob :why`. The command names either one room, or one room per nick. */
-export function kick(session: IrcSession, [rooms = '', names = '', why = '']: readonly string[]): void {
+export function kick(session: IrcSession, [rooms = '', names = '', reason = '']: readonly string[]): void {
   const people = listOf(names);
   const from = listOf(rooms);
   if (from.length !== 1 && from.length !== people.length) {
     session.reply('461', 'KICK', 'Expected one room, or one room per nick');
     return;
   }
-  for (const [place, name] of people.entries())
-    kickOne(session, (from.length === 1 ? from[0] : from[place]) ?? '', name, why);
+  for (const [index, name] of people.entries())
+    kickOne(session, (from.length === 1 ? from[0] : from[index]) ?? '', name, reason);
 }
 
-function kickOne(session: IrcSession, room: string, name: string, why: string): void {
-  if (outside(session, room) !== null) return;
+function kickOne(session: IrcSession, room: string, name: string, reason: string): void {
+  if (checkMembership(session, room) !== null) return;
   const own = session.rooms.find(room);
   if (own === null || !isOperator(own)) session.reply('482', room, "You're not channel operator");
   else if (cardOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (session.views.member(session.account, room, name) === null)
     session.reply('441', name, room, "They aren't on that channel");
   else
-    session.explain(actions.leaves(name, own.name), why, () =>
+    session.explain(actions.leaves(name, own.name), reason, () =>
       session.act(
         `remove|${room}|${name}`,
         (reply) => refuse(session, reply.code, room, errorText(reply)),
@@ -170,8 +170,8 @@ function kickOne(session: IrcSession, room: string, name: string, why: string): 
 }
 
 /** Handles `RENAME`, which is part of `draft/channel-rename`. */
-function rename(session: IrcSession, [before = '', after = '', why = '']: readonly string[]): void {
-  if (outside(session, before) !== null) return;
+function rename(session: IrcSession, [before = '', after = '', reason = '']: readonly string[]): void {
+  if (checkMembership(session, before) !== null) return;
   const room = session.rooms.find(before);
   if (room === null || !isOperator(room)) session.reply('482', before, "You're not channel operator");
   else if (!ROOM.test(after))
@@ -183,7 +183,7 @@ function rename(session: IrcSession, [before = '', after = '', why = '']: readon
       'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .',
     );
   else
-    session.explain(actions.renamed(room.name), why, () =>
+    session.explain(actions.renamed(room.name), reason, () =>
       session.ask(`room|${before}|name|${after}`, (reply) => {
         if (reply.code === 'ok') session.rooms.renamed(before, session.nick);
         else
@@ -207,35 +207,35 @@ interface ModeChange {
 
 const WITH_VALUE = /[ovbkl]/;
 /** Error texts for unsupported modes. */
-const INSTEAD: Readonly<Record<string, string>> = {
+const UNSUPPORTED_MODES: Readonly<Record<string, string>> = {
   k: 'Room keys are not supported. Use +i to require an invitation',
   l: 'Member limits are not supported. Use +i to require an invitation',
 };
 /** The modes that need version 5 of the chat's rules. */
-const SINCE_5 = /[mtv]/;
+const VERSION_5_MODES = /[mtv]/;
 
 /** The modes that a room has, as in `+int`. */
 const modesOf = ({ entry, writes, topics }: RoomSummary): string =>
   `+${entry === 'invited' ? 'i' : ''}${writes === 'all' ? '' : 'm'}n${topics === 'all' ? '' : 't'}`;
 
 export function mode(session: IrcSession, [target = '', modes = '', ...values]: readonly string[]): void {
-  const wishes = parseModeChanges(modes, values);
+  const requested = parseModeChanges(modes, values);
   if (!target.startsWith('#')) {
-    userMode(session, target, wishes);
+    userMode(session, target, requested);
     return;
   }
   const room = session.rooms.find(target);
   if (room === null) session.reply('403', target, 'No such channel');
-  else if (wishes.length === 0) session.reply('324', room.name, modesOf(room));
+  else if (requested.length === 0) session.reply('324', room.name, modesOf(room));
   else
-    for (const change of wishes.slice(0, MAX_MODES))
+    for (const change of requested.slice(0, MAX_MODES))
       if (change.letter === 'b' && change.value === undefined) bans(session, room.name);
-      else if (INSTEAD[change.letter] !== undefined)
+      else if (UNSUPPORTED_MODES[change.letter] !== undefined)
         // The key is a password, so it is not echoed.
-        session.reply('696', room.name, change.letter, '*', INSTEAD[change.letter] ?? '');
+        session.reply('696', room.name, change.letter, '*', UNSUPPORTED_MODES[change.letter] ?? '');
       else if (!/[obinsmtv]/.test(change.letter))
         session.reply('472', change.letter, 'is unknown mode char to me');
-      else if (SINCE_5.test(change.letter) && session.context.chat.rulesVersion < 5)
+      else if (VERSION_5_MODES.test(change.letter) && session.context.chat.rulesVersion < 5)
         session.reply('696', room.name, change.letter, '*', 'This mode needs a cluster upgrade');
       else if (!isOperator(room)) {
         session.reply('482', room.name, "You're not channel operator");
@@ -247,11 +247,11 @@ export function mode(session: IrcSession, [target = '', modes = '', ...values]: 
 function parseModeChanges(modes: string, values: readonly string[]): readonly ModeChange[] {
   const left = [...values];
   let sign: ModeChange['sign'] = '+';
-  const wishes: ModeChange[] = [];
+  const requested: ModeChange[] = [];
   for (const letter of modes)
     if (letter === '+' || letter === '-') sign = letter;
-    else wishes.push({ sign, letter, value: WITH_VALUE.test(letter) ? left.shift() : undefined });
-  return wishes;
+    else requested.push({ sign, letter, value: WITH_VALUE.test(letter) ? left.shift() : undefined });
+  return requested;
 }
 
 function setRoomMode(session: IrcSession, room: string, { sign, letter, value }: ModeChange): void {
@@ -341,13 +341,13 @@ function bans(session: IrcSession, room: string): void {
 }
 
 /** Handles user modes. `i` is accepted and has no effect, because all addresses are hidden. `B` marks the account as a bot. */
-function userMode(session: IrcSession, name: string, wishes: readonly ModeChange[]): void {
+function userMode(session: IrcSession, name: string, requested: readonly ModeChange[]): void {
   const card = cardOf(session, name);
   if (card === null) session.reply('401', name, 'No such nick');
   else if (!session.isMe(name)) session.reply('502', "Can't change mode for other users");
-  else if (wishes.length === 0) session.reply('221', `+${card.isBot ? 'B' : ''}i`);
+  else if (requested.length === 0) session.reply('221', `+${card.isBot ? 'B' : ''}i`);
   else
-    for (const { sign, letter } of wishes) {
+    for (const { sign, letter } of requested) {
       const done = (): void =>
         session.answer({ source: session.mask, command: 'MODE', params: [session.nick, `${sign}${letter}`] });
       if (letter === 'B')
@@ -368,15 +368,15 @@ type Filter = (room: { readonly name: string; readonly members: number }) => boo
 
 /** Handles `LIST`, `LIST #a,#b`, and lists with conditions such as `LIST *help*,!#test*,>3` (`ELIST=MNU`). */
 function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
-  const wishes = listOf(text);
-  const conditions = wishes.flatMap((it) => conditionOf(it) ?? []);
-  const names = wishes.filter((it) => conditionOf(it) === null).map((it) => matcherOf(it));
+  const requested = listOf(text);
+  const conditions = requested.flatMap((it) => conditionOf(it) ?? []);
+  const names = requested.filter((it) => conditionOf(it) === null).map((it) => matcherOf(it));
   session.reply('321', 'Channel', 'Users  Name');
   const rooms = session.views.rooms(session.account);
   // The work per room grows with the query's length, because each room is compared with every mask.
-  const looks = 1 + text.length / CHARACTERS_PER_WORK_UNIT;
+  const workPerRoom = 1 + text.length / CHARACTERS_PER_WORK_UNIT;
   for (const { name, members, topic, entry, role } of rooms) {
-    session.chargeWork(looks);
+    session.chargeWork(workPerRoom);
     yield;
     if (entry !== 'open' && role !== 'owner' && role !== 'member') continue;
     if (names.length > 0 && !names.some((it) => it(name))) continue;
