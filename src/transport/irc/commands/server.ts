@@ -69,26 +69,26 @@ export const loginCommands: Commands = {
 function negotiate(session: IrcSession, [word = '', ...rest]: readonly string[]): void {
   const { capabilities, registration, nick } = session;
   const name = session.state === 'open' ? nick : (registration.nick ?? '*');
-  const say = (...params: readonly string[]): void =>
+  const sendCap = (...params: readonly string[]): void =>
     session.answer({ command: 'CAP', params: [name, ...params] });
-  const sayAll = (reply: 'LS' | 'LIST', lines: readonly string[]): void => {
-    for (const [place, line] of lines.entries())
-      if (place < lines.length - 1) say(reply, '*', line);
-      else say(reply, line);
+  const sendCapList = (reply: 'LS' | 'LIST', lines: readonly string[]): void => {
+    for (const [index, line] of lines.entries())
+      if (index < lines.length - 1) sendCap(reply, '*', line);
+      else sendCap(reply, line);
   };
   switch (word.toUpperCase()) {
     case 'LS':
       registration.negotiate('open');
-      sayAll('LS', capabilities.offeredIn(Number(rest[0]) || 301));
+      sendCapList('LS', capabilities.offeredIn(Number(rest[0]) || 301));
       return;
     case 'LIST':
-      sayAll('LIST', capabilities.list());
+      sendCapList('LIST', capabilities.list());
       return;
     case 'REQ': {
-      const wishes = rest.join(' ').trim();
+      const requested = rest.join(' ').trim();
       registration.negotiate('open');
-      const outcome = capabilities.request(wishes.split(/ +/).filter((it) => it !== ''));
-      say(outcome === 'taken' ? 'ACK' : 'NAK', wishes);
+      const outcome = capabilities.request(requested.split(/ +/).filter((it) => it !== ''));
+      sendCap(outcome === 'taken' ? 'ACK' : 'NAK', requested);
       if (session.state === 'open') session.watch.beginIfWanted();
       return;
     }
@@ -115,7 +115,7 @@ const modesBy = (version: number): Readonly<Record<'rooms' | 'all' | 'named' | '
     : { rooms: 'imnst', all: 'bimnostv', named: 'bov', members: '(ov)@+' };
 
 /** Returns the `RPL_ISUPPORT` (005) tokens for a version of the rules. */
-const supportedBy = (version: number): readonly string[] => [
+const isupportTokens = (version: number): readonly string[] => [
   'AWAYLEN=100',
   'BOT=B',
   'CASEMAPPING=ascii',
@@ -171,13 +171,13 @@ export function greet(session: IrcSession): void {
   session.reply('003', `This server was started at ${new Date(context.startedAtMs).toISOString()}`);
   const { all, named } = modesBy(context.chat.rulesVersion);
   session.reply('004', server, `conclave-${version}`, 'Bi', all, named);
-  isSupported(session);
+  sendIsupport(session);
   if (session.person !== null) userCounts(session);
   motd(session);
 }
 
-function isSupported(session: IrcSession): void {
-  const supported = supportedBy(session.context.chat.rulesVersion);
+function sendIsupport(session: IrcSession): void {
+  const supported = isupportTokens(session.context.chat.rulesVersion);
   for (let from = 0; from < supported.length; from += SUPPORTED_IN_A_LINE)
     session.reply(
       '005',
@@ -214,11 +214,11 @@ function motd(session: IrcSession): void {
 }
 
 /** Builds a command whose optional parameter at index `place` must name this server. */
-const ofServer = (place: number, run: (session: IrcSession) => void): IrcCommand => ({
+const serverQuery = (index: number, run: (session: IrcSession) => void): IrcCommand => ({
   when: 'open',
   params: 0,
   run: (session, params) => {
-    const target = params[place];
+    const target = params[index];
     if (target === undefined || isThisServer(session, target)) run(session);
     else session.reply('402', target, 'No such server');
   },
@@ -233,18 +233,18 @@ const FORBIDDEN: IrcCommand = {
 
 /** Commands with information about the server. */
 export const serverCommands: Commands = {
-  MOTD: ofServer(0, motd),
-  LUSERS: ofServer(1, userCounts),
-  VERSION: ofServer(0, (session) => {
+  MOTD: serverQuery(0, motd),
+  LUSERS: serverQuery(1, userCounts),
+  VERSION: serverQuery(0, (session) => {
     const { version, server } = session.context;
     session.reply('351', `conclave-${version}`, server, 'A chat that keeps running when a machine dies');
-    isSupported(session);
+    sendIsupport(session);
   }),
-  TIME: ofServer(0, (session) => {
+  TIME: serverQuery(0, (session) => {
     const { server, clock } = session.context;
     session.reply('391', server, new Date(clock.wallTimeMs()).toUTCString());
   }),
-  INFO: ofServer(0, (session) => {
+  INFO: serverQuery(0, (session) => {
     session.reply(
       '371',
       `${NETWORK}: an account stays in its rooms while no client is connected, and misses nothing.`,
@@ -252,7 +252,7 @@ export const serverCommands: Commands = {
     session.reply('371', `Version ${session.context.version}`);
     session.reply('374', 'End of INFO');
   }),
-  ADMIN: ofServer(0, (session) => {
+  ADMIN: serverQuery(0, (session) => {
     const { server, page } = session.context;
     session.reply('256', server, 'Administrative info');
     session.reply('257', 'This server is one node of a Conclave cluster');
