@@ -8,7 +8,7 @@ import { fromIrc, type ServerLine } from '../irc-line.ts';
 import { errorText } from '../chat-link.ts';
 import type { IrcSession } from '../session.ts';
 import { MAX_HISTORY, MAX_TARGETS } from './server.ts';
-import { serviceCalled, runService } from './services.ts';
+import { serviceNamed, runService } from './services.ts';
 import { read, listOf, type Commands, type Steps } from './command.ts';
 import type { Line, PageQuery } from '../../../chat/views/conversation-types.ts';
 import type { MessageId } from '../../../chat/ids.ts';
@@ -68,7 +68,7 @@ function handleMessage(
 /** Handles a message to a service name. It never reaches a user of that name, who could otherwise collect passwords. */
 function sendToService(session: IrcSession, command: Command, target: string, text: string): void {
   if (command === 'NOTICE') return;
-  const service = serviceCalled(target);
+  const service = serviceNamed(target);
   if (service === null) session.reply('401', target, 'No such service (services: NickServ, ChanServ)');
   else runService(session, service, text);
 }

@@ -4,7 +4,7 @@ import { HOST, NETWORK } from '../irc-context.ts';
 import { firstCharacters, fromIrc, inLines } from '../irc-line.ts';
 import { errorText } from '../chat-link.ts';
 import { MAX_WATCHED, prefixOf } from '../room-list.ts';
-import { serviceCalled } from './services.ts';
+import { serviceNamed } from './services.ts';
 import { isThisServer, listOf, matcherOf, refuse, type Steps, type Commands } from './command.ts';
 import type { IrcSession } from '../session.ts';
 
@@ -26,7 +26,7 @@ export const peopleCommands: Commands = {
     params: 1,
     run: (session, params) => {
       const cards = params.flatMap((it) => it.split(' ')).flatMap((it) => cardOf(session, it) ?? []);
-      const services = params.flatMap((it) => it.split(' ')).flatMap((it) => serviceCalled(it) ?? []);
+      const services = params.flatMap((it) => it.split(' ')).flatMap((it) => serviceNamed(it) ?? []);
       const online = new Set([...services, ...cards.filter((it) => it.isOnline).map((it) => it.name)]);
       const lines = inLines([...online], ' ', LIST_CHARACTERS);
       for (const line of online.size === 0 ? [''] : lines) session.reply('303', line);
@@ -137,7 +137,7 @@ function whois(session: IrcSession, params: readonly string[]): void {
   if (name === undefined) session.reply('431', 'No nickname given');
   else if (server !== '' && !isThisServer(session, server)) session.reply('402', server, 'No such server');
   else {
-    const service = serviceCalled(name);
+    const service = serviceNamed(name);
     const card = service === null ? cardOf(session, name) : null;
     if (service !== null) {
       session.reply('311', service, service, HOST, '*', `Type /msg ${service} HELP`);

@@ -19,14 +19,14 @@ const SERVICES = ['NickServ', 'ChanServ'] as const;
 type Service = (typeof SERVICES)[number];
 
 /** Returns the service with this name, or null. A host may follow the name, as in `NickServ@services.example`. */
-export const serviceCalled = (name: string): Service | null =>
+export const serviceNamed = (name: string): Service | null =>
   SERVICES.find((it) => it.toLowerCase() === name.split('@')[0]?.toLowerCase()) ?? null;
 
 const BY_MESSAGE = ['PRIVMSG', 'NOTICE', 'SQUERY'];
 
 /** Whether the line is addressed to a service. Such lines are allowed before a login. */
 export const isForService = ({ command, params: [target = ''] }: IrcLine): boolean =>
-  Object.hasOwn(serviceCommands, command) || (BY_MESSAGE.includes(command) && serviceCalled(target) !== null);
+  Object.hasOwn(serviceCommands, command) || (BY_MESSAGE.includes(command) && serviceNamed(target) !== null);
 
 const aliasOf = (service: Service): Commands[string] => ({
   when: 'open',
@@ -85,7 +85,7 @@ interface ServiceCommand {
   readonly since?: number;
   /** Set if the command also works before a login. */
   readonly for?: 'everybody';
-  readonly run: (said: ServiceCall) => void;
+  readonly run: (call: ServiceCall) => void;
 }
 
 function help({ context }: IrcSession, service: Service, say: ServiceCall['say']): void {
@@ -100,7 +100,7 @@ function help({ context }: IrcSession, service: Service, say: ServiceCall['say']
 }
 
 /** Builds a command that exists on other networks but has no equivalent here. It only replies with `what`. */
-const instead = (words: readonly string[], what: string): ServiceCommand => ({
+const unsupported = (words: readonly string[], what: string): ServiceCommand => ({
   words,
   typed: null,
   for: 'everybody',
@@ -132,8 +132,8 @@ function identify({ session, say, rest }: ServiceCall): void {
     return;
   }
   const [first = ''] = rest.split(' ', 1);
-  const behind = rest.slice(first.length).trim();
-  const named = behind === '' ? null : loginOf(first, behind);
+  const afterFirst = rest.slice(first.length).trim();
+  const named = afterFirst === '' ? null : loginOf(first, afterFirst);
   // In the pipe protocol, an account's ID is its name followed by `123`.
   const isKnown = named !== null && context.chat.credentialById(`${named.account}123`) !== undefined;
   const login = isKnown ? named : loginOf(session.nick, rest);
@@ -165,15 +165,15 @@ function set({ session, say, words }: ServiceCall): void {
   if (!/^PASS(WORD|WD)?$/i.test(what)) say('Only the password can be set here: SET PASSWORD old new');
   else if (old === undefined || chosen === undefined || others.length > 0)
     say('Type your current password and the new one: SET PASSWORD old new');
-  else session.ask(`password|${old}|${chosen}`, (reply) => say(sentence(errorText(reply))));
+  else session.ask(`password|${old}|${chosen}`, (reply) => say(capitalize(errorText(reply))));
 }
 
-const sentence = (words: string): string => `${words.slice(0, 1).toUpperCase()}${words.slice(1)}`;
+const capitalize = (words: string): string => `${words.slice(0, 1).toUpperCase()}${words.slice(1)}`;
 
 /** On other networks GHOST disconnects a dead connection that holds the nick. Here it only logs in. */
-function ghost(said: ServiceCall): void {
-  const { session, say, words } = said;
-  if (session.person?.isGuest !== false && words.length > 1) identify(said);
+function ghost(call: ServiceCall): void {
+  const { session, say, words } = call;
+  if (session.person?.isGuest !== false && words.length > 1) identify(call);
   else say('Not needed: several of your clients can be connected at once');
 }
 
@@ -201,7 +201,7 @@ const levelOf = (session: IrcSession, name: string): number => {
 
 const MAX_ASKED = 16;
 
-const NICK: readonly ServiceCommand[] = [
+const NICKSERV_COMMANDS: readonly ServiceCommand[] = [
   {
     words: ['IDENTIFY', 'ID', 'LOGIN', 'AUTH'],
     typed: '[account] password',
@@ -245,13 +245,13 @@ const NICK: readonly ServiceCommand[] = [
     does: 'same as STATUS, in another format',
     run: ({ session, say, words: [name = session.nick] }) => say(`${name} ACC ${levelOf(session, name)}`),
   },
-  instead(['LOGOUT'], 'Type /quit: your account stays in its rooms'),
-  instead(['DROP'], 'To delete your account, type /delete in conclave chat'),
-  instead(
+  unsupported(['LOGOUT'], 'Type /quit: your account stays in its rooms'),
+  unsupported(['DROP'], 'To delete your account, type /delete in conclave chat'),
+  unsupported(
     ['GROUP', 'UNGROUP', 'LINK'],
     'An account has only one nick. Use /setname to change your display name',
   ),
-  instead(['CERT', 'ACCESS'], 'Logins by certificate or address are not supported. Use a password'),
+  unsupported(['CERT', 'ACCESS'], 'Logins by certificate or address are not supported. Use a password'),
 ];
 
 // ---- ChanServ ----
@@ -278,10 +278,10 @@ function roomInfo({ session, say, words: [name = ''] }: ServiceCall): void {
   }
   const { members, entry, writes, talk, topic: about } = room;
   const owner = session.views.ownerOf(session.account, room.name);
-  const isOf =
+  const ownership =
     talk === null ? `belongs to ${owner ?? 'nobody'}` : `is a group conversation with ${talk.join(', ')}`;
   say(
-    `${room.name} ${isOf}, and has ${members} ${members === 1 ? 'member' : 'members'}`,
+    `${room.name} ${ownership}, and has ${members} ${members === 1 ? 'member' : 'members'}`,
     ...(talk === null ? [entry === 'open' ? 'Anyone can join' : 'Joining needs an invitation'] : []),
     ...(writes === 'all' ? [] : [WRITERS[writes]]),
     about === '' ? 'It has no topic' : `Topic: ${about.replace(/\s+/g, ' ')}`,
@@ -311,7 +311,7 @@ function talk({ session, say, words }: ServiceCall): void {
   else
     session.ask(`talk|${words.join(',')}`, (reply) => {
       const name = parseFields(reply.lines[0] ?? '').get('room');
-      if (reply.code !== 'ok' || name === undefined) say(sentence(errorText(reply)));
+      if (reply.code !== 'ok' || name === undefined) say(capitalize(errorText(reply)));
       else {
         session.rooms.joined(name);
         say(`You are in ${name}`);
@@ -322,10 +322,10 @@ function talk({ session, say, words }: ServiceCall): void {
 function setRoom({ session, say, words: [room = '', what = '', name = ''] }: ServiceCall): void {
   if (!/^(FOUNDER|OWNER)$/i.test(what) || name === '')
     say('Use /mode, /topic and /invite to configure a room. To transfer it: SET #room FOUNDER nick');
-  else session.act(`owner|${room}|${name}`, (reply) => say(sentence(errorText(reply))));
+  else session.act(`owner|${room}|${name}`, (reply) => say(capitalize(errorText(reply))));
 }
 
-const CHAN: readonly ServiceCommand[] = [
+const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
   {
     words: ['OP'],
     typed: '#room [nick]',
@@ -366,11 +366,11 @@ const CHAN: readonly ServiceCommand[] = [
   { words: ['INFO', 'STATUS'], typed: '#room', does: 'shows the owner and settings', run: roomInfo },
   { words: ['ACCESS', 'FLAGS', 'LIST'], typed: '#room', does: 'lists the operators', run: operators },
   { words: ['SET'], typed: '#room FOUNDER nick', does: 'transfers the room to another member', run: setRoom },
-  instead(['REGISTER'], 'Rooms need no registration. To create and own one, /join a new name'),
-  instead(['DROP'], 'A room is deleted when its last member leaves'),
+  unsupported(['REGISTER'], 'Rooms need no registration. To create and own one, /join a new name'),
+  unsupported(['DROP'], 'A room is deleted when its last member leaves'),
 ];
 
 export const SERVICE_COMMANDS: Readonly<Record<Service, readonly ServiceCommand[]>> = {
-  NickServ: NICK,
-  ChanServ: CHAN,
+  NickServ: NICKSERV_COMMANDS,
+  ChanServ: CHANSERV_COMMANDS,
 };
