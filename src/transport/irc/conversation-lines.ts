@@ -73,13 +73,13 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
     case 'owner':
       return event('MODE', conversation, '+o', text);
     case 'room': {
-      const done = roomEventIn(text);
-      const mode = done === null ? undefined : MODES[done.kind];
-      if (done !== null && mode !== undefined)
-        return event('MODE', conversation, mode, ...('name' in done ? [done.name] : []));
+      const roomEvent = roomEventIn(text);
+      const mode = roomEvent === null ? undefined : MODES[roomEvent.kind];
+      if (roomEvent !== null && mode !== undefined)
+        return event('MODE', conversation, mode, ...('name' in roomEvent ? [roomEvent.name] : []));
       return [
         // IRC has no archived rooms, so archiving is shown as mode +m.
-        ...(done?.kind === 'writes-nobody' ? event('MODE', conversation, '+m') : []),
+        ...(roomEvent?.kind === 'writes-nobody' ? event('MODE', conversation, '+m') : []),
         ...textLines(session, line, 'NOTICE', text),
       ];
     }
@@ -117,8 +117,8 @@ const MAX_QUOTED = 40;
 /** Returns a prefix such as `(on "lunch at 12?") ` for clients that cannot display replies. Empty if none is needed. */
 function replyPrefix(session: IrcSession, { about, kind, from, conversation, text }: Line): string {
   // Clients that support redaction, or have sent a reply, also display replies.
-  const isShown = session.hasReplied || session.capabilities.has('draft/message-redaction');
-  if (about === 0 || kind === 'edit' || isShown || session.isMe(from) || text.startsWith('/me ')) return '';
+  const displaysReplies = session.hasReplied || session.capabilities.has('draft/message-redaction');
+  if (about === 0 || kind === 'edit' || displaysReplies || session.isMe(from) || text.startsWith('/me ')) return '';
   const before = session.views.line(session.account, about);
   if (before === null || before.conversation !== conversation || before.text === '') return '(in reply) ';
   return `(on "${quoted(before.text)}") `;
@@ -154,16 +154,16 @@ function textLines(
     isOld && !session.capabilities.has('server-time')
       ? `[${timeTag(line.wallTimeMs).slice(11, 16)}] ${words}`
       : words;
-  const room = roomForText(command, target, source);
-  const isLine = !dated.includes('\n') && Buffer.byteLength(dated) <= room.line;
-  const bytes = isLine ? room.line : room.piece;
+  const capacity = roomForText(command, target, source);
+  const isLine = !dated.includes('\n') && Buffer.byteLength(dated) <= capacity.line;
+  const bytes = isLine ? capacity.line : capacity.piece;
   const { capabilities, responses } = session;
-  const whole = capabilities.has(MULTILINE) && capabilities.has('batch') ? toMultiline(dated, bytes) : null;
-  if (whole !== null) {
+  const multiline = capabilities.has(MULTILINE) && capabilities.has('batch') ? toMultiline(dated, bytes) : null;
+  if (multiline !== null) {
     const batch = responses.newBatch();
     return [
       { tags: tagsOf(session, line), source, command: 'BATCH', params: [`+${batch}`, MULTILINE, target] },
-      ...whole.map((piece) => ({
+      ...multiline.map((piece) => ({
         tags: { batch, ...(piece.goesOn ? { [CONCATENATED]: '' } : {}) },
         source,
         command,
@@ -172,8 +172,8 @@ function textLines(
       { command: 'BATCH', params: [`-${batch}`] },
     ];
   }
-  return toIrc(withoutFences(dated), bytes).map((piece, place) => ({
-    tags: tagsOf(session, line, place),
+  return toIrc(withoutFences(dated), bytes).map((piece, index) => ({
+    tags: tagsOf(session, line, index),
     source,
     command,
     params: [target, piece],
@@ -181,14 +181,14 @@ function textLines(
 }
 
 /** Returns a line's IRCv3 tags. `place` is the piece's index in a split text, and only the first piece gets the `msgid`. */
-function tagsOf(session: IrcSession, line: Line, place = 0): Readonly<Record<string, string>> {
+function tagsOf(session: IrcSession, line: Line, index = 0): Readonly<Record<string, string>> {
   const { capabilities } = session;
   const hasTags = capabilities.has('message-tags');
   const account = capabilities.has('account-tag') ? accountOf(session, line.from) : null;
   const isBot = hasTags && cardOf(session, line.from)?.isBot === true;
   return {
     ...(capabilities.has('server-time') ? { time: timeTag(line.wallTimeMs) } : {}),
-    ...(hasTags && place === 0 ? { msgid: `${line.id}` } : {}),
+    ...(hasTags && index === 0 ? { msgid: `${line.id}` } : {}),
     ...(account === null ? {} : { account }),
     ...(isBot ? { bot: '' } : {}),
     ...(hasTags && line.about !== 0 && line.kind !== 'deletion'
@@ -223,7 +223,7 @@ export const realNameOf = ({ context }: IrcSession, { name, displayName }: Perso
 const MAX_REMEMBERED = 100;
 
 /** A message's reactions, each in the form `👍 ann`. */
-type Given = ReadonlySet<string>;
+type ReactionSet = ReadonlySet<string>;
 
 /**
  * Sends reactions as `TAGMSG`. The chat sends the current set of reactions, while IRC needs each change. Clients without tag support get a NOTICE
@@ -231,7 +231,7 @@ type Given = ReadonlySet<string>;
  */
 export class Reactions {
   readonly #session: IrcSession;
-  readonly #known = new RecentMap<number, Given>(MAX_REMEMBERED);
+  readonly #cache = new RecentMap<number, ReactionSet>(MAX_REMEMBERED);
 
   constructor(session: IrcSession) {
     this.#session = session;
@@ -253,8 +253,8 @@ export class Reactions {
     const now = new Set(
       (page.messages[0]?.reactions ?? []).flatMap(({ emoji, names }) => names.map((it) => `${emoji} ${it}`)),
     );
-    const before = this.#known.get(id) ?? this.#beforeFirst(now);
-    this.#known.set(id, now);
+    const before = this.#cache.get(id) ?? this.#guessPrevious(now);
+    this.#cache.set(id, now);
     if (line !== null) {
       for (const it of now) if (!before.has(it)) this.#sendNotice(it, line);
       return;
@@ -264,14 +264,14 @@ export class Reactions {
   }
 
   /** Guesses the previous reactions of a message that is not cached. Only a lone reaction is known to be new. */
-  #beforeFirst(now: Given): Given {
+  #guessPrevious(now: ReactionSet): ReactionSet {
     return now.size === 1 ? new Set() : now;
   }
 
   /** Sends a reaction as a NOTICE, which bots do not reply to. */
-  #sendNotice(given: string, { conversation, text }: Line): void {
+  #sendNotice(reaction: string, { conversation, text }: Line): void {
     const session = this.#session;
-    const [emoji = '', name = ''] = given.split(' ');
+    const [emoji = '', name = ''] = reaction.split(' ');
     if (isSameName(name, session.nick)) return;
     session.write({
       source: session.maskOf(name),
@@ -280,14 +280,14 @@ export class Reactions {
     });
   }
 
-  #sendTagmsg(tag: string, given: string, conversation: string, id: number): void {
+  #sendTagmsg(tag: string, reaction: string, conversation: string, id: number): void {
     const session = this.#session;
-    const space = given.indexOf(' ');
-    const name = given.slice(space + 1);
+    const space = reaction.indexOf(' ');
+    const name = reaction.slice(space + 1);
     const isOwn = isSameName(name, session.nick);
     if (isOwn && !session.capabilities.has('echo-message')) return;
     session.write({
-      tags: { [tag]: given.slice(0, space), '+draft/reply': `${id}`, '+reply': `${id}` },
+      tags: { [tag]: reaction.slice(0, space), '+draft/reply': `${id}`, '+reply': `${id}` },
       source: session.maskOf(name),
       command: 'TAGMSG',
       params: [conversation.startsWith('#') || isOwn ? conversation : session.nick],
