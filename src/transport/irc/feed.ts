@@ -19,7 +19,7 @@ const MAX_LOOKED_AT = 100_000;
 /** The cost of examining one line against the client's rate limit. It includes reading the line's text. */
 const WORK_PER_LINE = 10;
 /** The limit of characters buffered while the feed is paused. */
-const MAX_HELD = 64 * 1_024;
+const MAX_BUFFERED_CHARACTERS = 64 * 1_024;
 
 /** How long a client with `chathistory` has to fetch its mailbox (the direct messages that the account has not received yet). */
 const FETCH_WITHIN_MS = 10_000;
@@ -34,15 +34,15 @@ interface Range {
 export class Feed {
   readonly #session: IrcSession;
   /** Lines buffered until the client has been sent its rooms, or while its own message is being submitted. */
-  #held: string[] = [];
-  #heldCharacters = 0;
+  #buffered: string[] = [];
+  #bufferedCharacters = 0;
   /** Lines that did not fit into the buffer. They are read from history later. */
-  #unheld: Range | null = null;
+  #overflow: Range | null = null;
   /** The number of `hold` calls without a `release`. The feed starts paused, until `open`. */
   #holds = 1;
   /** IDs of lines sent on this connection. They are echoed in the reply, if at all, so the feed skips them. */
   readonly #own = new Set<number>();
-  #shownUpTo = 0;
+  #sentUpTo = 0;
   /** Messages in the mailbox that a client with `chathistory` has not fetched yet, and when they are sent anyway. */
   #unfetched: { readonly ids: Set<MessageId>; readonly dueAtMs: number } | null = null;
   readonly receipts: Receipts;
@@ -58,7 +58,7 @@ export class Feed {
     // A client with `chathistory` requests missed messages itself, and would otherwise get them twice.
     const fetchesMissed = capabilities.has('draft/chathistory');
     const after = fetchesMissed ? views.last : registration.after;
-    this.#shownUpTo = after;
+    this.#sentUpTo = after;
     this.receipts.begin(after);
     if (fetchesMissed) this.#awaitFetch(after);
     const upTo = this.#session.views.last;
@@ -110,8 +110,8 @@ export class Feed {
 
   release(): void {
     this.#holds -= 1;
-    if (this.#holds === 0 && (this.#held.length > 0 || this.#unheld !== null))
-      this.#session.begin(this.#showHeld());
+    if (this.#holds === 0 && (this.#buffered.length > 0 || this.#overflow !== null))
+      this.#session.begin(this.#flushBuffer());
   }
 
   /** Echoes the line that a command of this connection has added. An `id` of 0 means none. */
@@ -128,12 +128,12 @@ export class Feed {
   /** Handles a line that the pipe service has pushed. */
   take(text: string): void {
     if (this.#holds === 0) this.#show(text);
-    else if (this.#unheld === null && this.#heldCharacters < MAX_HELD) {
-      this.#held.push(text);
-      this.#heldCharacters += text.length;
+    else if (this.#overflow === null && this.#bufferedCharacters < MAX_BUFFERED_CHARACTERS) {
+      this.#buffered.push(text);
+      this.#bufferedCharacters += text.length;
     } else {
       const id = Number.parseInt(text, 10);
-      this.#unheld = { after: this.#unheld?.after ?? id - 1, upTo: id };
+      this.#overflow = { after: this.#overflow?.after ?? id - 1, upTo: id };
     }
   }
 
@@ -145,7 +145,7 @@ export class Feed {
     if (this.#session.state !== 'open' || this.#session.capabilities.has('draft/chathistory')) return;
     const [after = 0, upTo = 0] = text.split('|').map(Number);
     if (this.#holds === 0) this.#session.begin(this.#showMissed({ after, upTo }));
-    else this.#unheld = { after: Math.min(after, this.#unheld?.after ?? after), upTo };
+    else this.#overflow = { after: Math.min(after, this.#overflow?.after ?? after), upTo };
   }
 
   /** Returns the time of the last line that the account has read in this conversation, or 0 if there is none. */
@@ -167,25 +167,25 @@ export class Feed {
     this.#session.rooms.tellMark(text.slice(0, text.lastIndexOf('|')));
   }
 
-  *#showHeld(): Steps {
+  *#flushBuffer(): Steps {
     while (this.#holds === 0) {
-      const text = this.#held.shift();
+      const text = this.#buffered.shift();
       if (text === undefined) break;
-      this.#heldCharacters -= text.length;
+      this.#bufferedCharacters -= text.length;
       this.#show(text);
       yield;
     }
-    const unheld = this.#unheld;
-    if (this.#holds > 0 || unheld === null) return;
-    this.#unheld = null;
-    yield* this.#showMissed(unheld);
+    const overflow = this.#overflow;
+    if (this.#holds > 0 || overflow === null) return;
+    this.#overflow = null;
+    yield* this.#showMissed(overflow);
   }
 
   #show(text: string): void {
     const line = lineOf(text);
     const isOwn = this.#own.delete(line.id);
-    if (line.id <= this.#shownUpTo) return;
-    this.#shownUpTo = line.id;
+    if (line.id <= this.#sentUpTo) return;
+    this.#sentUpTo = line.id;
     if (!isOwn) this.#write(line);
     const whose = line.conversation.startsWith('#') ? 'others' : 'direct';
     this.receipts.shown(line.id, this.#session.isMe(line.from) ? 'own' : whose);
@@ -261,7 +261,7 @@ export class Feed {
     const session = this.#session;
     const { views, account, capabilities, responses } = session;
     // The range may begin before lines that the client has already been sent.
-    const seen = Math.max(after, this.#shownUpTo);
+    const seen = Math.max(after, this.#sentUpTo);
     const start = Math.max(seen, upTo - MAX_LOOKED_AT);
     const missed = new Map<string, MessageId[]>();
     const invitations: MessageId[] = [];
@@ -310,8 +310,8 @@ export class Feed {
       const line = views.line(account, id);
       if (line !== null) this.#write(line);
     }
-    this.#shownUpTo = Math.max(this.#shownUpTo, upTo);
-    this.receipts.shown(this.#shownUpTo, 'direct');
+    this.#sentUpTo = Math.max(this.#sentUpTo, upTo);
+    this.receipts.shown(this.#sentUpTo, 'direct');
     if (isAll) return;
     session.write({
       command: 'NOTICE',
