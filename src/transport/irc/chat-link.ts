@@ -288,12 +288,12 @@ export const parseFields = (text: string): ReadonlyMap<string, string> =>
 export function handlePush(session: IrcSession, push: ChatPush): void {
   if (session.state === 'ended') return;
   if (push.kind === 'line') {
-    session.feed.take(push.text);
+    session.feed.onLine(push.text);
     return;
   }
   switch (push.word) {
     case 'gap':
-      session.feed.gap(push.rest);
+      session.feed.onGap(push.rest);
       return;
     case 'changed':
       session.rooms.changed(session.context.clock.nowMs());

@@ -13,9 +13,9 @@ const PAGE = 100;
 /** If more messages were missed, only the last ones of each conversation are shown. */
 const MAX_MISSED = 5_000;
 /** The minimum number of missed messages shown for each conversation. */
-const FEWEST_OF_ONE = 50;
+const MIN_PER_CONVERSATION = 50;
 /** Missed messages are searched for only among this many of the chat's latest IDs. */
-const MAX_LOOKED_AT = 100_000;
+const MAX_SCANNED_IDS = 100_000;
 /** The cost of examining one line against the client's rate limit. It includes reading the line's text. */
 const WORK_PER_LINE = 10;
 /** The limit of characters buffered while the feed is paused. */
@@ -115,18 +115,18 @@ export class Feed {
   }
 
   /** Echoes the line that a command of this connection has added. An `id` of 0 means none. */
-  showOwn(id: number): void {
+  echoOwn(id: number): void {
     const session = this.#session;
     const line = id === 0 ? null : session.views.line(session.account, id as Line['id']);
     if (line === null) return;
     // Messages to oneself are shown as received, too.
     if (!session.isMe(line.conversation)) this.#own.add(id);
-    if (isSaid(line.kind) && !session.capabilities.has('echo-message')) return;
+    if (isMessage(line.kind) && !session.capabilities.has('echo-message')) return;
     for (const it of this.#linesOf(line)) session.answer(it);
   }
 
   /** Handles a line that the pipe service has pushed. */
-  take(text: string): void {
+  onLine(text: string): void {
     if (this.#holds === 0) this.#show(text);
     else if (this.#overflow === null && this.#bufferedCharacters < MAX_BUFFERED_CHARACTERS) {
       this.#buffered.push(text);
@@ -141,7 +141,7 @@ export class Feed {
    * Handles the notice that the pipe service has skipped lines, by reading them from history. This is not needed for clients with `chathistory`, or
    * before `open`, which sends all missed lines.
    */
-  gap(text: string): void {
+  onGap(text: string): void {
     if (this.#session.state !== 'open' || this.#session.capabilities.has('draft/chathistory')) return;
     const [after = 0, upTo = 0] = text.split('|').map(Number);
     if (this.#holds === 0) this.#session.begin(this.#showMissed({ after, upTo }));
@@ -243,9 +243,9 @@ export class Feed {
         rooms.newOwner(conversation);
         return lines;
       case 'room': {
-        const deed = roomEventIn(text);
-        if (deed?.kind !== 'renamed') return lines;
-        rooms.renamed(deed.from, from);
+        const roomEvent = roomEventIn(text);
+        if (roomEvent?.kind !== 'renamed') return lines;
+        rooms.renamed(roomEvent.from, from);
         return [];
       }
       default:
@@ -262,7 +262,7 @@ export class Feed {
     const { views, account, capabilities, responses } = session;
     // The range may begin before lines that the client has already been sent.
     const seen = Math.max(after, this.#sentUpTo);
-    const start = Math.max(seen, upTo - MAX_LOOKED_AT);
+    const start = Math.max(seen, upTo - MAX_SCANNED_IDS);
     const missed = new Map<string, MessageId[]>();
     const invitations: MessageId[] = [];
     let count = 0;
@@ -287,15 +287,15 @@ export class Feed {
       for (const { id, conversation, kind, about } of lines)
         if (id <= upTo && kind === 'invitation') invitations.push(id);
         // A message in the range already has its edited text, so only edits of older messages are shown.
-        else if (id <= upTo && (isSaid(kind) || (kind === 'edit' && about <= start))) add(conversation, id);
+        else if (id <= upTo && (isMessage(kind) || (kind === 'edit' && about <= start))) add(conversation, id);
       from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
     }
     // Send one batch per conversation. If there are too many messages, send only the latest ones and those in the mailbox.
-    const most = Math.max(FEWEST_OF_ONE, Math.floor(MAX_MISSED / Math.max(1, missed.size)));
-    const isAll = start === seen && count <= MAX_MISSED;
+    const maxPerConversation = Math.max(MIN_PER_CONVERSATION, Math.floor(MAX_MISSED / Math.max(1, missed.size)));
+    const isComplete = start === seen && count <= MAX_MISSED;
     for (const [conversation, ids] of missed) {
       const batch = capabilities.has('batch') ? responses.newBatch() : null;
-      const shown = ids.filter((id, at) => isAll || at >= ids.length - most || unreceived.has(id));
+      const shown = ids.filter((id, at) => isComplete || at >= ids.length - maxPerConversation || unreceived.has(id));
       if (batch !== null)
         session.write({ command: 'BATCH', params: [`+${batch}`, 'chathistory', conversation] });
       for (const id of shown) {
@@ -312,7 +312,7 @@ export class Feed {
     }
     this.#sentUpTo = Math.max(this.#sentUpTo, upTo);
     this.receipts.shown(this.#sentUpTo, 'direct');
-    if (isAll) return;
+    if (isComplete) return;
     session.write({
       command: 'NOTICE',
       params: [
@@ -323,7 +323,7 @@ export class Feed {
   }
 }
 
-const isSaid = (kind: Line['kind']): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
+const isMessage = (kind: Line['kind']): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
 /** Parses a pushed line, such as `18|#room|ann|2026-01-31T12:00:01.000Z|text|0|hi`. */
 function lineOf(text: string): Line {

@@ -320,7 +320,7 @@ export class IrcSession {
     this.feed.hold();
     this.ask(command, (reply) => {
       if (reply.code === 'ok') {
-        this.feed.showOwn(Number(parseFields(reply.lines[0] ?? '').get('id') ?? 0));
+        this.feed.echoOwn(Number(parseFields(reply.lines[0] ?? '').get('id') ?? 0));
         done();
       } else refused(reply);
       this.feed.release();
