@@ -1,7 +1,7 @@
 import { wait } from '../pipe/connection.ts';
 import { errorText, type ChatReply } from './chat-link.ts';
 import { cardOf, realNameOf } from './conversation-lines.ts';
-import { ask, askWithRetries, untilCurrent, type Flow } from './flow.ts';
+import { request, requestWithRetries, waitUntilCaughtUp, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { IrcSession, Person } from './session.ts';
 
@@ -41,7 +41,7 @@ export const loginErrorText = (reply: ChatReply): string =>
 export function* logIn(session: IrcSession, login: Login, sendReply: (reason: string | null) => void): Flow {
   const { registration, person } = session;
   if (person === null) {
-    yield* untilCurrent(session);
+    yield* waitUntilCaughtUp(session);
     const reply = yield* registration.attach(login);
     if (reply.code !== 'ok') return sendReply(loginErrorText(reply));
     sendReply(null);
@@ -78,7 +78,7 @@ function* refuseNick(session: IrcSession, { name }: Person, nick: string): Flow 
   const [, word] = AWAY_NICK.exec(suffix) ?? [];
   if (word === undefined)
     return session.reply('447', 'Your nick is your account name. Use /setname to change your display name');
-  const reply = yield* ask(session, `profile|away|${word.toLowerCase()}`);
+  const reply = yield* request(session, `profile|away|${word.toLowerCase()}`);
   if (reply.code === 'ok') session.reply('306', 'You have been marked as being away, until you type /away');
   return session.reply('447', `Your nick stays ${name}, because it is your account name`);
 }
@@ -102,7 +102,7 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
   // A client cannot merge two members of a room, so it leaves the rooms that the account is already in.
   const joinedRooms = new Set(session.views.roomNamesOf(session.account).map((name) => name.toLowerCase()));
   for (const room of rooms.all) if (joinedRooms.has(room.toLowerCase())) rooms.forget(room, mask);
-  for (const room of rooms.all) yield* ask(session, `join|${room}`);
+  for (const room of rooms.all) yield* request(session, `join|${room}`);
   yield* wait<void>((done) => session.endGuest(guest, `is ${session.nick} now`, done));
   return reply;
 }
@@ -169,14 +169,14 @@ export function* createAccount(
 ): Flow {
   const { person, registration } = session;
   if (person !== null) return sendReply(yield* promoteGuest(session, person, password));
-  yield* untilCurrent(session);
+  yield* waitUntilCaughtUp(session);
   // Pipe command `1` creates an account.
-  const created = yield* askWithRetries(session, `1|${name}|${password}`);
+  const created = yield* requestWithRetries(session, `1|${name}|${password}`);
   if (created.code !== 'ok') return sendReply(created);
   const attached = yield* registration.attach({ account: name, device: '', password });
   sendReply(created);
   // The pipe command `welcome` joins the default rooms. If the login failed, the account still exists, and the usual login can try again.
-  if (attached.code === 'ok') yield* ask(session, 'welcome');
+  if (attached.code === 'ok') yield* request(session, 'welcome');
   else registration.pass(password);
   return registration.proceed();
 }
@@ -184,7 +184,7 @@ export function* createAccount(
 /** Gives a guest's account a password, so that it outlives the connection. */
 function* promoteGuest(session: IrcSession, guest: Person, password: string): Flow<ChatReply> {
   const { context } = session;
-  const reply = yield* askWithRetries(session, `password||${password}`);
+  const reply = yield* requestWithRetries(session, `password||${password}`);
   if (reply.code !== 'ok') return reply;
   // The account's next client continues at this read position, because the guest's client ID can be derived from the nick.
   session.person = { ...guest, isGuest: false };

@@ -21,23 +21,23 @@ export function run(flow: Flow): void {
 }
 
 /** Sends a command to the chat, and returns its reply. */
-export const ask = (session: IrcSession, command: string): Flow<ChatReply> =>
+export const request = (session: IrcSession, command: string): Flow<ChatReply> =>
   wait((done) => session.ask(command, done));
 
 /** Like `ask`, but retries while the chat is busy or unavailable. */
-export function* askWithRetries(session: IrcSession, command: string): Flow<ChatReply> {
+export function* requestWithRetries(session: IrcSession, command: string): Flow<ChatReply> {
   const { clock } = session.context;
-  let reply = yield* ask(session, command);
+  let reply = yield* request(session, command);
   const untilMs = clock.nowMs() + RETRY_FOR_MS;
   while ((reply.code === 'busy' || reply.code === 'unavailable') && clock.nowMs() < untilMs) {
     yield* pause(session);
-    reply = yield* ask(session, command);
+    reply = yield* request(session, command);
   }
   return reply;
 }
 
 /** Waits until the node has caught up. Before that it would reject correct passwords, and many clients never reconnect after a rejection. */
-export function* untilCurrent(session: IrcSession): Flow {
+export function* waitUntilCaughtUp(session: IrcSession): Flow {
   const { context } = session;
   const untilMs = context.clock.nowMs() + RETRY_FOR_MS;
   while (!context.isCurrent()) {

@@ -1,6 +1,6 @@
 import { wait } from '../pipe/connection.ts';
 import { parseFields, errorText, type ChatReply } from './chat-link.ts';
-import { abort, ask, askWithRetries, run, untilCurrent, type Flow } from './flow.ts';
+import { abort, request, requestWithRetries, run, waitUntilCaughtUp, type Flow } from './flow.ts';
 import { isSameName } from './irc-context.ts';
 import type { Guest } from './guest-list.ts';
 import { firstCharacters, fromIrc } from './irc-line.ts';
@@ -120,7 +120,7 @@ export class Registration {
   }
 
   *#logIn(): Flow {
-    yield* untilCurrent(this.#session);
+    yield* waitUntilCaughtUp(this.#session);
     if (this.nick === null) return;
     if (this.#password !== null) yield* this.#logInWithPassword(this.nick, this.#password);
     else yield* this.#enterAsGuest(this.nick);
@@ -163,7 +163,7 @@ export class Registration {
 
   *#checkSasl(message: string): Flow {
     const session = this.#session;
-    yield* untilCurrent(session);
+    yield* waitUntilCaughtUp(session);
     const [authorized = '', name = '', password = ''] = decoded(message).split('\0');
     const named = loginOf(name, password);
     // HexChat sends its "user name", which is often the computer's login name, so fall back to the nick.
@@ -233,10 +233,10 @@ export class Registration {
     const session = this.#session;
     const { context } = session;
     yield* this.#requireRooms();
-    const greeted = yield* askWithRetries(session, `hello|${guestId(context, nick)}|1|device`);
+    const greeted = yield* requestWithRetries(session, `hello|${guestId(context, nick)}|1|device`);
     if (greeted.code !== 'ok') return greeted;
     session.links.first.becomeClient(1);
-    const created = yield* ask(session, `1|${nick}`);
+    const created = yield* request(session, `1|${nick}`);
     context.counts.login(created.code);
     if (created.code !== 'ok') return created;
     const index = context.chat.credentialById(`${nick}123`)?.account;
@@ -254,7 +254,7 @@ export class Registration {
   *attach({ account, device, password }: Login): Flow<ChatReply> {
     const session = this.#session;
     yield* this.#requireRooms();
-    const reply = yield* askWithRetries(session, `attach|${account}123|${device}|${password}`);
+    const reply = yield* requestWithRetries(session, `attach|${account}123|${device}|${password}`);
     session.context.counts.login(reply.code);
     if (reply.code !== 'ok') return reply;
     const facts = parseFields(reply.lines[0] ?? '');
