@@ -8,7 +8,7 @@ export interface Guest {
 }
 
 /** A person who has left, for `WHOWAS`. */
-interface Gone extends Guest {
+interface Departure extends Guest {
   readonly atMs: number;
   /** The quit message, as others have seen it. */
   readonly why: string;
@@ -31,58 +31,58 @@ const REASON_FOR_MS = 10_000;
 
 /** Keeps IRC data that the chat does not store: guests' names, quit messages, and reasons for actions. */
 export class GuestList {
-  readonly #here = new RecentMap<string, Guest>(MAX_GUESTS);
-  #gone: readonly Gone[] = [];
+  readonly #guests = new RecentMap<string, Guest>(MAX_GUESTS);
+  #gone: readonly Departure[] = [];
   /** The last quit of each account. */
-  readonly #quits = new RecentMap<string, Gone>(MAX_GUESTS);
+  readonly #quits = new RecentMap<string, Departure>(MAX_GUESTS);
   readonly #reasons = new RecentMap<string, { readonly why: string; readonly atMs: number }>(MAX_REASONS);
 
   enter(guest: Guest): void {
-    this.#here.set(guest.name.toLowerCase(), guest);
+    this.#guests.set(guest.name.toLowerCase(), guest);
   }
 
   /** Returns the guest with this name, or undefined if the name is not a guest's. */
   guest(name: string): Guest | undefined {
-    return this.#here.get(name.toLowerCase());
+    return this.#guests.get(name.toLowerCase());
   }
 
   /** Removes a guest, for example because its account has got a password. */
   forget(name: string): void {
-    this.#here.delete(name.toLowerCase());
+    this.#guests.delete(name.toLowerCase());
   }
 
   /** Removes a guest whose account is deleted, and records it for `WHOWAS`. */
-  leave(guest: Gone): void {
+  leave(guest: Departure): void {
     this.forget(guest.name);
     this.#gone = [guest, ...this.#gone].slice(0, MAX_GONE);
   }
 
   /** Records that an account's client has quit. */
-  quit(person: Gone): void {
+  quit(person: Departure): void {
     this.#quits.set(person.name.toLowerCase(), person);
   }
 
   /** Records the reason for an action that is about to happen. An empty reason clears it. @returns whether other nodes must be notified. */
-  explain(deed: string, why: string, atMs: number): boolean {
-    if (why === '') return this.#reasons.delete(deed);
-    this.#reasons.set(deed, { why, atMs });
+  setReason(action: string, why: string, atMs: number): boolean {
+    if (why === '') return this.#reasons.delete(action);
+    this.#reasons.set(action, { why, atMs });
     return true;
   }
 
   /** Returns the reason recently given for an action, or an empty string. */
-  whyWas(deed: string, nowMs: number): string {
-    const reason = this.#reasons.get(deed);
+  reasonFor(action: string, nowMs: number): string {
+    const reason = this.#reasons.get(action);
     return reason !== undefined && nowMs - reason.atMs < REASON_FOR_MS ? reason.why : '';
   }
 
   /** Returns the past guests with this name, the most recent first. */
-  gone(name: string): readonly Gone[] {
+  pastGuests(name: string): readonly Departure[] {
     const key = name.toLowerCase();
     return this.#gone.filter((it) => it.name.toLowerCase() === key);
   }
 
   /** The last quit of one of this account's clients. */
-  lastQuit(name: string): Gone | undefined {
+  lastQuit(name: string): Departure | undefined {
     return this.#quits.get(name.toLowerCase());
   }
 }

@@ -27,7 +27,7 @@ export function takeNews({ guestList, localClients, readMarks, clock }: IrcConte
   for (const news of newsIn(body))
     switch (news.kind) {
       case 'why':
-        guestList.explain(news.deed, news.why, atMs);
+        guestList.setReason(news.deed, news.why, atMs);
         break;
       case 'guest':
         guestList.enter(news);

@@ -145,7 +145,7 @@ export class RoomList {
     if (cardOf(this.#session, from) !== null) return given;
     if (this.#quit.size >= MAX_QUIT) this.#quit.clear();
     this.#quit.add(key);
-    const why = this.#session.context.guestList.gone(from)[0]?.why ?? 'the account was deleted';
+    const why = this.#session.context.guestList.pastGuests(from)[0]?.why ?? 'the account was deleted';
     return [
       {
         source: this.#session.maskOf(from),

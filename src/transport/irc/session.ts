@@ -415,7 +415,7 @@ export class IrcSession {
   explain(deed: string, text: string, then: () => void): void {
     const { guestList, clock } = this.context;
     const why = fromIrc(text) ?? '';
-    if (guestList.explain(deed, why, clock.wallTimeMs())) this.tellOthers({ kind: 'why', deed, why }, then);
+    if (guestList.setReason(deed, why, clock.wallTimeMs())) this.tellOthers({ kind: 'why', deed, why }, then);
     else then();
   }
 
@@ -433,7 +433,7 @@ export class IrcSession {
   }
 
   whyWas(deed: string): string {
-    return this.context.guestList.whyWas(deed, this.context.clock.wallTimeMs());
+    return this.context.guestList.reasonFor(deed, this.context.clock.wallTimeMs());
   }
 
   /** Returns a hostmask such as `ann!ann@conclave`. All nodes agree on it, as bots recognize their owner by it. `an operator` maps to the server's name. */

@@ -105,12 +105,12 @@ test('what another node tells is taken, and what nobody understands is passed ov
       { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye' },
     ]),
   );
-  expect(guestList.whyWas('leaves ann #tea', 1_000)).toBe('enough');
-  expect(guestList.whyWas('leaves bob #tea', 1_000)).toBe('');
+  expect(guestList.reasonFor('leaves ann #tea', 1_000)).toBe('enough');
+  expect(guestList.reasonFor('leaves bob #tea', 1_000)).toBe('');
   expect(guestList.guest('dora')).toBeUndefined();
-  expect(guestList.gone('dora')).toEqual([
+  expect(guestList.pastGuests('dora')).toEqual([
     { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye', atMs: 1_000 },
   ]);
   takeNews(context, JSON.stringify([{ ...WHY, why: '' }]));
-  expect(guestList.whyWas('leaves ann #tea', 1_000)).toBe('');
+  expect(guestList.reasonFor('leaves ann #tea', 1_000)).toBe('');
 });

@@ -171,7 +171,7 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
   }
   const { guestList, server } = session.context;
   const card = accountOf(session, name) === null ? null : cardOf(session, name);
-  const gone = card === null ? guestList.gone(name) : [];
+  const gone = card === null ? guestList.pastGuests(name) : [];
   if (card !== null) {
     const quit = guestList.lastQuit(name);
     session.reply('314', card.name, card.name, HOST, '*', realNameOf(session, card));
