@@ -12,15 +12,15 @@ export class IrcCounts {
   /** How often a client had to wait because it sent too much. */
   slowed = 0;
 
-  seeOnline(people: number): void {
+  recordOnline(people: number): void {
     this.mostOnline = Math.max(this.mostOnline, people);
   }
 
-  login(result: string): void {
+  countLogin(result: string): void {
     this.logins.set(result, (this.logins.get(result) ?? 0) + 1);
   }
 
-  line(direction: 'in' | 'out'): void {
+  countLine(direction: 'in' | 'out'): void {
     this.lines.set(direction, (this.lines.get(direction) ?? 0) + 1);
   }
 }

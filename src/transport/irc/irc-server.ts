@@ -175,7 +175,7 @@ export class IrcServer {
   #tick(): void {
     const { clock, counts, chat } = this.#parts.context;
     const nowMs = clock.nowMs();
-    counts.seeOnline(chat.conversations()?.onlineCount ?? 0);
+    counts.recordOnline(chat.conversations()?.onlineCount ?? 0);
     let heldBytes = 0;
     let greediest: IrcConnection | null = null;
     for (const connection of this.#connections) {

@@ -237,7 +237,7 @@ export class Registration {
     if (greeted.code !== 'ok') return greeted;
     session.links.first.becomeClient(1);
     const created = yield* request(session, `1|${nick}`);
-    context.counts.login(created.code);
+    context.counts.countLogin(created.code);
     if (created.code !== 'ok') return created;
     const index = context.chat.credentialById(`${nick}123`)?.account;
     if (index === undefined) return DELETED;
@@ -255,7 +255,7 @@ export class Registration {
     const session = this.#session;
     yield* this.#requireRooms();
     const reply = yield* requestWithRetries(session, `attach|${account}123|${device}|${password}`);
-    session.context.counts.login(reply.code);
+    session.context.counts.countLogin(reply.code);
     if (reply.code !== 'ok') return reply;
     const facts = parseFields(reply.lines[0] ?? '');
     const index = session.context.chat.credentialById(`${account}123`)?.account;

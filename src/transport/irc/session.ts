@@ -248,7 +248,7 @@ export class IrcSession {
     else {
       const line = this.#reader.next();
       if (line === null) return;
-      this.context.counts.line('in');
+      this.context.counts.countLine('in');
       this.#bucket.take();
       this.#chatCommands = 0;
       this.#take(line);
@@ -271,7 +271,7 @@ export class IrcSession {
   write(line: ServerLine): void {
     if (this.state === 'ended') return;
     this.#spent += 1;
-    this.context.counts.line('out');
+    this.context.counts.countLine('out');
     this.#output.toClient(formatIrcLine(line, this.context.server));
   }
 

@@ -196,7 +196,7 @@ function userCounts(session: IrcSession): void {
   session.reply('252', '0', 'operator(s) online');
   session.reply('254', `${rooms}`, 'channels formed');
   session.reply('255', `I have ${online} clients and 0 servers`);
-  counts.seeOnline(online);
+  counts.recordOnline(online);
   const most = `${counts.mostOnline}`;
   session.reply('265', `${online}`, most, `Current local users ${online}, max ${most}`);
   session.reply('266', `${online}`, most, `Current global users ${online}, max ${most}`);
