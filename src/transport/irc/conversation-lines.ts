@@ -4,7 +4,7 @@ import { roomEventIn, type RoomEvent } from '../../chat/text/room-events.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import { isSameName, timeTag } from './irc-context.ts';
 import { actions } from './guest-list.ts';
-import { firstCharacters, roomForText, toIrc, toMultiline, type ServerLine } from './irc-line.ts';
+import { firstCharacters, textCapacity, toIrc, toMultiline, type ServerLine } from './irc-line.ts';
 import { CONCATENATED, MULTILINE } from './ircv3.ts';
 import type { IrcSession } from './session.ts';
 import type { PersonCard } from '../../chat/views/people-views.ts';
@@ -154,7 +154,7 @@ function textLines(
     isOld && !session.capabilities.has('server-time')
       ? `[${timeTag(line.wallTimeMs).slice(11, 16)}] ${words}`
       : words;
-  const capacity = roomForText(command, target, source);
+  const capacity = textCapacity(command, target, source);
   const isLine = !dated.includes('\n') && Buffer.byteLength(dated) <= capacity.line;
   const bytes = isLine ? capacity.line : capacity.piece;
   const { capabilities, responses } = session;
@@ -164,7 +164,7 @@ function textLines(
     return [
       { tags: tagsOf(session, line), source, command: 'BATCH', params: [`+${batch}`, MULTILINE, target] },
       ...multiline.map((piece) => ({
-        tags: { batch, ...(piece.goesOn ? { [CONCATENATED]: '' } : {}) },
+        tags: { batch, ...(piece.isContinuation ? { [CONCATENATED]: '' } : {}) },
         source,
         command,
         params: [target, piece.text],

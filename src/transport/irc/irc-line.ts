@@ -107,13 +107,13 @@ export function formatIrcLine({ tags = {}, source, command, params }: ServerLine
   const isText = params.length > (BEFORE_TEXT.get(command) ?? Number.POSITIVE_INFINITY);
   let end = '';
   if (last !== undefined) {
-    const shown = shownIn(command, last);
+    const shown = escapeLastParam(command, last);
     end = isText || needsColon(shown) ? ` :${shown}` : ` ${shown}`;
   }
   const from = UNSOURCED.has(command) ? '' : `:${source ?? server} `;
   const line = `${command}${middle.join('')}${end}`;
   const most = MESSAGE_COMMANDS.has(command) ? MESSAGE_BYTES : LINE_BYTES - 2 - Buffer.byteLength(from);
-  return `${head}${from}${isShort(line, most) ? line : truncateBytes(line, most)}\r\n`;
+  return `${head}${from}${fitsIn(line, most) ? line : truncateBytes(line, most)}\r\n`;
 }
 
 const MESSAGE_COMMANDS: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE']);
@@ -127,7 +127,7 @@ const MESSAGE_BYTES = LINE_BYTES - 1;
  * Returns the bytes available for a message's text. `line` is for a text that fits in one line. `piece` is for a split text, and leaves room for the
  * source prefix.
  */
-export function roomForText(
+export function textCapacity(
   command: string,
   target: string,
   source: string,
@@ -137,7 +137,7 @@ export function roomForText(
 }
 
 /** Whether the line fits into `most` bytes. The fast path relies on a UTF-16 code unit taking at most three bytes. */
-const isShort = (line: string, most: number): boolean =>
+const fitsIn = (line: string, most: number): boolean =>
   line.length <= most / 3 || Buffer.byteLength(line) <= most;
 
 /** Sanitizes a parameter other than the last. It must have no spaces, not be empty, and not begin with a colon. */
@@ -150,7 +150,7 @@ function middleParam(text: string): string {
 const CTCP = '\u{1}';
 
 /** Escapes control characters in a line's last parameter, but keeps the delimiters of a CTCP message. */
-function shownIn(command: string, text: string): string {
+function escapeLastParam(command: string, text: string): string {
   // A PONG must echo the client's token unchanged.
   if (command === 'PONG') return text;
   const isCtcp =
@@ -268,7 +268,7 @@ export function toIrc(text: string, bytes: number): readonly string[] {
 export interface Piece {
   readonly text: string;
   /** Whether this piece continues the previous piece's line. */
-  readonly goesOn: boolean;
+  readonly isContinuation: boolean;
 }
 
 /** Splits a text for clients with `draft/multiline`. Returns null if it fits into one line or is an action. */
@@ -287,17 +287,17 @@ function piecesOf(text: string, bytes: number): readonly Piece[] {
   const lines = safeLines(text).replaceAll('\t', '  ').split('\n');
   const shown = lines.length > MAX_LINES ? [lines.filter(Boolean).join(BREAK)] : lines;
   return shown.flatMap((line) =>
-    split(line, bytes).map((piece, place) => ({ text: piece, goesOn: place > 0 })),
+    split(line, bytes).map((piece, index) => ({ text: piece, isContinuation: index > 0 })),
   );
 }
 
 /** Joins words with a separator, wrapped into lines of at most `characters` characters. */
-export function inLines(words: readonly string[], between: string, characters: number): readonly string[] {
+export function inLines(words: readonly string[], separator: string, characters: number): readonly string[] {
   const lines: string[] = [];
   for (const word of words) {
     const last = lines.at(-1);
-    if (last === undefined || last.length + between.length + word.length > characters) lines.push(word);
-    else lines[lines.length - 1] = `${last}${between}${word}`;
+    if (last === undefined || last.length + separator.length + word.length > characters) lines.push(word);
+    else lines[lines.length - 1] = `${last}${separator}${word}`;
   }
   return lines;
 }
@@ -311,7 +311,7 @@ export function firstCharacters(text: string, most: number): string {
   const { length } = Array.from(text.slice(0, 2 * most))
     .slice(0, most)
     .join('');
-  return text.slice(0, new Graphemes(text).borderAt(0, length));
+  return text.slice(0, new Graphemes(text).boundaryAt(0, length));
 }
 
 /** Splits one line into pieces of at most `bytes` bytes. Breaks after a space if there is one in the second half of the piece. */
@@ -336,7 +336,7 @@ class Graphemes {
   readonly #text: string;
   readonly #segments: Intl.Segments;
   /** The grapheme at the last cut. It is cached because it can have any number of combining marks. */
-  #letter = { start: 0, end: 0 };
+  #lastGrapheme = { start: 0, end: 0 };
 
   constructor(text: string) {
     this.#text = text;
@@ -345,21 +345,21 @@ class Graphemes {
 
   /** Returns the end of the graphemes that fit into `bytes` bytes. A single longer grapheme is cut. */
   endOf(from: number, bytes: number): number {
-    return this.borderAt(from, this.#placeAfter(from, bytes));
+    return this.boundaryAt(from, this.#offsetAfter(from, bytes));
   }
 
   /** Moves `end` back to the start of its grapheme, provided that is after `from`. */
-  borderAt(from: number, end: number): number {
+  boundaryAt(from: number, end: number): number {
     if (end === this.#text.length) return end;
-    if (end >= this.#letter.end) {
+    if (end >= this.#lastGrapheme.end) {
       const { index, segment } = this.#segments.containing(end) ?? { index: end, segment: '' };
-      this.#letter = { start: index, end: index + segment.length };
+      this.#lastGrapheme = { start: index, end: index + segment.length };
     }
-    const { start } = this.#letter;
+    const { start } = this.#lastGrapheme;
     return start > from && start < end ? start : end;
   }
 
-  #placeAfter(from: number, bytes: number): number {
+  #offsetAfter(from: number, bytes: number): number {
     let left = bytes;
     let at = from;
     while (at < this.#text.length) {

@@ -4,7 +4,7 @@ import {
   formatIrcLine,
   fromIrc,
   parseIrcLine,
-  roomForText,
+  textCapacity,
   toIrc,
 } from '../../../src/transport/irc/irc-line.ts';
 
@@ -60,13 +60,13 @@ test('what a client can say in one line reaches others whole, and nothing longer
   for (const letter of ['a', '😃']) {
     // With neither a colon nor spaces, as a program may send it.
     const said = letter.repeat((512 - 'PRIVMSG bob \r\n'.length) / Buffer.byteLength(letter));
-    expect(Buffer.byteLength(said)).toBeLessThanOrEqual(roomForText('PRIVMSG', 'bob', source).line);
+    expect(Buffer.byteLength(said)).toBeLessThanOrEqual(textCapacity('PRIVMSG', 'bob', source).line);
     const line = formatIrcLine({ source, command: 'PRIVMSG', params: ['bob', said] }, 'n1');
     expect(line).toBe(`:${source} PRIVMSG bob :${said}\r\n`);
     const longer = formatIrcLine({ source, command: 'PRIVMSG', params: ['bob', `${said}${letter}`] }, 'n1');
     expect(longer).toBe(line);
   }
-  const piece = 'a'.repeat(roomForText('PRIVMSG', 'bob', source).piece);
+  const piece = 'a'.repeat(textCapacity('PRIVMSG', 'bob', source).piece);
   expect(formatIrcLine({ source, command: 'PRIVMSG', params: ['bob', piece] }, 'n1')).toHaveLength(512);
 });
 
