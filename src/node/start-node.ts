@@ -13,7 +13,7 @@ import { startHttpServer } from '../transport/http/http-server.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import { publicUrls, siteNodes, type SiteNode } from '../transport/http/http-gate.ts';
 import type { IrcContext } from '../transport/irc/irc-context.ts';
-import { takeNews } from '../transport/irc/irc-news.ts';
+import { applyIrcEvents } from '../transport/irc/irc-events.ts';
 import { OtherNodes } from '../transport/irc/other-nodes.ts';
 import { IrcCounts } from '../transport/irc/irc-counts.ts';
 import { LocalClients } from '../transport/irc/local-clients.ts';
@@ -269,7 +269,7 @@ async function openServices(
   );
   // The IRC, HTTP and TLS listeners.
   const ircContext = ircContextOf(parts);
-  files.peerServer.messageHandlers.set(IRC_NEWS_PATH, (body) => takeNews(ircContext, body));
+  files.peerServer.messageHandlers.set(IRC_NEWS_PATH, (body) => applyIrcEvents(ircContext, body));
   irc = new IrcServer({
     context: ircContext,
     pipe,

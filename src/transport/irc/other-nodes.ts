@@ -1,5 +1,5 @@
 import type { NodeId } from '../../base/ordered-log.ts';
-import type { IrcNews } from './irc-news.ts';
+import type { IrcEvent } from './irc-events.ts';
 
 /** The longest time that a client waits for the other nodes to be notified. */
 const WAIT_MS = 300;
@@ -25,7 +25,7 @@ export class OtherNodes {
   }
 
   /** Sends an event to all reachable nodes. @param then called once they have it, or after a timeout. It must not throw. */
-  tell(news: IrcNews, then: () => void = () => undefined): void {
+  tell(ircEvent: IrcEvent, then: () => void = () => undefined): void {
     const others = this.#state === 'open' ? this.#parts.others() : [];
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
     const queues = others.map((id) => this.#queueTo(id)).filter((it) => it.isOpen);
@@ -44,7 +44,7 @@ export class OtherNodes {
       left -= 1;
       if (left === 0) end();
     };
-    for (const queue of queues) queue.add(news, told);
+    for (const queue of queues) queue.add(ircEvent, told);
   }
 
   /** Stops broadcasting, so that later callers do not wait. */
@@ -61,7 +61,7 @@ export class OtherNodes {
 
 /** An event for one node, with the callback for when sending has finished. */
 interface Item {
-  readonly news: IrcNews;
+  readonly ircEvent: IrcEvent;
   readonly told: () => void;
 }
 
@@ -82,8 +82,8 @@ class NodeQueue {
     return this.#parts.nowMs() >= this.#backoffUntilMs && this.#waiting.length < MAX_WAITING;
   }
 
-  add(news: IrcNews, told: () => void): void {
-    this.#waiting.push({ news, told });
+  add(ircEvent: IrcEvent, told: () => void): void {
+    this.#waiting.push({ ircEvent, told });
     if (!this.#isUnderWay) void this.#drain();
   }
 
@@ -92,7 +92,7 @@ class NodeQueue {
     while (this.#waiting.length > 0) {
       const items = this.#waiting.splice(0, MAX_AT_ONCE);
       try {
-        await this.#parts.send(this.#to, JSON.stringify(items.map(({ news }) => news)));
+        await this.#parts.send(this.#to, JSON.stringify(items.map(({ ircEvent }) => ircEvent)));
       } catch {
         this.#backoffUntilMs = this.#parts.nowMs() + BACKOFF_MS;
         items.push(...this.#waiting.splice(0));

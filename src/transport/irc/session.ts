@@ -8,7 +8,7 @@ import { ChatLinks, parseFields, handlePush, type ChatReply, type OpenChat } fro
 import { dispatch } from './commands/index.ts';
 import { Feed } from './feed.ts';
 import { HOST, isSameName, type IrcContext } from './irc-context.ts';
-import type { IrcNews } from './irc-news.ts';
+import type { IrcEvent } from './irc-events.ts';
 import {
   LineReader,
   formatIrcLine,
@@ -420,10 +420,10 @@ export class IrcSession {
   }
 
   /** Notifies the other nodes, and then calls `then`. The client's next command waits. */
-  tellOthers(news: IrcNews, then: () => void): void {
+  tellOthers(ircEvent: IrcEvent, then: () => void): void {
     let isAtOnce = true;
     this.#pending += 1;
-    this.context.otherNodes.tell(news, () => {
+    this.context.otherNodes.tell(ircEvent, () => {
       if (isAtOnce) {
         this.#pending -= 1;
         then();

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { IrcContext } from '../../../src/transport/irc/irc-context.ts';
-import { takeNews, type IrcNews } from '../../../src/transport/irc/irc-news.ts';
+import { applyIrcEvents, type IrcEvent } from '../../../src/transport/irc/irc-events.ts';
 import { OtherNodes } from '../../../src/transport/irc/other-nodes.ts';
 import { LocalClients } from '../../../src/transport/irc/local-clients.ts';
 import { ReadMarks } from '../../../src/transport/irc/read-marks.ts';
@@ -9,7 +9,7 @@ import { GuestList } from '../../../src/transport/irc/guest-list.ts';
 
 const N2 = nodeId('n2');
 const N3 = nodeId('n3');
-const WHY: IrcNews = { kind: 'why', deed: 'leaves ann #tea', why: 'enough' };
+const WHY: IrcEvent = { kind: 'why', deed: 'leaves ann #tea', why: 'enough' };
 
 /** Nodes that take nothing until the test lets them. */
 class Others {
@@ -51,7 +51,7 @@ test('one message at a time is under way to a node, and takes along all that cam
     await settled();
   }
   // The rest was too much, and left out.
-  const told = sent.flatMap(({ to, body }) => (to === N2 ? (JSON.parse(body) as IrcNews[]) : []));
+  const told = sent.flatMap(({ to, body }) => (to === N2 ? (JSON.parse(body) as IrcEvent[]) : []));
   expect(told).toHaveLength(501);
   expect(sent).toHaveLength(2 * 6);
 });
@@ -94,8 +94,8 @@ test('what another node tells is taken, and what nobody understands is passed ov
     clock: { nowMs: () => 0, wallTimeMs: () => 1_000 },
   } as unknown as IrcContext;
   for (const body of ['', '{', 'null', '{"kind":"why"}', '[1,null,{"kind":"weather"},{"kind":"gone"}]'])
-    takeNews(context, body);
-  takeNews(
+    applyIrcEvents(context, body);
+  applyIrcEvents(
     context,
     JSON.stringify([
       { kind: 'later', of: 'a newer release' },
@@ -111,6 +111,6 @@ test('what another node tells is taken, and what nobody understands is passed ov
   expect(guestList.pastGuests('dora')).toEqual([
     { kind: 'gone', name: 'Dora', user: 'd', realName: 'Dora', why: 'Quit: bye', atMs: 1_000 },
   ]);
-  takeNews(context, JSON.stringify([{ ...WHY, why: '' }]));
+  applyIrcEvents(context, JSON.stringify([{ ...WHY, why: '' }]));
   expect(guestList.reasonFor('leaves ann #tea', 1_000)).toBe('');
 });

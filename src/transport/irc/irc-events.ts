@@ -4,7 +4,7 @@ import type { IrcContext } from './irc-context.ts';
 /* IRC-only events that the chat does not store, such as the reason for a kick. Nodes exchange them outside the log, so they may get lost. */
 
 const text = z.string().max(1_000);
-const IrcNewsSchema = z.discriminatedUnion('kind', [
+const IrcEventSchema = z.discriminatedUnion('kind', [
   /** The reason (`why`) for an upcoming action, such as a kick. `deed` identifies the action. The reason is empty if none was given. */
   z.object({ kind: z.literal('why'), deed: text, why: text }),
   /** A guest has connected (`guest`) or left (`gone`). A guest is a temporary account without a password. */
@@ -19,46 +19,46 @@ const IrcNewsSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('read'), account: text, conversation: text, timeMs: z.number() }),
 ]);
 
-export type IrcNews = Readonly<z.infer<typeof IrcNewsSchema>>;
+export type IrcEvent = Readonly<z.infer<typeof IrcEventSchema>>;
 
 /** Applies events from another node. Unknown events from newer releases are ignored. */
-export function takeNews({ guestList, localClients, readMarks, clock }: IrcContext, body: string): void {
+export function applyIrcEvents({ guestList, localClients, readMarks, clock }: IrcContext, body: string): void {
   const atMs = clock.wallTimeMs();
-  for (const news of newsIn(body))
-    switch (news.kind) {
+  for (const ircEvent of parseIrcEvents(body))
+    switch (ircEvent.kind) {
       case 'why':
-        guestList.setReason(news.deed, news.why, atMs);
+        guestList.setReason(ircEvent.deed, ircEvent.why, atMs);
         break;
       case 'guest':
-        guestList.enter(news);
+        guestList.enter(ircEvent);
         break;
       case 'gone':
-        guestList.leave({ ...news, atMs });
-        localClients.gone(news.name);
+        guestList.leave({ ...ircEvent, atMs });
+        localClients.gone(ircEvent.name);
         break;
       case 'quit':
-        guestList.quit({ ...news, atMs });
+        guestList.quit({ ...ircEvent, atMs });
         break;
       case 'invited':
-        localClients.invited(news);
+        localClients.invited(ircEvent);
         break;
       case 'account':
-        guestList.forget(news.name);
-        localClients.hasAccount(news.name);
+        guestList.forget(ircEvent.name);
+        localClients.hasAccount(ircEvent.name);
         break;
       case 'read':
-        readMarks.raise(news.account, news.conversation, news.timeMs);
-        localClients.read(news.account, news.conversation);
+        readMarks.raise(ircEvent.account, ircEvent.conversation, ircEvent.timeMs);
+        localClients.read(ircEvent.account, ircEvent.conversation);
         break;
       default:
-        news satisfies never;
+        ircEvent satisfies never;
     }
 }
 
-function newsIn(body: string): readonly IrcNews[] {
+function parseIrcEvents(body: string): readonly IrcEvent[] {
   try {
     const all: unknown = JSON.parse(body);
-    return Array.isArray(all) ? all.flatMap((it) => IrcNewsSchema.safeParse(it).data ?? []) : [];
+    return Array.isArray(all) ? all.flatMap((it) => IrcEventSchema.safeParse(it).data ?? []) : [];
   } catch {
     return [];
   }
