@@ -62,12 +62,12 @@ export class IrcServer {
   readonly #servers: Server[] = [];
   #timer: NodeJS.Timeout | null = null;
   readonly #abandonedGuests: AbandonedGuests;
-  readonly #lookAtGuests: NodeJS.Timeout;
+  readonly #guestCleanupTimer: NodeJS.Timeout;
 
   constructor(parts: IrcServerParts) {
     this.#parts = parts;
     this.#abandonedGuests = new AbandonedGuests(parts.context.chat);
-    this.#lookAtGuests = setInterval(() => this.endLeftGuests(), POLL_EVERY_MS).unref();
+    this.#guestCleanupTimer = setInterval(() => this.deleteAbandonedGuests(), POLL_EVERY_MS).unref();
   }
 
   get connections(): number {
@@ -141,7 +141,7 @@ export class IrcServer {
 
   /** Stops accepting connections, and closes the existing ones one by one, oldest first. */
   async close(): Promise<void> {
-    clearInterval(this.#lookAtGuests);
+    clearInterval(this.#guestCleanupTimer);
     for (const server of this.#servers) server.close();
     this.#parts.context.otherNodes.close();
     const sessions = Array.from(this.#connections, ({ session }) => session);
@@ -157,7 +157,7 @@ export class IrcServer {
   }
 
   /** Deletes the accounts of guests who disconnected without their account being deleted. */
-  endLeftGuests(): void {
+  deleteAbandonedGuests(): void {
     const { context, pipe, isLeader } = this.#parts;
     if (!isLeader() || !context.isCurrent()) return;
     const names = this.#abandonedGuests.scan(context.clock.nowMs());

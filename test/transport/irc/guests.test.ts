@@ -136,9 +136,9 @@ test('what guests have left behind is deleted, with the mail that waits for them
   await flora.closed;
   ann.send('3|flora|are you there?');
   await until('flora has mail', () => chat.machine.counts().messages > 0);
-  chat.door.endLeftGuests();
+  chat.door.deleteAbandonedGuests();
   chat.pass(60_000);
-  chat.door.endLeftGuests();
+  chat.door.deleteAbandonedGuests();
   await until('flora is gone', () => chat.machine.credentialById('flora123') === undefined);
   expect(chat.machine.credentialById('ann123')).toBeDefined();
   await chat.stop();
