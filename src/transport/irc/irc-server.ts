@@ -57,8 +57,8 @@ export class IrcServer {
   readonly #parts: IrcServerParts;
   readonly #connections = new Set<IrcConnection>();
   /** The run queue of connections with work. */
-  readonly #waiting = new Set<IrcConnection>();
-  #areTurnsDue = false;
+  readonly #runQueue = new Set<IrcConnection>();
+  #isRunScheduled = false;
   readonly #servers: Server[] = [];
   #timer: NodeJS.Timeout | null = null;
   readonly #abandonedGuests: AbandonedGuests;
@@ -132,7 +132,7 @@ export class IrcServer {
     this.#timer ??= setInterval(() => this.#tick(), TICK_EVERY_MS);
     stream.on('close', () => {
       this.#connections.delete(connection);
-      this.#waiting.delete(connection);
+      this.#runQueue.delete(connection);
       if (this.#connections.size > 0 || this.#timer === null) return;
       clearInterval(this.#timer);
       this.#timer = null;
@@ -189,26 +189,26 @@ export class IrcServer {
 
   /** Queues a connection that has work. Connections run in rotation, with the node's other work in between. */
   #wake(connection: IrcConnection): void {
-    this.#waiting.add(connection);
-    if (this.#areTurnsDue) return;
-    this.#areTurnsDue = true;
+    this.#runQueue.add(connection);
+    if (this.#isRunScheduled) return;
+    this.#isRunScheduled = true;
     setImmediate(() => {
-      this.#areTurnsDue = false;
-      this.#takeTurns();
+      this.#isRunScheduled = false;
+      this.#processRunQueue();
     });
   }
 
-  #takeTurns(): void {
+  #processRunQueue(): void {
     let left = LINES_PER_TURN;
     const untilMs = performance.now() + TURN_MS;
     const hasTime = (): boolean => performance.now() < untilMs;
     // A connection with more work goes to the back of the queue.
-    for (const connection of this.#waiting) {
+    for (const connection of this.#runQueue) {
       if (left <= 0 || !hasTime()) break;
-      this.#waiting.delete(connection);
+      this.#runQueue.delete(connection);
       left -= connection.work(LINES_AT_A_TIME, hasTime);
     }
-    const [next] = this.#waiting;
+    const [next] = this.#runQueue;
     if (next !== undefined) this.#wake(next);
   }
 }
