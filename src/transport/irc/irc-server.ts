@@ -28,9 +28,9 @@ const TURN_MS = 5;
 /** How long an ended connection may take to read its last output. */
 const LINGER_MS = 2_000;
 /** Some clients never reconnect if a connection ends this soon after its login. */
-const YOUNG_FOR_MS = 6_000;
+const MIN_CONNECTION_AGE_MS = 6_000;
 /** The pause between closing two connections when the node stops. Each client reconnects to another node, which needs time to check its password. */
-const END_ONE_EVERY_MS = 100;
+const CLOSE_INTERVAL_MS = 100;
 
 export interface IrcServerParts {
   readonly context: IrcContext;
@@ -148,7 +148,7 @@ export class IrcServer {
     for (const session of sessions.toSorted((one, other) => one.openedAtMs - other.openedAtMs)) {
       if (session.state === 'ended') continue;
       const ageMs = this.#parts.context.clock.nowMs() - session.openedAtMs;
-      const waitMs = session.state === 'open' ? Math.max(END_ONE_EVERY_MS, YOUNG_FOR_MS - ageMs) : 0;
+      const waitMs = session.state === 'open' ? Math.max(CLOSE_INTERVAL_MS, MIN_CONNECTION_AGE_MS - ageMs) : 0;
       await new Promise((resolve) => setTimeout(resolve, waitMs));
       session.farewell('this node is restarting, please reconnect');
     }
