@@ -119,10 +119,10 @@ export class IrcServer {
       ...(accepted.from === undefined ? {} : { from: accepted.from }),
     } as const;
     const connectToChat = (onClose: () => void): Duplex => {
-      const [toChat, ofChat] = duplexPair();
+      const [toChat, serviceSide] = duplexPair();
       // Destroying one side of a `duplexPair` does not notify the other.
-      ofChat.on('close', onClose);
-      pipe.accept({ stream: ofChat, tcp, listener, remoteAddress });
+      serviceSide.on('close', onClose);
+      pipe.accept({ stream: serviceSide, tcp, listener, remoteAddress });
       return toChat;
     };
     const connection = new IrcConnection(context, stream, connectToChat, guests, () =>
@@ -162,10 +162,10 @@ export class IrcServer {
     if (!isLeader() || !context.isCurrent()) return;
     const names = this.#abandonedGuests.scan(context.clock.nowMs());
     if (names.length === 0) return;
-    const [toChat, ofChat] = duplexPair();
+    const [toChat, serviceSide] = duplexPair();
     const listener = { reach: 'loopback', framing: 'lines', by: 'irc' } as const;
     // This connection has no real socket.
-    pipe.accept({ stream: ofChat, tcp: new Socket(), listener, remoteAddress: 'this node' });
+    pipe.accept({ stream: serviceSide, tcp: new Socket(), listener, remoteAddress: 'this node' });
     toChat.on('error', () => undefined).resume();
     // Request 5 deletes the account, which requires an empty mailbox. So request 4 reads the mailbox first.
     for (const name of names) toChat.write(`4|${name}123\n5|${name}123\n`);
@@ -184,7 +184,7 @@ export class IrcServer {
       if (greediest === null || connection.heldBytes > greediest.heldBytes) greediest = connection;
     }
     // A limit per client is not enough, because thousands of clients may stop reading.
-    if (heldBytes > MAX_HELD_BYTES) greediest?.cut();
+    if (heldBytes > MAX_HELD_BYTES) greediest?.destroy();
   }
 
   /** Queues a connection that has work. Connections run in rotation, with the node's other work in between. */
@@ -220,11 +220,11 @@ class IrcConnection implements SessionOutput {
   readonly #connectToChat: (onClose: () => void) => Duplex;
   readonly #toChat = new Map<Duplex, ChatListener>();
   readonly #onWork: () => void;
-  readonly #failed: (error: unknown) => void;
+  readonly #onError: (error: unknown) => void;
   readonly #guests: () => 'welcome' | 'refused';
-  #isGathering = false;
+  #isCorked = false;
   /** The number of unsent bytes at the last tick. */
-  #untakenBytes = 0;
+  #unsentBytes = 0;
   /** The time since which the client has read none of its output. */
   #stalledSinceMs: number;
 
@@ -239,7 +239,7 @@ class IrcConnection implements SessionOutput {
     this.#stream = stream;
     this.#connectToChat = connectToChat;
     this.#onWork = onWork;
-    this.#failed = (error) => context.failed(error);
+    this.#onError = (error) => context.failed(error);
     this.#stalledSinceMs = context.clock.nowMs();
     this.session = new IrcSession(context, this);
     const { session } = this;
@@ -273,17 +273,17 @@ class IrcConnection implements SessionOutput {
     try {
       action();
     } catch (error) {
-      this.#failed(error);
-      this.cut();
+      this.#onError(error);
+      this.destroy();
     }
   }
 
   tick(nowMs: number): void {
     this.#safely(() => this.session.tick());
-    const untaken = this.#stream.writableLength;
-    if (untaken === 0 || untaken < this.#untakenBytes) this.#stalledSinceMs = nowMs;
-    this.#untakenBytes = untaken;
-    if (nowMs - this.#stalledSinceMs > STALLED_AFTER_MS) this.cut();
+    const unsent = this.#stream.writableLength;
+    if (unsent === 0 || unsent < this.#unsentBytes) this.#stalledSinceMs = nowMs;
+    this.#unsentBytes = unsent;
+    if (nowMs - this.#stalledSinceMs > STALLED_AFTER_MS) this.destroy();
     else this.#applyBackpressure();
   }
 
@@ -292,7 +292,7 @@ class IrcConnection implements SessionOutput {
     return this.#stream.writableLength + this.session.heldBytes;
   }
 
-  cut(): void {
+  destroy(): void {
     this.#stream.destroy();
   }
 
@@ -312,11 +312,11 @@ class IrcConnection implements SessionOutput {
 
   /** Corks the stream, so that lines written in the same tick go out together. */
   toClient(text: string): void {
-    if (!this.#isGathering) {
-      this.#isGathering = true;
+    if (!this.#isCorked) {
+      this.#isCorked = true;
       this.#stream.cork();
       process.nextTick(() => {
-        this.#isGathering = false;
+        this.#isCorked = false;
         this.#stream.uncork();
       });
     }
