@@ -89,13 +89,13 @@ export class MultilineInput {
   #refuse(
     code: string,
     about: readonly string[],
-    why: string,
+    reason: string,
     batch: Pick<OpenBatch, 'tags'> & { state?: OpenBatch['state'] } = { tags: new Map() },
   ): void {
     batch.state = 'refused';
     const { responses } = this.#session;
     responses.begin(this.#session.labelOf(batch.tags));
-    this.#session.fail('BATCH', code, ...about, why);
+    this.#session.fail('BATCH', code, ...about, reason);
     responses.end();
   }
 }
@@ -139,18 +139,18 @@ const LIST_BYTES = 400;
 
 /** The enabled capabilities of one client. */
 export class Capabilities {
-  readonly #on = new Set<Capability>();
+  readonly #enabled = new Set<Capability>();
   /** The version of capability negotiation. Version 302 adds values and multi-line lists, and always enables `cap-notify`. */
   #version = 301;
 
   has(name: Capability): boolean {
-    return this.#on.has(name);
+    return this.#enabled.has(name);
   }
 
   /** Returns the lines of `CAP LS` for this negotiation version. Also remembers the highest version that the client has requested. */
   offeredIn(version: number): readonly string[] {
     this.#version = Math.max(this.#version, version);
-    if (this.#version >= 302) this.#on.add('cap-notify');
+    if (this.#version >= 302) this.#enabled.add('cap-notify');
     const all = Object.entries(CAPABILITIES);
     if (version >= 302)
       return linesOf(all.map(([name, value]) => (value === '' ? name : `${name}=${value}`)));
@@ -159,17 +159,17 @@ export class Capabilities {
   }
 
   list(): readonly string[] {
-    return this.#version >= 302 ? linesOf([...this.#on]) : [[...this.#on].join(' ')];
+    return this.#version >= 302 ? linesOf([...this.#enabled]) : [[...this.#enabled].join(' ')];
   }
 
   /** Handles `CAP REQ`, such as `batch -echo-message`, where a minus disables. Applies all changes, or none if any is invalid. */
-  request(wishes: readonly string[]): 'taken' | 'refused' {
-    const names = wishes.map((wish) => wish.replace(/^-/, ''));
+  request(changes: readonly string[]): 'taken' | 'refused' {
+    const names = changes.map((change) => change.replace(/^-/, ''));
     if (!names.every(isCapability)) return 'refused';
-    if (this.#version >= 302 && wishes.includes('-cap-notify')) return 'refused';
-    for (const [place, name] of names.entries()) {
-      if (wishes[place]?.startsWith('-') === true) this.#on.delete(name);
-      else this.#on.add(name);
+    if (this.#version >= 302 && changes.includes('-cap-notify')) return 'refused';
+    for (const [index, name] of names.entries()) {
+      if (changes[index]?.startsWith('-') === true) this.#enabled.delete(name);
+      else this.#enabled.add(name);
     }
     return 'taken';
   }
