@@ -188,9 +188,9 @@ export class Responses {
   /** Null if the client gave no label, or the label has been sent. */
   #label: string | null = null;
   /** Buffered lines that may turn out to be the whole reply, either one line or one batch. */
-  #held: ServerLine[] = [];
+  #buffered: ServerLine[] = [];
   /** The reference of the open `labeled-response` batch; null if there is none. */
-  #around: string | null = null;
+  #openBatch: string | null = null;
   #batches = 0;
 
   constructor(write: (line: ServerLine) => void) {
@@ -202,11 +202,11 @@ export class Responses {
   }
 
   add(line: ServerLine): void {
-    if (this.#around !== null) this.#write(within(this.#around, line));
+    if (this.#openBatch !== null) this.#write(within(this.#openBatch, line));
     else if (this.#label === null) this.#write(line);
     else {
-      this.#held.push(line);
-      if (this.#held.length > 1 && !isOneBatch(this.#held)) this.#surround(this.#label);
+      this.#buffered.push(line);
+      if (this.#buffered.length > 1 && !isOneBatch(this.#buffered)) this.#wrapInBatch(this.#label);
     }
   }
 
@@ -226,24 +226,24 @@ export class Responses {
   /** Completes the reply by closing its batch, flushing the buffered lines, or sending an `ACK`. */
   end(): void {
     const label = this.#label;
-    const [first, ...others] = this.#held;
+    const [first, ...others] = this.#buffered;
     this.#label = null;
-    this.#held = [];
-    if (this.#around !== null) this.#write({ command: 'BATCH', params: [`-${this.#around}`] });
+    this.#buffered = [];
+    if (this.#openBatch !== null) this.#write({ command: 'BATCH', params: [`-${this.#openBatch}`] });
     else if (first !== undefined && label !== null) {
       this.#write(labelled(first, label));
       for (const line of others) this.#write(line);
     } else if (label !== null) this.#write({ tags: { label }, command: 'ACK', params: [] });
-    this.#around = null;
+    this.#openBatch = null;
   }
 
-  #surround(label: string): void {
+  #wrapInBatch(label: string): void {
     const batch = this.newBatch();
     this.#write({ tags: { label }, command: 'BATCH', params: [`+${batch}`, 'labeled-response'] });
-    for (const line of this.#held) this.#write(within(batch, line));
-    this.#held = [];
+    for (const line of this.#buffered) this.#write(within(batch, line));
+    this.#buffered = [];
     this.#label = null;
-    this.#around = batch;
+    this.#openBatch = batch;
   }
 }
 
