@@ -131,7 +131,7 @@ export function recordQuit(
   const atMs = clock.wallTimeMs();
   if (isGuest) {
     guestList.leave({ ...gone, atMs });
-    localClients.gone(name);
+    localClients.notifyGuestLeft(name);
   } else guestList.quit({ ...gone, atMs });
   otherNodes.tell({ kind: isGuest ? 'gone' : 'quit', ...gone }, then);
 }
@@ -189,7 +189,7 @@ function* promoteGuest(session: IrcSession, guest: Person, password: string): Fl
   // The account's next client continues at this read position, because the guest's client ID can be derived from the nick.
   session.person = { ...guest, isGuest: false };
   context.guestList.forget(guest.name);
-  context.localClients.hasAccount(guest.name);
+  context.localClients.notifyRegistered(guest.name);
   context.otherNodes.tell({ kind: 'account', name: guest.name });
   session.tell('welcome');
   return reply;

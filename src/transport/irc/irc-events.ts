@@ -34,21 +34,21 @@ export function applyIrcEvents({ guestList, localClients, readMarks, clock }: Ir
         break;
       case 'gone':
         guestList.leave({ ...ircEvent, atMs });
-        localClients.gone(ircEvent.name);
+        localClients.notifyGuestLeft(ircEvent.name);
         break;
       case 'quit':
         guestList.quit({ ...ircEvent, atMs });
         break;
       case 'invited':
-        localClients.invited(ircEvent);
+        localClients.notifyInvited(ircEvent);
         break;
       case 'account':
         guestList.forget(ircEvent.name);
-        localClients.hasAccount(ircEvent.name);
+        localClients.notifyRegistered(ircEvent.name);
         break;
       case 'read':
         readMarks.raise(ircEvent.account, ircEvent.conversation, ircEvent.timeMs);
-        localClients.read(ircEvent.account, ircEvent.conversation);
+        localClients.notifyReadMark(ircEvent.account, ircEvent.conversation);
         break;
       default:
         ircEvent satisfies never;

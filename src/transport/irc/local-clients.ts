@@ -14,21 +14,21 @@ export class LocalClients {
   }
 
   /** Notifies the room's members that have `invite-notify`. */
-  invited({ by, name, room }: { readonly by: string; readonly name: string; readonly room: string }): void {
+  notifyInvited({ by, name, room }: { readonly by: string; readonly name: string; readonly room: string }): void {
     for (const session of this.#others('invite-notify', by))
       if (!isSameName(session.nick, name) && session.rooms.has(room))
         session.write({ source: session.maskOf(by), command: 'INVITE', params: [name, room] });
   }
 
   /** Notifies the clients that have `account-notify` that a guest has registered a permanent account. */
-  hasAccount(name: string): void {
+  notifyRegistered(name: string): void {
     for (const session of this.#others('account-notify', name))
       if (session.watch.isNear(name))
         session.write({ source: session.maskOf(name), command: 'ACCOUNT', params: [name] });
   }
 
   /** Sends a moved read mark to the user's other clients. `by` is the session that moved it, or the user's name if that happened on another node. */
-  read(by: IrcSession | string, conversation: string): void {
+  notifyReadMark(by: IrcSession | string, conversation: string): void {
     const name = typeof by === 'string' ? by : by.nick;
     for (const session of this.#sessions)
       if (session !== by && session.capabilities.has('draft/read-marker') && session.isMe(name))
@@ -36,7 +36,7 @@ export class LocalClients {
   }
 
   /** Notifies the clients that monitor a guest who has left. */
-  gone(name: string): void {
+  notifyGuestLeft(name: string): void {
     for (const session of this.#sessions) session.watch.gone(name);
   }
 

@@ -433,6 +433,6 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   }
   // The chat's own read mark does not move, so the user's other IRC clients are notified from here.
   session.rooms.mark(target);
-  context.localClients.read(session, target);
+  context.localClients.notifyReadMark(session, target);
   context.otherNodes.tell({ kind: 'read', ...read });
 }

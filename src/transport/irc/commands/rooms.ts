@@ -133,7 +133,7 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): vo
       if (reply.code === 'ok') {
         session.reply('341', name, room);
         const invited = { by: session.nick, name, room };
-        session.context.localClients.invited(invited);
+        session.context.localClients.notifyInvited(invited);
         session.context.otherNodes.tell({ kind: 'invited', ...invited });
       } else refuse(session, reply.code, room, errorText(reply));
     });
