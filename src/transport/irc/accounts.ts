@@ -133,7 +133,7 @@ export function recordQuit(
     guestList.leave({ ...gone, atMs });
     localClients.notifyGuestLeft(name);
   } else guestList.quit({ ...gone, atMs });
-  otherNodes.tell({ kind: isGuest ? 'gone' : 'quit', ...gone }, then);
+  otherNodes.broadcast({ kind: isGuest ? 'gone' : 'quit', ...gone }, then);
 }
 
 // ---- new accounts ----
@@ -190,7 +190,7 @@ function* promoteGuest(session: IrcSession, guest: Person, password: string): Fl
   session.person = { ...guest, isGuest: false };
   context.guestList.forget(guest.name);
   context.localClients.notifyRegistered(guest.name);
-  context.otherNodes.tell({ kind: 'account', name: guest.name });
+  context.otherNodes.broadcast({ kind: 'account', name: guest.name });
   session.tell('welcome');
   return reply;
 }

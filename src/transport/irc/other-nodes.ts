@@ -25,7 +25,7 @@ export class OtherNodes {
   }
 
   /** Sends an event to all reachable nodes. @param then called once they have it, or after a timeout. It must not throw. */
-  tell(ircEvent: IrcEvent, then: () => void = () => undefined): void {
+  broadcast(ircEvent: IrcEvent, then: () => void = () => undefined): void {
     const others = this.#state === 'open' ? this.#parts.others() : [];
     for (const id of this.#queues.keys()) if (!others.includes(id)) this.#queues.delete(id);
     const queues = others.map((id) => this.#queueTo(id)).filter((it) => it.isOpen);
@@ -40,11 +40,11 @@ export class OtherNodes {
       then();
     };
     const timer = setTimeout(end, WAIT_MS);
-    const told = (): void => {
+    const onSent = (): void => {
       left -= 1;
       if (left === 0) end();
     };
-    for (const queue of queues) queue.add(ircEvent, told);
+    for (const queue of queues) queue.add(ircEvent, onSent);
   }
 
   /** Stops broadcasting, so that later callers do not wait. */
@@ -53,24 +53,24 @@ export class OtherNodes {
   }
 
   #queueTo(id: NodeId): NodeQueue {
-    const known = this.#queues.get(id) ?? new NodeQueue(id, this.#parts);
-    this.#queues.set(id, known);
-    return known;
+    const nodeQueue = this.#queues.get(id) ?? new NodeQueue(id, this.#parts);
+    this.#queues.set(id, nodeQueue);
+    return nodeQueue;
   }
 }
 
 /** An event for one node, with the callback for when sending has finished. */
-interface Item {
+interface QueuedEvent {
   readonly ircEvent: IrcEvent;
-  readonly told: () => void;
+  readonly onSent: () => void;
 }
 
 /** The send queue for one node. It has one request in flight at a time, and batches the events that arrive meanwhile. */
 class NodeQueue {
   readonly #to: NodeId;
   readonly #parts: OtherNodesParts;
-  #waiting: Item[] = [];
-  #isUnderWay = false;
+  #waiting: QueuedEvent[] = [];
+  #isSending = false;
   #backoffUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(to: NodeId, parts: OtherNodesParts) {
@@ -82,13 +82,13 @@ class NodeQueue {
     return this.#parts.nowMs() >= this.#backoffUntilMs && this.#waiting.length < MAX_WAITING;
   }
 
-  add(ircEvent: IrcEvent, told: () => void): void {
-    this.#waiting.push({ ircEvent, told });
-    if (!this.#isUnderWay) void this.#drain();
+  add(ircEvent: IrcEvent, onSent: () => void): void {
+    this.#waiting.push({ ircEvent, onSent });
+    if (!this.#isSending) void this.#drain();
   }
 
   async #drain(): Promise<void> {
-    this.#isUnderWay = true;
+    this.#isSending = true;
     while (this.#waiting.length > 0) {
       const items = this.#waiting.splice(0, MAX_AT_ONCE);
       try {
@@ -97,8 +97,8 @@ class NodeQueue {
         this.#backoffUntilMs = this.#parts.nowMs() + BACKOFF_MS;
         items.push(...this.#waiting.splice(0));
       }
-      for (const { told } of items) told();
+      for (const { onSent } of items) onSent();
     }
-    this.#isUnderWay = false;
+    this.#isSending = false;
   }
 }

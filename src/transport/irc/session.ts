@@ -423,7 +423,7 @@ export class IrcSession {
   tellOthers(ircEvent: IrcEvent, then: () => void): void {
     let isAtOnce = true;
     this.#pending += 1;
-    this.context.otherNodes.tell(ircEvent, () => {
+    this.context.otherNodes.broadcast(ircEvent, () => {
       if (isAtOnce) {
         this.#pending -= 1;
         then();

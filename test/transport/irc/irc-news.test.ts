@@ -32,7 +32,7 @@ const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resol
 test('a client waits until all other nodes know', async () => {
   const { round, sent } = new Others();
   const then = vi.fn<() => void>();
-  round.tell(WHY, then);
+  round.broadcast(WHY, then);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3]);
   sent[0]?.done();
   await settled();
@@ -44,7 +44,7 @@ test('a client waits until all other nodes know', async () => {
 
 test('one message at a time is under way to a node, and takes along all that came up meanwhile', async () => {
   const { round, sent } = new Others();
-  for (let times = 0; times < 2_000; times += 1) round.tell(WHY);
+  for (let times = 0; times < 2_000; times += 1) round.broadcast(WHY);
   expect(sent).toHaveLength(2);
   for (let place = 0; place < sent.length; place += 1) {
     sent[place]?.done();
@@ -61,17 +61,17 @@ test('a node that does not answer holds nobody up, and is not asked again for a 
   const others = new Others();
   const { round, sent } = others;
   const then = vi.fn<() => void>();
-  round.tell(WHY, then);
+  round.broadcast(WHY, then);
   sent[0]?.done();
   vi.advanceTimersByTime(300);
   expect(then).toHaveBeenCalledOnce();
   vi.useRealTimers();
   sent[1]?.done(new Error('gone'));
   await settled();
-  round.tell(WHY);
+  round.broadcast(WHY);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3, N2]);
   others.nowMs += 10_000;
-  round.tell(WHY);
+  round.broadcast(WHY);
   expect(sent.map(({ to }) => to)).toEqual([N2, N3, N2, N3]);
   expect(then).toHaveBeenCalledOnce();
 });
@@ -80,7 +80,7 @@ test('a node that stops waits for nobody', () => {
   const { round, sent } = new Others();
   const then = vi.fn<() => void>();
   round.close();
-  round.tell(WHY, then);
+  round.broadcast(WHY, then);
   expect(then).toHaveBeenCalledOnce();
   expect(sent).toEqual([]);
 });

@@ -434,5 +434,5 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   // The chat's own read mark does not move, so the user's other IRC clients are notified from here.
   session.rooms.mark(target);
   context.localClients.notifyReadMark(session, target);
-  context.otherNodes.tell({ kind: 'read', ...read });
+  context.otherNodes.broadcast({ kind: 'read', ...read });
 }

@@ -134,7 +134,7 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): vo
         session.reply('341', name, room);
         const invited = { by: session.nick, name, room };
         session.context.localClients.notifyInvited(invited);
-        session.context.otherNodes.tell({ kind: 'invited', ...invited });
+        session.context.otherNodes.broadcast({ kind: 'invited', ...invited });
       } else refuse(session, reply.code, room, errorText(reply));
     });
 }
