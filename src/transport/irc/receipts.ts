@@ -1,15 +1,15 @@
 import type { IrcSession } from './session.ts';
 
 /** The shortest interval between two receipt PINGs. */
-const ASK_EVERY_MS = 300;
+const PING_INTERVAL_MS = 300;
 /** The PING interval for clients that throttle their output, such as irssi and HexChat. Frequent PONGs would delay their user's messages. */
-const ASK_RARELY_MS = 3_000;
-/** Even a throttling client gets this many PINGs at the short interval within `REST_MS`. */
+const SLOW_PING_INTERVAL_MS = 3_000;
+/** Even a throttling client gets this many PINGs at the short interval within `BURST_WINDOW_MS`. */
 const PING_BURST = 3;
-const REST_MS = 30_000;
+const BURST_WINDOW_MS = 30_000;
 /** A PONG that takes longer than this indicates that the client throttles its output. */
-const PROMPT_MS = 1_000;
-const MARK = 'upto-';
+const SLOW_PONG_MS = 1_000;
+const PING_PREFIX = 'upto-';
 
 /**
  * Tracks which lines a client has received. IRC has no receipts, so a `PING` follows the lines, and its `PONG` proves that they have arrived. Only
@@ -103,24 +103,24 @@ export class Receipts {
   /** The time at which the next PING is due. */
   get #dueAtMs(): number {
     const [last = Number.NEGATIVE_INFINITY] = this.#askedAtMs;
-    if (this.#othersUpTo <= this.#confirmedUpTo) return this.#unconfirmedSinceMs + ASK_RARELY_MS;
+    if (this.#othersUpTo <= this.#confirmedUpTo) return this.#unconfirmedSinceMs + SLOW_PING_INTERVAL_MS;
     const oldest = this.#askedAtMs[PING_BURST - 1] ?? Number.NEGATIVE_INFINITY;
-    const isThrottled = this.#answers === 'limited' && last - oldest < REST_MS;
-    return last + (isThrottled ? ASK_RARELY_MS : ASK_EVERY_MS);
+    const isThrottled = this.#answers === 'limited' && last - oldest < BURST_WINDOW_MS;
+    return last + (isThrottled ? SLOW_PING_INTERVAL_MS : PING_INTERVAL_MS);
   }
 
   ask(nowMs: number): void {
     this.#asking = this.#shownUpTo;
     this.#askedAtMs = [nowMs, ...this.#askedAtMs].slice(0, PING_BURST);
-    this.#session.write({ command: 'PING', params: [`${MARK}${this.#asking}`] });
+    this.#session.write({ command: 'PING', params: [`${PING_PREFIX}${this.#asking}`] });
   }
 
   /** Handles a `PONG`. It is ignored unless it matches the pending `PING`. */
   answered(text: string, nowMs: number): void {
-    if (this.#asking === null || text !== `${MARK}${this.#asking}`) return;
+    if (this.#asking === null || text !== `${PING_PREFIX}${this.#asking}`) return;
     const confirmed = this.#asking;
     this.#asking = null;
-    if (nowMs - (this.#askedAtMs[0] ?? nowMs) > PROMPT_MS) this.#answers = 'limited';
+    if (nowMs - (this.#askedAtMs[0] ?? nowMs) > SLOW_PONG_MS) this.#answers = 'limited';
     this.#confirm(confirmed);
   }
 }
