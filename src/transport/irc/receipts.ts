@@ -27,10 +27,10 @@ export class Receipts {
   #heldFrom = Infinity;
   #unconfirmedSinceMs = 0;
   /** The ID of the last line that the unanswered PING covers; null if no PING is pending. */
-  #asking: number | null = null;
+  #pingedUpTo: number | null = null;
   /** The times of the last PINGs, newest first. */
-  #askedAtMs: readonly number[] = [];
-  #answers: 'at-once' | 'limited' = 'at-once';
+  #pingTimesMs: readonly number[] = [];
+  #pongSpeed: 'at-once' | 'limited' = 'at-once';
 
   constructor(session: IrcSession) {
     this.#session = session;
@@ -42,7 +42,7 @@ export class Receipts {
     this.#confirmedUpTo = after;
     this.#othersUpTo = after;
     // Any pending PING was about lines that the client got as a guest.
-    this.#asking = null;
+    this.#pingedUpTo = null;
   }
 
   /** Records that all lines up to this one were sent. Confirming the user's own lines is less urgent. */
@@ -61,7 +61,7 @@ export class Receipts {
   release(): void {
     this.#confirmedUpTo = Math.min(this.#confirmedUpTo, this.#heldFrom - 1);
     this.#heldFrom = Infinity;
-    this.#asking = null;
+    this.#pingedUpTo = null;
     this.shown(this.#shownUpTo, 'direct');
   }
 
@@ -70,24 +70,24 @@ export class Receipts {
     return this.#shownUpTo <= this.#confirmedUpTo;
   }
 
-  get isAsking(): boolean {
-    return this.#asking !== null;
+  get isPingPending(): boolean {
+    return this.#pingedUpTo !== null;
   }
 
   tick(nowMs: number): void {
     if (this.areAll) this.#unconfirmedSinceMs = nowMs;
-    else if (this.#needsNone) {
+    else if (this.#canSkipPing) {
       this.#confirm(this.#shownUpTo);
       return;
     }
-    if (this.#asking === null && !this.areAll && nowMs >= this.#dueAtMs) this.ask(nowMs);
+    if (this.#pingedUpTo === null && !this.areAll && nowMs >= this.#dueAtMs) this.sendPing(nowMs);
   }
 
   /**
    * Whether lines can be acknowledged without a PING. A guest never returns, and a client with `chathistory` fetches what it missed. Its direct
    * messages still need proof, because senders see a receipt.
    */
-  get #needsNone(): boolean {
+  get #canSkipPing(): boolean {
     const { person, capabilities } = this.#session;
     if (person?.isGuest === true) return true;
     return capabilities.has('draft/chathistory') && this.#directUpTo <= this.#confirmedUpTo;
@@ -102,25 +102,25 @@ export class Receipts {
 
   /** The time at which the next PING is due. */
   get #dueAtMs(): number {
-    const [last = Number.NEGATIVE_INFINITY] = this.#askedAtMs;
+    const [last = Number.NEGATIVE_INFINITY] = this.#pingTimesMs;
     if (this.#othersUpTo <= this.#confirmedUpTo) return this.#unconfirmedSinceMs + SLOW_PING_INTERVAL_MS;
-    const oldest = this.#askedAtMs[PING_BURST - 1] ?? Number.NEGATIVE_INFINITY;
-    const isThrottled = this.#answers === 'limited' && last - oldest < BURST_WINDOW_MS;
+    const oldest = this.#pingTimesMs[PING_BURST - 1] ?? Number.NEGATIVE_INFINITY;
+    const isThrottled = this.#pongSpeed === 'limited' && last - oldest < BURST_WINDOW_MS;
     return last + (isThrottled ? SLOW_PING_INTERVAL_MS : PING_INTERVAL_MS);
   }
 
-  ask(nowMs: number): void {
-    this.#asking = this.#shownUpTo;
-    this.#askedAtMs = [nowMs, ...this.#askedAtMs].slice(0, PING_BURST);
-    this.#session.write({ command: 'PING', params: [`${PING_PREFIX}${this.#asking}`] });
+  sendPing(nowMs: number): void {
+    this.#pingedUpTo = this.#shownUpTo;
+    this.#pingTimesMs = [nowMs, ...this.#pingTimesMs].slice(0, PING_BURST);
+    this.#session.write({ command: 'PING', params: [`${PING_PREFIX}${this.#pingedUpTo}`] });
   }
 
   /** Handles a `PONG`. It is ignored unless it matches the pending `PING`. */
-  answered(text: string, nowMs: number): void {
-    if (this.#asking === null || text !== `${PING_PREFIX}${this.#asking}`) return;
-    const confirmed = this.#asking;
-    this.#asking = null;
-    if (nowMs - (this.#askedAtMs[0] ?? nowMs) > SLOW_PONG_MS) this.#answers = 'limited';
+  onPong(text: string, nowMs: number): void {
+    if (this.#pingedUpTo === null || text !== `${PING_PREFIX}${this.#pingedUpTo}`) return;
+    const confirmed = this.#pingedUpTo;
+    this.#pingedUpTo = null;
+    if (nowMs - (this.#pingTimesMs[0] ?? nowMs) > SLOW_PONG_MS) this.#pongSpeed = 'limited';
     this.#confirm(confirmed);
   }
 }

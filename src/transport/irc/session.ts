@@ -134,10 +134,10 @@ export class IrcSession {
 
   /** Processes a receipt PONG at once, because the connection may end before its other lines are processed. */
   #takeReceipts(): void {
-    if (this.state === 'open' && this.feed.receipts.isAsking && this.#reader.begins('PONG ')) {
+    if (this.state === 'open' && this.feed.receipts.isPingPending && this.#reader.begins('PONG ')) {
       const line = this.#reader.next();
       if (line?.kind === 'line')
-        this.feed.receipts.answered(parseIrcLine(line.text)?.params.at(-1) ?? '', this.#lastInputAtMs);
+        this.feed.receipts.onPong(parseIrcLine(line.text)?.params.at(-1) ?? '', this.#lastInputAtMs);
     }
   }
 
@@ -220,7 +220,7 @@ export class IrcSession {
       this.#spent = 1;
       this.#step();
       this.#settle();
-      if (!this.feed.receipts.isAsking) this.#endFarewell();
+      if (!this.feed.receipts.isPingPending) this.#endFarewell();
       done += this.#spent;
     }
     if (this.#input === 'ended') this.inputEnded();
@@ -358,7 +358,7 @@ export class IrcSession {
     }
     const nowMs = this.context.clock.nowMs();
     this.#farewell = { why, told, untilMs: nowMs + FAREWELL_MS };
-    this.feed.receipts.ask(nowMs);
+    this.feed.receipts.sendPing(nowMs);
   }
 
   /** Closes the session. `why` goes to the client, and `told` is the quit message that others see. */

@@ -56,7 +56,7 @@ export const loginCommands: Commands = {
     when: 'always',
     params: 0,
     run: (session, params) =>
-      session.feed.receipts.answered(params.at(-1) ?? '', session.context.clock.nowMs()),
+      session.feed.receipts.onPong(params.at(-1) ?? '', session.context.clock.nowMs()),
   },
   QUIT: {
     when: 'always',
