@@ -188,7 +188,7 @@ export class Feed {
     this.#sentUpTo = line.id;
     if (!isOwn) this.#write(line);
     const whose = line.conversation.startsWith('#') ? 'others' : 'direct';
-    this.receipts.shown(line.id, this.#session.isMe(line.from) ? 'own' : whose);
+    this.receipts.recordSent(line.id, this.#session.isMe(line.from) ? 'own' : whose);
   }
 
   /** Looks up a line in history, then in the mailbox. A message from before version 2 of the rules is only in the mailbox. */
@@ -311,7 +311,7 @@ export class Feed {
       if (line !== null) this.#write(line);
     }
     this.#sentUpTo = Math.max(this.#sentUpTo, upTo);
-    this.receipts.shown(this.#sentUpTo, 'direct');
+    this.receipts.recordSent(this.#sentUpTo, 'direct');
     if (isComplete) return;
     session.write({
       command: 'NOTICE',

@@ -17,7 +17,7 @@ const PING_PREFIX = 'upto-';
  */
 export class Receipts {
   readonly #session: IrcSession;
-  #shownUpTo = 0;
+  #sentUpTo = 0;
   #confirmedUpTo = 0;
   /** The ID of the last line sent that is from another user. */
   #othersUpTo = 0;
@@ -38,7 +38,7 @@ export class Receipts {
 
   /** Starts tracking. The client received all lines up to the ID `after` before it connected. */
   begin(after: number): void {
-    this.#shownUpTo = after;
+    this.#sentUpTo = after;
     this.#confirmedUpTo = after;
     this.#othersUpTo = after;
     // Any pending PING was about lines that the client got as a guest.
@@ -46,10 +46,10 @@ export class Receipts {
   }
 
   /** Records that all lines up to this one were sent. Confirming the user's own lines is less urgent. */
-  shown(upTo: number, whose: 'own' | 'others' | 'direct'): void {
-    this.#shownUpTo = Math.max(this.#shownUpTo, upTo);
-    if (whose !== 'own') this.#othersUpTo = this.#shownUpTo;
-    if (whose === 'direct') this.#directUpTo = this.#shownUpTo;
+  recordSent(upTo: number, whose: 'own' | 'others' | 'direct'): void {
+    this.#sentUpTo = Math.max(this.#sentUpTo, upTo);
+    if (whose !== 'own') this.#othersUpTo = this.#sentUpTo;
+    if (whose === 'direct') this.#directUpTo = this.#sentUpTo;
   }
 
   /** Blocks acknowledgements from this ID on, because that line has not been sent yet although later ones may be. */
@@ -62,12 +62,12 @@ export class Receipts {
     this.#confirmedUpTo = Math.min(this.#confirmedUpTo, this.#heldFrom - 1);
     this.#heldFrom = Infinity;
     this.#pingedUpTo = null;
-    this.shown(this.#shownUpTo, 'direct');
+    this.recordSent(this.#sentUpTo, 'direct');
   }
 
   /** Whether the client has confirmed everything. */
-  get areAll(): boolean {
-    return this.#shownUpTo <= this.#confirmedUpTo;
+  get isAllConfirmed(): boolean {
+    return this.#sentUpTo <= this.#confirmedUpTo;
   }
 
   get isPingPending(): boolean {
@@ -75,12 +75,12 @@ export class Receipts {
   }
 
   tick(nowMs: number): void {
-    if (this.areAll) this.#unconfirmedSinceMs = nowMs;
+    if (this.isAllConfirmed) this.#unconfirmedSinceMs = nowMs;
     else if (this.#canSkipPing) {
-      this.#confirm(this.#shownUpTo);
+      this.#confirm(this.#sentUpTo);
       return;
     }
-    if (this.#pingedUpTo === null && !this.areAll && nowMs >= this.#dueAtMs) this.sendPing(nowMs);
+    if (this.#pingedUpTo === null && !this.isAllConfirmed && nowMs >= this.#dueAtMs) this.sendPing(nowMs);
   }
 
   /**
@@ -110,7 +110,7 @@ export class Receipts {
   }
 
   sendPing(nowMs: number): void {
-    this.#pingedUpTo = this.#shownUpTo;
+    this.#pingedUpTo = this.#sentUpTo;
     this.#pingTimesMs = [nowMs, ...this.#pingTimesMs].slice(0, PING_BURST);
     this.#session.write({ command: 'PING', params: [`${PING_PREFIX}${this.#pingedUpTo}`] });
   }

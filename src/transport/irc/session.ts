@@ -352,7 +352,7 @@ export class IrcSession {
   /** Closes the session after the client has confirmed the lines it was sent, or after a timeout. Its next connection would get unconfirmed lines again. */
   farewell(why: string, told = why): void {
     const isGuest = this.person?.isGuest !== false;
-    if (this.state !== 'open' || isGuest || this.feed.receipts.areAll || this.#output.isFull) {
+    if (this.state !== 'open' || isGuest || this.feed.receipts.isAllConfirmed || this.#output.isFull) {
       this.close(why, told);
       return;
     }
