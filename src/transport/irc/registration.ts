@@ -40,7 +40,7 @@ export class Registration {
   #user: Pick<Guest, 'user' | 'realName'> | null = null;
   #password: string | null = null;
   /** Whether capability negotiation is in progress. `CAP END` finishes it. */
-  #negotiates = false;
+  #isNegotiating = false;
   /** The SASL data received so far; null if no SASL exchange is in progress. */
   #sasl: string | null = null;
   /** The user has received all lines up to this ID, on this device or another. */
@@ -51,7 +51,7 @@ export class Registration {
   }
 
   negotiate(is: 'open' | 'over'): void {
-    this.#negotiates = is === 'open';
+    this.#isNegotiating = is === 'open';
     if (is === 'over' && this.#sasl !== null) {
       this.#sasl = null;
       this.#session.reply('906', 'SASL authentication aborted');
@@ -64,7 +64,7 @@ export class Registration {
     this.#password = text;
   }
 
-  takeNick(nick: string): void {
+  handleNick(nick: string): void {
     const session = this.#session;
     this.#hasAskedForNick ||= nick !== '';
     if (nick === '') session.reply('431', 'No nickname given');
@@ -84,11 +84,11 @@ export class Registration {
 
   /** Whether the client has logged in, sent a password, or may still use SASL. */
   get #hasLogin(): boolean {
-    return this.#session.person !== null || this.#password !== null || this.#negotiates;
+    return this.#session.person !== null || this.#password !== null || this.#isNegotiating;
   }
 
   /** Handles `USER`. Its names are shown only for guests. */
-  takeUser(user: string, realName: string): void {
+  handleUser(user: string, realName: string): void {
     const [name = ''] = user
       .replace(/[^A-Za-z0-9_.@-]/g, '')
       .slice(0, MAX_USER_CHARACTERS)
@@ -106,7 +106,7 @@ export class Registration {
     }
     // A logged-in client uses the account's name, even if its requested nick was refused.
     const hasNick = session.person === null ? this.nick !== null : this.#hasAskedForNick;
-    if (session.state !== 'registering' || this.#negotiates || !hasNick || this.#user === null) return;
+    if (session.state !== 'registering' || this.#isNegotiating || !hasNick || this.#user === null) return;
     if (session.person !== null) welcome(session);
     else run(this.#logIn());
   }
@@ -143,10 +143,10 @@ export class Registration {
         session.reply('908', 'PLAIN', 'are available SASL mechanisms');
         session.reply('904', 'SASL authentication failed');
       }
-    } else this.#takeSasl(this.#sasl, text);
+    } else this.#appendSasl(this.#sasl, text);
   }
 
-  #takeSasl(before: string, text: string): void {
+  #appendSasl(before: string, text: string): void {
     const session = this.#session;
     if (text.length > SASL_PIECE || before.length + text.length > MAX_SASL_CHARACTERS) {
       this.#sasl = null;
@@ -178,13 +178,13 @@ export class Registration {
     }
     // Keep the current nick for these replies, because the client learns the account's name after them.
     const { nick, mask } = session;
-    const say = (number: string, ...params: readonly string[]): void =>
+    const sendNumeric = (number: string, ...params: readonly string[]): void =>
       session.answer({ command: number, params: [nick, ...params] });
-    yield* logIn(session, login, (why) => {
-      if (why === null) {
-        say('900', mask, session.nick, `You are now logged in as ${session.nick}`);
-        say('903', 'SASL authentication successful');
-      } else say('904', `SASL authentication failed: ${why}`);
+    yield* logIn(session, login, (reason) => {
+      if (reason === null) {
+        sendNumeric('900', mask, session.nick, `You are now logged in as ${session.nick}`);
+        sendNumeric('903', 'SASL authentication successful');
+      } else sendNumeric('904', `SASL authentication failed: ${reason}`);
     });
   }
 
@@ -211,9 +211,9 @@ export class Registration {
   *#enterAsGuest(nick: string): Flow {
     const session = this.#session;
     if (session.guests === 'refused') return this.#visit(nick);
-    const refuse = (number: '432' | '433', why: string): void => {
+    const refuse = (number: '432' | '433', reason: string): void => {
       this.nick = null;
-      session.reply(number, nick, why);
+      session.reply(number, nick, reason);
     };
     const credential = session.context.chat.credentialById(`${nick}123`);
     if (credential === undefined && !NEW_NICK.test(nick)) return refuse('432', NEW_NICK_HINT);
@@ -257,13 +257,13 @@ export class Registration {
     const reply = yield* requestWithRetries(session, `attach|${account}123|${device}|${password}`);
     session.context.counts.countLogin(reply.code);
     if (reply.code !== 'ok') return reply;
-    const facts = parseFields(reply.lines[0] ?? '');
+    const fields = parseFields(reply.lines[0] ?? '');
     const index = session.context.chat.credentialById(`${account}123`)?.account;
-    const name = facts.get('name');
+    const name = fields.get('name');
     if (index === undefined || name === undefined) return DELETED;
     session.person = { name, index, isGuest: false };
-    session.links.first.becomeClient(Number(facts.get('next')));
-    this.after = Number(facts.get('after'));
+    session.links.first.becomeClient(Number(fields.get('next')));
+    this.after = Number(fields.get('after'));
     return reply;
   }
 

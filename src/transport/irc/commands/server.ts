@@ -23,14 +23,14 @@ export const loginCommands: Commands = {
       else session.registration.pass(words.join(' '));
     },
   },
-  NICK: { when: 'always', params: 0, run: (session, [nick = '']) => session.registration.takeNick(nick) },
+  NICK: { when: 'always', params: 0, run: (session, [nick = '']) => session.registration.handleNick(nick) },
   USER: {
     when: 'always',
     params: 4,
     run: (session, [user = '', , , realName = '']) => {
       if (session.state !== 'registering') session.reply('462', 'You may not reregister');
       else if (user === '' || realName === '') session.reply('461', 'USER', 'Not enough parameters');
-      else session.registration.takeUser(user, realName);
+      else session.registration.handleUser(user, realName);
     },
   },
   REGISTER: {
