@@ -112,9 +112,9 @@ export class Registration {
   }
 
   /** Welcomes a client that sent no password, because users and bots may identify to NickServ afterwards. Until then it sees nothing of the chat. */
-  #visit(nick: string): void {
+  #welcomeUnauthenticated(nick: string): void {
     const session = this.#session;
-    session.visit();
+    session.markUnauthenticated();
     greet(session);
     askForPassword(session, nick);
   }
@@ -210,7 +210,7 @@ export class Registration {
 
   *#enterAsGuest(nick: string): Flow {
     const session = this.#session;
-    if (session.guests === 'refused') return this.#visit(nick);
+    if (session.guests === 'refused') return this.#welcomeUnauthenticated(nick);
     const refuse = (number: '432' | '433', reason: string): void => {
       this.nick = null;
       session.reply(number, nick, reason);

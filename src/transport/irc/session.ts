@@ -30,7 +30,7 @@ const COST_OF_LINE = 1 / 100;
 const MAX_WAITING_BYTES = 16 * 1_024;
 const REGISTER_WITHIN_MS = 30_000;
 /** How long a welcomed client may take to log in, which allows for typing the password. */
-const VISIT_FOR_MS = 120_000;
+const IDENTIFY_WITHIN_MS = 120_000;
 /** The most commands queued before a login. Each has at most 512 bytes. */
 const MAX_POSTPONED = 30;
 /** How long a closing session waits for the client to confirm the last lines. */
@@ -299,20 +299,20 @@ export class IrcSession {
     if (this.#chatCommands > 1) this.#bucket.take();
     this.links.first.request(command, (reply) => {
       this.#pending -= 1;
-      this.#allowTime();
+      this.#resetLoginDeadline();
       if (this.state !== 'ended') then(reply);
     });
   }
 
-  #allowTime(): void {
-    const ms = this.state === 'unauthenticated' ? VISIT_FOR_MS : REGISTER_WITHIN_MS;
+  #resetLoginDeadline(): void {
+    const ms = this.state === 'unauthenticated' ? IDENTIFY_WITHIN_MS : REGISTER_WITHIN_MS;
     this.#loginDueAtMs = this.context.clock.nowMs() + ms;
   }
 
   /** Marks the client as welcomed but not logged in. */
-  visit(): void {
+  markUnauthenticated(): void {
     this.state = 'unauthenticated';
-    this.#allowTime();
+    this.#resetLoginDeadline();
   }
 
   /** Sends a chat command that adds a line to a conversation. The client gets that line in the reply, and not again from the feed. */
