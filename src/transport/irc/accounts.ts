@@ -111,7 +111,7 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
 function announceNick(session: IrcSession, formerMask: string): void {
   const { rooms, feed, watch, nick } = session;
   session.answer({ source: formerMask, command: 'NICK', params: [nick] });
-  for (const room of rooms.all) for (const line of rooms.newOwner(room)) session.answer(line);
+  for (const room of rooms.all) for (const line of rooms.newOwnerLines(room)) session.answer(line);
   rooms.refresh();
   watch.beginAnew();
   feed.open();

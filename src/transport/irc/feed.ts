@@ -164,7 +164,7 @@ export class Feed {
   /** Handles a read mark that another device of the account has moved, such as `#lobby|17`. */
   readElsewhere(text: string): void {
     if (this.#session.state !== 'open' || !this.#session.capabilities.has('draft/read-marker')) return;
-    this.#session.rooms.tellMark(text.slice(0, text.lastIndexOf('|')));
+    this.#session.rooms.pushReadMark(text.slice(0, text.lastIndexOf('|')));
   }
 
   *#flushBuffer(): Steps {
@@ -227,7 +227,7 @@ export class Feed {
           rooms.joined(conversation);
           return [];
         }
-        rooms.cameBack(from);
+        rooms.forgetQuit(from);
         const card = capabilities.has('away-notify') ? cardOf(session, from) : null;
         const away = card === null || card.away === '' ? null : awayText(card);
         return away === null
@@ -235,12 +235,12 @@ export class Feed {
           : [...lines, { source: session.maskOf(from), command: 'AWAY', params: [away] }];
       }
       case 'left':
-        return [...rooms.someoneLeft(line, lines), ...rooms.newOwner(conversation)];
+        return [...rooms.departureLines(line, lines), ...rooms.newOwnerLines(conversation)];
       case 'topic':
         session.context.topics.note(line);
         return lines;
       case 'owner':
-        rooms.newOwner(conversation);
+        rooms.newOwnerLines(conversation);
         return lines;
       case 'room': {
         const roomEvent = roomEventIn(text);

@@ -32,7 +32,7 @@ export class LocalClients {
     const name = typeof by === 'string' ? by : by.nick;
     for (const session of this.#sessions)
       if (session !== by && session.capabilities.has('draft/read-marker') && session.isMe(name))
-        session.rooms.tellMark(conversation);
+        session.rooms.pushReadMark(conversation);
   }
 
   /** Notifies the clients that monitor a guest who has left. */

@@ -8,7 +8,7 @@ import type { IrcSession } from './session.ts';
 
 /** The most bytes of names in one line of `NAMES`. */
 const NAMES_BYTES = 380;
-const LINES_WITHIN_MS = 500;
+const REFRESH_DELAY_MS = 500;
 /** How many names of deleted accounts are kept, so that leaving several rooms produces only one QUIT. */
 const MAX_QUIT = 100;
 
@@ -45,7 +45,7 @@ export class RoomList {
 
   /** Refreshes the rooms shortly after a change. The delay gives the history line time to arrive that shows who removed the user or renamed the room. */
   tick(nowMs: number): void {
-    if (this.#changedAtMs === null || nowMs - this.#changedAtMs < LINES_WITHIN_MS) return;
+    if (this.#changedAtMs === null || nowMs - this.#changedAtMs < REFRESH_DELAY_MS) return;
     this.#changedAtMs = null;
     // All clients are ticked in one turn of the event loop, so the work is queued as a job.
     this.#session.begin(this.#refreshLater());
@@ -117,7 +117,7 @@ export class RoomList {
     const why = session.whyWas(actions.renamed(before));
     if (session.capabilities.has('draft/channel-rename')) {
       this.#joined.delete(before.toLowerCase());
-      this.#note(room);
+      this.#record(room);
       session.answer({
         source: this.#session.maskOf(by),
         command: 'RENAME',
@@ -127,16 +127,16 @@ export class RoomList {
     }
     this.#joined.delete(before.toLowerCase());
     if (isSameName(before, room.name)) {
-      this.#note(room);
+      this.#record(room);
       return;
     }
-    const told = why === '' ? `renamed to ${room.name} by ${by}` : why;
-    session.answer({ source: session.mask, command: 'PART', params: [before, told] });
+    const partMessage = why === '' ? `renamed to ${room.name} by ${by}` : why;
+    session.answer({ source: session.mask, command: 'PART', params: [before, partMessage] });
     this.#join(room);
   }
 
   /** Returns the IRC lines for another user leaving a room. `lines` is the default. A deleted account leaves all rooms, which is one `QUIT` in IRC. */
-  someoneLeft({ from, text, conversation }: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
+  departureLines({ from, text, conversation }: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
     const key = from.toLowerCase();
     const reason = this.#session.whyWas(actions.leaves(from, conversation));
     const given = reason === '' ? lines : lines.map((it) => withReason(it, reason));
@@ -156,21 +156,21 @@ export class RoomList {
   }
 
   /** Records that a deleted account's name is in use again, so that its next deletion produces a QUIT. */
-  cameBack(name: string): void {
+  forgetQuit(name: string): void {
     this.#quit.delete(name.toLowerCase());
   }
 
   /** Returns a `MODE +o` if the room has a new owner, as happens when its owner leaves. */
-  newOwner(name: string): readonly ServerLine[] {
+  newOwnerLines(name: string): readonly ServerLine[] {
     const before = this.#joined.get(name.toLowerCase());
     const owner = before === undefined ? null : this.#ownerOf(name);
     if (before === undefined || owner === null || owner === before.owner) return [];
-    this.#note(before);
+    this.#record(before);
     return [{ command: 'MODE', params: [before.name, '+o', owner] }];
   }
 
   #join(room: RoomSummary): void {
-    this.#note(room);
+    this.#record(room);
     this.#session.begin(this.#showJoined(room));
   }
 
@@ -192,7 +192,7 @@ export class RoomList {
       yield* this.names(room.name);
   }
 
-  #note({ name }: { readonly name: string }): void {
+  #record({ name }: { readonly name: string }): void {
     this.#joined.set(name.toLowerCase(), { name, owner: this.#ownerOf(name) });
   }
 
@@ -235,7 +235,7 @@ export class RoomList {
   }
 
   /** Replies with the account's read mark in the conversation. */
-  mark(name: string): void {
+  replyReadMark(name: string): void {
     this.#session.answer(this.#markOf(name));
   }
 
@@ -246,7 +246,7 @@ export class RoomList {
   }
 
   /** Pushes the read mark after another client has moved it. */
-  tellMark(name: string): void {
+  pushReadMark(name: string): void {
     this.#session.write(this.#markOf(name));
   }
 

@@ -413,7 +413,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const reader = new HistoryReader(session, target);
   const exists = reader.exists || (!target.startsWith('#') && cardOf(session, target) !== null);
   if (mark === undefined || !exists) {
-    session.rooms.mark(target);
+    session.rooms.replyReadMark(target);
     return;
   }
   const timeMs = Date.parse(mark.replace(/^timestamp=/, ''));
@@ -428,11 +428,11 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const after = chat === null ? 0 : reader.positionAt(timeMs).after;
   if (chat !== null && after > chat.readUpTo) {
     // The chat notifies the user's other devices.
-    session.ask(`read|${target}|${after}`, () => session.rooms.mark(target));
+    session.ask(`read|${target}|${after}`, () => session.rooms.replyReadMark(target));
     return;
   }
   // The chat's own read mark does not move, so the user's other IRC clients are notified from here.
-  session.rooms.mark(target);
+  session.rooms.replyReadMark(target);
   context.localClients.notifyReadMark(session, target);
   context.otherNodes.broadcast({ kind: 'read', ...read });
 }
