@@ -303,7 +303,7 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
       session.watch.changed(push.rest, push.word);
       return;
     case 'profile':
-      session.watch.says(push.rest);
+      session.watch.onProfileChanged(push.rest);
       return;
     case 'reactions':
       session.reactions.changed(push.rest);

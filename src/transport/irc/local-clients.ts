@@ -23,7 +23,7 @@ export class LocalClients {
   /** Notifies the clients that have `account-notify` that a guest has registered a permanent account. */
   notifyRegistered(name: string): void {
     for (const session of this.#others('account-notify', name))
-      if (session.watch.isNear(name))
+      if (session.watch.isInterestedIn(name))
         session.write({ source: session.maskOf(name), command: 'ACCOUNT', params: [name] });
   }
 

@@ -283,7 +283,7 @@ export class Watch {
   readonly #session: IrcSession;
   readonly #names = new Map<string, string>();
   /** The monitored users that were last reported as online. */
-  readonly #here = new Set<string>();
+  readonly #online = new Set<string>();
   #isSubscribed = false;
 
   constructor(session: IrcSession) {
@@ -307,12 +307,12 @@ export class Watch {
 
   remove(name: string): void {
     this.#names.delete(name.toLowerCase());
-    this.#here.delete(name.toLowerCase());
+    this.#online.delete(name.toLowerCase());
   }
 
   clear(): void {
     this.#names.clear();
-    this.#here.clear();
+    this.#online.clear();
   }
 
   /** Subscribes to presence and profile changes if the client's capabilities need them, even without `MONITOR`. */
@@ -339,44 +339,44 @@ export class Watch {
     const session = this.#session;
     if (session.state !== 'open' || session.isMe(name)) return;
     // A departed guest may have been reported as offline already.
-    if (this.has(name) && (now === 'online' || this.#here.has(name.toLowerCase()))) this.#tell(name, now);
-    if (session.capabilities.has('away-notify') && this.sharesRoom(name)) this.#tellAway(name);
+    if (this.has(name) && (now === 'online' || this.#online.has(name.toLowerCase()))) this.#sendPresence(name, now);
+    if (session.capabilities.has('away-notify') && this.sharesRoom(name)) this.#sendAway(name);
   }
 
   /** Reports deleted accounts, such as departed guests, as offline. The chat sends no presence notices for them. */
   tick(): void {
-    for (const name of this.#here)
-      if (this.#session.context.chat.credentialById(`${name}123`) === undefined) this.#tell(name, 'offline');
+    for (const name of this.#online)
+      if (this.#session.context.chat.credentialById(`${name}123`) === undefined) this.#sendPresence(name, 'offline');
   }
 
   /** Reports a guest who has left as offline. */
   gone(name: string): void {
-    if (this.#here.has(name.toLowerCase())) this.#tell(name, 'offline');
+    if (this.#online.has(name.toLowerCase())) this.#sendPresence(name, 'offline');
   }
 
   /** Records that this user was reported as online. */
-  isHere(name: string): void {
-    if (this.has(name)) this.#here.add(name.toLowerCase());
+  markOnline(name: string): void {
+    if (this.has(name)) this.#online.add(name.toLowerCase());
   }
 
-  #tell(name: string, now: 'online' | 'offline'): void {
+  #sendPresence(name: string, now: 'online' | 'offline'): void {
     const { nick } = this.#session;
     if (now === 'online') {
-      this.isHere(name);
+      this.markOnline(name);
       this.#session.write({ command: '730', params: [nick, this.#session.maskOf(name)] });
     } else {
-      this.#here.delete(name.toLowerCase());
+      this.#online.delete(name.toLowerCase());
       this.#session.write({ command: '731', params: [nick, this.#names.get(name.toLowerCase()) ?? name] });
     }
   }
 
   /** Handles a notice of a profile change, such as `ann|away,displayName`. */
-  says(text: string): void {
+  onProfileChanged(text: string): void {
     const session = this.#session;
     const { capabilities } = session;
     const [name = '', parts = ''] = text.split('|');
-    if (session.state !== 'open' || session.isMe(name) || !this.isNear(name)) return;
-    if (capabilities.has('away-notify') && parts.includes('away')) this.#tellAway(name);
+    if (session.state !== 'open' || session.isMe(name) || !this.isInterestedIn(name)) return;
+    if (capabilities.has('away-notify') && parts.includes('away')) this.#sendAway(name);
     if (capabilities.has('setname') && parts.includes('displayName')) {
       const shown = cardOf(session, name)?.displayName ?? '';
       session.write({
@@ -387,7 +387,7 @@ export class Watch {
     }
   }
 
-  #tellAway(name: string): void {
+  #sendAway(name: string): void {
     const card = cardOf(this.#session, name);
     const away = card === null ? null : awayText(card);
     this.#session.write({
@@ -398,7 +398,7 @@ export class Watch {
   }
 
   /** Whether the client should get this user's changes, because it shares a room with them or monitors them with `extended-monitor`. */
-  isNear(name: string): boolean {
+  isInterestedIn(name: string): boolean {
     return (this.#session.capabilities.has('extended-monitor') && this.has(name)) || this.sharesRoom(name);
   }
 

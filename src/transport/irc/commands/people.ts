@@ -219,7 +219,7 @@ function monitor(session: IrcSession, [word = '', names = '']: readonly string[]
       const card = cardOf(session, name);
       if (card?.isOnline === true) {
         online.push(session.maskOf(card.name));
-        watch.isHere(card.name);
+        watch.markOnline(card.name);
       } else gone.push(name);
     }
     for (const line of inLines(online, ',', LIST_CHARACTERS)) session.reply('730', line);
