@@ -113,7 +113,7 @@ function announceNick(session: IrcSession, formerMask: string): void {
   session.answer({ source: formerMask, command: 'NICK', params: [nick] });
   for (const room of rooms.all) for (const line of rooms.newOwnerLines(room)) session.answer(line);
   rooms.refresh();
-  watch.beginAnew();
+  watch.resubscribe();
   feed.open();
 }
 

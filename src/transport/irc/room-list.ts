@@ -301,7 +301,7 @@ export class Watch {
   add(name: string): 'added' | 'full' {
     if (!this.has(name) && this.#names.size >= MAX_WATCHED) return 'full';
     this.#names.set(name.toLowerCase(), name);
-    this.begin();
+    this.subscribe();
     return 'added';
   }
 
@@ -316,20 +316,20 @@ export class Watch {
   }
 
   /** Subscribes to presence and profile changes if the client's capabilities need them, even without `MONITOR`. */
-  beginIfWanted(): void {
+  subscribeIfNeeded(): void {
     const { capabilities } = this.#session;
-    if (capabilities.has('away-notify') || capabilities.has('setname')) this.begin();
+    if (capabilities.has('away-notify') || capabilities.has('setname')) this.subscribe();
   }
 
   /** Subscribes again after the client has switched to another account and connection. */
-  beginAnew(): void {
+  resubscribe(): void {
     this.#isSubscribed = false;
-    if (this.#names.size > 0) this.begin();
-    else this.beginIfWanted();
+    if (this.#names.size > 0) this.subscribe();
+    else this.subscribeIfNeeded();
   }
 
   /** Subscribes to the chat's presence notices. */
-  begin(): void {
+  subscribe(): void {
     if (this.#isSubscribed || this.#session.person === null) return;
     this.#isSubscribed = true;
     this.#session.tell('who|on');

@@ -89,7 +89,7 @@ function negotiate(session: IrcSession, [word = '', ...rest]: readonly string[])
       registration.negotiate('open');
       const outcome = capabilities.request(requested.split(/ +/).filter((it) => it !== ''));
       sendCap(outcome === 'taken' ? 'ACK' : 'NAK', requested);
-      if (session.state === 'open') session.watch.beginIfWanted();
+      if (session.state === 'open') session.watch.subscribeIfNeeded();
       return;
     }
     case 'END':
@@ -157,7 +157,7 @@ export function welcome(session: IrcSession): void {
   // The away message belongs to the account, and may have been set on another device or long ago.
   if (away !== '') session.reply('306', `You are still marked as being away: ${away}`);
   session.rooms.refresh();
-  session.watch.beginIfWanted();
+  session.watch.subscribeIfNeeded();
   feed.open();
 }
 
