@@ -191,6 +191,6 @@ function* promoteGuest(session: IrcSession, guest: Person, password: string): Fl
   context.guestList.forget(guest.name);
   context.localClients.notifyRegistered(guest.name);
   context.otherNodes.broadcast({ kind: 'account', name: guest.name });
-  session.tell('welcome');
+  session.requestInBackground('welcome');
   return reply;
 }

@@ -71,7 +71,7 @@ export class Feed {
     const session = this.#session;
     const ids = session.views.unreceived(session.account).filter((id) => id <= upTo);
     const [first] = ids;
-    if (first === undefined) return session.tell(`6|${upTo}`);
+    if (first === undefined) return session.requestInBackground(`6|${upTo}`);
     this.#unfetched = { ids: new Set(ids), dueAtMs: session.context.clock.nowMs() + FETCH_WITHIN_MS };
     this.receipts.holdFrom(first);
   }

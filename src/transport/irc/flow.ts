@@ -22,7 +22,7 @@ export function run(flow: Flow): void {
 
 /** Sends a command to the chat, and returns its reply. */
 export const request = (session: IrcSession, command: string): Flow<ChatReply> =>
-  wait((done) => session.ask(command, done));
+  wait((done) => session.request(command, done));
 
 /** Like `ask`, but retries while the chat is busy or unavailable. */
 export function* requestWithRetries(session: IrcSession, command: string): Flow<ChatReply> {

@@ -97,7 +97,7 @@ export class Receipts {
     this.#confirmedUpTo = upTo;
     const received = Math.min(upTo, this.#heldFrom - 1);
     // Request 6 of the pipe protocol acknowledges the lines up to this ID.
-    if (received > 0) this.#session.tell(`6|${received}`);
+    if (received > 0) this.#session.requestInBackground(`6|${received}`);
   }
 
   /** The time at which the next PING is due. */

@@ -332,7 +332,7 @@ export class Watch {
   subscribe(): void {
     if (this.#isSubscribed || this.#session.person === null) return;
     this.#isSubscribed = true;
-    this.#session.tell('who|on');
+    this.#session.requestInBackground('who|on');
   }
 
   changed(name: string, now: 'online' | 'offline'): void {

@@ -292,7 +292,7 @@ export class IrcSession {
   }
 
   /** Sends a command to the chat. The client's next command waits for the answer. */
-  ask(command: string, then: (reply: ChatReply) => void): void {
+  request(command: string, then: (reply: ChatReply) => void): void {
     this.#pending += 1;
     this.#chatCommands += 1;
     // `JOIN #a,#b,#c` costs as much as three commands.
@@ -316,9 +316,9 @@ export class IrcSession {
   }
 
   /** Sends a chat command that adds a line to a conversation. The client gets that line in the reply, and not again from the feed. */
-  act(command: string, refused: (reply: ChatReply) => void, done: () => void = () => undefined): void {
+  requestAndEcho(command: string, refused: (reply: ChatReply) => void, done: () => void = () => undefined): void {
     this.feed.hold();
-    this.ask(command, (reply) => {
+    this.request(command, (reply) => {
       if (reply.code === 'ok') {
         this.feed.echoOwn(Number(parseFields(reply.lines[0] ?? '').get('id') ?? 0));
         done();
@@ -345,7 +345,7 @@ export class IrcSession {
   }
 
   /** Sends a command to the chat without blocking the client's next command. */
-  tell(command: string, then: (reply: ChatReply) => void = () => undefined): void {
+  requestInBackground(command: string, then: (reply: ChatReply) => void = () => undefined): void {
     this.links.first.request(command, then);
   }
 

@@ -122,7 +122,7 @@ function sendTo(
   // Pipe command `3` sends an ordinary message.
   let chatCommand = about === null ? `3|${target}` : `reply|${about}`;
   if (command === 'NOTICE') chatCommand = `notice|${target}`;
-  session.act(
+  session.requestAndEcho(
     `${chatCommand}|${written}`,
     (reply) => refuse(!isRoom && reply.code === 'not-found' ? '401' : '404', target, errorText(reply)),
     () => {
@@ -156,7 +156,7 @@ function react(session: IrcSession, [target = '']: readonly string[], tags: Tags
   const removedEmoji = tags.get('+draft/unreact');
   if (about === null || (addedEmoji === undefined && removedEmoji === undefined)) return;
   const chatCommand = addedEmoji === undefined ? `unreact|${about}|${removedEmoji}` : `react|${about}|${addedEmoji}`;
-  session.ask(chatCommand, (reply) => {
+  session.request(chatCommand, (reply) => {
     if (reply.code !== 'ok') session.fail('TAGMSG', 'INVALID_REACTION', target, errorText(reply));
   });
 }
@@ -168,7 +168,7 @@ function redact(session: IrcSession, [target = '', msgid = '', why = '']: readon
   if (!(id > 0)) refuse('UNKNOWN_MSGID', 'There is no such message');
   else
     session.explain(actions.deleted(id), why, () =>
-      session.act(`delete|${id}`, (reply) => {
+      session.requestAndEcho(`delete|${id}`, (reply) => {
         if (reply.code === 'denied') refuse('REDACT_FORBIDDEN', errorText(reply));
         else refuse('UNKNOWN_MSGID', errorText(reply));
       }),
@@ -428,7 +428,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const after = chat === null ? 0 : reader.positionAt(timeMs).after;
   if (chat !== null && after > chat.readUpTo) {
     // The chat notifies the user's other devices.
-    session.ask(`read|${target}|${after}`, () => session.rooms.replyReadMark(target));
+    session.request(`read|${target}|${after}`, () => session.rooms.replyReadMark(target));
     return;
   }
   // The chat's own read mark does not move, so the user's other IRC clients are notified from here.

@@ -187,7 +187,7 @@ function whowas(session: IrcSession, [name, count]: readonly string[]): void {
 
 function away(session: IrcSession, [text = '']: readonly string[]): void {
   const words = firstCharacters(plain(text), AWAY_CHARACTERS);
-  session.ask(`profile|away|${words}`, (reply) => {
+  session.request(`profile|away|${words}`, (reply) => {
     if (reply.code !== 'ok') refuse(session, reply.code, session.nick, errorText(reply));
     else if (words === '') session.reply('305', 'You are no longer marked as being away');
     else session.reply('306', 'You have been marked as being away');
@@ -196,7 +196,7 @@ function away(session: IrcSession, [text = '']: readonly string[]): void {
 
 function setName(session: IrcSession, [text = '']: readonly string[]): void {
   const words = plain(text);
-  session.ask(`profile|name|${words}`, (reply) => {
+  session.request(`profile|name|${words}`, (reply) => {
     if (reply.code !== 'ok') session.fail('SETNAME', 'INVALID_REALNAME', errorText(reply));
     else if (session.capabilities.has('setname'))
       session.answer({

@@ -64,14 +64,14 @@ function join(session: IrcSession, [names = '']: readonly string[]): void {
 
 /** Joins a room, and creates it if it is not found. If creating fails because the name exists, it calls itself once more with `created` set to `taken`. */
 function joinOrCreate(session: IrcSession, name: string, created: 'taken' | null = null): void {
-  session.ask(`join|${name}`, (joined) => {
+  session.request(`join|${name}`, (joined) => {
     if (joined.code === 'ok') session.rooms.joined(name);
     else if (joined.code === 'denied') refuseEntry(session, name);
     else if (joined.code !== 'not-found') refuse(session, joined.code, name, errorText(joined));
     // The room exists, but is hidden from this person.
     else if (created === 'taken') refuseEntry(session, name);
     else
-      session.ask(`create|${name}|open|all`, (made) => {
+      session.request(`create|${name}|open|all`, (made) => {
         if (made.code === 'ok') session.rooms.joined(name);
         else if (made.code === 'taken') joinOrCreate(session, name, 'taken');
         else refuse(session, made.code, name, errorText(made));
@@ -96,7 +96,7 @@ function checkMembership(session: IrcSession, name: string): 'outside' | null {
 function part(session: IrcSession, name: string, reason = ''): void {
   if (checkMembership(session, name) !== null) return;
   session.explain(actions.leaves(session.nick, name), reason, () =>
-    session.ask(`leave|${name}`, (reply) => {
+    session.request(`leave|${name}`, (reply) => {
       if (reply.code === 'ok') session.rooms.left(name, null);
       // Another client of the same person was faster.
       else if (reply.code === 'denied') session.reply('442', name, "You're not on that channel");
@@ -112,7 +112,7 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
   else if (checkMembership(session, name) !== null || room === null) return;
   else if (text === undefined) session.rooms.topic(room);
   else
-    session.act(`topic|${name}|${text.replaceAll('\\', '\\\\')}`, (reply) =>
+    session.requestAndEcho(`topic|${name}|${text.replaceAll('\\', '\\\\')}`, (reply) =>
       refuse(session, reply.code, name, errorText(reply)),
     );
 }
@@ -129,7 +129,7 @@ export function invite(session: IrcSession, [name, room]: readonly string[]): vo
   else if (session.views.member(session.account, room, name) !== null)
     session.reply('443', name, room, 'is already on channel');
   else
-    session.ask(`invite|${room}|${name}`, (reply) => {
+    session.request(`invite|${room}|${name}`, (reply) => {
       if (reply.code === 'ok') {
         session.reply('341', name, room);
         const invited = { by: session.nick, name, room };
@@ -160,11 +160,11 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
     session.reply('441', name, room, "They aren't on that channel");
   else
     session.explain(actions.leaves(name, own.name), reason, () =>
-      session.act(
+      session.requestAndEcho(
         `remove|${room}|${name}`,
         (reply) => refuse(session, reply.code, room, errorText(reply)),
         // Removal also blocks rejoining. Clear the rank to undo that, because an IRC kick is not a ban.
-        () => session.ask(`rank|${room}|${name}|none`, () => undefined),
+        () => session.request(`rank|${room}|${name}|none`, () => undefined),
       ),
     );
 }
@@ -184,7 +184,7 @@ function rename(session: IrcSession, [before = '', after = '', reason = '']: rea
     );
   else
     session.explain(actions.renamed(room.name), reason, () =>
-      session.ask(`room|${before}|name|${after}`, (reply) => {
+      session.request(`room|${before}|name|${after}`, (reply) => {
         if (reply.code === 'ok') session.rooms.renamed(before, session.nick);
         else
           session.fail(
@@ -263,7 +263,7 @@ function setRoomMode(session: IrcSession, room: string, { sign, letter, value }:
       // The owner already counts as an operator.
       else if (isOn && isSameName(session.views.ownerOf(session.account, room) ?? '', value)) return;
       else
-        session.act(`rank|${room}|${value}|${isOn ? 'operator' : 'member'}`, (reply) => {
+        session.requestAndEcho(`rank|${room}|${value}|${isOn ? 'operator' : 'member'}`, (reply) => {
           if (reply.code === 'not-found') session.reply('441', value, room, "They aren't on that channel");
           else refuse(session, reply.code, room, errorText(reply));
         });
@@ -274,7 +274,7 @@ function setRoomMode(session: IrcSession, room: string, { sign, letter, value }:
     case 'm':
     case 't': {
       const setting = letter === 'm' ? 'writes' : 'topics';
-      session.act(`room|${room}|${setting}|${isOn ? 'operators' : 'all'}`, (reply) =>
+      session.requestAndEcho(`room|${room}|${setting}|${isOn ? 'operators' : 'all'}`, (reply) =>
         refuse(session, reply.code, room, errorText(reply)),
       );
       return;
@@ -285,7 +285,7 @@ function setRoomMode(session: IrcSession, room: string, { sign, letter, value }:
     // One setting decides who may join and who sees the room.
     case 'i':
     case 's':
-      session.act(`room|${room}|entry|${isOn ? 'invited' : 'open'}`, (reply) =>
+      session.requestAndEcho(`room|${room}|entry|${isOn ? 'invited' : 'open'}`, (reply) =>
         refuse(session, reply.code, room, errorText(reply)),
       );
       return;
@@ -303,7 +303,7 @@ function setVoice(session: IrcSession, room: string, sign: ModeChange['sign'], n
   else if (cardOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (member === null) session.reply('441', name, room, "They aren't on that channel");
   else if (member.role !== 'owner' && !member.isOperator)
-    session.act(`rank|${room}|${name}|${sign === '+' ? 'speaker' : 'member'}`, (reply) =>
+    session.requestAndEcho(`rank|${room}|${name}|${sign === '+' ? 'speaker' : 'member'}`, (reply) =>
       refuse(session, reply.code, room, errorText(reply)),
     );
 }
@@ -316,7 +316,7 @@ function ban(session: IrcSession, room: string, sign: ModeChange['sign'], mask: 
     session.reply('696', room, 'b', mask === '' ? '*' : mask, 'A ban must name one account, as in bob!*@*');
     return;
   }
-  session.act(
+  session.requestAndEcho(
     `rank|${room}|${card.name}|${sign === '+' ? 'banned' : 'none'}`,
     (reply) => {
       // Lifting a ban that does not exist does nothing.
@@ -351,7 +351,7 @@ function userMode(session: IrcSession, name: string, requested: readonly ModeCha
       const done = (): void =>
         session.answer({ source: session.mask, command: 'MODE', params: [session.nick, `${sign}${letter}`] });
       if (letter === 'B')
-        session.ask(`profile|bot|${sign === '+' ? 'yes' : 'no'}`, (reply) => {
+        session.request(`profile|bot|${sign === '+' ? 'yes' : 'no'}`, (reply) => {
           if (reply.code === 'ok') done();
           else refuse(session, reply.code, session.nick, errorText(reply));
         });

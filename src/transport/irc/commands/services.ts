@@ -165,7 +165,7 @@ function set({ session, say, words }: ServiceCall): void {
   if (!/^PASS(WORD|WD)?$/i.test(what)) say('Only the password can be set here: SET PASSWORD old new');
   else if (old === undefined || chosen === undefined || others.length > 0)
     say('Type your current password and the new one: SET PASSWORD old new');
-  else session.ask(`password|${old}|${chosen}`, (reply) => say(capitalize(errorText(reply))));
+  else session.request(`password|${old}|${chosen}`, (reply) => say(capitalize(errorText(reply))));
 }
 
 const capitalize = (words: string): string => `${words.slice(0, 1).toUpperCase()}${words.slice(1)}`;
@@ -309,7 +309,7 @@ function talk({ session, say, words }: ServiceCall): void {
   else if (words.length === 1)
     say(`A group conversation needs at least three people. For one, type /msg ${words[0] ?? ''}`);
   else
-    session.ask(`talk|${words.join(',')}`, (reply) => {
+    session.request(`talk|${words.join(',')}`, (reply) => {
       const name = parseFields(reply.lines[0] ?? '').get('room');
       if (reply.code !== 'ok' || name === undefined) say(capitalize(errorText(reply)));
       else {
@@ -322,7 +322,7 @@ function talk({ session, say, words }: ServiceCall): void {
 function setRoom({ session, say, words: [room = '', what = '', name = ''] }: ServiceCall): void {
   if (!/^(FOUNDER|OWNER)$/i.test(what) || name === '')
     say('Use /mode, /topic and /invite to configure a room. To transfer it: SET #room FOUNDER nick');
-  else session.act(`owner|${room}|${name}`, (reply) => say(capitalize(errorText(reply))));
+  else session.requestAndEcho(`owner|${room}|${name}`, (reply) => say(capitalize(errorText(reply))));
 }
 
 const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
