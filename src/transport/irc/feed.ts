@@ -62,7 +62,7 @@ export class Feed {
     this.receipts.begin(after);
     if (fetchesMissed) this.#awaitFetch(after);
     const upTo = this.#session.views.last;
-    if (upTo > after) this.#session.begin(this.#showMissed({ after, upTo }));
+    if (upTo > after) this.#session.startJob(this.#showMissed({ after, upTo }));
     this.release();
   }
 
@@ -85,7 +85,7 @@ export class Feed {
     const unfetched = this.#unfetched;
     if (unfetched !== null && (unfetched.ids.size === 0 || nowMs >= unfetched.dueAtMs)) {
       this.#unfetched = null;
-      this.#session.begin(this.#showUnfetched([...unfetched.ids]));
+      this.#session.startJob(this.#showUnfetched([...unfetched.ids]));
     }
     this.receipts.tick(nowMs);
   }
@@ -111,7 +111,7 @@ export class Feed {
   release(): void {
     this.#holds -= 1;
     if (this.#holds === 0 && (this.#buffered.length > 0 || this.#overflow !== null))
-      this.#session.begin(this.#flushBuffer());
+      this.#session.startJob(this.#flushBuffer());
   }
 
   /** Echoes the line that a command of this connection has added. An `id` of 0 means none. */
@@ -144,7 +144,7 @@ export class Feed {
   onGap(text: string): void {
     if (this.#session.state !== 'open' || this.#session.capabilities.has('draft/chathistory')) return;
     const [after = 0, upTo = 0] = text.split('|').map(Number);
-    if (this.#holds === 0) this.#session.begin(this.#showMissed({ after, upTo }));
+    if (this.#holds === 0) this.#session.startJob(this.#showMissed({ after, upTo }));
     else this.#overflow = { after: Math.min(after, this.#overflow?.after ?? after), upTo };
   }
 

@@ -50,4 +50,4 @@ export function* waitUntilCaughtUp(session: IrcSession): Flow {
 /** Closes the session. The flow does not continue. */
 export const abort = (session: IrcSession, why: string): Flow<never> => wait(() => session.close(why));
 
-const pause = (session: IrcSession): Flow => wait((done) => session.later(RETRY_AFTER_MS, done));
+const pause = (session: IrcSession): Flow => wait((done) => session.runAfter(RETRY_AFTER_MS, done));

@@ -48,7 +48,7 @@ export class RoomList {
     if (this.#changedAtMs === null || nowMs - this.#changedAtMs < REFRESH_DELAY_MS) return;
     this.#changedAtMs = null;
     // All clients are ticked in one turn of the event loop, so the work is queued as a job.
-    this.#session.begin(this.#refreshLater());
+    this.#session.startJob(this.#refreshLater());
   }
 
   *#refreshLater(): Steps {
@@ -63,7 +63,7 @@ export class RoomList {
     const present = views.roomNamesOf(account);
     const names = new Set(present.map((name) => name.toLowerCase()));
     for (const name of this.all) if (!names.has(name.toLowerCase())) this.#goneOrRenamed(name);
-    this.#session.begin(this.#joinAll(present.filter((name) => !this.has(name)).sort()));
+    this.#session.startJob(this.#joinAll(present.filter((name) => !this.has(name)).sort()));
   }
 
   *#joinAll(names: readonly string[]): Steps {
@@ -171,7 +171,7 @@ export class RoomList {
 
   #join(room: RoomSummary): void {
     this.#record(room);
-    this.#session.begin(this.#showJoined(room));
+    this.#session.startJob(this.#showJoined(room));
   }
 
   *#showJoined(room: RoomSummary): Steps {

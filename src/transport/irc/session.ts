@@ -98,7 +98,7 @@ export class IrcSession {
   #input: 'open' | 'ended' = 'open';
   /** Commands received before the login, to run after it. */
   #postponed: IrcLine[] = [];
-  #later: { readonly atMs: number; readonly run: () => void }[] = [];
+  #delayed: { readonly atMs: number; readonly run: () => void }[] = [];
   #lastInputAtMs: number;
   /** The login deadline. Time spent waiting for the chat does not count. */
   #loginDueAtMs: number;
@@ -150,7 +150,7 @@ export class IrcSession {
       return;
     }
     if (this.#farewell !== null && nowMs >= this.#farewell.untilMs) this.#endFarewell();
-    this.#doLater(nowMs);
+    this.#runDelayed(nowMs);
     // A client whose lines are still queued does not count as silent.
     if (this.#reader.hasLine) this.#lastInputAtMs = nowMs;
     const silentMs = nowMs - this.#lastInputAtMs;
@@ -228,7 +228,7 @@ export class IrcSession {
   }
 
   /** Starts a job, which runs before any further input is processed. */
-  begin(steps: Steps): void {
+  startJob(steps: Steps): void {
     this.#jobs.begin(steps);
   }
 
@@ -328,15 +328,15 @@ export class IrcSession {
   }
 
   /** Runs a callback after a delay. The client's next command waits for it. */
-  later(ms: number, run: () => void): void {
+  runAfter(ms: number, run: () => void): void {
     this.#pending += 1;
-    this.#later.push({ atMs: this.context.clock.nowMs() + ms, run });
+    this.#delayed.push({ atMs: this.context.clock.nowMs() + ms, run });
   }
 
-  #doLater(nowMs: number): void {
-    const due = this.#later.filter(({ atMs }) => atMs <= nowMs);
+  #runDelayed(nowMs: number): void {
+    const due = this.#delayed.filter(({ atMs }) => atMs <= nowMs);
     if (due.length === 0) return;
-    this.#later = this.#later.filter((it) => !due.includes(it));
+    this.#delayed = this.#delayed.filter((it) => !due.includes(it));
     for (const { run } of due) {
       this.#pending -= 1;
       run();
@@ -427,7 +427,7 @@ export class IrcSession {
       if (isAtOnce) {
         this.#pending -= 1;
         then();
-      } else this.#later.push({ atMs: 0, run: then });
+      } else this.#delayed.push({ atMs: 0, run: then });
     });
     isAtOnce = false;
   }
@@ -488,7 +488,7 @@ export class IrcSession {
     if (line === undefined || (this.#farewell !== null && line.command !== 'PONG')) return;
     this.responses.begin(this.labelOf(line.tags));
     const rest = dispatch(this, line);
-    if (rest !== undefined) this.begin(rest);
+    if (rest !== undefined) this.startJob(rest);
   }
 
   /** Queues a command until after the login. @returns `full` if the queue has no room. */
