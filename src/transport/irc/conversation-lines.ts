@@ -96,7 +96,7 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
           // If a room operator deleted the message, `text` holds that operator's name.
           source: session.maskOf(text === '' ? from : text),
           command: 'REDACT',
-          params: [target, `${about}`, ...[session.whyWas(actions.deleted(about))].filter(Boolean)],
+          params: [target, `${about}`, ...[session.reasonFor(actions.deleted(about))].filter(Boolean)],
         },
       ];
     case 'deleted':

@@ -246,7 +246,7 @@ export class Registration {
     const { user = '', realName = '' } = this.#user ?? {};
     const guest = { name: nick, user: user || nick, realName: realName || nick };
     context.guestList.enter(guest);
-    yield* wait<void>((done) => session.tellOthers({ kind: 'guest', ...guest }, done));
+    yield* wait<void>((done) => session.notifyOtherNodes({ kind: 'guest', ...guest }, done));
     return created;
   }
 

@@ -96,7 +96,7 @@ export class RoomList {
   left(name: string, by: string | null): void {
     if (!this.#joined.delete(name.toLowerCase())) return;
     const { nick, mask } = this.#session;
-    const why = this.#session.whyWas(actions.leaves(nick, name));
+    const why = this.#session.reasonFor(actions.leaves(nick, name));
     this.#session.answer(
       by === null
         ? { source: mask, command: 'PART', params: why === '' ? [name] : [name, why] }
@@ -114,7 +114,7 @@ export class RoomList {
     const room = this.find(before);
     const known = this.#joined.get(before.toLowerCase());
     if (room === null || known === undefined || known.name === room.name) return;
-    const why = session.whyWas(actions.renamed(before));
+    const why = session.reasonFor(actions.renamed(before));
     if (session.capabilities.has('draft/channel-rename')) {
       this.#joined.delete(before.toLowerCase());
       this.#record(room);
@@ -138,7 +138,7 @@ export class RoomList {
   /** Returns the IRC lines for another user leaving a room. `lines` is the default. A deleted account leaves all rooms, which is one `QUIT` in IRC. */
   departureLines({ from, text, conversation }: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
     const key = from.toLowerCase();
-    const reason = this.#session.whyWas(actions.leaves(from, conversation));
+    const reason = this.#session.reasonFor(actions.leaves(from, conversation));
     const given = reason === '' ? lines : lines.map((it) => withReason(it, reason));
     if (text !== '') return given;
     if (this.#quit.has(key)) return [];

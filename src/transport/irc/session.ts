@@ -412,15 +412,15 @@ export class IrcSession {
   }
 
   /** Sends the reason for an upcoming action, such as a kick, to all nodes, and then calls `then`. The client's next command waits. */
-  explain(deed: string, text: string, then: () => void): void {
+  shareReason(deed: string, text: string, then: () => void): void {
     const { guestList, clock } = this.context;
     const why = fromIrc(text) ?? '';
-    if (guestList.setReason(deed, why, clock.wallTimeMs())) this.tellOthers({ kind: 'why', deed, why }, then);
+    if (guestList.setReason(deed, why, clock.wallTimeMs())) this.notifyOtherNodes({ kind: 'why', deed, why }, then);
     else then();
   }
 
   /** Notifies the other nodes, and then calls `then`. The client's next command waits. */
-  tellOthers(ircEvent: IrcEvent, then: () => void): void {
+  notifyOtherNodes(ircEvent: IrcEvent, then: () => void): void {
     let isAtOnce = true;
     this.#pending += 1;
     this.context.otherNodes.broadcast(ircEvent, () => {
@@ -432,7 +432,7 @@ export class IrcSession {
     isAtOnce = false;
   }
 
-  whyWas(deed: string): string {
+  reasonFor(deed: string): string {
     return this.context.guestList.reasonFor(deed, this.context.clock.wallTimeMs());
   }
 

@@ -167,7 +167,7 @@ function redact(session: IrcSession, [target = '', msgid = '', why = '']: readon
   const refuse = (code: string, words: string): void => session.fail('REDACT', code, target, msgid, words);
   if (!(id > 0)) refuse('UNKNOWN_MSGID', 'There is no such message');
   else
-    session.explain(actions.deleted(id), why, () =>
+    session.shareReason(actions.deleted(id), why, () =>
       session.requestAndEcho(`delete|${id}`, (reply) => {
         if (reply.code === 'denied') refuse('REDACT_FORBIDDEN', errorText(reply));
         else refuse('UNKNOWN_MSGID', errorText(reply));

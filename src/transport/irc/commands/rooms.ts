@@ -95,7 +95,7 @@ function checkMembership(session: IrcSession, name: string): 'outside' | null {
 
 function part(session: IrcSession, name: string, reason = ''): void {
   if (checkMembership(session, name) !== null) return;
-  session.explain(actions.leaves(session.nick, name), reason, () =>
+  session.shareReason(actions.leaves(session.nick, name), reason, () =>
     session.request(`leave|${name}`, (reply) => {
       if (reply.code === 'ok') session.rooms.left(name, null);
       // Another client of the same person was faster.
@@ -159,7 +159,7 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
   else if (session.views.member(session.account, room, name) === null)
     session.reply('441', name, room, "They aren't on that channel");
   else
-    session.explain(actions.leaves(name, own.name), reason, () =>
+    session.shareReason(actions.leaves(name, own.name), reason, () =>
       session.requestAndEcho(
         `remove|${room}|${name}`,
         (reply) => refuse(session, reply.code, room, errorText(reply)),
@@ -183,7 +183,7 @@ function rename(session: IrcSession, [before = '', after = '', reason = '']: rea
       'A room name must be # and 1 to 32 characters of A-Z a-z 0-9 _ - .',
     );
   else
-    session.explain(actions.renamed(room.name), reason, () =>
+    session.shareReason(actions.renamed(room.name), reason, () =>
       session.request(`room|${before}|name|${after}`, (reply) => {
         if (reply.code === 'ok') session.rooms.renamed(before, session.nick);
         else
