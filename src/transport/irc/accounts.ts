@@ -91,10 +91,10 @@ function* replaceGuest(session: IrcSession, guest: Person, login: Flow<ChatReply
   const { rooms, feed, links, mask } = session;
   feed.hold();
   links.add();
-  session.leaving = guest;
+  session.formerGuest = guest;
   const reply = yield* login;
   if (reply.code !== 'ok') {
-    session.leaving = null;
+    session.formerGuest = null;
     links.dropFirst();
     feed.release();
     return reply;

@@ -316,7 +316,7 @@ export function handlePush(session: IrcSession, push: ChatPush): void {
       return;
     case 'logged-out':
       // Ignore it while a login is still pending, because it then concerns an earlier login of the same device.
-      if (session.person === session.leaving) return;
+      if (session.person === session.formerGuest) return;
       session.close(LOGOUT_MESSAGES[push.rest] ?? 'you were logged out');
       return;
     case 'shutdown':

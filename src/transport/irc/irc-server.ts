@@ -150,7 +150,7 @@ export class IrcServer {
       const ageMs = this.#parts.context.clock.nowMs() - session.openedAtMs;
       const waitMs = session.state === 'open' ? Math.max(CLOSE_INTERVAL_MS, MIN_CONNECTION_AGE_MS - ageMs) : 0;
       await new Promise((resolve) => setTimeout(resolve, waitMs));
-      session.farewell('this node is restarting, please reconnect');
+      session.closeGracefully('this node is restarting, please reconnect');
     }
     while (sessions.some(({ state }) => state !== 'ended'))
       await new Promise((resolve) => setTimeout(resolve, TICK_EVERY_MS));

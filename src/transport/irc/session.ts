@@ -34,7 +34,7 @@ const IDENTIFY_WITHIN_MS = 120_000;
 /** The most commands queued before a login. Each has at most 512 bytes. */
 const MAX_POSTPONED = 30;
 /** How long a closing session waits for the client to confirm the last lines. */
-const FAREWELL_MS = 1_000;
+const CLOSE_TIMEOUT_MS = 1_000;
 /** A client that is idle for this long gets a `PING`. After twice this time, it is disconnected. */
 const SILENT_AFTER_MS = 120_000;
 
@@ -78,7 +78,7 @@ export class IrcSession {
   readonly openedAtMs: number;
   person: Person | null = null;
   /** The previous guest identity, on the older chat connection, while the client switches to another account. */
-  leaving: Person | null = null;
+  formerGuest: Person | null = null;
   /** Whether the client has replied or reacted to a message by its ID. */
   hasReplied = false;
   /** `unauthenticated`: the client was welcomed without a login, so that it can identify to NickServ. */
@@ -94,7 +94,7 @@ export class IrcSession {
   #pending = 0;
   /** How many chat commands the current command has sent. */
   #chatCommands = 0;
-  #farewell: { readonly why: string; readonly told: string; readonly untilMs: number } | null = null;
+  #closing: { readonly why: string; readonly quitMessage: string; readonly untilMs: number } | null = null;
   #input: 'open' | 'ended' = 'open';
   /** Commands received before the login, to run after it. */
   #postponed: IrcLine[] = [];
@@ -149,7 +149,7 @@ export class IrcSession {
       this.close('login timed out');
       return;
     }
-    if (this.#farewell !== null && nowMs >= this.#farewell.untilMs) this.#endFarewell();
+    if (this.#closing !== null && nowMs >= this.#closing.untilMs) this.#finishClosing();
     this.#runDelayed(nowMs);
     // A client whose lines are still queued does not count as silent.
     if (this.#reader.hasLine) this.#lastInputAtMs = nowMs;
@@ -198,8 +198,8 @@ export class IrcSession {
     this.#leave('connection closed');
   }
 
-  #endFarewell(): void {
-    if (this.#farewell !== null) this.close(this.#farewell.why, this.#farewell.told);
+  #finishClosing(): void {
+    if (this.#closing !== null) this.close(this.#closing.why, this.#closing.quitMessage);
   }
 
   // ---- scheduling ----
@@ -220,7 +220,7 @@ export class IrcSession {
       this.#spent = 1;
       this.#step();
       this.#settle();
-      if (!this.feed.receipts.isPingPending) this.#endFarewell();
+      if (!this.feed.receipts.isPingPending) this.#finishClosing();
       done += this.#spent;
     }
     if (this.#input === 'ended') this.inputEnded();
@@ -256,7 +256,7 @@ export class IrcSession {
   }
 
   get #mayTakeCommand(): boolean {
-    const isFree = this.#farewell !== null || !this.#bucket.isEmpty(this.context.clock.nowMs());
+    const isFree = this.#closing !== null || !this.#bucket.isEmpty(this.context.clock.nowMs());
     const hasCommand = this.#reader.hasLine || (this.state === 'open' && this.#postponed.length > 0);
     return this.#pending === 0 && hasCommand && isFree;
   }
@@ -350,38 +350,38 @@ export class IrcSession {
   }
 
   /** Closes the session after the client has confirmed the lines it was sent, or after a timeout. Its next connection would get unconfirmed lines again. */
-  farewell(why: string, told = why): void {
+  closeGracefully(why: string, quitMessage = why): void {
     const isGuest = this.person?.isGuest !== false;
     if (this.state !== 'open' || isGuest || this.feed.receipts.isAllConfirmed || this.#output.isFull) {
-      this.close(why, told);
+      this.close(why, quitMessage);
       return;
     }
     const nowMs = this.context.clock.nowMs();
-    this.#farewell = { why, told, untilMs: nowMs + FAREWELL_MS };
+    this.#closing = { why, quitMessage, untilMs: nowMs + CLOSE_TIMEOUT_MS };
     this.feed.receipts.sendPing(nowMs);
   }
 
-  /** Closes the session. `why` goes to the client, and `told` is the quit message that others see. */
-  close(why: string, told = why): void {
+  /** Closes the session. `why` goes to the client, and `quitMessage` is the quit message that others see. */
+  close(why: string, quitMessage = why): void {
     if (this.state === 'ended') return;
     this.responses.end();
     this.write({ command: 'ERROR', params: [`Closing link: ${why}`] });
-    this.#leave(told);
+    this.#leave(quitMessage);
   }
 
   #leave(why: string): void {
     if (this.state === 'ended') return;
     this.state = 'ended';
     this.#jobs.drop();
-    const { person, leaving, context } = this;
+    const { person, formerGuest, context } = this;
     context.localClients.close(this);
     const end = (): void => {
-      if (this.leaving !== null) this.links.endGuest(this.leaving.name);
-      if (person?.isGuest === true && person !== leaving) this.links.first.endGuest(person.name);
+      if (this.formerGuest !== null) this.links.endGuest(this.formerGuest.name);
+      if (person?.isGuest === true && person !== formerGuest) this.links.first.endGuest(person.name);
       this.links.end();
     };
     if (person?.isGuest === false) recordQuit(this, person, why);
-    const guests = [...new Set([person, leaving])].filter((it) => it?.isGuest === true);
+    const guests = [...new Set([person, formerGuest])].filter((it) => it?.isGuest === true);
     if (guests.length === 0) end();
     for (const guest of guests)
       if (guest !== null) recordQuit(this, guest, why, guest === guests.at(-1) ? end : undefined);
@@ -393,7 +393,7 @@ export class IrcSession {
     this.#pending += 1;
     recordQuit(this, guest, why, () => {
       // Clear this first, because another guest may take the name a moment later.
-      this.leaving = null;
+      this.formerGuest = null;
       this.links.endGuest(guest.name, () => {
         this.#pending -= 1;
         then();
@@ -485,7 +485,7 @@ export class IrcSession {
 
   #carryOut(line: IrcLine | undefined): void {
     // While the session is closing, only the PONG that confirms the last lines is processed.
-    if (line === undefined || (this.#farewell !== null && line.command !== 'PONG')) return;
+    if (line === undefined || (this.#closing !== null && line.command !== 'PONG')) return;
     this.responses.begin(this.labelOf(line.tags));
     const rest = dispatch(this, line);
     if (rest !== undefined) this.startJob(rest);
