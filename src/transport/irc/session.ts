@@ -23,7 +23,7 @@ import { Registration } from './registration.ts';
 import { RoomList, Watch } from './room-list.ts';
 
 /** Floods are throttled instead of disconnected, because a reconnecting client sends several commands for each room. */
-const PACE = { perSecond: 10, atOnce: 60 };
+const RATE_LIMIT = { perSecond: 10, atOnce: 60 };
 /** The rate-limit cost, in commands, of each line that is sent in a reply or only examined. */
 const COST_OF_LINE = 1 / 100;
 /** The most input bytes to buffer. Above that, the socket is not read. */
@@ -110,7 +110,7 @@ export class IrcSession {
     this.openedAtMs = context.clock.nowMs();
     this.#lastInputAtMs = this.openedAtMs;
     this.#loginDueAtMs = this.openedAtMs + REGISTER_WITHIN_MS;
-    this.#bucket = new TokenBucket(PACE, this.openedAtMs);
+    this.#bucket = new TokenBucket(RATE_LIMIT, this.openedAtMs);
     this.links = new ChatLinks(output.openChat, (push) => handlePush(this, push));
     this.responses = new Responses((line) => this.write(line));
     this.registration = new Registration(this);
@@ -219,7 +219,7 @@ export class IrcSession {
     while (done < lines && this.hasWork) {
       this.#spent = 1;
       this.#step();
-      this.#settle();
+      this.#endReplyIfDone();
       if (!this.feed.receipts.isPingPending) this.#finishClosing();
       done += this.#spent;
     }
@@ -244,14 +244,14 @@ export class IrcSession {
     else if (!this.#jobs.isIdle) this.#jobs.step(() => this.#output.wake?.());
     else if (this.links.hasLine) this.links.processLine();
     else if (this.links.hasEnded) this.#loseLink();
-    else if (this.state === 'open' && this.#postponed.length > 0) this.#carryOut(this.#postponed.shift());
+    else if (this.state === 'open' && this.#postponed.length > 0) this.#execute(this.#postponed.shift());
     else {
       const line = this.#reader.next();
       if (line === null) return;
       this.context.counts.countLine('in');
       this.#bucket.take();
       this.#chatCommands = 0;
-      this.#take(line);
+      this.#handleLine(line);
     }
   }
 
@@ -262,7 +262,7 @@ export class IrcSession {
   }
 
   /** Ends the reply to the current command if nothing is pending. */
-  #settle(): void {
+  #endReplyIfDone(): void {
     if (this.#pending === 0 && this.#jobs.isIdle) this.responses.end();
   }
 
@@ -341,7 +341,7 @@ export class IrcSession {
       this.#pending -= 1;
       run();
     }
-    this.#settle();
+    this.#endReplyIfDone();
   }
 
   /** Sends a command to the chat without blocking the client's next command. */
@@ -421,15 +421,15 @@ export class IrcSession {
 
   /** Notifies the other nodes, and then calls `then`. The client's next command waits. */
   notifyOtherNodes(ircEvent: IrcEvent, then: () => void): void {
-    let isAtOnce = true;
+    let isSynchronous = true;
     this.#pending += 1;
     this.context.otherNodes.broadcast(ircEvent, () => {
-      if (isAtOnce) {
+      if (isSynchronous) {
         this.#pending -= 1;
         then();
       } else this.#delayed.push({ atMs: 0, run: then });
     });
-    isAtOnce = false;
+    isSynchronous = false;
   }
 
   reasonFor(deed: string): string {
@@ -463,7 +463,7 @@ export class IrcSession {
 
   // ---- commands ----
 
-  #take(line: ReadLine): void {
+  #handleLine(line: ReadLine): void {
     if (line.kind === 'too-long') {
       this.reply('417', 'Input line was too long');
       return;
@@ -475,7 +475,7 @@ export class IrcSession {
     }
     const parsed = parseIrcLine(line.text);
     const whole = parsed === null ? null : this.#multiline.take(parsed);
-    if (whole !== null) this.#carryOut(whole);
+    if (whole !== null) this.#execute(whole);
   }
 
   /** Returns the command's `labeled-response` label, or null if there is none. */
@@ -483,7 +483,7 @@ export class IrcSession {
     return (this.capabilities.has('labeled-response') ? tags.get('label') : undefined) ?? null;
   }
 
-  #carryOut(line: IrcLine | undefined): void {
+  #execute(line: IrcLine | undefined): void {
     // While the session is closing, only the PONG that confirms the last lines is processed.
     if (line === undefined || (this.#closing !== null && line.command !== 'PONG')) return;
     this.responses.begin(this.labelOf(line.tags));
