@@ -237,7 +237,7 @@ export class Feed {
       case 'left':
         return [...rooms.departureLines(line, lines), ...rooms.newOwnerLines(conversation)];
       case 'topic':
-        session.context.topics.note(line);
+        session.context.topics.record(line);
         return lines;
       case 'owner':
         rooms.newOwnerLines(conversation);

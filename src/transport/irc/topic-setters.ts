@@ -9,7 +9,7 @@ const PAGE = 100;
 const MAX_ROOMS = 1_000;
 
 /** A cached topic, and the line that set it. */
-interface Known {
+interface CachedTopic {
   readonly topic: string;
   /** Null if the line is too far back in history. */
   readonly line: MessageId | null;
@@ -17,27 +17,27 @@ interface Known {
 
 /** Caches which line set each room's topic. That line may be far back in history, so it is searched for once instead of on every join. */
 export class TopicSetters {
-  readonly #rooms = new RecentMap<string, Known>(MAX_ROOMS);
+  readonly #rooms = new RecentMap<string, CachedTopic>(MAX_ROOMS);
 
   /** Records a line that has set a topic. */
-  note({ conversation, text, id }: Pick<Line, 'conversation' | 'text' | 'id'>): void {
-    this.#know(conversation, { topic: text, line: id });
+  record({ conversation, text, id }: Pick<Line, 'conversation' | 'text' | 'id'>): void {
+    this.#cache(conversation, { topic: text, line: id });
   }
 
   /** Returns the line that set this topic. Null if it is too far back, or hidden from this user. */
   find(session: IrcSession, room: string, topic: string): Line | null {
     const { views, account } = session;
-    const known = this.#rooms.get(room.toLowerCase());
-    if (known?.topic === topic) return known.line === null ? null : views.line(account, known.line);
+    const cached = this.#rooms.get(room.toLowerCase());
+    if (cached?.topic === topic) return cached.line === null ? null : views.line(account, cached.line);
     let from = Number.MAX_SAFE_INTEGER;
-    for (let looked = 0; looked < MAX_LINES; looked += PAGE) {
+    for (let searched = 0; searched < MAX_LINES; searched += PAGE) {
       const page = views.page(account, room, { direction: 'before', from, max: PAGE });
       if (typeof page === 'string') return null;
       session.chargeWork(10 * page.lines.length);
       const found = page.lines.findLast(({ kind }) => kind === 'topic');
       if (found !== undefined) {
         if (found.text !== topic) return null;
-        this.note(found);
+        this.record(found);
         return found;
       }
       const [first] = page.lines;
@@ -45,11 +45,11 @@ export class TopicSetters {
       if (!page.more || first === undefined) return null;
       from = first.id;
     }
-    this.#know(room, { topic, line: null });
+    this.#cache(room, { topic, line: null });
     return null;
   }
 
-  #know(room: string, known: Known): void {
-    this.#rooms.set(room.toLowerCase(), known);
+  #cache(room: string, cached: CachedTopic): void {
+    this.#rooms.set(room.toLowerCase(), cached);
   }
 }
