@@ -5,7 +5,7 @@ import { SingleSignOn } from '../transport/logins/single-sign-on.ts';
 import { ProviderClient } from '../transport/logins/provider.ts';
 import { AccountMail, linkless } from '../transport/logins/mail.ts';
 import { CHECK_MS, Mailer, type Email } from '../transport/logins/mailer.ts';
-import { filled, type MailWords } from '../transport/logins/mail-words.ts';
+import { fillPlaceholders, type MailWords } from '../transport/logins/mail-words.ts';
 import { MissedMail } from '../transport/logins/missed-mail.ts';
 import type { ResetPeers } from '../transport/logins/pending-resets.ts';
 import type { OutsideCommand, TaskDone } from '../transport/pipe/submissions.ts';
@@ -139,9 +139,9 @@ export class LoginsAndMail {
     if (found === null || name === undefined) return null;
     const { account, mail } = found;
     return {
-      question: filled(words.confirmAsk, { name, mail }),
+      question: fillPlaceholders(words.confirmAsk, { name, mail }),
       button: words.confirmYes,
-      done: filled(words.confirmDone, { name, mail }),
+      done: fillPlaceholders(words.confirmDone, { name, mail }),
       body: { kind: 'set-mail', account, mail } as const,
     };
   }

@@ -62,7 +62,7 @@ const usernameIn = (claims: Claims): string =>
 export const userLabel = (claims: Claims): string =>
   firstText([textIn(claims, 'email'), usernameIn(claims), textIn(claims, 'sub')]).slice(0, 100);
 
-export function personFrom(provider: Provider, claims: Claims): SsoUser {
+export function ssoUserFrom(provider: Provider, claims: Claims): SsoUser {
   const email = asciiAddress(textIn(claims, 'email'));
   const fullName = firstText(
     DIFFERENCES.fullName.variants.map((parts) =>

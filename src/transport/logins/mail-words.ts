@@ -123,5 +123,5 @@ export function languageFor(accepted = ''): MailLanguage {
 export const wordsFor = (accepted?: string): MailWords => MAIL_WORDS[languageFor(accepted)];
 
 /** Replaces the placeholders in a text. Placeholders inside the values are not expanded. */
-export const filled = (text: string, values: Readonly<Record<string, string>>): string =>
+export const fillPlaceholders = (text: string, values: Readonly<Record<string, string>>): string =>
   text.replaceAll(/\{([a-z]+)\}/g, (braced, name: string) => values[name] ?? braced);

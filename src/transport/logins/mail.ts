@@ -5,7 +5,7 @@ import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { PersonSummary } from '../../chat/views/people-views.ts';
 import { KeyedRateLimiter } from '../http/http-limits.ts';
 import { sign, verified } from './single-sign-on.ts';
-import { filled, wordsFor } from './mail-words.ts';
+import { fillPlaceholders, wordsFor } from './mail-words.ts';
 import { failureOf, type Email, type Mailer, type SendOptions } from './mailer.ts';
 import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';
 
@@ -120,7 +120,7 @@ export class AccountMail {
     const ticket = sign(key, ADDRESS, payload);
     const words = wordsFor(languages);
     const isFree = owner === null || owner.account === account.index;
-    const text = filled(isFree ? words.addressText : words.addressTaken, {
+    const text = fillPlaceholders(isFree ? words.addressText : words.addressTaken, {
       name: linkless(account.name),
       owner: linkless(owner?.name ?? ''),
       link: `${site}/mail/confirm?ticket=${ticket}`,
@@ -146,7 +146,7 @@ export class AccountMail {
       this.send({
         to: owner.mail,
         subject: words.companySubject,
-        text: filled(words.companyText, { name: linkless(owner.name), site, company }),
+        text: fillPlaceholders(words.companyText, { name: linkless(owner.name), site, company }),
       });
     if (owner === null || !mayHavePassword(owner)) return 'sent';
     const version = this.#credentialVersionOf(owner.account) ?? undefined;
@@ -175,7 +175,7 @@ export class AccountMail {
     const ticket = sign(key, PASSWORD, payload);
     // Mail programs on Android end a link at an unescaped bar.
     const link = `${site}/#password=${owner.name}%7C${ticket}`;
-    const text = filled(words.passwordText, { name: linkless(owner.name), link });
+    const text = fillPlaceholders(words.passwordText, { name: linkless(owner.name), link });
     const letter = { to: owner.mail, subject: words.passwordSubject, text };
     if (!this.#queue({ letter, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id })) this.resets.forget(id);
   }

@@ -7,7 +7,7 @@ import {
   isAdmitted,
   isSufficient,
   mergeClaims,
-  personFrom,
+  ssoUserFrom,
   requiredClaim,
   userLabel,
   verifiedClaim,
@@ -127,7 +127,7 @@ export class ProviderClient {
       );
     const warning = addressWarning(provider, claims);
     if (warning !== null) warn(warning);
-    return personFrom(provider, claims);
+    return ssoUserFrom(provider, claims);
   }
 
   /** Returns the ID token's claims. If some are missing, adds those of the UserInfo endpoint. */

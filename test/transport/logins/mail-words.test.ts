@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MAIL_WORDS, filled, languageFor } from '../../../src/transport/logins/mail-words.ts';
+import { MAIL_WORDS, fillPlaceholders, languageFor } from '../../../src/transport/logins/mail-words.ts';
 import { de } from '../../../src/web/chat/words/first/de.ts';
 import { first as en } from '../../../src/web/chat/words/first/en.ts';
 import { es } from '../../../src/web/chat/words/first/es.ts';
@@ -37,5 +37,5 @@ test.each([
 });
 
 test('a name with braces is a name', () => {
-  expect(filled('{name} and {owner}', { name: '{owner}', owner: 'ben' })).toBe('{owner} and ben');
+  expect(fillPlaceholders('{name} and {owner}', { name: '{owner}', owner: 'ben' })).toBe('{owner} and ben');
 });
