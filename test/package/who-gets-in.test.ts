@@ -28,8 +28,8 @@ beforeEach(async () => {
     companyLogins: { vouched: (ticket, code) => logins.vouched(ticket, code) },
     accountMail: {
       confirm: (account, mail) => desk.confirm(account, mail),
-      wayBack: (mail, place) => desk.wayBack(mail, place),
-      forgotten: (ticket) => desk.forgotten(ticket),
+      requestPasswordReset: (mail, place) => desk.requestPasswordReset(mail, place),
+      verifyResetTicket: (ticket) => desk.verifyResetTicket(ticket),
     },
   });
   const { machine } = chat.cluster;

@@ -135,7 +135,7 @@ export class AccountMail {
    * @param place the rate-limit key of the client's address.
    * @param languages the browser's `accept-language`.
    */
-  wayBack(mail: string, place: string, languages?: string): Sent {
+  requestPasswordReset(mail: string, place: string, languages?: string): Sent {
     const ready = this.#ready(mail, this.#resetLimits, place);
     if (typeof ready === 'string') return ready;
     const { site } = ready;
@@ -187,7 +187,7 @@ export class AccountMail {
   }
 
   /** Returns the account and credential version of a password reset link; null if the ticket is not a valid one. */
-  forgotten(ticket: string): Pick<PasswordTicket, 'account' | 'credentialVersion'> | null {
+  verifyResetTicket(ticket: string): Pick<PasswordTicket, 'account' | 'credentialVersion'> | null {
     return ticket.includes('.') ? (this.#read(PASSWORD, ticket) as PasswordTicket | null) : null;
   }
 

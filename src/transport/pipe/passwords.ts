@@ -110,7 +110,7 @@ export class PasswordRequests {
     }
     // Password reset: `0|id|ticket|new`, where the ticket comes from an emailed link.
     const [ticket, renewed] = cutAt(typed ?? '', '|');
-    const link = context.accountMail?.forgotten(ticket) ?? null;
+    const link = context.accountMail?.verifyResetTicket(ticket) ?? null;
     if (link !== null && credential?.account === link.account) {
       const { account } = credential;
       const { credentialVersion } = link;
@@ -360,7 +360,7 @@ export function* mail({ context, runner }: PipeService, item: PendingRequest, re
   if (app !== '') return conversationReply(refused('only-logs-in', app));
   const sent =
     account === null
-      ? context.accountMail?.wayBack(typed, place, listener.languages)
+      ? context.accountMail?.requestPasswordReset(typed, place, listener.languages)
       : context.accountMail?.confirm(account, typed, listener.languages);
   return REPLIES[sent ?? 'off'](typed, account === null ? 'stranger' : 'person');
 }

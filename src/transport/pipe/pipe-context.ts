@@ -29,16 +29,16 @@ interface CompanyLoginService {
   } | null;
 }
 
-/** Sends emails that confirm an address (`confirm`) or reset a password (`wayBack`). */
+/** Sends emails that confirm an address (`confirm`) or reset a password (`requestPasswordReset`). */
 interface AccountMailService {
   confirm(
     account: { readonly index: AccountIndex; readonly name: string },
     mail: string,
     languages?: string,
   ): 'sent' | 'off' | 'too-many';
-  wayBack(mail: string, place: string, languages?: string): 'sent' | 'off' | 'too-many';
+  requestPasswordReset(mail: string, place: string, languages?: string): 'sent' | 'off' | 'too-many';
   /** Verifies the ticket of a password reset link. Null if it is invalid. */
-  forgotten(ticket: string): { readonly account: number; readonly credentialVersion: number } | null;
+  verifyResetTicket(ticket: string): { readonly account: number; readonly credentialVersion: number } | null;
 }
 
 /** What the service depends on. */

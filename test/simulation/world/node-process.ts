@@ -168,8 +168,8 @@ const outsideOf = (views: ChatViews): Pick<PipeContext, 'companyLogins' | 'accou
   },
   accountMail: {
     confirm: () => 'sent',
-    wayBack: () => 'sent',
-    forgotten: (typed) => views.credentialById(`${accountOfLink(typed) ?? ''}123`) ?? null,
+    requestPasswordReset: () => 'sent',
+    verifyResetTicket: (typed) => views.credentialById(`${accountOfLink(typed) ?? ''}123`) ?? null,
   },
 });
 

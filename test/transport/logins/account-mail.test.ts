@@ -23,8 +23,8 @@ beforeEach(() => {
   isOff = false;
   const letterService = {
     confirm: (...all: Parameters<AccountMail['confirm']>) => accountMail.confirm(...all),
-    wayBack: (...all: Parameters<AccountMail['wayBack']>) => accountMail.wayBack(...all),
-    forgotten: (ticket: string) => accountMail.forgotten(ticket),
+    requestPasswordReset: (...all: Parameters<AccountMail['requestPasswordReset']>) => accountMail.requestPasswordReset(...all),
+    verifyResetTicket: (ticket: string) => accountMail.verifyResetTicket(ticket),
   };
   chat = new PipeHarness({ freeGuesses: Infinity }, {}, NEXT_RULES, undefined, undefined, {
     accountMail: letterService,
@@ -134,7 +134,7 @@ test('who signs in with the company is told so, and gets no link to a password',
     nowMs: () => nowMs,
     warn: () => undefined,
   });
-  expect(other.wayBack('ann@example.com', 'here')).toBe('sent');
+  expect(other.requestPasswordReset('ann@example.com', 'here')).toBe('sent');
   expect(letters.map(({ text }) => text)).toEqual([
     `A password reset was requested for ann. You don’t need a password: open ${SITE} and click "Sign in with Example Ltd".`,
   ]);
@@ -142,7 +142,7 @@ test('who signs in with the company is told so, and gets no link to a password',
 
 test('who asks in a browser gets a letter in its language', () => {
   annWithMail();
-  expect(accountMail.wayBack('ann@example.com', 'here', 'de-AT,de;q=0.9,en;q=0.8')).toBe('sent');
+  expect(accountMail.requestPasswordReset('ann@example.com', 'here', 'de-AT,de;q=0.9,en;q=0.8')).toBe('sent');
   expect(letters[0]).toMatchObject({
     subject: 'Dein Chat-Passwort zurücksetzen',
     text: expect.stringMatching(/^Wähle innerhalb einer Stunde ein neues Passwort für ann:\n\nhttps:/),
@@ -268,7 +268,7 @@ test.each([
     };
     const parts = { server: () => SERVER, key: () => 'a key', site: () => SITE, nowMs: () => nowMs };
     const views = chat.cluster.machine;
-    new AccountMail({ ...parts, views, mailer: { send }, warn: () => undefined }).wayBack(
+    new AccountMail({ ...parts, views, mailer: { send }, warn: () => undefined }).requestPasswordReset(
       'ann@example.com',
       'here',
     );

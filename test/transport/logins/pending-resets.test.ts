@@ -54,7 +54,7 @@ beforeEach(() => {
 });
 afterEach(() => vi.useRealTimers());
 
-const request = () => nodes.get('n1')?.wayBack('ann@example.com', 'here', 'de');
+const request = () => nodes.get('n1')?.requestPasswordReset('ann@example.com', 'here', 'de');
 async function senders(): Promise<readonly (string | undefined)[]> {
   await vi.advanceTimersByTimeAsync(2 * HOUR_MS);
   return letters.map(({ text }) => /https:\/\/(n\d)/.exec(text)?.[1]);
@@ -73,7 +73,7 @@ test.each([
   request();
   expect(await senders()).toEqual([sender]);
   expect(letters[0]?.subject).toBe('Dein Chat-Passwort zurücksetzen');
-  expect(nodes.get('n1')?.forgotten(/%7C(\S+)/.exec(letters[0]?.text ?? '')?.[1] ?? '')).toMatchObject({
+  expect(nodes.get('n1')?.verifyResetTicket(/%7C(\S+)/.exec(letters[0]?.text ?? '')?.[1] ?? '')).toMatchObject({
     account: 1,
   });
 });
