@@ -69,7 +69,7 @@ export class LoginsAndMail {
       views,
       note: (account, upTo, done) => submit({ kind: 'mailed', account, upTo }, done),
       send: (letter, claim) => this.accountMail.sendOnce(letter, claim),
-      endOf: (account) => this.accountMail.endOf(account),
+      unsubscribeUrlOf: (account) => this.accountMail.unsubscribeUrlOf(account),
       site,
       nowMs: () => performance.now(),
       wallTimeMs,
@@ -124,7 +124,7 @@ export class LoginsAndMail {
    */
   resolveLink(what: 'confirm' | 'end', ticket: string, words: MailWords) {
     if (what === 'end') {
-      const account = this.accountMail.ended(ticket);
+      const account = this.accountMail.verifyUnsubscribeTicket(ticket);
       return account === null
         ? null
         : {
@@ -134,7 +134,7 @@ export class LoginsAndMail {
             body: { kind: 'mailed', account, upTo: 0 } as const,
           };
     }
-    const found = this.accountMail.confirmed(ticket);
+    const found = this.accountMail.verifyAddressTicket(ticket);
     const name = found === null ? undefined : this.#parts.views.people()?.at(found.account)?.name;
     if (found === null || name === undefined) return null;
     const { account, mail } = found;

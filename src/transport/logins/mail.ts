@@ -181,7 +181,7 @@ export class AccountMail {
   }
 
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
-  confirmed(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
+  verifyAddressTicket(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
     const found = this.#read(ADDRESS, ticket) as AddressTicket | null;
     return found?.credentialVersion === this.#credentialVersionOf(found?.account) ? found : null;
   }
@@ -192,7 +192,7 @@ export class AccountMail {
   }
 
   /** Returns the account's URL for unsubscribing from reminders of missed messages. */
-  endOf(account: AccountIndex): string | null {
+  unsubscribeUrlOf(account: AccountIndex): string | null {
     const [key, site] = [this.#parts.key(), this.#parts.site()];
     if (key === null || site === null) return null;
     const payload: UnsubscribeTicket = { account, untilMs: this.#parts.nowMs() + UNSUBSCRIBE_MS };
@@ -200,7 +200,7 @@ export class AccountMail {
   }
 
   /** Returns the account of an unsubscribe link; null if the link is invalid or expired. */
-  ended(ticket: string): AccountIndex | null {
+  verifyUnsubscribeTicket(ticket: string): AccountIndex | null {
     return (this.#read(UNSUBSCRIBE, ticket) as UnsubscribeTicket | null)?.account ?? null;
   }
 

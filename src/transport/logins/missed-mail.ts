@@ -15,7 +15,7 @@ export interface MissedParts {
   /** Calls `claim` just before the text leaves this node, and cancels the email if it returns false. */
   readonly send: (letter: Email, claim: () => Promise<boolean>) => Promise<Outcome>;
   /** Returns the account's unsubscribe URL; null if no link can be created now. */
-  readonly endOf: (account: AccountIndex) => string | null;
+  readonly unsubscribeUrlOf: (account: AccountIndex) => string | null;
   readonly site: () => string | null;
   readonly nowMs: () => number;
   /** Milliseconds since 1970. */
@@ -121,7 +121,7 @@ export class MissedMail {
     conversations: ConversationViews,
     people: PeopleViews,
   ): Generator<Pause, void> {
-    const { endOf, site, nowMs } = this.#parts;
+    const { unsubscribeUrlOf, site, nowMs } = this.#parts;
     if (people.at(account)?.isOnline !== false) return;
     const chats: ChatSummary[] = [];
     for (const [at, conversation] of conversations.conversationsOf(account).entries()) {
@@ -149,7 +149,7 @@ export class MissedMail {
       this.#note(absent, account, absent.mailedUpTo);
       return;
     }
-    const [page, ends] = [site(), endOf(account)];
+    const [page, ends] = [site(), unsubscribeUrlOf(account)];
     const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
     const isFull = lane.length * MAX_CONCURRENT >= MAX_QUEUED;
     if (nowMs() < absent.mailAtMs || isFull || page === null || ends === null) return;

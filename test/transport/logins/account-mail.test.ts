@@ -48,7 +48,7 @@ const linkIn = (letter: Email | undefined, name: string): string =>
 /** Opens the last link, and says yes. */
 function saysYes(): void {
   const ticket = /\/mail\/confirm\?ticket=(\S+)/.exec(letters.pop()?.text ?? '')?.[1] ?? '';
-  const found = accountMail.confirmed(ticket);
+  const found = accountMail.verifyAddressTicket(ticket);
   if (found === null) throw new Error('the link is worth nothing');
   const { account, mail } = found;
   chat.n2.service.nodeCommands.submit({ kind: 'set-mail', account, mail }, () => undefined);
@@ -300,7 +300,7 @@ function reminders(
       letters.push(letter);
       return outcome(claim);
     },
-    endOf: (account) => accountMail.endOf(account),
+    unsubscribeUrlOf: (account) => accountMail.unsubscribeUrlOf(account),
     site: () => SITE,
     nowMs: () => nowMs,
     wallTimeMs: () => nowMs,
@@ -465,6 +465,6 @@ test('who was away for an hour is mailed once what they missed: who, where and h
   );
   expect(letters[0]?.text).not.toMatch(/thing|look|lunch|secret/);
   const ticket = new URL(letters[0]?.ends ?? '').searchParams.get('ticket') ?? '';
-  expect(accountMail.ended(ticket)).toBe(noted[0]);
-  expect(accountMail.ended(`${ticket}x`)).toBe(null);
+  expect(accountMail.verifyUnsubscribeTicket(ticket)).toBe(noted[0]);
+  expect(accountMail.verifyUnsubscribeTicket(`${ticket}x`)).toBe(null);
 });
