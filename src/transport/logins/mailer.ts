@@ -13,7 +13,7 @@ export interface Email {
   /** For the Message-ID. Retries keep it, so that mail programs can hide duplicates. */
   readonly id?: string;
   /** The unsubscribe URL. */
-  readonly ends?: string;
+  readonly unsubscribeUrl?: string;
 }
 
 export interface SendOptions {
@@ -149,14 +149,14 @@ function greetingName(site: string | null, from: string): string {
   return host.includes('.') && isIP(host) === 0 ? host : domainOf(from);
 }
 
-async function compose(from: string, { to, subject, text, id, ends }: Email): Promise<Buffer> {
+async function compose(from: string, { to, subject, text, id, unsubscribeUrl }: Email): Promise<Buffer> {
   const { default: Composer } = await import('nodemailer/lib/mail-composer');
   const headers = {
     // Suppresses out-of-office replies.
     'Auto-Submitted': 'auto-generated',
-    ...(ends !== undefined && { 'List-Unsubscribe': `<${ends}>` }),
+    ...(unsubscribeUrl !== undefined && { 'List-Unsubscribe': `<${unsubscribeUrl}>` }),
     // One-click unsubscribe requires HTTPS (RFC 8058 §3.1).
-    ...(ends?.startsWith('https:') === true && { 'List-Unsubscribe-Post': 'List-Unsubscribe=One-Click' }),
+    ...(unsubscribeUrl?.startsWith('https:') === true && { 'List-Unsubscribe-Post': 'List-Unsubscribe=One-Click' }),
   };
   return new Composer({
     from: { name: 'Conclave', address: from },

@@ -149,12 +149,12 @@ export class MissedMail {
       this.#note(absent, account, absent.mailedUpTo);
       return;
     }
-    const [page, ends] = [site(), unsubscribeUrlOf(account)];
+    const [page, unsubscribeUrl] = [site(), unsubscribeUrlOf(account)];
     const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
     const isFull = lane.length * MAX_CONCURRENT >= MAX_QUEUED;
-    if (nowMs() < absent.mailAtMs || isFull || page === null || ends === null) return;
+    if (nowMs() < absent.mailAtMs || isFull || page === null || unsubscribeUrl === null) return;
     absent.mailAtMs = Number.POSITIVE_INFINITY;
-    const letter = { ...reminderFor(person, missed, page, ends), id: absent.id };
+    const letter = { ...reminderFor(person, missed, page, unsubscribeUrl), id: absent.id };
     if (lane.push(() => this.#mail(absent, account, missed.upTo, letter)) === 1) void drain(lane);
   }
 
@@ -255,9 +255,9 @@ function times(count: number): string {
   return `${count >= 100 ? '100 or more' : count} times`;
 }
 
-const reminderFor = (person: PersonSummary, { lines, count }: Missed, page: string, ends: string): Email => ({
+const reminderFor = (person: PersonSummary, { lines, count }: Missed, page: string, unsubscribeUrl: string): Email => ({
   to: person.mail,
   subject: count === 1 ? 'You have an unread message in the chat' : 'You have unread messages in the chat',
-  text: `${shownName(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${page}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${ends}`,
-  ends,
+  text: `${shownName(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${page}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${unsubscribeUrl}`,
+  unsubscribeUrl,
 });

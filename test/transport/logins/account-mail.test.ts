@@ -464,7 +464,7 @@ test('who was away for an hour is mailed once what they missed: who, where and h
     `ann, while you were away:\n\n- ${linkless} and \u200eإيف\u200e wrote once in your group conversation\n- You were mentioned once in #Büro\n- ${linkless} wrote to you twice\n- and 1 more in other conversations\n`,
   );
   expect(letters[0]?.text).not.toMatch(/thing|look|lunch|secret/);
-  const ticket = new URL(letters[0]?.ends ?? '').searchParams.get('ticket') ?? '';
+  const ticket = new URL(letters[0]?.unsubscribeUrl ?? '').searchParams.get('ticket') ?? '';
   expect(accountMail.verifyUnsubscribeTicket(ticket)).toBe(noted[0]);
   expect(accountMail.verifyUnsubscribeTicket(`${ticket}x`)).toBe(null);
 });

@@ -21,7 +21,7 @@ test('a letter reaches the server as it was written, over TLS', async () => {
   const ends = 'https://chat.example.com/mail/end?ticket=x';
   await new Mailer(server.ca).send(
     { server: server.address, from, user: 'chat', password: 'hush' },
-    { ...letter, ends },
+    { ...letter, unsubscribeUrl: ends },
   );
   const [mail] = server.mails;
   expect(mail).toMatchObject({
@@ -89,7 +89,7 @@ test.each([
 
 test('one-click unsubscribe is offered only over HTTPS', async () => {
   const server = await serverWith();
-  await new Mailer(server.ca).send(without(server), { ...letter, ends: 'http://chat.example.com/mail/end' });
+  await new Mailer(server.ca).send(without(server), { ...letter, unsubscribeUrl: 'http://chat.example.com/mail/end' });
   expect([...(server.mails[0]?.headers.keys() ?? [])].filter((it) => it.startsWith('list-'))).toEqual([
     'list-unsubscribe',
   ]);
