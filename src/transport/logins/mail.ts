@@ -97,7 +97,7 @@ export class AccountMail {
   readonly #waiting: QueuedEmail[] = [];
   #inFlight = 0;
   /** The number of emails that are queued, being sent, or waiting for a retry. */
-  #open = 0;
+  #unfinished = 0;
 
   constructor(parts: MailParts) {
     this.#parts = parts;
@@ -110,7 +110,7 @@ export class AccountMail {
     mail: string,
     languages?: string,
   ): Sent {
-    const ready = this.#ready(mail, this.#emailLimits, `account ${account.index}`);
+    const ready = this.#checkAndCharge(mail, this.#emailLimits, `account ${account.index}`);
     if (typeof ready === 'string') return ready;
     const { key, site } = ready;
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
@@ -132,11 +132,11 @@ export class AccountMail {
 
   /**
    * Handles a forgotten password. Emails a reset link, or sign-in instructions to a single sign-on user.
-   * @param place the rate-limit key of the client's address.
+   * @param addressKey the rate-limit key of the client's address.
    * @param languages the browser's `accept-language`.
    */
-  requestPasswordReset(mail: string, place: string, languages?: string): Sent {
-    const ready = this.#ready(mail, this.#resetLimits, place);
+  requestPasswordReset(mail: string, addressKey: string, languages?: string): Sent {
+    const ready = this.#checkAndCharge(mail, this.#resetLimits, addressKey);
     if (typeof ready === 'string') return ready;
     const { site } = ready;
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
@@ -182,13 +182,13 @@ export class AccountMail {
 
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
   verifyAddressTicket(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
-    const found = this.#read(ADDRESS, ticket) as AddressTicket | null;
+    const found = this.#verify(ADDRESS, ticket) as AddressTicket | null;
     return found?.credentialVersion === this.#credentialVersionOf(found?.account) ? found : null;
   }
 
   /** Returns the account and credential version of a password reset link; null if the ticket is not a valid one. */
   verifyResetTicket(ticket: string): Pick<PasswordTicket, 'account' | 'credentialVersion'> | null {
-    return ticket.includes('.') ? (this.#read(PASSWORD, ticket) as PasswordTicket | null) : null;
+    return ticket.includes('.') ? (this.#verify(PASSWORD, ticket) as PasswordTicket | null) : null;
   }
 
   /** Returns the account's URL for unsubscribing from reminders of missed messages. */
@@ -201,7 +201,7 @@ export class AccountMail {
 
   /** Returns the account of an unsubscribe link; null if the link is invalid or expired. */
   verifyUnsubscribeTicket(ticket: string): AccountIndex | null {
-    return (this.#read(UNSUBSCRIBE, ticket) as UnsubscribeTicket | null)?.account ?? null;
+    return (this.#verify(UNSUBSCRIBE, ticket) as UnsubscribeTicket | null)?.account ?? null;
   }
 
   /** Queues an email, and retries it after temporary failures. */
@@ -213,12 +213,12 @@ export class AccountMail {
 
   /** Queues an email. Returns false if the queue is full. */
   #queue(it: QueuedEmail): boolean {
-    if (this.#open >= MAX_WAITING) {
+    if (this.#unfinished >= MAX_WAITING) {
       this.#parts.warn(`an email was dropped: ${MAX_WAITING} others are waiting for the mail server`, 'lost');
       return false;
     }
-    this.#open += 1;
-    this.#take({ ...it, letter: { id: randomUUID(), ...it.letter } });
+    this.#unfinished += 1;
+    this.#enqueueAttempt({ ...it, letter: { id: randomUUID(), ...it.letter } });
     return true;
   }
 
@@ -232,14 +232,14 @@ export class AccountMail {
     } catch (error) {
       const { outcome, what } = REMINDER_FAILURES[failureOf(error as Error)];
       this.#parts.warn(
-        `a reminder ${what}: ${reported(server, error)}`,
+        `a reminder ${what}: ${describeFailure(server, error)}`,
         outcome === 'not-now' ? 'waits' : 'lost',
       );
       return outcome;
     }
   }
 
-  #take(it: QueuedEmail): void {
+  #enqueueAttempt(it: QueuedEmail): void {
     this.#waiting.push(it);
     this.#sendNext();
   }
@@ -248,14 +248,14 @@ export class AccountMail {
     const next = this.#inFlight < MAX_CONCURRENT ? this.#waiting.shift() : undefined;
     if (next === undefined) return;
     this.#inFlight += 1;
-    void this.#try(next).then((againAfterMs) => {
+    void this.#attempt(next).then((againAfterMs) => {
       this.#inFlight -= 1;
       if (againAfterMs === null) {
-        this.#open -= 1;
+        this.#unfinished -= 1;
         if (next.reset !== undefined) this.resets.forget(next.reset);
       } else
         setTimeout(
-          () => this.#take({ ...next, retryAfterMs: next.retryAfterMs.slice(1) }),
+          () => this.#enqueueAttempt({ ...next, retryAfterMs: next.retryAfterMs.slice(1) }),
           againAfterMs,
         ).unref();
       this.#sendNext();
@@ -263,7 +263,7 @@ export class AccountMail {
   }
 
   /** Makes one delivery attempt. @returns the delay before a retry; null if there will be none. */
-  async #try({ letter, retryAfterMs, reset }: QueuedEmail): Promise<number | null> {
+  async #attempt({ letter, retryAfterMs, reset }: QueuedEmail): Promise<number | null> {
     const server = this.#parts.server();
     const isSentElsewhere = reset !== undefined && !this.resets.has(reset);
     if (server === null || isSentElsewhere) return null;
@@ -277,7 +277,7 @@ export class AccountMail {
       const againAfterMs = isFinal ? null : (retryAfterMs[0] ?? null);
       const what = againAfterMs === null ? 'was not sent' : `will be retried in ${againAfterMs / 60_000} min`;
       this.#parts.warn(
-        `an email ${what}: ${reported(server, error)}`,
+        `an email ${what}: ${describeFailure(server, error)}`,
         againAfterMs === null ? 'lost' : 'waits',
       );
       return againAfterMs;
@@ -286,20 +286,20 @@ export class AccountMail {
 
   /**
    * Checks that email is on, and charges the rate limits. Returns the signing key and the site, or the reason not to send.
-   * @param asker the requester's key in `paces`.
+   * @param requester the requester's key in `paces`.
    */
-  #ready(
+  #checkAndCharge(
     mail: string,
-    paces: KeyedRateLimiter,
-    asker: string,
+    limiter: KeyedRateLimiter,
+    requester: string,
   ): Exclude<Sent, 'sent'> | { readonly key: string; readonly site: string } {
     const [key, site] = [this.#parts.key(), this.#parts.site()];
     if (this.#parts.server() === null || key === null || site === null) return 'off';
     const nowMs = performance.now();
     const to = mail.toLowerCase();
-    if (this.#emailLimits.isLimited(to, nowMs) || paces.isLimited(asker, nowMs)) return 'too-many';
+    if (this.#emailLimits.isLimited(to, nowMs) || limiter.isLimited(requester, nowMs)) return 'too-many';
     this.#emailLimits.consume(to, nowMs);
-    paces.consume(asker, nowMs);
+    limiter.consume(requester, nowMs);
     return { key, site };
   }
 
@@ -310,7 +310,7 @@ export class AccountMail {
     return name === undefined ? null : (views.credentialById(`${name}123`)?.credentialVersion ?? null);
   }
 
-  #read(use: string, ticket: string): unknown {
+  #verify(use: string, ticket: string): unknown {
     const key = this.#parts.key();
     return key === null ? null : verified(key, use, ticket, this.#parts.nowMs());
   }
@@ -322,11 +322,11 @@ const REMINDER_FAILURES = {
   'in-doubt': { outcome: 'taken', what: 'may not have been sent' },
 } as const;
 
-const reported = ({ server }: MailServer, error: unknown): string =>
+const describeFailure = ({ server }: MailServer, error: unknown): string =>
   `${new URL(server).host} reported: ${(error as Error).message}`;
 
 /** Inserts invisible word joiners (U+2060) into a name, so that mail programs do not turn it into a link. */
-export const linkless = (called: string): string => called.replaceAll(/[./@]/g, '$&\u2060');
+export const linkless = (text: string): string => text.replaceAll(/[./@]/g, '$&\u2060');
 
 /** Single sign-on users have no password, and a new password would not help a banned user. */
 const mayHavePassword = ({ company, ban }: PersonSummary): boolean => company === '' && ban === null;
