@@ -23,7 +23,7 @@ export interface MailParts {
   /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
   readonly nowMs: () => number;
   /** Logs a failed email. `waits` means that it will be retried. */
-  readonly warn: (why: string, letter: 'waits' | 'lost') => void;
+  readonly warn: (why: string, email: 'waits' | 'lost') => void;
   /** The other nodes, which send a password reset link if this node cannot. */
   readonly peers?: ResetPeers | undefined;
 }
@@ -78,7 +78,7 @@ export type Outcome = 'taken' | 'refused' | 'not-now';
 
 /** An email that is sent at least once: it is retried even if the server may already have it. */
 interface QueuedEmail {
-  readonly letter: Email;
+  readonly email: Email;
   /** The pauses before the remaining retries. */
   readonly retryAfterMs: readonly number[];
   /** Only for a password reset link. The ID of its request in `PendingResets`. */
@@ -176,8 +176,8 @@ export class AccountMail {
     // Mail programs on Android end a link at an unescaped bar.
     const link = `${site}/#password=${owner.name}%7C${ticket}`;
     const text = fillPlaceholders(words.passwordText, { name: linkless(owner.name), link });
-    const letter = { to: owner.mail, subject: words.passwordSubject, text };
-    if (!this.#queue({ letter, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id })) this.resets.forget(id);
+    const email = { to: owner.mail, subject: words.passwordSubject, text };
+    if (!this.#queue({ email, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id })) this.resets.forget(id);
   }
 
   /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
@@ -205,9 +205,9 @@ export class AccountMail {
   }
 
   /** Queues an email, and retries it after temporary failures. */
-  send(letter: Email, retryAfterMs: readonly number[] = RETRY_AFTER_MS): 'sent' | 'off' {
+  send(email: Email, retryAfterMs: readonly number[] = RETRY_AFTER_MS): 'sent' | 'off' {
     if (this.#parts.server() === null) return 'off';
-    this.#queue({ letter, retryAfterMs });
+    this.#queue({ email, retryAfterMs });
     return 'sent';
   }
 
@@ -218,16 +218,16 @@ export class AccountMail {
       return false;
     }
     this.#unfinished += 1;
-    this.#enqueueAttempt({ ...it, letter: { id: randomUUID(), ...it.letter } });
+    this.#enqueueAttempt({ ...it, email: { id: randomUUID(), ...it.email } });
     return true;
   }
 
   /** Makes one attempt to send a reminder. It bypasses the queue, so that a slow server never delays a link behind it. */
-  async sendOnce(letter: Email, claim?: SendOptions['claim']): Promise<Outcome> {
+  async sendOnce(email: Email, claim?: SendOptions['claim']): Promise<Outcome> {
     const server = this.#parts.server();
     if (server === null) return 'not-now';
     try {
-      await this.#parts.mailer.send(server, { id: randomUUID(), ...letter }, { ...(claim && { claim }) });
+      await this.#parts.mailer.send(server, { id: randomUUID(), ...email }, { ...(claim && { claim }) });
       return 'taken';
     } catch (error) {
       const { outcome, what } = REMINDER_FAILURES[failureOf(error as Error)];
@@ -263,12 +263,12 @@ export class AccountMail {
   }
 
   /** Makes one delivery attempt. @returns the delay before a retry; null if there will be none. */
-  async #attempt({ letter, retryAfterMs, reset }: QueuedEmail): Promise<number | null> {
+  async #attempt({ email, retryAfterMs, reset }: QueuedEmail): Promise<number | null> {
     const server = this.#parts.server();
     const isSentElsewhere = reset !== undefined && !this.resets.has(reset);
     if (server === null || isSentElsewhere) return null;
     try {
-      await this.#parts.mailer.send(server, letter);
+      await this.#parts.mailer.send(server, email);
       if (reset !== undefined) this.resets.finish(reset);
       return null;
     } catch (error) {

@@ -47,8 +47,8 @@ export class Mailer {
   }
 
   /** Resolves when the server has accepted the email. `failureOf` classifies the error. */
-  async send(server: MailServer, letter: Email, { claim, withinMs }: SendOptions = {}): Promise<void> {
-    const message = await compose(server.from, letter);
+  async send(server: MailServer, email: Email, { claim, withinMs }: SendOptions = {}): Promise<void> {
+    const message = await compose(server.from, email);
     let isTransmitted = false;
     await this.#session(server, withinMs ?? ENVELOPE_MS, (smtp, done, deadline) => {
       // The library starts to read this stream when the server has accepted DATA.
@@ -58,7 +58,7 @@ export class Mailer {
         isTransmitted = true;
         yield message;
       }
-      smtp.send({ from: server.from, to: [letter.to] }, Readable.from(text()), done);
+      smtp.send({ from: server.from, to: [email.to] }, Readable.from(text()), done);
     }).catch((error: Error) => {
       throw Object.assign(error, { isTransmitted });
     });

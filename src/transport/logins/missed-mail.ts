@@ -13,7 +13,7 @@ export interface MissedParts {
   /** Records in the log that the account was emailed, so that no node does it again. */
   readonly note: (account: AccountIndex, upTo: MessageId, done: TaskDone) => void;
   /** Calls `claim` just before the text leaves this node, and cancels the email if it returns false. */
-  readonly send: (letter: Email, claim: () => Promise<boolean>) => Promise<Outcome>;
+  readonly send: (email: Email, claim: () => Promise<boolean>) => Promise<Outcome>;
   /** Returns the account's unsubscribe URL; null if no link can be created now. */
   readonly unsubscribeUrlOf: (account: AccountIndex) => string | null;
   readonly site: () => string | null;
@@ -154,14 +154,14 @@ export class MissedMail {
     const isFull = lane.length * MAX_CONCURRENT >= MAX_QUEUED;
     if (nowMs() < absent.mailAtMs || isFull || page === null || unsubscribeUrl === null) return;
     absent.mailAtMs = Number.POSITIVE_INFINITY;
-    const letter = { ...reminderFor(person, missed, page, unsubscribeUrl), id: absent.id };
-    if (lane.push(() => this.#mail(absent, account, missed.upTo, letter)) === 1) void drain(lane);
+    const email = { ...reminderFor(person, missed, page, unsubscribeUrl), id: absent.id };
+    if (lane.push(() => this.#mail(absent, account, missed.upTo, email)) === 1) void drain(lane);
   }
 
-  async #mail(absent: Absent, account: AccountIndex, upTo: MessageId, letter: Email): Promise<void> {
+  async #mail(absent: Absent, account: AccountIndex, upTo: MessageId, email: Email): Promise<void> {
     const { send, nowMs } = this.#parts;
     if (this.#absent.get(account) !== absent) return;
-    const outcome = await send(letter, () => this.#claim(absent, account, upTo));
+    const outcome = await send(email, () => this.#claim(absent, account, upTo));
     if (outcome === 'not-now') {
       absent.failures += 1;
       absent.mailAtMs = nowMs() + (absent.failures > QUICK_RETRIES ? DELAY_MS : RETRY_AFTER_MS);
