@@ -67,7 +67,7 @@ export class LoginsAndMail {
     });
     this.#missed = new MissedMail({
       views,
-      note: (account, upTo, done) => submit({ kind: 'mailed', account, upTo }, done),
+      recordMailed: (account, upTo, done) => submit({ kind: 'mailed', account, upTo }, done),
       send: (letter, claim) => this.accountMail.sendOnce(letter, claim),
       unsubscribeUrlOf: (account) => this.accountMail.unsubscribeUrlOf(account),
       site,
@@ -79,8 +79,8 @@ export class LoginsAndMail {
   /** Call this periodically. */
   poll(role: 'leader' | 'other'): void {
     const people = this.#parts.views.people();
-    if (role === 'other' || people === null || people.mailServer === null) this.#missed.rest();
-    else this.#missed.look();
+    if (role === 'other' || people === null || people.mailServer === null) this.#missed.reset();
+    else this.#missed.poll();
     const nowMs = performance.now();
     if ((people?.provider ?? people?.mailServer ?? null) !== null) this.#makeKey(nowMs);
     // Once an hour, the leader expires old single sign-on logins. The command for that is called `rest`.

@@ -11,7 +11,7 @@ import { linkless, type Email, type Outcome } from './mail.ts';
 export interface MissedParts {
   readonly views: Pick<ChatViews, 'people' | 'conversations'>;
   /** Records in the log that the account was emailed, so that no node does it again. */
-  readonly note: (account: AccountIndex, upTo: MessageId, done: TaskDone) => void;
+  readonly recordMailed: (account: AccountIndex, upTo: MessageId, done: TaskDone) => void;
   /** Calls `claim` just before the text leaves this node, and cancels the email if it returns false. */
   readonly send: (email: Email, claim: () => Promise<boolean>) => Promise<Outcome>;
   /** Returns the account's unsubscribe URL; null if no link can be created now. */
@@ -31,7 +31,7 @@ const QUICK_RETRIES = 12;
 const MAX_CONCURRENT = 2;
 /** Reminders that are being sent or wait for a connection. */
 const MAX_QUEUED = 10;
-/** The most steps in one call of `look`. Most accounts take one step. */
+/** The most steps in one call of `poll`. Most accounts take one step. */
 const STEPS_PER_TURN = 50;
 const CONVERSATIONS_PER_STEP = 10;
 /** The interval between scans of the absent users. */
@@ -68,25 +68,25 @@ export class MissedMail {
   /** The check of the current account, if it takes more than one step. */
   #steps: Generator<Pause, void> | null = null;
   #nextRoundMs = 0;
-  #lookedAtMs = Number.POSITIVE_INFINITY;
+  #polledAtMs = Number.POSITIVE_INFINITY;
 
   constructor(parts: MissedParts) {
     this.#parts = parts;
   }
 
   /** Drops all state. Call it when this node is no longer the leader, or email is off. */
-  rest(): void {
+  reset(): void {
     this.#absent.clear();
     this.#round = [];
     this.#steps = null;
   }
 
   /** Checks the next batch of users. Call it periodically. */
-  look(): void {
+  poll(): void {
     const { views, nowMs, wallTimeMs } = this.#parts;
     // After a long freeze, this node may still act as leader although its successor has sent the emails.
-    if (nowMs() - this.#lookedAtMs >= DELAY_MS) this.rest();
-    this.#lookedAtMs = nowMs();
+    if (nowMs() - this.#polledAtMs >= DELAY_MS) this.reset();
+    this.#polledAtMs = nowMs();
     const [people, conversations] = [views.people(), views.conversations()];
     if (people === null || conversations === null) return;
     if (this.#round.length === 0 && this.#steps === null) {
@@ -102,13 +102,13 @@ export class MissedMail {
         const account = this.#round[taken];
         if (account === undefined) break;
         taken += 1;
-        this.#steps = this.#consider(account, conversations, people);
+        this.#steps = this.#checkAccount(account, conversations, people);
       }
       const steps = this.#steps;
       const { done, value: reads } = steps.next();
       if (done === true) this.#steps = null;
       else if (reads?.isDone === false) {
-        reads.whenDone(() => this.#steps === steps && this.look());
+        reads.whenDone(() => this.#steps === steps && this.poll());
         break;
       }
     }
@@ -116,7 +116,7 @@ export class MissedMail {
   }
 
   /** Checks one account for missed messages, and queues its reminder if that is due. */
-  *#consider(
+  *#checkAccount(
     account: AccountIndex,
     conversations: ConversationViews,
     people: PeopleViews,
@@ -146,7 +146,7 @@ export class MissedMail {
     };
     this.#absent.set(account, absent);
     if (absent.mailedUpTo !== null) {
-      this.#note(absent, account, absent.mailedUpTo);
+      this.#recordMailed(absent, account, absent.mailedUpTo);
       return;
     }
     const [page, unsubscribeUrl] = [site(), unsubscribeUrlOf(account)];
@@ -167,14 +167,14 @@ export class MissedMail {
       absent.mailAtMs = nowMs() + (absent.failures > QUICK_RETRIES ? DELAY_MS : RETRY_AFTER_MS);
     } else if (absent.claimedUpTo === null) {
       absent.mailedUpTo = upTo;
-      this.#note(absent, account, upTo);
+      this.#recordMailed(absent, account, upTo);
     } else if (this.#absent.get(account) === absent) this.#absent.delete(account);
   }
 
   /** Claims the reminder in the log, and resolves to whether this node may send it. The log accepts only one claim until the user's next visit. */
   #claim(absent: Absent, account: AccountIndex, upTo: MessageId): Promise<boolean> {
     return new Promise((resolve) => {
-      this.#parts.note(account, upTo, (outcome, result) => {
+      this.#parts.recordMailed(account, upTo, (outcome, result) => {
         if (result?.kind === 'ordered') absent.claimedUpTo = upTo;
         resolve(outcome === 'done' && absent.claimedUpTo !== null && this.#absent.get(account) === absent);
       });
@@ -182,8 +182,8 @@ export class MissedMail {
   }
 
   /** Records the reminder in the log, then forgets the user, so that messages missed after their next visit get a new email. */
-  #note(absent: Absent, account: AccountIndex, upTo: MessageId): void {
-    this.#parts.note(account, upTo, (outcome) => {
+  #recordMailed(absent: Absent, account: AccountIndex, upTo: MessageId): void {
+    this.#parts.recordMailed(account, upTo, (outcome) => {
       if (outcome === 'done' && this.#absent.get(account) === absent) this.#absent.delete(account);
     });
   }

@@ -291,7 +291,7 @@ function reminders(
 ) {
   const missed = new MissedMail({
     views: chat.cluster.machine,
-    note: (account, upTo, done) => {
+    recordMailed: (account, upTo, done) => {
       noted.push(account);
       chat.n2.service.nodeCommands.submit({ kind: 'mailed', account, upTo }, done);
       chat.settle();
@@ -308,8 +308,8 @@ function reminders(
   return async (ms: number): Promise<void> => {
     for (let left = ms; left > 0; left -= 60_000) {
       nowMs += 60_000;
-      missed.look();
-      missed.look();
+      missed.poll();
+      missed.poll();
       await setImmediate();
     }
   };
