@@ -28,7 +28,7 @@ type Note = z.output<typeof NoteSchema>;
 /** The channel to the other nodes, outside the Raft log. */
 export interface ResetPeers {
   others(): readonly NodeId[];
-  tell(to: NodeId, path: string, body: string): Promise<void>;
+  send(to: NodeId, path: string, body: string): Promise<void>;
 }
 
 /**
@@ -89,7 +89,7 @@ export class PendingResets {
 
   /** Sends a note once. A node that is down or runs an earlier release misses it. */
   async #notify(to: NodeId, note: Note): Promise<void> {
-    await this.#peers?.tell(to, RESETS_PATH, JSON.stringify(note)).catch(() => undefined);
+    await this.#peers?.send(to, RESETS_PATH, JSON.stringify(note)).catch(() => undefined);
   }
 }
 

@@ -42,7 +42,7 @@ beforeEach(() => {
       },
       peers: {
         others: () => IDS.filter((it) => it !== id).map(nodeId),
-        async tell(to, _path, body) {
+        async send(to, _path, body) {
           if (dead.has(to)) throw new Error('connect ECONNREFUSED');
           // A request travels more slowly than the note that ends it.
           if (body.includes('requested')) await new Promise((resolve) => setTimeout(resolve, 50));
