@@ -90,7 +90,7 @@ export class ProviderClient {
     redirectUri: string,
     prompt: Prompt | null = null,
     scopes: Scopes = 'all',
-  ): Promise<{ readonly url: string; readonly errand: AuthorizationRequest }> {
+  ): Promise<{ readonly url: string; readonly authorization: AuthorizationRequest }> {
     const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
     const authorization = {
       state: oidc.randomState(),
@@ -107,7 +107,7 @@ export class ProviderClient {
       // Providers that ignore `select_account` ask for the password because of `max_age`.
       ...(prompt === null ? {} : { prompt, max_age: '0' }),
     });
-    return { url: url.href, errand: authorization };
+    return { url: url.href, authorization };
   }
 
   /** Exchanges the code in the callback URL `callbackUrl` for the user. Throws a `ProviderError`. @param warn receives warnings about a successful sign-in. */
@@ -157,7 +157,7 @@ export class ProviderClient {
     callbackUrl: URL,
     { state, nonce, verifier }: AuthorizationRequest,
   ): ReturnType<typeof Oidc.authorizationCodeGrant> {
-    const [oidc, server] = await Promise.all([library(), this.#serverOf(provider)]);
+    const [oidc, server] = await Promise.all([library(), this.#metadataOf(provider)]);
     const { token_endpoint_auth_methods_supported: offered = ['client_secret_basic'] } = server;
     const rank = (it: ClientAuth): number => (it === this.#clientAuth ? 0 : offered.includes(it) ? 1 : 2);
     const methods = DIFFERENCES.clientAuth.variants.toSorted((a, b) => rank(a) - rank(b));
@@ -183,7 +183,7 @@ export class ProviderClient {
   /** Tests the configuration by running every step of a sign-in that needs no user. Throws a `ProviderError`. */
   async check(provider: Provider, redirectUri: string): Promise<void> {
     this.#discovered = null;
-    const server = await this.#serverOf(provider);
+    const server = await this.#metadataOf(provider);
     if (server.issuer.includes('{tenantid}'))
       throw new ProviderError('refused', 'the issuer URL needs the ID of your tenant');
     if (server.response_types_supported?.includes('code') === false)
@@ -209,7 +209,7 @@ export class ProviderClient {
     redirectUri: string,
     scopes: Scopes,
   ): Promise<AuthorizationRequest> {
-    const { url, errand: authorization } = await this.begin(provider, redirectUri, null, scopes);
+    const { url, authorization } = await this.begin(provider, redirectUri, null, scopes);
     const { status, headers } = await callProvider(this.#ca, 'headers')(url, {
       method: 'GET',
       headers: { accept: 'text/html' },
@@ -241,7 +241,7 @@ export class ProviderClient {
   }
 
   async #configOf(provider: Provider, method?: ClientAuth): Promise<Oidc.Configuration> {
-    const [oidc, server] = await Promise.all([library(), this.#serverOf(provider)]);
+    const [oidc, server] = await Promise.all([library(), this.#metadataOf(provider)]);
     const { client } = provider;
     const clocks = {
       [oidc.clockTolerance]: TOLERANCE_S,
@@ -254,7 +254,7 @@ export class ProviderClient {
   }
 
   /** Returns the provider's cached discovery document. A stale one is used while the provider does not respond. */
-  async #serverOf({ issuer, client }: Provider): Promise<Oidc.ServerMetadata> {
+  async #metadataOf({ issuer, client }: Provider): Promise<Oidc.ServerMetadata> {
     const before = this.#discovered?.by === issuer ? this.#discovered : null;
     if (before !== null && this.#nowMs() - before.sinceMs < DISCOVERY_TTL_MS) return before.server;
     try {
@@ -341,10 +341,10 @@ function asProviderError(error: unknown): ProviderError {
     if (at instanceof ProviderError) return at;
     detail = at.message;
   }
-  const { error: code, error_description: said = code } = error as OAuthError;
+  const { error: code, error_description: reported = code } = error as OAuthError;
   const status = statusOf(error);
   const why = status === 0 ? detail : `the provider responded with status ${status} (${detail})`;
-  return new ProviderError('refused', said === undefined ? why : `the provider reported: ${said}`, {
+  return new ProviderError('refused', reported === undefined ? why : `the provider reported: ${reported}`, {
     cause: error,
   });
 }
@@ -365,10 +365,10 @@ const callProvider =
         (answer) => {
           const pieces: Buffer[] = [];
           const respond = (): void => {
-            const { statusCode: status = 0, headers: said } = answer;
-            const told = Object.entries(said).map(([name, value]): [string, string] => [name, String(value)]);
+            const { statusCode: status = 0, headers: reported } = answer;
+            const headerList = Object.entries(reported).map(([name, value]): [string, string] => [name, String(value)]);
             try {
-              resolve(new Response(status === 204 ? null : Buffer.concat(pieces), { status, headers: told }));
+              resolve(new Response(status === 204 ? null : Buffer.concat(pieces), { status, headers: headerList }));
             } catch (error) {
               // The status is invalid, or allows no body.
               fail(`responded with status ${status}`, error as Error);

@@ -110,7 +110,7 @@ export class SingleSignOn {
   ): Promise<SignInRedirect> {
     const { provider, key, site } = this.#ready();
     const back = `${site}${CALLBACK_PATH}`;
-    const { url, errand: authorization } = await this.#parts.client.begin(provider, back, prompt, scopes);
+    const { url, authorization } = await this.#parts.client.begin(provider, back, prompt, scopes);
     const kept: PendingSignIn = {
       ...authorization,
       for: hash,
