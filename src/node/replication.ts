@@ -202,7 +202,7 @@ export class Replication {
           clock: { nowMs: () => performance.now(), wallTimeMs: () => this.clock.nowMs() },
           nodes: reachableNodes(config.nodes.map(memberAddresses), config.nodes),
           files: parts.files,
-          companyLogins: this.loginsAndMail.logins,
+          sso: this.loginsAndMail.logins,
           accountMail: this.loginsAndMail.accountMail,
           mayPushTo,
           report: reportTo(logger),

@@ -25,7 +25,7 @@ beforeEach(async () => {
   letters.length = 0;
   company = await OddProvider.open();
   chat = new PipeHarness({ freeGuesses: Infinity }, {}, NEXT_RULES, undefined, undefined, {
-    companyLogins: { vouched: (ticket, code) => logins.vouched(ticket, code) },
+    sso: { verifyTicket: (ticket, code) => logins.verifyTicket(ticket, code) },
     accountMail: {
       confirm: (account, mail) => desk.confirm(account, mail),
       requestPasswordReset: (mail, place) => desk.requestPasswordReset(mail, place),

@@ -204,7 +204,7 @@ export class SingleSignOn {
   }
 
   /** Returns the user in a ticket; null if the ticket is invalid, expired, or for a page with another code. */
-  vouched(ticket: string, code: string): SsoUser | null {
+  verifyTicket(ticket: string, code: string): SsoUser | null {
     const key = this.#parts.key();
     const found = key === null ? null : (verified(key, TICKET, ticket, this.#parts.nowMs()) as Ticket | null);
     if (found === null || found.for !== hashOf(code)) return null;

@@ -341,7 +341,7 @@ type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
 
 /** Handles single sign-on. This node verifies the ticket from the provider's callback, which the rules cannot do. */
 export function* ssoLogin({ context, runner }: PipeService, item: PendingRequest, request: SsoLogin): Steps {
-  const seen = context.companyLogins?.vouched(request.ticket, request.code) ?? null;
+  const seen = context.sso?.verifyTicket(request.ticket, request.code) ?? null;
   if (seen !== null) return yield* runner.submitted(item, { kind: 'vouch', ...seen });
   // This may be the retry of a command that succeeded while the ticket was valid.
   const before = runner.recalled(item.connection, item);

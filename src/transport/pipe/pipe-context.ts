@@ -16,9 +16,9 @@ export interface PipeClock {
 }
 
 /** The node's single sign-on service. */
-interface CompanyLoginService {
+interface SsoService {
   /** Returns the identity in a ticket. Null if the ticket is invalid, has expired, or belongs to a page with another code. */
-  vouched(
+  verifyTicket(
     ticket: string,
     code: string,
   ): {
@@ -52,7 +52,7 @@ export interface PipeContext {
   /** File storage; undefined if this node stores no files. */
   readonly files?: FileService;
   /** Undefined if this node has no single sign-on. */
-  readonly companyLogins?: CompanyLoginService;
+  readonly sso?: SsoService;
   /** Undefined if this node sends no email. */
   readonly accountMail?: AccountMailService;
   /** Whether nodes may call this Web Push address. `added` lists the services that operators added. */

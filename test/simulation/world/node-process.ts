@@ -142,7 +142,7 @@ export class NodeProcess {
 const PICTURE_INFO = { type: 'image/png', width: 64, height: 64 };
 
 /** What comes from outside: files, and what a company's provider and a mail server bring. Every account of the wild ones is somebody there, and has a link to a new password. */
-const outsideOf = (views: ChatViews): Pick<PipeContext, 'companyLogins' | 'accountMail' | 'files'> => ({
+const outsideOf = (views: ChatViews): Pick<PipeContext, 'sso' | 'accountMail' | 'files'> => ({
   // All nodes have every file at once: what becomes of their bytes is simulated elsewhere.
   files: {
     site: null,
@@ -158,8 +158,8 @@ const outsideOf = (views: ChatViews): Pick<PipeContext, 'companyLogins' | 'accou
         checksum: 'f'.repeat(64),
       }),
   },
-  companyLogins: {
-    vouched: (ticket) => ({
+  sso: {
+    verifyTicket: (ticket) => ({
       company: clientKeyOf(ticket),
       mail: `${ticket}@example.com`,
       name: ticket,

@@ -72,7 +72,7 @@ test('a browser goes to the company, and comes back to the page through another 
   const done = await other.get(back.slice(SITE.length), `theme=dark; ${header.split(';')[0]}`);
   expect(done.statusCode).toBe(302);
   const [, ticket = ''] = /^\/#entry=(.+)$/.exec(String(done.headers.location)) ?? [];
-  expect(other.logins.vouched(ticket, TAB)).toMatchObject({ name: 'ann' });
+  expect(other.logins.verifyTicket(ticket, TAB)).toMatchObject({ name: 'ann' });
   expect(done.headers['referrer-policy']).toBe('no-referrer');
   const again = await one.get(back.slice(SITE.length), header.split(';')[0]);
   expect([again.statusCode, again.headers.location]).toEqual([403, undefined]);

@@ -69,7 +69,7 @@ describe('a login at the company', () => {
     const [one, other, third] = [node(provider), node(provider), node(provider)];
     const { query, cookie } = await go(one);
     const ticket = await other.finish(query, cookie);
-    expect(third.vouched(ticket, TAB)).toEqual({
+    expect(third.verifyTicket(ticket, TAB)).toEqual({
       company: expect.stringMatching(/^[0-9a-f]{32}$/),
       mail: 'ann@example.com',
       name: 'ann',
@@ -82,7 +82,7 @@ describe('a login at the company', () => {
     const at = node(providerAt(company.issuer));
     const who = async (): Promise<string | undefined> => {
       const { query, cookie } = await go(at);
-      return at.vouched(await at.finish(query, cookie), TAB)?.company;
+      return at.verifyTicket(await at.finish(query, cookie), TAB)?.company;
     };
     const ann = await who();
     company.atKeyboard = { sub: '42', name: 'Anna Schmidt' };
@@ -104,11 +104,11 @@ describe('a login at the company', () => {
     expect(await whyNot(at.finish(ann.query, ann.cookie)), 'an address that is opened again').toMatch(
       /^refused: /,
     );
-    expect(at.vouched(ticket, 'the code of another tab')).toBe(null);
-    expect(node(at.provider, 'the key of another cluster').vouched(ticket, TAB)).toBe(null);
-    expect(at.vouched(`${ticket}x`, TAB)).toBe(null);
+    expect(at.verifyTicket(ticket, 'the code of another tab')).toBe(null);
+    expect(node(at.provider, 'the key of another cluster').verifyTicket(ticket, TAB)).toBe(null);
+    expect(at.verifyTicket(`${ticket}x`, TAB)).toBe(null);
     nowMs += 60_000;
-    expect(at.vouched(ticket, TAB), 'a minute later').toBe(null);
+    expect(at.verifyTicket(ticket, TAB), 'a minute later').toBe(null);
   });
 
   it('must be finished within ten minutes, and with the provider that it began with', async () => {
@@ -148,7 +148,7 @@ describe('a provider', () => {
   const loginAt = async (more: Partial<Provider> = {}) => {
     const at = node(providerAt(odd.issuer, more));
     const { query, cookie } = await go(at);
-    return at.vouched(await at.finish(query, cookie), TAB);
+    return at.verifyTicket(await at.finish(query, cookie), TAB);
   };
 
   it.each([45, -45])('may have a clock that is %i seconds off', async (skewS) => {

@@ -38,7 +38,7 @@ async function signIn(at: SingleSignOn = node()) {
   for (let begun = await at.begin(hashOf(TAB)); ;) {
     const query = await answerTo(begun);
     const again = await at.retry(query, begun.cookie);
-    if (again === null) return at.vouched(await at.finish(query, begun.cookie), TAB);
+    if (again === null) return at.verifyTicket(await at.finish(query, begun.cookie), TAB);
     begun = again;
   }
 }
@@ -164,7 +164,7 @@ test('sign-ins in several tabs finish in any order, and the cookie stays small',
   expect(cookie.length).toBeLessThanOrEqual(2_400);
   for (const tab of [3, 5, 2, 4]) {
     const query = queries[tab] ?? '';
-    expect(at.vouched(await at.finish(query, cookie), `tab ${tab}`)).not.toBe(null);
+    expect(at.verifyTicket(await at.finish(query, cookie), `tab ${tab}`)).not.toBe(null);
     ({ cookie } = at.without(query, cookie));
   }
   expect(cookie).toBe('');

@@ -291,7 +291,7 @@ export class PipeHarness {
   readonly report: (report: Report) => void;
   readonly configured: readonly ReachableNode[];
   /** What nodes know of the world. */
-  readonly outside: Pick<PipeContext, 'companyLogins' | 'accountMail' | 'mayPushTo' | 'files'>;
+  readonly outside: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'>;
   nowMs = 0;
   #sockets = 0;
 
@@ -301,7 +301,7 @@ export class PipeHarness {
     rules: readonly Rules[] = RULES,
     report: (report: Report) => void = () => undefined,
     configured: readonly ReachableNode[] = [],
-    outside: Pick<PipeContext, 'companyLogins' | 'accountMail' | 'mayPushTo' | 'files'> = {},
+    outside: Pick<PipeContext, 'sso' | 'accountMail' | 'mayPushTo' | 'files'> = {},
     cold?: ColdStore,
   ) {
     this.outside = outside;
