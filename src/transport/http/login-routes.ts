@@ -75,7 +75,7 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
       const again = await logins.retry(query, cookie);
       if (again !== null) return toProvider(reply, again);
       const ticket = await logins.finish(query, cookie);
-      setCookie(reply, logins.without(query, cookie));
+      setCookie(reply, logins.cookieWithout(query, cookie));
       return `/#entry=${ticket}`;
     }),
   );

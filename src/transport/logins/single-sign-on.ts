@@ -108,10 +108,10 @@ export class SingleSignOn {
     cookie = '',
     scopes: Scopes = 'all',
   ): Promise<SignInRedirect> {
-    const { provider, key, site } = this.#ready();
+    const { provider, key, site } = this.#requireSettings();
     const back = `${site}${CALLBACK_PATH}`;
     const { url, authorization } = await this.#parts.client.begin(provider, back, prompt, scopes);
-    const kept: PendingSignIn = {
+    const signIn: PendingSignIn = {
       ...authorization,
       for: hash,
       back,
@@ -121,36 +121,36 @@ export class SingleSignOn {
       untilMs: this.#parts.nowMs() + SIGN_IN_TIMEOUT_MS,
     };
     const others = this.#pending(cookie).map((it) => it.sealed);
-    return { url, ...this.#cookieWith([seal(key, COOKIE, kept), ...others]) };
+    return { url, ...this.#cookieWith([seal(key, COOKIE, signIn), ...others]) };
   }
 
   /** Restarts a sign-in that the provider rejected, without the optional scope or with the prompt `login`. Returns null if neither can help. */
   async retry(query: string, cookie: string): Promise<SignInRedirect | null> {
     const answer = new URLSearchParams(query);
     const error = answer.get('error');
-    const kept = this.#pending(cookie).find((it) => it.kept.state === answer.get('state'))?.kept;
-    if (kept === undefined || error === null || error === 'access_denied') return null;
-    const others = this.without(query, cookie).cookie;
-    if (error === 'invalid_scope' && kept.scopes === 'all')
-      return this.begin(kept.for, kept.prompt, others, 'basic');
-    return kept.prompt === 'select_account' ? this.begin(kept.for, 'login', others, kept.scopes) : null;
+    const signIn = this.#pending(cookie).find((it) => it.signIn.state === answer.get('state'))?.signIn;
+    if (signIn === undefined || error === null || error === 'access_denied') return null;
+    const others = this.cookieWithout(query, cookie).cookie;
+    if (error === 'invalid_scope' && signIn.scopes === 'all')
+      return this.begin(signIn.for, signIn.prompt, others, 'basic');
+    return signIn.prompt === 'select_account' ? this.begin(signIn.for, 'login', others, signIn.scopes) : null;
   }
 
   /** Completes a sign-in, and returns a ticket for the page. Throws a `ProviderError`. @param query the query string of the callback URL. */
   async finish(query: string, cookie: string): Promise<string> {
-    const { provider, key } = this.#ready();
+    const { provider, key } = this.#requireSettings();
     const { nowMs, client } = this.#parts;
     const state = new URLSearchParams(query).get('state');
     // An error response may lack `state`. Then the newest sign-in is used.
-    const kept = this.#pending(cookie).find((it) => state === null || it.kept.state === state)?.kept;
-    if (kept === undefined)
+    const signIn = this.#pending(cookie).find((it) => state === null || it.signIn.state === state)?.signIn;
+    if (signIn === undefined)
       throw new ProviderError('refused', 'it was started in another browser, or more than ten minutes ago');
-    if (kept.issuer !== provider.issuer) throw new ProviderError('refused', 'the provider has changed');
+    if (signIn.issuer !== provider.issuer) throw new ProviderError('refused', 'the provider has changed');
     try {
-      const seen = await client.finish(provider, new URL(`${kept.back}?${query}`), kept, (it) =>
+      const user = await client.finish(provider, new URL(`${signIn.back}?${query}`), signIn, (it) =>
         this.#record(it),
       );
-      const ticket: Ticket = { ...seen, for: kept.for, untilMs: nowMs() + TICKET_MS };
+      const ticket: Ticket = { ...user, for: signIn.for, untilMs: nowMs() + TICKET_MS };
       return sign(key, TICKET, ticket);
     } catch (error) {
       if (error instanceof ProviderError) this.#record(`a sign-in failed: ${error.message}`);
@@ -159,10 +159,10 @@ export class SingleSignOn {
   }
 
   /** Returns the cookie without the sign-in that the callback's `query` belongs to. */
-  without(query: string, cookie: string): Omit<SignInRedirect, 'url'> {
+  cookieWithout(query: string, cookie: string): Omit<SignInRedirect, 'url'> {
     const state = new URLSearchParams(query).get('state');
     return this.#cookieWith(
-      this.#pending(cookie).flatMap((it) => (it.kept.state === state ? [] : [it.sealed])),
+      this.#pending(cookie).flatMap((it) => (it.signIn.state === state ? [] : [it.sealed])),
     );
   }
 
@@ -182,11 +182,11 @@ export class SingleSignOn {
   }
 
   /** The unexpired sign-ins in a cookie, newest first. */
-  #pending(cookie: string): readonly { readonly sealed: string; readonly kept: PendingSignIn }[] {
-    const { key } = this.#ready();
+  #pending(cookie: string): readonly { readonly sealed: string; readonly signIn: PendingSignIn }[] {
+    const { key } = this.#requireSettings();
     return cookie.split('.', MAX_TABS).flatMap((sealed) => {
-      const kept = unseal(key, COOKIE, sealed, this.#parts.nowMs()) as PendingSignIn | null;
-      return kept === null ? [] : [{ sealed, kept }];
+      const signIn = unseal(key, COOKIE, sealed, this.#parts.nowMs()) as PendingSignIn | null;
+      return signIn === null ? [] : [{ sealed, signIn }];
     });
   }
 
@@ -199,7 +199,7 @@ export class SingleSignOn {
           all === '' ? it : all.length + it.length < MAX_COOKIE_CHARACTERS ? `${all}.${it}` : all,
         '',
       );
-    const by = this.#ready().site.startsWith('https:') ? 'https' : 'http';
+    const by = this.#requireSettings().site.startsWith('https:') ? 'https' : 'http';
     return { cookie, ageMs: cookie === '' ? 0 : SIGN_IN_TIMEOUT_MS, by };
   }
 
@@ -214,11 +214,11 @@ export class SingleSignOn {
 
   /** Tests the provider and the redirect URI. Throws a `ProviderError` that describes the problem. */
   async check(): Promise<void> {
-    const { provider, site } = this.#ready();
+    const { provider, site } = this.#requireSettings();
     await this.#parts.client.check(provider, `${site}${CALLBACK_PATH}`);
   }
 
-  #ready(): { readonly provider: Provider; readonly key: string; readonly site: string } {
+  #requireSettings(): { readonly provider: Provider; readonly key: string; readonly site: string } {
     const [provider, key, site] = [this.#parts.provider(), this.#parts.key(), this.#parts.site()];
     if (provider === null) throw new ProviderError('refused', 'single sign-on is turned off');
     if (key === null || site === null) throw new ProviderError('unreachable', 'this node is still starting');

@@ -341,8 +341,8 @@ type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
 
 /** Handles single sign-on. This node verifies the ticket from the provider's callback, which the rules cannot do. */
 export function* ssoLogin({ context, runner }: PipeService, item: PendingRequest, request: SsoLogin): Steps {
-  const seen = context.sso?.verifyTicket(request.ticket, request.code) ?? null;
-  if (seen !== null) return yield* runner.submitted(item, { kind: 'vouch', ...seen });
+  const user = context.sso?.verifyTicket(request.ticket, request.code) ?? null;
+  if (user !== null) return yield* runner.submitted(item, { kind: 'vouch', ...user });
   // This may be the retry of a command that succeeded while the ticket was valid.
   const before = runner.recalled(item.connection, item);
   return before === undefined

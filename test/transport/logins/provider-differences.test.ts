@@ -165,7 +165,7 @@ test('sign-ins in several tabs finish in any order, and the cookie stays small',
   for (const tab of [3, 5, 2, 4]) {
     const query = queries[tab] ?? '';
     expect(at.verifyTicket(await at.finish(query, cookie), `tab ${tab}`)).not.toBe(null);
-    ({ cookie } = at.without(query, cookie));
+    ({ cookie } = at.cookieWithout(query, cookie));
   }
   expect(cookie).toBe('');
 });
