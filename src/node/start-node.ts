@@ -350,7 +350,7 @@ async function openServices(
   // Registered before opening, because one address may already be bound when the next one fails.
   open.push(links);
   await links.open(await listenHosts(self.peer));
-  if (keys !== null) keys.onCredentialsChanged = () => links.waysChanged();
+  if (keys !== null) keys.onCredentialsChanged = () => links.credentialsChanged();
   logger.info(
     { pid: process.pid, config: config.file },
     `Conclave ${release.version} listens for clients at ${formatAddress(client)}, for HTTP at ${formatAddress(http.address)} and for other nodes at ${formatAddress(links.address)}; its data folder is ${folderPath}`,

@@ -34,7 +34,7 @@ interface IncomingLinksEvents {
 interface Accepted {
   readonly connection: IncomingConnection;
   /** The name of the credentials that it used. See `credentialName`. */
-  readonly way: string;
+  readonly credentialName: string;
   /** Its sequence number among all incoming connections. */
   readonly place: number;
 }
@@ -89,8 +89,8 @@ export class IncomingLinks {
   }
 
   /** Call this when the accepted credentials have changed. Peers that used removed ones are disconnected. */
-  waysChanged(): void {
-    for (const { connection, way: credential } of this.#peers.values())
+  credentialsChanged(): void {
+    for (const { connection, credentialName: credential } of this.#peers.values())
       if (!this.#isAccepted(credential)) connection.close(CREDENTIALS_REVOKED);
   }
 
@@ -140,14 +140,14 @@ export class IncomingLinks {
     else inside?.close(why);
   }
 
-  #enter({ socket, way: credential }: SecuredConnection, place: number, remote: string): void {
+  #enter({ socket, credentialName: credential }: SecuredConnection, place: number, remote: string): void {
     const connection: IncomingConnection = new IncomingConnection(socket, this.#options, {
       tooLate: (peer) => (this.#isAccepted(credential) ? this.#tooLate(peer, place) : CREDENTIALS_REVOKED),
-      admitted: (greeting) => this.#admitted(greeting, { connection, place, way: credential }),
+      admitted: (greeting) => this.#admitted(greeting, { connection, place, credentialName: credential }),
       mainOf: ({ from }) => {
         this.#ungreeted.delete(connection);
         const main = this.#peers.get(from);
-        return main?.way === credential ? main.connection : undefined;
+        return main?.credentialName === credential ? main.connection : undefined;
       },
       ended: (peer, why) => {
         this.#ungreeted.delete(connection);
@@ -399,7 +399,7 @@ interface SecuredConnection {
   /** The stream to use. */
   readonly socket: Socket;
   /** The name of the credentials that it used. See `credentialName`. */
-  readonly way: string;
+  readonly credentialName: string;
 }
 
 /**
@@ -414,7 +414,7 @@ function secureConnection(
   needsSecret: string,
   entered: (entry: SecuredConnection) => void,
 ): void {
-  if (credentials().every(({ kind }) => kind === 'plain')) return entered({ socket, way: 'plain' });
+  if (credentials().every(({ kind }) => kind === 'plain')) return entered({ socket, credentialName: 'plain' });
   socket.on('error', () => undefined);
   socket.once('data', (first: Buffer) => {
     socket.pause();
@@ -423,9 +423,9 @@ function secureConnection(
       return acceptPsk(
         socket,
         (identity) => keyIn(credentials(), identity),
-        (proof) => entered({ socket: proof.socket, way: proof.identity }),
+        (proof) => entered({ socket: proof.socket, credentialName: proof.identity }),
       );
-    if (credentials().some(({ kind }) => kind === 'plain')) entered({ socket, way: 'plain' });
+    if (credentials().some(({ kind }) => kind === 'plain')) entered({ socket, credentialName: 'plain' });
     else socket.end(encodeFrames([encodeOpening({ kind: 'refusal', why: needsSecret })]));
     socket.resume();
   });

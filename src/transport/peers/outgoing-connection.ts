@@ -89,7 +89,7 @@ export class OutgoingConnection {
   }
 
   /** The name of the credentials that it uses. See `credentialName`. */
-  get way(): string {
+  get credentialName(): string {
     return credentialName(this.#credential);
   }
 

@@ -77,11 +77,11 @@ export class PeerLinks implements PeerNetwork {
   }
 
   /** Call this when the credentials have changed. Connections that used removed ones are replaced. */
-  waysChanged(): void {
+  credentialsChanged(): void {
     if (this.#state !== 'open') return;
     const names = new Set((this.#options.credentials?.() ?? PLAIN).map(credentialName));
-    this.#incoming.waysChanged();
-    for (const link of [...this.#members.values(), ...this.#guests.values()]) link.waysChanged(names);
+    this.#incoming.credentialsChanged();
+    for (const link of [...this.#members.values(), ...this.#guests.values()]) link.credentialsChanged(names);
   }
 
   /** Ends all connections and stops listening. The listener is not called any more. */
@@ -257,10 +257,10 @@ class OutgoingLink {
   }
 
   /** Allows only the named credentials from now on. A connection that used others is replaced. */
-  waysChanged(names: ReadonlySet<string>): void {
+  credentialsChanged(names: ReadonlySet<string>): void {
     if (this.#state.kind !== 'connecting') return;
     const { connection } = this.#state;
-    if (!names.has(connection.way)) connection.breakOff('the keys of the cluster have changed');
+    if (!names.has(connection.credentialName)) connection.breakOff('the keys of the cluster have changed');
   }
 
   /** Closes the link without notifying the listener. */

@@ -147,7 +147,7 @@ describe('a cluster that takes up a secret, or another one', () => {
     n1.end.told.length = 0;
 
     credentials.splice(0, 1, by(fresh));
-    n2.end.links?.waysChanged();
+    n2.end.links?.credentialsChanged();
 
     await n1.end.untilTold('connected n2 ab');
     const leftBehind = await node('n3', { n2: n2.at }, [by(old)]);
