@@ -25,9 +25,9 @@ const CREDENTIALS_REVOKED = 'used a secret that is no longer accepted, or none';
 
 interface IncomingLinksEvents {
   /** A peer has connected and was admitted. Its frames follow. */
-  cameIn(greeting: Greeting): void;
+  onIncomingOpened(greeting: Greeting): void;
   /** The newest connection of this peer has ended. */
-  wentOut(peer: NodeId): void;
+  onIncomingClosed(peer: NodeId): void;
 }
 
 /** An admitted peer's incoming connection. */
@@ -154,7 +154,7 @@ export class IncomingLinks {
         if (why !== null) this.#options.observe({ kind: 'closed-incoming', peer, remote, why });
         if (peer === null || this.#peers.get(peer)?.connection !== connection) return;
         this.#peers.delete(peer);
-        this.#events.wentOut(peer);
+        this.#events.onIncomingClosed(peer);
       },
     });
     this.#ungreeted.add(connection);
@@ -185,7 +185,7 @@ export class IncomingLinks {
     this.#peers.set(peer, accepted);
     older?.connection.close('was replaced by a newer connection');
     this.#options.observe({ kind: 'accepted', peer });
-    this.#events.cameIn(greeting);
+    this.#events.onIncomingOpened(greeting);
   }
 }
 

@@ -39,8 +39,8 @@ export class PeerLinks implements PeerNetwork {
     this.#initialPeers = options.peers;
     this.#address = options.listenOn;
     this.#incoming = new IncomingLinks(options, {
-      cameIn: (greeting) => this.#cameIn(greeting),
-      wentOut: (peer) => this.#wentOut(peer),
+      onIncomingOpened: (greeting) => this.#onIncomingOpened(greeting),
+      onIncomingClosed: (peer) => this.#onIncomingClosed(peer),
     });
   }
 
@@ -92,19 +92,19 @@ export class PeerLinks implements PeerNetwork {
   }
 
   /** Called when an incoming connection was admitted. */
-  #cameIn(greeting: Greeting): void {
+  #onIncomingOpened(greeting: Greeting): void {
     const { from, address } = greeting;
     this.#options.listener.accepted(from, greeting);
     const member = this.#members.get(from);
     if (member === undefined && address !== null && this.#state === 'open' && this.#guests.size < MAX_GUESTS)
       this.#dial(this.#guests, from, [address]);
-    (member ?? this.#guests.get(from))?.cameIn(address);
+    (member ?? this.#guests.get(from))?.onIncomingOpened(address);
   }
 
   /** Called when a peer's incoming connection has ended. */
-  #wentOut(peer: NodeId): void {
+  #onIncomingClosed(peer: NodeId): void {
     if (this.#state !== 'open') return;
-    this.#members.get(peer)?.wentOut();
+    this.#members.get(peer)?.onIncomingClosed();
     this.#hangUp(this.#guests, peer);
   }
 
@@ -243,14 +243,14 @@ class OutgoingLink {
   }
 
   /** Called when the peer has connected to us, with the address that it advertised. Dials it without waiting. */
-  cameIn(address: string | null): void {
+  onIncomingOpened(address: string | null): void {
     if (address !== null) this.#route.says(address);
     this.#suspicion.refuted();
     this.#dialNow();
   }
 
   /** Called when the peer's connection to us has ended. Dials now, because a refused connection shows that its process has exited. */
-  wentOut(): void {
+  onIncomingClosed(): void {
     if (this.#state.kind === 'closed') return;
     this.#suspicion.begin();
     this.#dialNow();
