@@ -36,7 +36,7 @@ interface Accepted {
   /** The name of the credentials that it used. See `credentialName`. */
   readonly credentialName: string;
   /** Its sequence number among all incoming connections. */
-  readonly place: number;
+  readonly sequence: number;
 }
 
 /** Listens for the other nodes, and keeps only the newest incoming connection from each. */
@@ -49,7 +49,7 @@ export class IncomingLinks {
   /** The authenticated connections that have not been admitted yet. A peer identifies itself with a greeting, its first frame. */
   readonly #ungreeted = new Set<IncomingConnection>();
   readonly #peers = new Map<NodeId, Accepted>();
-  #lastPlace = 0;
+  #lastSequence = 0;
 
   constructor(options: PeerLinksOptions, events: IncomingLinksEvents) {
     this.#options = options;
@@ -110,8 +110,8 @@ export class IncomingLinks {
     const closed = (why: string): void =>
       this.#options.observe({ kind: 'closed-incoming', peer: null, remote, why });
     if (this.#ungreeted.size + this.#unauthenticated.size >= MAX_UNGREETED) this.#evictOldest();
-    this.#lastPlace += 1;
-    const place = this.#lastPlace;
+    this.#lastSequence += 1;
+    const sequence = this.#lastSequence;
     const { openingMs } = this.#options.timeouts ?? PEER_TIMEOUTS;
     const leave = (why: string): void => {
       clearTimeout(patience);
@@ -128,7 +128,7 @@ export class IncomingLinks {
       clearTimeout(patience);
       socket.off('close', gone);
       this.#unauthenticated.delete(socket);
-      this.#enter(entry, place, remote);
+      this.#enter(entry, sequence, remote);
     });
   }
 
@@ -140,10 +140,10 @@ export class IncomingLinks {
     else inside?.close(why);
   }
 
-  #enter({ socket, credentialName: credential }: SecuredConnection, place: number, remote: string): void {
+  #enter({ socket, credentialName: credential }: SecuredConnection, sequence: number, remote: string): void {
     const connection: IncomingConnection = new IncomingConnection(socket, this.#options, {
-      tooLate: (peer) => (this.#isAccepted(credential) ? this.#tooLate(peer, place) : CREDENTIALS_REVOKED),
-      admitted: (greeting) => this.#admitted(greeting, { connection, place, credentialName: credential }),
+      tooLate: (peer) => (this.#isAccepted(credential) ? this.#tooLate(peer, sequence) : CREDENTIALS_REVOKED),
+      admitted: (greeting) => this.#admitted(greeting, { connection, sequence, credentialName: credential }),
       mainOf: ({ from }) => {
         this.#ungreeted.delete(connection);
         const main = this.#peers.get(from);
@@ -170,9 +170,9 @@ export class IncomingLinks {
    * Returns a reason if this connection is older than the peer's current one, because greetings may be read out of order. An older connection was
    * abandoned, or belongs to an earlier process of the peer. Its remaining frames must not be mixed with the newer connection's.
    */
-  #tooLate(peer: NodeId, place: number): string | null {
+  #tooLate(peer: NodeId, sequence: number): string | null {
     const existing = this.#peers.get(peer);
-    return existing === undefined || existing.place < place
+    return existing === undefined || existing.sequence < sequence
       ? null
       : "is older than the same node's current connection";
   }
