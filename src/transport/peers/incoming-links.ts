@@ -83,7 +83,7 @@ export class IncomingLinks {
   }
 
   /** Closes the connections of peers that are not in this set. If one reconnects, it is checked again. */
-  hangUpAllBut(peers: ReadonlySet<NodeId>): void {
+  closeAllExcept(peers: ReadonlySet<NodeId>): void {
     for (const [peer, { connection }] of this.#peers)
       if (!peers.has(peer)) connection.close('is not a member of the cluster');
   }
@@ -114,18 +114,18 @@ export class IncomingLinks {
     const sequence = this.#lastSequence;
     const { openingMs } = this.#options.timeouts ?? PEER_TIMEOUTS;
     const leave = (why: string): void => {
-      clearTimeout(patience);
+      clearTimeout(authTimer);
       if (this.#unauthenticated.delete(socket)) closed(why);
       socket.destroy();
     };
-    const patience = setTimeout(() => leave(`did not authenticate within ${openingMs} ms`), openingMs);
+    const authTimer = setTimeout(() => leave(`did not authenticate within ${openingMs} ms`), openingMs);
     const gone = (): void => leave('disconnected before it authenticated');
     this.#unauthenticated.set(socket, leave);
     socket.once('close', gone);
     const { secretAdvice } = this.#options;
     const needsSecret = `${NEEDS_SECRET}${secretAdvice === undefined ? `. ${COPY_SECRET}` : `: ${secretAdvice}`}`;
     secureConnection(socket, this.#credentials, needsSecret, (entry) => {
-      clearTimeout(patience);
+      clearTimeout(authTimer);
       socket.off('close', gone);
       this.#unauthenticated.delete(socket);
       this.#enter(entry, sequence, remote);
@@ -134,15 +134,15 @@ export class IncomingLinks {
 
   #evictOldest(): void {
     const why = 'too many unauthenticated connections';
-    const [unproved] = this.#unauthenticated.values();
-    const [inside] = this.#ungreeted;
-    if (unproved !== undefined) unproved(why);
-    else inside?.close(why);
+    const [closeUnauthenticated] = this.#unauthenticated.values();
+    const [ungreeted] = this.#ungreeted;
+    if (closeUnauthenticated !== undefined) closeUnauthenticated(why);
+    else ungreeted?.close(why);
   }
 
   #enter({ socket, credentialName: credential }: SecuredConnection, sequence: number, remote: string): void {
     const connection: IncomingConnection = new IncomingConnection(socket, this.#options, {
-      tooLate: (peer) => (this.#isAccepted(credential) ? this.#tooLate(peer, sequence) : CREDENTIALS_REVOKED),
+      outdatedReason: (peer) => (this.#isAccepted(credential) ? this.#outdatedReason(peer, sequence) : CREDENTIALS_REVOKED),
       admitted: (greeting) => this.#admitted(greeting, { connection, sequence, credentialName: credential }),
       mainOf: ({ from }) => {
         this.#ungreeted.delete(connection);
@@ -170,7 +170,7 @@ export class IncomingLinks {
    * Returns a reason if this connection is older than the peer's current one, because greetings may be read out of order. An older connection was
    * abandoned, or belongs to an earlier process of the peer. Its remaining frames must not be mixed with the newer connection's.
    */
-  #tooLate(peer: NodeId, sequence: number): string | null {
+  #outdatedReason(peer: NodeId, sequence: number): string | null {
     const existing = this.#peers.get(peer);
     return existing === undefined || existing.sequence < sequence
       ? null
@@ -191,7 +191,7 @@ export class IncomingLinks {
 
 interface IncomingConnectionEvents {
   /** Returns the reason why this peer's connection is outdated; null if it is not. Called before the greeting is answered. */
-  tooLate(peer: NodeId): string | null;
+  outdatedReason(peer: NodeId): string | null;
   /** The other end was admitted as a peer. Its frames follow. */
   admitted(greeting: Greeting): void;
   /** Called for a heartbeat connection. Returns its peer's main connection, if both used the same credentials. */
@@ -335,8 +335,8 @@ class IncomingConnection {
   /** Admits the peer and answers its greeting, or refuses it. */
   #judge(greeting: Greeting): void {
     const { self, versions, listener } = this.#options;
-    const tooLate = this.#events.tooLate(greeting.from);
-    if (tooLate !== null) return this.close(tooLate);
+    const outdatedReason = this.#events.outdatedReason(greeting.from);
+    if (outdatedReason !== null) return this.close(outdatedReason);
     const fits = checkGreeting(greeting, { self, from: null, versions });
     const judgement = fits.kind === 'admitted' ? listener.admit(greeting) : fits;
     if (judgement.kind === 'refused') return this.#refuse(greeting.from, judgement.why);

@@ -70,7 +70,7 @@ export class PeerLinks implements PeerNetwork {
     const wanted = new Map(
       peers.filter(({ id }) => id !== this.#options.self).map((peer) => [peer.id, peer]),
     );
-    this.#incoming.hangUpAllBut(new Set(wanted.keys()));
+    this.#incoming.closeAllExcept(new Set(wanted.keys()));
     for (const id of this.#members.keys()) if (!wanted.has(id)) this.#hangUp(this.#members, id);
     for (const { id, address, places = [address] } of wanted.values()) this.#dial(this.#members, id, places);
     for (const id of this.#guests.keys()) if (wanted.has(id)) this.#hangUp(this.#guests, id);
