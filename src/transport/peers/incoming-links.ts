@@ -277,7 +277,7 @@ class IncomingConnection {
     if (this.#state.kind === 'heartbeats') return this.#state.main.#takeCopies(frames);
     if (this.#state.kind !== 'peer') return;
     this.#readAtMs = performance.now();
-    this.#oweReceipt();
+    this.#scheduleReceipt();
     const { id } = this.#state;
     if (frames.length > 0) this.#options.listener.received(id, frames);
     if (this.#parser.isMidFrame) this.#options.listener.arriving?.(id);
@@ -291,7 +291,7 @@ class IncomingConnection {
   }
 
   /** Makes this the heartbeat connection of the main one that issued the token. */
-  #accompany(opening: HeartbeatOpening): void {
+  #attachAsHeartbeats(opening: HeartbeatOpening): void {
     const main = this.#events.mainOf(opening);
     if (main === undefined || main.#heartbeatToken !== opening.token)
       return this.close('sent the heartbeat token of no open connection');
@@ -319,21 +319,21 @@ class IncomingConnection {
     if (first === undefined) return [];
     const opening = decodeOpening(first);
     if (opening?.kind === 'heartbeats') {
-      this.#accompany(opening);
+      this.#attachAsHeartbeats(opening);
       return rest;
     }
     if (opening?.kind !== 'greeting') {
       this.close('sent something other than a greeting');
       return [];
     }
-    this.#judge(opening.greeting);
+    this.#handleGreeting(opening.greeting);
     if (this.#state.kind === 'peer' && opening.clockMs !== undefined)
       this.#options.clocks?.heard(this.#state.id, opening.clockMs, 'greeting');
     return rest;
   }
 
   /** Admits the peer and answers its greeting, or refuses it. */
-  #judge(greeting: Greeting): void {
+  #handleGreeting(greeting: Greeting): void {
     const { self, versions, listener } = this.#options;
     const outdatedReason = this.#events.outdatedReason(greeting.from);
     if (outdatedReason !== null) return this.close(outdatedReason);
@@ -366,7 +366,7 @@ class IncomingConnection {
   }
 
   /** Sends or schedules a receipt. Under steady traffic, incoming data triggers the receipts, so that no timer has to wake the process. */
-  #oweReceipt(): void {
+  #scheduleReceipt(): void {
     const { receiptMs } = this.#timeouts;
     if (this.#readAtMs - this.#receiptAtMs >= receiptMs) this.#writeReceipt();
     else this.#timer ??= setTimeout(() => this.#writeReceipt(), LATEST_RECEIPT * receiptMs);

@@ -235,7 +235,7 @@ export class OutgoingConnection {
       case 'refusal':
         return this.#end(opening.why, 'refused-by');
       case 'greeting':
-        return this.#judge(opening.greeting, opening.clockMs, opening.heartbeatToken);
+        return this.#handleGreeting(opening.greeting, opening.clockMs, opening.heartbeatToken);
       default:
         return opening satisfies never;
     }
@@ -250,7 +250,7 @@ export class OutgoingConnection {
   }
 
   /** Checks the peer's greeting, and opens or ends the connection. */
-  #judge(greeting: Greeting, clockMs: number | undefined, token: string | undefined): void {
+  #handleGreeting(greeting: Greeting, clockMs: number | undefined, token: string | undefined): void {
     const { self, versions, listener, clocks } = this.#options;
     const fits = checkGreeting(greeting, { self, from: this.#peer, versions });
     const judgement = fits.kind === 'admitted' ? listener.admit(greeting) : fits;

@@ -306,18 +306,18 @@ function range(versions: VersionRange): string {
  * The first byte of a receipt, a frame that the accepting node sends to show that it is reading. Its clock may follow. The first release ignores the
  * content.
  */
-const KIND = 1;
+const RECEIPT_KIND = 1;
 const CLOCK_BYTES = 8;
 
 export function encodeReceipt(clockMs: number | undefined): Uint8Array {
-  const frame = Buffer.alloc(clockMs === undefined ? 1 : 1 + CLOCK_BYTES, KIND);
+  const frame = Buffer.alloc(clockMs === undefined ? 1 : 1 + CLOCK_BYTES, RECEIPT_KIND);
   if (clockMs !== undefined) frame.writeDoubleLE(clockMs, 1);
   return encodeFrames([frame]);
 }
 
 /** Returns the sender's clock from a receipt, or undefined if it has none. */
 export function clockIn(frame: Uint8Array): number | undefined {
-  if (frame.length !== 1 + CLOCK_BYTES || frame[0] !== KIND) return undefined;
+  if (frame.length !== 1 + CLOCK_BYTES || frame[0] !== RECEIPT_KIND) return undefined;
   const clockMs = Buffer.from(frame).readDoubleLE(1);
   return isClock(clockMs) ? clockMs : undefined;
 }
