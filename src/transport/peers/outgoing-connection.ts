@@ -56,7 +56,7 @@ export class OutgoingConnection {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
   readonly #events: OutgoingConnectionEvents;
-  readonly #place: DialTarget;
+  readonly #target: DialTarget;
   #socket: Socket;
   #credential: Credentials;
   /** The credentials to try next if the peer rejects the current ones. */
@@ -71,12 +71,12 @@ export class OutgoingConnection {
   #at: string;
   #addresses = 1;
 
-  constructor(peer: NodeId, place: DialTarget, options: PeerLinksOptions, events: OutgoingConnectionEvents) {
+  constructor(peer: NodeId, target: DialTarget, options: PeerLinksOptions, events: OutgoingConnectionEvents) {
     this.#peer = peer;
-    this.#at = place.address;
+    this.#at = target.address;
     this.#options = options;
     this.#events = events;
-    this.#place = place;
+    this.#target = target;
     const [credential, ...others] = options.credentials?.() ?? PLAIN;
     this.#credential = credential ?? { kind: 'plain' };
     this.#otherCredentials = others;
@@ -129,9 +129,9 @@ export class OutgoingConnection {
 
   #dial(): Socket {
     this.#setDeadline(this.#timeouts.openingMs, 'does not answer');
-    const { host, port } = parseAddress(this.#place.address) ?? { host: '', port: 0 };
-    const lookup = lookupNth(this.#place.nth, (ip, addresses) => {
-      this.#at = `${this.#place.address} (${ip})`;
+    const { host, port } = parseAddress(this.#target.address) ?? { host: '', port: 0 };
+    const lookup = lookupNth(this.#target.nth, (ip, addresses) => {
+      this.#at = `${this.#target.address} (${ip})`;
       this.#addresses = addresses;
     });
     const socket = connect({
@@ -356,8 +356,8 @@ export class DialOrder {
   }
 
   /** Records where the peer answered. After a disconnect, the next round starts there. */
-  answeredAt(place: DialTarget): void {
-    this.#answered = place;
+  answeredAt(target: DialTarget): void {
+    this.#answered = target;
   }
 
   /** Restarts from the most likely address. A round is one pass through all addresses. */
@@ -371,15 +371,15 @@ export class DialOrder {
   }
 
   /** Queues this target to be retried next. */
-  again(place: DialTarget): void {
-    this.#left.unshift(place);
+  again(target: DialTarget): void {
+    this.#left.unshift(target);
   }
 
   #round(): DialTarget[] {
-    const places = [this.#advertised, ...this.known].flatMap((address) =>
+    const targets = [this.#advertised, ...this.known].flatMap((address) =>
       address === null ? [] : [{ address, nth: 0 }],
     );
-    const all = this.#answered === null ? places : [this.#answered, ...places];
+    const all = this.#answered === null ? targets : [this.#answered, ...targets];
     const isFirst = ({ address, nth }: DialTarget, at: number): boolean =>
       all.findIndex((other) => other.address === address && other.nth === nth) === at;
     return all.filter(isFirst);

@@ -111,7 +111,7 @@ export class PeerLinks implements PeerNetwork {
   /** Dials a peer, unless its addresses are unchanged or it is already connected at the first of them. */
   #dial(links: Map<NodeId, OutgoingLink>, peer: NodeId, places: readonly string[]): void {
     // Skips invalid addresses. A node without a known address is dialled once it has connected and sent one.
-    const known = places.filter((place) => parseAddress(place) !== undefined);
+    const known = places.filter((target) => parseAddress(target) !== undefined);
     const [first] = known;
     const existing = links.get(peer);
     if (existing !== undefined && first !== undefined) {
@@ -193,7 +193,7 @@ const STABLE_MS = 300;
 
 type LinkState =
   /** `connecting` also covers an established connection. See `connection.isOpen`. */
-  | { readonly kind: 'connecting'; readonly connection: OutgoingConnection; readonly place: DialTarget }
+  | { readonly kind: 'connecting'; readonly connection: OutgoingConnection; readonly target: DialTarget }
   | { readonly kind: 'waiting'; readonly timer: NodeJS.Timeout }
   | { readonly kind: 'closed' };
 
@@ -238,7 +238,7 @@ class OutgoingLink {
     return (
       this.#state.kind === 'connecting' &&
       this.#state.connection.isOpen &&
-      this.#state.place.address === address
+      this.#state.target.address === address
     );
   }
 
@@ -288,18 +288,18 @@ class OutgoingLink {
   }
 
   #dial(): LinkState {
-    const place = this.#route.next();
-    const connection = new OutgoingConnection(this.#peer, place, this.#options, {
-      opened: (greeting) => this.#opened(greeting, place),
-      ended: (end) => this.#ended(end, place),
+    const target = this.#route.next();
+    const connection = new OutgoingConnection(this.#peer, target, this.#options, {
+      opened: (greeting) => this.#opened(greeting, target),
+      ended: (end) => this.#ended(end, target),
       queueFull: () => this.#options.observe({ kind: 'queue-full', peer: this.#peer }),
     });
-    return { kind: 'connecting', connection, place };
+    return { kind: 'connecting', connection, target };
   }
 
-  #opened(greeting: Greeting, place: DialTarget): void {
+  #opened(greeting: Greeting, target: DialTarget): void {
     this.#openedAtMs = performance.now();
-    this.#route.answeredAt(place);
+    this.#route.answeredAt(target);
     this.#failed = [];
     this.#reported = new Set();
     this.#suspicion.refuted();
@@ -307,8 +307,8 @@ class OutgoingLink {
     this.#options.listener.connected(this.#peer, greeting);
   }
 
-  #ended(end: ConnectionEnd, place: DialTarget): void {
-    const again = this.#dialAgain(end, place);
+  #ended(end: ConnectionEnd, target: DialTarget): void {
+    const again = this.#dialAgain(end, target);
     this.#state = again === 'at-once' ? this.#dial() : this.#waitToDial(again);
     if (end.kind === 'lost') this.#reportLost(end.why);
     else this.#failed.push(end);
@@ -323,7 +323,7 @@ class OutgoingLink {
   }
 
   /** Returns the delay in milliseconds before the next dial. A stable connection is redialled at once, to distinguish a reset from an exited process. */
-  #dialAgain({ kind, addresses }: ConnectionEnd, place: DialTarget): number | 'at-once' {
+  #dialAgain({ kind, addresses }: ConnectionEnd, target: DialTarget): number | 'at-once' {
     if (kind === 'lost') {
       this.#suspicion.begin();
       this.#route.beginAnew();
@@ -333,11 +333,11 @@ class OutgoingLink {
       }
     }
     if (this.#suspicion.dialFailed(kind) === 'dial-at-once') {
-      this.#route.again(place);
+      this.#route.again(target);
       return 'at-once';
     }
     if (kind !== 'lost') {
-      this.#route.failedAt(place, addresses);
+      this.#route.failedAt(target, addresses);
       if (!this.#route.isRoundOver) return 'at-once';
     }
     this.#failures += 1;
