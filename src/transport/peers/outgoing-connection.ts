@@ -48,7 +48,7 @@ interface OutgoingConnectionEvents {
   queueFull(): void;
 }
 
-const NO_PROOF = 'has a different cluster secret, or none';
+const SECRET_MISMATCH = 'has a different cluster secret, or none';
 const COMPARE_SECRETS = 'compare the files cluster.secret.json of both machines';
 
 /** One attempt to reach a peer. It dials, exchanges greetings, and then sends frames until the connection breaks. */
@@ -150,21 +150,21 @@ export class OutgoingConnection {
         if (this.#socket === socket) this.#failed(error);
       })
       .once('connect', () => {
-        if (this.#state === 'opening') this.#socket = this.#prove(connectPsk(socket, credential.key));
+        if (this.#state === 'opening') this.#socket = this.#awaitHandshake(connectPsk(socket, credential.key));
       });
   }
 
   /** Waits for the TLS handshake, which proves that both sides have the secret, and then sends the greeting. */
-  #prove(socket: Socket): Socket {
-    const unproved = (error?: Error): void => {
+  #awaitHandshake(socket: Socket): Socket {
+    const onHandshakeFailed = (error?: Error): void => {
       if (this.#socket === socket) this.#handshakeFailed(error);
     };
     return socket
-      .on('error', unproved)
-      .on('close', unproved)
+      .on('error', onHandshakeFailed)
+      .on('close', onHandshakeFailed)
       .once('secureConnect', () => {
         if (socket.destroyed) return;
-        this.#attachHandlers(socket).off('error', unproved).off('close', unproved);
+        this.#attachHandlers(socket).off('error', onHandshakeFailed).off('close', onHandshakeFailed);
         this.#greet();
       });
   }
@@ -186,7 +186,7 @@ export class OutgoingConnection {
     const [next, ...others] = this.#otherCredentials;
     if (next === undefined) {
       const { code = '' } = (error ?? {}) as NodeJS.ErrnoException;
-      const why = `${NO_PROOF}: ${this.#options.secretAdvice ?? COMPARE_SECRETS}`;
+      const why = `${SECRET_MISMATCH}: ${this.#options.secretAdvice ?? COMPARE_SECRETS}`;
       // Without a TLS error, the peer's process may simply have exited.
       return code.startsWith('ERR_SSL') ? this.#end(why, 'refused-by') : this.#brokenOff(why);
     }
@@ -386,17 +386,17 @@ export class DialOrder {
   }
 }
 
-type Addresses = Awaited<ReturnType<typeof ask>>;
+type Addresses = Awaited<ReturnType<typeof lookupAll>>;
 
-const ask = (name: string) => lookup(name, { all: true });
+const lookupAll = (name: string) => lookup(name, { all: true });
 
 /** The DNS lookups in progress, so that a name is never looked up twice at once. Each lookup blocks a thread of the pool that disk I/O needs too. */
-const asked = new Map<string, Promise<Addresses>>();
+const pendingLookups = new Map<string, Promise<Addresses>>();
 
 /** Resolves all IP addresses of a name, in the system's order. Rejects with the system's error. */
 export function addressesOf(name: string): Promise<Addresses> {
-  const pending = asked.get(name) ?? ask(name).finally(() => asked.delete(name));
-  asked.set(name, pending);
+  const pending = pendingLookups.get(name) ?? lookupAll(name).finally(() => pendingLookups.delete(name));
+  pendingLookups.set(name, pending);
   return pending;
 }
 
