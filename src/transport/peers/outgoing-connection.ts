@@ -349,7 +349,7 @@ export class DialOrder {
   }
 
   /** Records the address that the peer advertised when it connected to us. A new address is tried next. */
-  says(address: string): void {
+  setAdvertised(address: string): void {
     if (address === this.#advertised) return;
     this.#advertised = address;
     this.#left = [{ address, nth: 0 }];
@@ -361,7 +361,7 @@ export class DialOrder {
   }
 
   /** Restarts from the most likely address. A round is one pass through all addresses. */
-  beginAnew(): void {
+  restartRound(): void {
     this.#left = [];
   }
 
@@ -371,7 +371,7 @@ export class DialOrder {
   }
 
   /** Queues this target to be retried next. */
-  again(target: DialTarget): void {
+  retryNext(target: DialTarget): void {
     this.#left.unshift(target);
   }
 

@@ -116,7 +116,7 @@ export class PeerLinks implements PeerNetwork {
     const existing = links.get(peer);
     if (existing !== undefined && first !== undefined) {
       if (existing.known.join() === known.join()) return;
-      if (existing.standsAt(first)) return existing.know(known);
+      if (existing.isConnectedTo(first)) return existing.setAddresses(known);
     }
     existing?.close();
     links.delete(peer);
@@ -229,12 +229,12 @@ class OutgoingLink {
   }
 
   /** Uses these addresses from the next round on. */
-  know(known: readonly string[]): void {
+  setAddresses(known: readonly string[]): void {
     this.#route.known = known;
   }
 
   /** Whether the connection is open, and was made to this address. */
-  standsAt(address: string): boolean {
+  isConnectedTo(address: string): boolean {
     return (
       this.#state.kind === 'connecting' &&
       this.#state.connection.isOpen &&
@@ -244,7 +244,7 @@ class OutgoingLink {
 
   /** Called when the peer has connected to us, with the address that it advertised. Dials it without waiting. */
   onIncomingOpened(address: string | null): void {
-    if (address !== null) this.#route.says(address);
+    if (address !== null) this.#route.setAdvertised(address);
     this.#suspicion.refuted();
     this.#dialNow();
   }
@@ -326,14 +326,14 @@ class OutgoingLink {
   #dialAgain({ kind, addresses }: ConnectionEnd, target: DialTarget): number | 'at-once' {
     if (kind === 'lost') {
       this.#suspicion.begin();
-      this.#route.beginAnew();
+      this.#route.restartRound();
       if (performance.now() - this.#openedAtMs >= STABLE_MS) {
         this.#failures = 0;
         return 'at-once';
       }
     }
     if (this.#suspicion.dialFailed(kind) === 'dial-at-once') {
-      this.#route.again(target);
+      this.#route.retryNext(target);
       return 'at-once';
     }
     if (kind !== 'lost') {

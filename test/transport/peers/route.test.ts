@@ -28,16 +28,16 @@ describe('the way to a peer', () => {
   it('leads at once to where the peer says that it is', () => {
     const route = new DialOrder(['file:1', 'log:1']);
     route.next();
-    route.says('said:1');
+    route.setAdvertised('said:1');
     expect(rest(route)).toEqual(['said:1/0']);
     expect(rest(route)).toEqual(['said:1/0', 'file:1/0', 'log:1/0']);
   });
 
   it('begins where the peer answered last', () => {
     const route = new DialOrder(['file:1', 'log:1']);
-    route.says('said:1');
+    route.setAdvertised('said:1');
     route.answeredAt(at('log:1'));
-    route.beginAnew();
+    route.restartRound();
     expect(rest(route)).toEqual(['log:1/0', 'said:1/0', 'file:1/0']);
   });
 });
