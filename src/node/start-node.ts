@@ -171,7 +171,7 @@ async function openServices(
     credentials: () => keys?.credentials ?? PLAIN,
     clocks: {
       ownMs: () => Date.now(),
-      heard: (peer, wallMs, by) => replication.clock.recordReading(peer, wallMs, by),
+      onPeerClock: (peer, wallMs, by) => replication.clock.recordReading(peer, wallMs, by),
     },
   });
   const replication: Replication = new Replication({

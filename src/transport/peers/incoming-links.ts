@@ -328,7 +328,7 @@ class IncomingConnection {
     }
     this.#handleGreeting(opening.greeting);
     if (this.#state.kind === 'peer' && opening.clockMs !== undefined)
-      this.#options.clocks?.heard(this.#state.id, opening.clockMs, 'greeting');
+      this.#options.clocks?.onPeerClock(this.#state.id, opening.clockMs, 'greeting');
     return rest;
   }
 

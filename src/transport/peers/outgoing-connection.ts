@@ -246,7 +246,7 @@ export class OutgoingConnection {
     if (clocks === undefined) return;
     const parsed = this.#parser.push(chunk);
     const clockMs = parsed.kind === 'frames' ? parsed.frames.map(clockIn).at(-1) : undefined;
-    if (clockMs !== undefined) clocks.heard(this.#peer, clockMs, 'receipt');
+    if (clockMs !== undefined) clocks.onPeerClock(this.#peer, clockMs, 'receipt');
   }
 
   /** Checks the peer's greeting, and opens or ends the connection. */
@@ -263,7 +263,7 @@ export class OutgoingConnection {
         from: self,
         token,
       });
-    if (clockMs !== undefined) clocks?.heard(this.#peer, clockMs, 'greeting');
+    if (clockMs !== undefined) clocks?.onPeerClock(this.#peer, clockMs, 'greeting');
     this.#events.opened(greeting);
   }
 

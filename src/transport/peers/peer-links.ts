@@ -14,7 +14,7 @@ import type { PeerTimeouts } from './protocol.ts';
 import { OutgoingConnection, DialOrder, type ConnectionEnd, type DialTarget } from './outgoing-connection.ts';
 
 /** The maximum number of connected nodes outside the peer list that are dialled back. */
-const MAX_GUESTS = 8;
+const MAX_UNLISTED = 8;
 
 /**
  * The peer network over TCP. Each node dials every other one. It sends over the connections that it dialled, and receives over those that it
@@ -28,7 +28,7 @@ export class PeerLinks implements PeerNetwork {
   readonly #options: PeerLinksOptions;
   readonly #incoming: IncomingLinks;
   readonly #members = new Map<NodeId, OutgoingLink>();
-  readonly #guests = new Map<NodeId, OutgoingLink>();
+  readonly #unlisted = new Map<NodeId, OutgoingLink>();
   #state: 'not-open' | 'open' | 'closed' = 'not-open';
   /** The peers to dial when it opens. */
   #initialPeers: readonly PeerAddress[];
@@ -61,7 +61,7 @@ export class PeerLinks implements PeerNetwork {
   }
 
   send(to: NodeId, frames: readonly Uint8Array[]): void {
-    (this.#members.get(to) ?? this.#guests.get(to))?.send(frames);
+    (this.#members.get(to) ?? this.#unlisted.get(to))?.send(frames);
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
@@ -73,7 +73,7 @@ export class PeerLinks implements PeerNetwork {
     this.#incoming.closeAllExcept(new Set(wanted.keys()));
     for (const id of this.#members.keys()) if (!wanted.has(id)) this.#hangUp(this.#members, id);
     for (const { id, address, places = [address] } of wanted.values()) this.#dial(this.#members, id, places);
-    for (const id of this.#guests.keys()) if (wanted.has(id)) this.#hangUp(this.#guests, id);
+    for (const id of this.#unlisted.keys()) if (wanted.has(id)) this.#hangUp(this.#unlisted, id);
   }
 
   /** Call this when the credentials have changed. Connections that used removed ones are replaced. */
@@ -81,13 +81,13 @@ export class PeerLinks implements PeerNetwork {
     if (this.#state !== 'open') return;
     const names = new Set((this.#options.credentials?.() ?? PLAIN).map(credentialName));
     this.#incoming.credentialsChanged();
-    for (const link of [...this.#members.values(), ...this.#guests.values()]) link.credentialsChanged(names);
+    for (const link of [...this.#members.values(), ...this.#unlisted.values()]) link.credentialsChanged(names);
   }
 
   /** Ends all connections and stops listening. The listener is not called any more. */
   async close(): Promise<void> {
     this.#state = 'closed';
-    for (const link of [...this.#members.values(), ...this.#guests.values()]) link.close();
+    for (const link of [...this.#members.values(), ...this.#unlisted.values()]) link.close();
     await this.#incoming.close();
   }
 
@@ -96,16 +96,16 @@ export class PeerLinks implements PeerNetwork {
     const { from, address } = greeting;
     this.#options.listener.accepted(from, greeting);
     const member = this.#members.get(from);
-    if (member === undefined && address !== null && this.#state === 'open' && this.#guests.size < MAX_GUESTS)
-      this.#dial(this.#guests, from, [address]);
-    (member ?? this.#guests.get(from))?.onIncomingOpened(address);
+    if (member === undefined && address !== null && this.#state === 'open' && this.#unlisted.size < MAX_UNLISTED)
+      this.#dial(this.#unlisted, from, [address]);
+    (member ?? this.#unlisted.get(from))?.onIncomingOpened(address);
   }
 
   /** Called when a peer's incoming connection has ended. */
   #onIncomingClosed(peer: NodeId): void {
     if (this.#state !== 'open') return;
     this.#members.get(peer)?.onIncomingClosed();
-    this.#hangUp(this.#guests, peer);
+    this.#hangUp(this.#unlisted, peer);
   }
 
   /** Dials a peer, unless its addresses are unchanged or it is already connected at the first of them. */
@@ -159,7 +159,7 @@ export interface PeerLinksOptions {
 interface PeerClocks {
   ownMs(): number;
   /** Reports the wall-clock time that a peer has just sent. */
-  heard(peer: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void;
+  onPeerClock(peer: NodeId, wallMs: number, by: 'greeting' | 'receipt'): void;
 }
 
 /** Events of the links between nodes, for logs and tests. Connects and disconnects are also reported to the listener. */
@@ -202,7 +202,7 @@ class OutgoingLink {
   readonly #peer: NodeId;
   readonly #options: PeerLinksOptions;
   readonly #suspicion: Suspicion;
-  readonly #route: DialOrder;
+  readonly #dialOrder: DialOrder;
   #state: LinkState;
   #failures = 0;
   #openedAtMs = 0;
@@ -212,7 +212,7 @@ class OutgoingLink {
   #reported: ReadonlySet<string> = new Set();
 
   constructor(peer: NodeId, known: readonly string[], options: PeerLinksOptions) {
-    this.#route = new DialOrder(known);
+    this.#dialOrder = new DialOrder(known);
     this.#peer = peer;
     this.#options = options;
     this.#suspicion = new Suspicion(() => this.#unreachable());
@@ -225,12 +225,12 @@ class OutgoingLink {
 
   /** The peer's known addresses, the likeliest first. */
   get known(): readonly string[] {
-    return this.#route.known;
+    return this.#dialOrder.known;
   }
 
   /** Uses these addresses from the next round on. */
   setAddresses(known: readonly string[]): void {
-    this.#route.known = known;
+    this.#dialOrder.known = known;
   }
 
   /** Whether the connection is open, and was made to this address. */
@@ -244,8 +244,8 @@ class OutgoingLink {
 
   /** Called when the peer has connected to us, with the address that it advertised. Dials it without waiting. */
   onIncomingOpened(address: string | null): void {
-    if (address !== null) this.#route.setAdvertised(address);
-    this.#suspicion.refuted();
+    if (address !== null) this.#dialOrder.setAdvertised(address);
+    this.#suspicion.clear();
     this.#dialNow();
   }
 
@@ -277,7 +277,7 @@ class OutgoingLink {
       default:
         this.#state satisfies never;
     }
-    this.#suspicion.refuted();
+    this.#suspicion.clear();
     this.#state = { kind: 'closed' };
   }
 
@@ -288,7 +288,7 @@ class OutgoingLink {
   }
 
   #dial(): LinkState {
-    const target = this.#route.next();
+    const target = this.#dialOrder.next();
     const connection = new OutgoingConnection(this.#peer, target, this.#options, {
       opened: (greeting) => this.#opened(greeting, target),
       ended: (end) => this.#ended(end, target),
@@ -299,16 +299,16 @@ class OutgoingLink {
 
   #opened(greeting: Greeting, target: DialTarget): void {
     this.#openedAtMs = performance.now();
-    this.#route.answeredAt(target);
+    this.#dialOrder.answeredAt(target);
     this.#failed = [];
     this.#reported = new Set();
-    this.#suspicion.refuted();
+    this.#suspicion.clear();
     this.#options.observe({ kind: 'connected', peer: this.#peer });
     this.#options.listener.connected(this.#peer, greeting);
   }
 
   #ended(end: ConnectionEnd, target: DialTarget): void {
-    const again = this.#dialAgain(end, target);
+    const again = this.#redialDelay(end, target);
     this.#state = again === 'at-once' ? this.#dial() : this.#waitToDial(again);
     if (end.kind === 'lost') this.#reportLost(end.why);
     else this.#failed.push(end);
@@ -323,22 +323,22 @@ class OutgoingLink {
   }
 
   /** Returns the delay in milliseconds before the next dial. A stable connection is redialled at once, to distinguish a reset from an exited process. */
-  #dialAgain({ kind, addresses }: ConnectionEnd, target: DialTarget): number | 'at-once' {
+  #redialDelay({ kind, addresses }: ConnectionEnd, target: DialTarget): number | 'at-once' {
     if (kind === 'lost') {
       this.#suspicion.begin();
-      this.#route.restartRound();
+      this.#dialOrder.restartRound();
       if (performance.now() - this.#openedAtMs >= STABLE_MS) {
         this.#failures = 0;
         return 'at-once';
       }
     }
     if (this.#suspicion.dialFailed(kind) === 'dial-at-once') {
-      this.#route.retryNext(target);
+      this.#dialOrder.retryNext(target);
       return 'at-once';
     }
     if (kind !== 'lost') {
-      this.#route.failedAt(target, addresses);
-      if (!this.#route.isRoundOver) return 'at-once';
+      this.#dialOrder.failedAt(target, addresses);
+      if (!this.#dialOrder.isRoundOver) return 'at-once';
     }
     this.#failures += 1;
     return backoffMs(this.#failures, Math.random());
@@ -390,7 +390,7 @@ export class Suspicion {
   #brokenOff = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  /** @param confirmed called after the wait, unless `refuted` is called first. */
+  /** @param confirmed called after the wait, unless `clear` is called first. */
   constructor(confirmed: () => void) {
     this.#confirmed = confirmed;
   }
@@ -403,7 +403,7 @@ export class Suspicion {
   }
 
   /** Clears the suspicion, because the peer was reached or has connected. */
-  refuted(): void {
+  clear(): void {
     clearTimeout(this.#timer);
     this.#state = 'none';
   }

@@ -205,7 +205,7 @@ describe('the clocks of two nodes', () => {
     const heard: string[] = [];
     const clocksOf = (id: string, wallMs: number) => ({
       ownMs: () => wallMs,
-      heard: (peer: string, ms: number, by: string) => heard.push(`${id}: ${peer} ${ms} ${by}`),
+      onPeerClock: (peer: string, ms: number, by: string) => heard.push(`${id}: ${peer} ${ms} ${by}`),
     });
     const timeouts = { openingMs: 3_000, unreadMs: 3_000, receiptMs: 400, clockMs: 5 };
     const [n1, n2] = [endpoint('n1'), endpoint('n2')];

@@ -40,7 +40,7 @@ describe('that a peer is gone', () => {
   it('is not said if the peer is reached, or comes in, before the wait is over', () => {
     suspicion.begin();
     suspicion.dialFailed('not-listening');
-    suspicion.refuted();
+    suspicion.clear();
     later();
     expect(told).toBe(0);
   });
