@@ -54,25 +54,25 @@ export class ConnectionLimits {
     return this.#proxied.over(socket);
   }
 
-  leave({ place }: Connection): void {
-    this.#slots.leave(place);
+  leave({ addressKey }: Connection): void {
+    this.#slots.leave(addressKey);
   }
 
   /** Recomputes the connection's client address and quota after the trusted proxies have changed. */
   lookAgain(connection: Connection): void {
     const address = connection.listener.from?.();
     if (address === undefined || address === connection.address) return;
-    this.#slots.leave(connection.place);
-    const place = rateLimitKey(address);
-    connection.comesFrom(address, this.#quotas.of(place, this.#service.context.clock.nowMs()));
-    this.#slots.count(place);
+    this.#slots.leave(connection.addressKey);
+    const addressKey = rateLimitKey(address);
+    connection.setAddress(address, this.#quotas.of(addressKey, this.#service.context.clock.nowMs()));
+    this.#slots.count(addressKey);
   }
 
   #enter(socket: SocketId, listener: PipeListener, address: string): void {
     const { context, reports } = this.#service;
     const nowMs = context.clock.nowMs();
-    const place = rateLimitKey(address);
-    const refusal = this.#state === 'open' ? this.#takeSlot(place, nowMs) : SHUTTING_DOWN;
+    const addressKey = rateLimitKey(address);
+    const refusal = this.#state === 'open' ? this.#takeSlot(addressKey, nowMs) : SHUTTING_DOWN;
     if (refusal !== null) {
       if (refusal !== SHUTTING_DOWN) reports.connectionRefused(address, refusal, nowMs);
       this.#refuse(socket, refusal);
@@ -80,7 +80,7 @@ export class ConnectionLimits {
     }
     this.#lastNumber += 1;
     const number = connectionNumber(this.#lastNumber);
-    const quota = this.#quotas.of(place, nowMs);
+    const quota = this.#quotas.of(addressKey, nowMs);
     this.#service.entered(new Connection(socket, number, listener, address, quota, this.#rules, nowMs));
   }
 
@@ -221,8 +221,8 @@ class IdleConnections {
   ): Connection | undefined {
     // A client may evict connections of its own address or, if the node is full, of an address that has more connections.
     const mayGo = (idle: Connection): boolean =>
-      idle.place === address ||
-      (where === 'node' && this.#slots.countOf(idle.place) > this.#slots.countOf(address));
+      idle.addressKey === address ||
+      (where === 'node' && this.#slots.countOf(idle.addressKey) > this.#slots.countOf(address));
     const known = this.#known.find((idle) => isIdle(idle, nowMs) && mayGo(idle));
     if (known !== undefined || nowMs - this.#lookedAtMs < POLL_EVERY_MS) return known;
     this.#lookedAtMs = nowMs;
@@ -230,7 +230,7 @@ class IdleConnections {
       .filter((connection) => isIdle(connection, nowMs))
       .toSorted(
         (one, other) =>
-          this.#slots.countOf(other.place) - this.#slots.countOf(one.place) ||
+          this.#slots.countOf(other.addressKey) - this.#slots.countOf(one.addressKey) ||
           one.openedAtMs - other.openedAtMs,
       );
     return this.#known.find(mayGo);

@@ -50,10 +50,10 @@ export class Connection {
   readonly socket: SocketId;
   readonly number: ConnectionNumber;
   readonly listener: PipeListener;
-  /** The client's address, for logs. Only `comesFrom` changes it. */
+  /** The client's address, for logs. Only `setAddress` changes it. */
   address: string;
   /** The rate-limit key of `address`. */
-  place: string;
+  addressKey: string;
   readonly openedAtMs: number;
   readonly framer: LineFramer;
   readonly bucket: TokenBucket;
@@ -133,7 +133,7 @@ export class Connection {
     this.number = number;
     this.listener = listener;
     this.address = address;
-    this.place = rateLimitKey(address);
+    this.addressKey = rateLimitKey(address);
     this.quota = quota;
     this.openedAtMs = nowMs;
     this.framer = new LineFramer(listener.framing === 'guess' ? guesses : lines);
@@ -141,9 +141,9 @@ export class Connection {
   }
 
   /** Changes the client address, because a proxy has become trusted or untrusted. */
-  comesFrom(address: string, quota: Quota | null): void {
+  setAddress(address: string, quota: Quota | null): void {
     this.address = address;
-    this.place = rateLimitKey(address);
+    this.addressKey = rateLimitKey(address);
     this.quota = quota;
   }
 

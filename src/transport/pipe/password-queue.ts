@@ -202,11 +202,11 @@ class PasswordScheduler {
   #kinds = [this.#newcomers, this.#patient, this.#right, this.#wrong];
 
   add(connection: Connection, job: PasswordJobId): void {
-    this.#kindOf(connection).add(connection.place, job);
+    this.#kindOf(connection).add(connection.addressKey, job);
   }
 
   /** Removes the job if it is still queued. */
-  remove({ place }: Connection, job: PasswordJobId): 'removed' | 'not-here' {
+  remove({ addressKey: place }: Connection, job: PasswordJobId): 'removed' | 'not-here' {
     const wasIn = this.#kinds.find((kind) => kind.remove(place, job) === 'removed');
     return wasIn === undefined ? 'not-here' : 'removed';
   }

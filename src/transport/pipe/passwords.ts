@@ -288,7 +288,7 @@ export class PasswordRequests {
    * Returns the key for login throttling. A client that has logged in to the account before gets its own key, so guessing from its address does not
    * lock it out.
    */
-  #throttleKey({ role, place }: Connection, { account }: CredentialView): string {
+  #throttleKey({ role, addressKey: place }: Connection, { account }: CredentialView): string {
     if (role.kind !== 'client') return place;
     const client = clientKeyOf(role.clientId);
     return this.#service.context.views.isOwnClient(client, account) ? client : place;
@@ -354,7 +354,7 @@ export function* ssoLogin({ context, runner }: PipeService, item: PendingRequest
 export function* mail({ context, runner }: PipeService, item: PendingRequest, request: MailRequest): Steps {
   const { typed } = request;
   if (typed === '') return yield* runner.submitted(item, { kind: 'mail' });
-  const { number, place, listener } = item.connection;
+  const { number, addressKey: place, listener } = item.connection;
   const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
   // An app password must not set the address, because the address can reset the password.
   if (app !== '') return conversationReply(refused('only-logs-in', app));

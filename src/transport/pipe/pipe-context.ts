@@ -36,7 +36,7 @@ interface AccountMailService {
     mail: string,
     languages?: string,
   ): 'sent' | 'off' | 'too-many';
-  requestPasswordReset(mail: string, place: string, languages?: string): 'sent' | 'off' | 'too-many';
+  requestPasswordReset(mail: string, addressKey: string, languages?: string): 'sent' | 'off' | 'too-many';
   /** Verifies the ticket of a password reset link. Null if it is invalid. */
   verifyResetTicket(ticket: string): { readonly account: number; readonly credentialVersion: number } | null;
 }

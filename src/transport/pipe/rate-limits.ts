@@ -21,7 +21,7 @@ export function rateLimitKey(address: string): string {
 }
 
 /** Whether the address is loopback, which the operator and local programs use. */
-export const isOwnMachine = (place: string): boolean => place === '127.0.0.1' || place === '::1';
+export const isOwnMachine = (addressKey: string): boolean => addressKey === '127.0.0.1' || addressKey === '::1';
 
 /** A rate limit with a sustained rate (`perSecond`) and a burst (`atOnce`). Changes take effect immediately, also for clients that are being throttled. */
 export interface RateLimit {
@@ -91,13 +91,13 @@ export class AddressQuotas {
   }
 
   /** Returns the address's quota, or null for loopback, which has none. */
-  of(place: string, nowMs: number): Quota | null {
-    if (isOwnMachine(place)) return null;
-    const quota = this.#known.get(place) ?? {
+  of(addressKey: string, nowMs: number): Quota | null {
+    if (isOwnMachine(addressKey)) return null;
+    const quota = this.#known.get(addressKey) ?? {
       commands: new TokenBucket(this.#commands, nowMs),
       accounts: new TokenBucket(this.#accounts, nowMs),
     };
-    this.#known.set(place, quota);
+    this.#known.set(addressKey, quota);
     return quota;
   }
 }
@@ -128,8 +128,8 @@ export class LoginThrottle {
   }
 
   /** Returns how long this address must wait before it may try this account again; 0 if it may try now. */
-  waitMs(place: string, account: number, nowMs: number): number {
-    const known = this.#known.get(keyOf(place, account));
+  waitMs(addressKey: string, account: number, nowMs: number): number {
+    const known = this.#known.get(keyOf(addressKey, account));
     const { freeGuesses } = this.#options;
     if (known === undefined || known.failures < freeGuesses || nowMs - known.lastMs >= FORGOTTEN_AFTER_MS)
       return 0;
@@ -141,8 +141,8 @@ export class LoginThrottle {
   }
 
   /** Records a wrong password. Returns the number of consecutive failures. */
-  wrong(place: string, account: number, nowMs: number): number {
-    const key = keyOf(place, account);
+  wrong(addressKey: string, account: number, nowMs: number): number {
+    const key = keyOf(addressKey, account);
     const before = this.#known.get(key);
     const isOver = before === undefined || nowMs - before.lastMs >= FORGOTTEN_AFTER_MS;
     const failures = (isOver ? 0 : before.failures) + 1;
@@ -150,12 +150,12 @@ export class LoginThrottle {
     return failures;
   }
 
-  right(place: string, account: number): void {
-    this.#known.delete(keyOf(place, account));
+  right(addressKey: string, account: number): void {
+    this.#known.delete(keyOf(addressKey, account));
   }
 }
 
-const keyOf = (place: string, account: number): string => `${account} ${place}`;
+const keyOf = (addressKey: string, account: number): string => `${account} ${addressKey}`;
 
 /** Problems of clients that an operator should know about. */
 export type Problem =

@@ -119,8 +119,8 @@ export const peopleBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Wrong passwords count for the account alone, so that anybody keeps its owner out.',
     file: 'src/transport/pipe/rate-limits.ts',
-    find: '`${account} ${place}`',
-    replace: '`${account} ${place.length * 0}`',
+    find: "`${account} ${addressKey}`",
+    replace: "`${account} ${addressKey.length * 0}`",
     heldBy: GUESSES,
   },
   {
