@@ -13,7 +13,7 @@ export class ConnectionLimits {
   readonly #service: PipeService;
   readonly #slots: ConnectionSlots;
   readonly #idle: IdleConnections;
-  readonly #proxied: Proxied;
+  readonly #proxyHandshakes: ProxyHandshakes;
   readonly #quotas: AddressQuotas;
   readonly #rules: ConnectionRules;
   #state: 'open' | 'closed' = 'open';
@@ -24,7 +24,7 @@ export class ConnectionLimits {
     this.#service = service;
     const { options } = service.context;
     this.#rules = rulesBy(options);
-    this.#proxied = new Proxied(options);
+    this.#proxyHandshakes = new ProxyHandshakes(options);
     this.#quotas = new AddressQuotas(options);
     this.#slots = new ConnectionSlots(options);
     this.#idle = new IdleConnections(this.#slots);
@@ -37,12 +37,12 @@ export class ConnectionLimits {
 
   /** Handles a new socket. A trusted proxy must first send a PROXY header. */
   opened(socket: SocketId, listener: PipeListener, address: string): void {
-    if (!this.#proxied.opened(socket, listener, address)) this.#enter(socket, listener, address);
+    if (!this.#proxyHandshakes.opened(socket, listener, address)) this.#enter(socket, listener, address);
   }
 
   /** Handles bytes of a socket that is not admitted yet. Once the PROXY header is complete, returns the bytes after it. */
   received(socket: SocketId, bytes: Uint8Array): Uint8Array | null {
-    const introduced = this.#proxied.received(socket, bytes);
+    const introduced = this.#proxyHandshakes.received(socket, bytes);
     if (introduced === 'none') this.#refuse(socket, NO_PROXY_HEADER);
     if (introduced === null || introduced === 'none') return null;
     this.#enter(socket, introduced.listener, introduced.address);
@@ -50,8 +50,8 @@ export class ConnectionLimits {
   }
 
   /** Forgets a socket that has ended or closed. Returns whether its PROXY header was still missing. */
-  over(socket: SocketId): boolean {
-    return this.#proxied.over(socket);
+  forget(socket: SocketId): boolean {
+    return this.#proxyHandshakes.forget(socket);
   }
 
   leave({ addressKey }: Connection): void {
@@ -59,7 +59,7 @@ export class ConnectionLimits {
   }
 
   /** Recomputes the connection's client address and quota after the trusted proxies have changed. */
-  lookAgain(connection: Connection): void {
+  refreshAddress(connection: Connection): void {
     const address = connection.listener.from?.();
     if (address === undefined || address === connection.address) return;
     this.#slots.leave(connection.addressKey);
@@ -89,7 +89,7 @@ export class ConnectionLimits {
     const refusal = this.#slots.enter(address);
     if (refusal === null) return null;
     this.#service.turnedAway();
-    const idle = this.#idle.whoMakesWay(address, refusal.where, this.#service.all, nowMs);
+    const idle = this.#idle.chooseVictim(address, refusal.where, this.#service.all, nowMs);
     if (idle === undefined) return refusal.why;
     this.#service.signOff.begin(idle, formatReply(null, nothingDone(EVICTED)));
     return this.#slots.enter(address)?.why ?? null;
@@ -161,8 +161,8 @@ class ConnectionSlots {
   enter(address: string): Refusal | null {
     const { maxConnections, connectionsPerAddress, ownMachine } = this.#options;
     const fromAddress = this.countOf(address);
-    const places = fromAddress === 0 ? slotsFor(maxConnections) : maxConnections;
-    if (this.#connections >= places) {
+    const slots = fromAddress === 0 ? slotsFor(maxConnections) : maxConnections;
+    if (this.#connections >= slots) {
       return {
         where: 'node',
         why: `this node has ${maxConnections} connections already, try another node or later`,
@@ -205,35 +205,35 @@ const POLL_EVERY_MS = 1_000;
 class IdleConnections {
   readonly #slots: ConnectionSlots;
   /** Cached candidates, in eviction order. */
-  #known: Connection[] = [];
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
+  #candidates: Connection[] = [];
+  #searchedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(places: ConnectionSlots) {
-    this.#slots = places;
+  constructor(slots: ConnectionSlots) {
+    this.#slots = slots;
   }
 
   /** Returns the connection to evict for a new one from `address`. `where` is the limit that was reached. */
-  whoMakesWay(
+  chooseVictim(
     address: string,
     where: 'node' | 'address',
     connections: Iterable<Connection>,
     nowMs: number,
   ): Connection | undefined {
     // A client may evict connections of its own address or, if the node is full, of an address that has more connections.
-    const mayGo = (idle: Connection): boolean =>
+    const isEvictable = (idle: Connection): boolean =>
       idle.addressKey === address ||
       (where === 'node' && this.#slots.countOf(idle.addressKey) > this.#slots.countOf(address));
-    const known = this.#known.find((idle) => isIdle(idle, nowMs) && mayGo(idle));
-    if (known !== undefined || nowMs - this.#lookedAtMs < POLL_EVERY_MS) return known;
-    this.#lookedAtMs = nowMs;
-    this.#known = [...connections]
+    const known = this.#candidates.find((idle) => isIdle(idle, nowMs) && isEvictable(idle));
+    if (known !== undefined || nowMs - this.#searchedAtMs < POLL_EVERY_MS) return known;
+    this.#searchedAtMs = nowMs;
+    this.#candidates = [...connections]
       .filter((connection) => isIdle(connection, nowMs))
       .toSorted(
         (one, other) =>
           this.#slots.countOf(other.addressKey) - this.#slots.countOf(one.addressKey) ||
           one.openedAtMs - other.openedAtMs,
       );
-    return this.#known.find(mayGo);
+    return this.#candidates.find(isEvictable);
   }
 }
 
@@ -256,7 +256,7 @@ interface ProxiedClient {
 }
 
 /** Connections of trusted proxies whose header is not complete yet. */
-class Proxied {
+class ProxyHandshakes {
   readonly #proxies: Networks;
   readonly #waiting = new Map<SocketId, PendingProxy>();
 
@@ -287,7 +287,7 @@ class Proxied {
   }
 
   /** Forgets a socket that has ended. Returns whether its header was still missing. */
-  over(socket: SocketId): boolean {
+  forget(socket: SocketId): boolean {
     return this.#waiting.delete(socket);
   }
 }

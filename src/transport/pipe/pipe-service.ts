@@ -109,7 +109,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /** The list of trusted proxies has changed. */
   proxiesChanged(): void {
-    for (const connection of this.all) this.#connectionLimits.lookAgain(connection);
+    for (const connection of this.all) this.#connectionLimits.refreshAddress(connection);
   }
 
   /** Registers an admitted connection and greets it. */
@@ -136,7 +136,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /** Handles a half-close. The client sends nothing more, but may still be reading. */
   ended(socket: SocketId): void {
-    if (this.#connectionLimits.over(socket)) {
+    if (this.#connectionLimits.forget(socket)) {
       this.context.output.end(socket);
       return;
     }
@@ -154,7 +154,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /** Handles a closed socket. Its earlier commands are still executed, and the replies are dropped. */
   closed(socket: SocketId): void {
-    this.#connectionLimits.over(socket);
+    this.#connectionLimits.forget(socket);
     const connection = this.#bySocket.get(socket);
     if (connection === undefined) return;
     const { clock, options } = this.context;
