@@ -76,7 +76,7 @@ export class Answers {
   /** The run queue. A connection has at most one job. */
   #runnable: Job[] = [];
   /** Jobs that are paused because their connection's output buffer is full. */
-  readonly #heldBack = new Map<Connection, Job>();
+  readonly #paused = new Map<Connection, Job>();
   /** Searches whose pattern waits to be compiled. */
   #uncompiled: PatternSearch[] = [];
   /** Requests whose compiled pattern is in memory. */
@@ -99,15 +99,15 @@ export class Answers {
   }
 
   /** Resumes a paused job after the socket has accepted bytes. */
-  roomAgain(connection: Connection): void {
-    const job = this.#heldBack.get(connection);
+  onDrain(connection: Connection): void {
+    const job = this.#paused.get(connection);
     if (job === undefined || this.#isFull(connection)) return;
-    this.#heldBack.delete(connection);
+    this.#paused.delete(connection);
     this.#enqueue(job);
   }
 
   forget(connection: Connection): void {
-    this.#heldBack.delete(connection);
+    this.#paused.delete(connection);
   }
 
   /** Handles a timeout. If the answer is already being computed, the reply is `busy`, because another node would be no faster. */
@@ -180,7 +180,7 @@ export class Answers {
     // Only a question's remaining answer is buffered. Lists and mailboxes read the rest from the state when they resume.
     const isKept = item.request.kind === 'question' && connection.answerCharacters === 0;
     if (isKept) this.#enqueue({ ...job, buffering: bufferRest(connection, pieces) });
-    else this.#heldBack.set(connection, job);
+    else this.#paused.set(connection, job);
     return 'held-back';
   }
 
@@ -188,8 +188,8 @@ export class Answers {
   #buffer({ connection, item }: Job, buffering: Generator<undefined, Pieces>): 'more' | 'held-back' {
     const next = buffering.next();
     if (next.done !== true) return 'more';
-    this.#heldBack.set(connection, { connection, item, pieces: next.value });
-    this.roomAgain(connection);
+    this.#paused.set(connection, { connection, item, pieces: next.value });
+    this.onDrain(connection);
     return 'held-back';
   }
 

@@ -176,9 +176,9 @@ export class PipeService implements LogListener<ChatResult> {
     const connection = this.#bySocket.get(socket);
     if (connection === undefined) return;
     this.writes.taken(connection, bytes);
-    this.pushes.roomAgain(connection);
-    this.notices.roomAgain(connection);
-    this.answers.roomAgain(connection);
+    this.pushes.onDrain(connection);
+    this.notices.onDrain(connection);
+    this.answers.onDrain(connection);
     if (connection.waitsForRoom) this.flow.advance(connection);
     this.signOff.proceed(connection);
   }

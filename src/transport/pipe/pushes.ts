@@ -44,7 +44,7 @@ export class Pushes {
   readonly #feeds: Feeds;
   readonly #stale = new Set<Connection>();
   /** Connections whose pushes are paused, because their output buffer is full or their credit is used up. */
-  readonly #heldBack = new Set<Connection>();
+  readonly #paused = new Set<Connection>();
   readonly #turn: TimeBudget;
   /** Until this process has an incarnation, the state still shows the previous one's connections. They have the same numbers, and must be ignored. */
   #incarnation: 'none' | 'live' = 'none';
@@ -110,18 +110,18 @@ export class Pushes {
     }
     connection.lineCredit = (connection.lineCredit ?? 0) + request.lines;
     connection.wantsAllLines ||= request.all;
-    this.roomAgain(connection);
+    this.onDrain(connection);
     return oneLine('ok', `[credit for ${connection.lineCredit} lines]`);
   }
 
   /** Resumes paused pushes after the socket has accepted bytes. */
-  roomAgain(connection: Connection): void {
-    if (this.#heldBack.has(connection)) this.stale(connection);
+  onDrain(connection: Connection): void {
+    if (this.#paused.has(connection)) this.stale(connection);
   }
 
   forget(connection: Connection): void {
     this.#stale.delete(connection);
-    this.#heldBack.delete(connection);
+    this.#paused.delete(connection);
   }
 
   /** Checks one connection at once, and writes as much as its buffer allows, because it may be about to close. */
@@ -140,7 +140,7 @@ export class Pushes {
     this.#push(connection, view);
     let outcome = this.#feeds.show(connection, view, lines === 'all');
     if (lines === 'all') while (outcome === 'more') outcome = this.#feeds.show(connection, view, true);
-    if (outcome === 'held') this.#heldBack.add(connection);
+    if (outcome === 'held') this.#paused.add(connection);
     if (outcome === 'more') this.stale(connection);
     return 'current';
   }
@@ -185,14 +185,14 @@ export class Pushes {
       // A pending reply will carry this message. It is only pushed if that reply fails.
       if (item.by === 'collect' && connection.openCollects > 0) return 'wait';
       if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) {
-        this.#heldBack.add(connection);
+        this.#paused.add(connection);
         return 'wait';
       }
       this.#service.writes.write(connection, format(item.message));
       connection.pushedOrdinal = item.ordinal;
     }
     if (items.length === BATCH) return 'more';
-    this.#heldBack.delete(connection);
+    this.#paused.delete(connection);
     if (connection.openCollects === 0) connection.carriedByReply.clear();
     return 'done';
   }
@@ -258,7 +258,7 @@ export class ChangeNotices {
   tellMissed(connection: Connection): void {
     const pending = this.#pending.get(connection);
     if (pending === undefined || connection.phase.kind !== 'open' || connection.isMidReply) return;
-    // `roomAgain` resumes this once the buffer has space.
+    // `onDrain` resumes this once the buffer has space.
     if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) return;
     let text = '';
     for (let told = 0; told < BATCH;) {
@@ -280,7 +280,7 @@ export class ChangeNotices {
   }
 
   /** Resumes pending notices after the socket has accepted bytes. */
-  roomAgain(connection: Connection): void {
+  onDrain(connection: Connection): void {
     if (!this.#pending.has(connection)) return;
     this.#ready.add(connection);
     this.#service.writes.wake();
