@@ -114,10 +114,10 @@ export class Answers {
   expire(item: PendingRequest): 'answered' | 'not-here' {
     const { progress, request } = item;
     const { commandTimeoutMs } = this.#context.options;
-    const isAsked =
+    const isPreparingQuestion =
       progress.kind === 'preparing' && request.kind === 'question' && request.question.kind !== 'upload';
-    if (progress.kind !== 'listing' && !isAsked) return 'not-here';
-    item.answer(busyReply(isAsked ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs)));
+    if (progress.kind !== 'listing' && !isPreparingQuestion) return 'not-here';
+    item.answer(busyReply(isPreparingQuestion ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs)));
     return 'answered';
   }
 
@@ -178,8 +178,8 @@ export class Answers {
     // A step without output needs no buffer space.
     if (value === '' || !this.#isFull(connection)) return 'more';
     // Only a question's remaining answer is buffered. Lists and mailboxes read the rest from the state when they resume.
-    const isKept = item.request.kind === 'question' && connection.answerCharacters === 0;
-    if (isKept) this.#enqueue({ ...job, buffering: bufferRest(connection, pieces) });
+    const shouldBuffer = item.request.kind === 'question' && connection.answerCharacters === 0;
+    if (shouldBuffer) this.#enqueue({ ...job, buffering: bufferRest(connection, pieces) });
     else this.#paused.set(connection, job);
     return 'held-back';
   }
@@ -210,12 +210,12 @@ export class Answers {
 
   // ---- questions ----
 
-  ask(connection: Connection, item: PendingRequest, question: ConversationQuestion): void {
+  answerQuestion(connection: Connection, item: PendingRequest, question: ConversationQuestion): void {
     this.#service.reads.start(connection, item, () => {
       const { node, views } = this.#context;
       const account = views.connection(node, connection.number)?.account?.index;
       if (account === undefined || views.conversations() === null) return item.answer(NOT_LOGGED_IN);
-      if (question.kind === 'upload') return this.#ticket(connection, item, account, question.bytes);
+      if (question.kind === 'upload') return this.#answerUpload(connection, item, account, question.bytes);
       // Later commands of the connection wait, so that they cannot change the answer.
       item.progress = { kind: 'preparing' };
       this.#start({ connection, item, pieces: this.#answer(connection, item, account, question) });
@@ -265,7 +265,7 @@ export class Answers {
   }
 
   /** Answers an `upload` question with a URL that allows the upload of one file. The ticket is the signed token in that URL. */
-  #ticket(connection: Connection, item: PendingRequest, account: AccountIndex, bytes: number): void {
+  #answerUpload(connection: Connection, item: PendingRequest, account: AccountIndex, bytes: number): void {
     const { views, files } = this.#context;
     const limit = views.files()?.limits.file ?? 0;
     if (bytes > limit)
@@ -381,8 +381,8 @@ function* namesIn(
   let text = pattern === null ? head : '';
   let found = 0;
   let steps = 0;
-  for (let place = 0; place < names.length; place += 1) {
-    const name = names.at(place);
+  for (let index = 0; index < names.length; index += 1) {
+    const name = names.at(index);
     steps += name === undefined ? 1 : stepsPerName;
     if (name !== undefined && (pattern === null || pattern.compiled.matches(name))) {
       if (found === 0) text = head;
@@ -439,7 +439,7 @@ export class LinearizableReads {
   }
 
   /** Waits until the replica may be read. */
-  *safe(item: PendingRequest): Steps<void> {
+  *untilReadable(item: PendingRequest): Steps<void> {
     yield* wait<void>((done) => this.start(item.connection, item, done));
   }
 

@@ -107,7 +107,7 @@ export class Attachments {
     const { views } = context;
     const { connection } = item;
     const { id, password } = request;
-    yield* reads.safe(item);
+    yield* reads.untilReadable(item);
     passwords.notRecognized(connection, id);
     const key = passwords.appKeyFor(id, password);
     const proof = key === null ? yield* passwords.prove(item, id, password) : ({ kind: 'app', key } as const);

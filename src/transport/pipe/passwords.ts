@@ -46,7 +46,7 @@ export class PasswordRequests {
     const { quota } = item.connection;
     if (this.#whyClosed(code) !== null) {
       // This replica may not have applied the invitation yet.
-      yield* reads.safe(item);
+      yield* reads.untilReadable(item);
       const why = this.#whyClosed(code);
       if (why !== null && runner.recalled(item.connection, item) === undefined)
         return conversationReply(refused(why, ''));

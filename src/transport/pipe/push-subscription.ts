@@ -16,7 +16,7 @@ export function* subscribe(
     return push?.isPushEnabled === true && context.mayPushTo?.(request.address, push.services) === false;
   };
   // An operator may just have added the service on another node.
-  if (isUnknown()) yield* reads.safe(item);
+  if (isUnknown()) yield* reads.untilReadable(item);
   if (isUnknown() && runner.recalled(item.connection, item) === undefined)
     return invalidReply(
       "this browser's push service is not allowed. An operator can add it with conclave people push-services",

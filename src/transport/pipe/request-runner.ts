@@ -188,7 +188,7 @@ export class RequestRunner {
         return;
       case 'question':
         this.#readsRooms(connection);
-        this.#service.answers.ask(connection, item, request.question);
+        this.#service.answers.answerQuestion(connection, item, request.question);
         return;
       case 'hello': {
         const client = clientKeyOf(request.clientId);
