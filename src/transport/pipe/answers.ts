@@ -52,7 +52,7 @@ const ANSWERS = new Map(
 /** An answer that is being produced piece by piece. */
 interface Job {
   readonly connection: Connection;
-  readonly item: PendingRequest;
+  readonly pending: PendingRequest;
   readonly pieces: Pieces;
   /** Set while the rest of the answer is being buffered for a slow reader. */
   readonly buffering?: Generator<undefined, Pieces>;
@@ -61,7 +61,7 @@ interface Job {
 /** A request for the names that match a pattern. */
 interface PatternSearch {
   readonly connection: Connection;
-  readonly item: PendingRequest;
+  readonly pending: PendingRequest;
   /** The regular expression, as it was typed. */
   readonly pattern: string;
 }
@@ -92,9 +92,9 @@ export class Answers {
   }
 
   /** Starts writing the reply to the connection's next request. A short reply is complete when this returns. */
-  begin(connection: Connection, item: PendingRequest, pieces: Pieces): void {
-    item.progress = { kind: 'streaming' };
-    const job = { connection, item, pieces };
+  begin(connection: Connection, pending: PendingRequest, pieces: Pieces): void {
+    pending.progress = { kind: 'streaming' };
+    const job = { connection, pending, pieces };
     if (this.#step(job) === 'more') this.#enqueue(job);
   }
 
@@ -111,13 +111,13 @@ export class Answers {
   }
 
   /** Handles a timeout. If the answer is already being computed, the reply is `busy`, because another node would be no faster. */
-  expire(item: PendingRequest): 'answered' | 'not-here' {
-    const { progress, request } = item;
+  expire(pending: PendingRequest): 'answered' | 'not-here' {
+    const { progress, request } = pending;
     const { commandTimeoutMs } = this.#context.options;
     const isPreparingQuestion =
       progress.kind === 'preparing' && request.kind === 'question' && request.question.kind !== 'upload';
     if (progress.kind !== 'listing' && !isPreparingQuestion) return 'not-here';
-    item.answer(busyReply(isPreparingQuestion ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs)));
+    pending.answer(busyReply(isPreparingQuestion ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs)));
     return 'answered';
   }
 
@@ -129,7 +129,7 @@ export class Answers {
       const job = this.#runnable.shift();
       if (job === undefined) break;
       this.#slice(job);
-      if (job.item.isSettled) this.#onAnswered(job.connection);
+      if (job.pending.isSettled) this.#onAnswered(job.connection);
     }
     return this.#runnable.length > 0 || this.#mayCompile() ? 'more' : 'idle';
   }
@@ -151,23 +151,23 @@ export class Answers {
 
   /** Produces and writes one piece. */
   #step(job: Job): 'more' | 'held-back' | 'over' {
-    const { connection, item, pieces } = job;
-    if (isDropped(connection, item)) {
-      if (!item.isSettled) item.progress = { kind: 'written' };
+    const { connection, pending, pieces } = job;
+    if (isDropped(connection, pending)) {
+      if (!pending.isSettled) pending.progress = { kind: 'written' };
       return 'over';
     }
     if (job.buffering !== undefined) return this.#buffer(job, job.buffering);
     const { value, done } = pieces.next();
     if (typeof value !== 'string') {
-      item.answer(value);
+      pending.answer(value);
       return 'over';
     }
     if (value !== '') {
-      item.progress = { kind: 'streaming' };
+      pending.progress = { kind: 'streaming' };
       this.#service.writes.write(connection, value);
     }
     if (done === true) {
-      item.progress = { kind: 'written' };
+      pending.progress = { kind: 'written' };
       return 'over';
     }
     if (this.#awaited !== null) {
@@ -178,17 +178,17 @@ export class Answers {
     // A step without output needs no buffer space.
     if (value === '' || !this.#isFull(connection)) return 'more';
     // Only a question's remaining answer is buffered. Lists and mailboxes read the rest from the state when they resume.
-    const shouldBuffer = item.request.kind === 'question' && connection.answerCharacters === 0;
+    const shouldBuffer = pending.request.kind === 'question' && connection.answerCharacters === 0;
     if (shouldBuffer) this.#enqueue({ ...job, buffering: bufferRest(connection, pieces) });
     else this.#paused.set(connection, job);
     return 'held-back';
   }
 
   /** Buffers one more piece. After the last one, the job waits until the socket has space. */
-  #buffer({ connection, item }: Job, buffering: Generator<undefined, Pieces>): 'more' | 'held-back' {
+  #buffer({ connection, pending }: Job, buffering: Generator<undefined, Pieces>): 'more' | 'held-back' {
     const next = buffering.next();
     if (next.done !== true) return 'more';
-    this.#paused.set(connection, { connection, item, pieces: next.value });
+    this.#paused.set(connection, { connection, pending, pieces: next.value });
     this.onDrain(connection);
     return 'held-back';
   }
@@ -210,15 +210,15 @@ export class Answers {
 
   // ---- questions ----
 
-  answerQuestion(connection: Connection, item: PendingRequest, question: ConversationQuestion): void {
-    this.#service.reads.start(connection, item, () => {
+  answerQuestion(connection: Connection, pending: PendingRequest, question: ConversationQuestion): void {
+    this.#service.reads.start(connection, pending, () => {
       const { node, views } = this.#context;
       const account = views.connection(node, connection.number)?.account?.index;
-      if (account === undefined || views.conversations() === null) return item.answer(NOT_LOGGED_IN);
-      if (question.kind === 'upload') return this.#answerUpload(connection, item, account, question.bytes);
+      if (account === undefined || views.conversations() === null) return pending.answer(NOT_LOGGED_IN);
+      if (question.kind === 'upload') return this.#answerUpload(connection, pending, account, question.bytes);
       // Later commands of the connection wait, so that they cannot change the answer.
-      item.progress = { kind: 'preparing' };
-      this.#start({ connection, item, pieces: this.#answer(connection, item, account, question) });
+      pending.progress = { kind: 'preparing' };
+      this.#start({ connection, pending, pieces: this.#answer(connection, pending, account, question) });
     });
   }
 
@@ -265,16 +265,16 @@ export class Answers {
   }
 
   /** Answers an `upload` question with a URL that allows the upload of one file. The ticket is the signed token in that URL. */
-  #answerUpload(connection: Connection, item: PendingRequest, account: AccountIndex, bytes: number): void {
+  #answerUpload(connection: Connection, pending: PendingRequest, account: AccountIndex, bytes: number): void {
     const { views, files } = this.#context;
     const limit = views.files()?.limits.file ?? 0;
     if (bytes > limit)
-      return item.answer(conversationReply(refused('file-too-large', '', Math.ceil(limit / 2 ** 20))));
-    if (files === undefined) return item.answer(nothingDone('this node keeps no files'));
-    item.progress = { kind: 'preparing' };
+      return pending.answer(conversationReply(refused('file-too-large', '', Math.ceil(limit / 2 ** 20))));
+    if (files === undefined) return pending.answer(nothingDone('this node keeps no files'));
+    pending.progress = { kind: 'preparing' };
     files.ticketFor(account, bytes, (answer) => {
       if ('why' in answer)
-        item.answer(
+        pending.answer(
           answer.code === 'full'
             ? oneLine('full', `[nothing can be uploaded: ${answer.why}]`)
             : nothingDone(answer.why),
@@ -282,7 +282,7 @@ export class Answers {
       else {
         const address = `${files.site ?? ''}/files?ticket=${answer.ticket}`;
         const words = `[curl --data-binary @photo.jpg "${address}&name=photo.jpg"]`;
-        item.answer(oneLine('ok', item.tag === null ? words : address));
+        pending.answer(oneLine('ok', pending.tag === null ? words : address));
       }
       this.#onAnswered(connection);
       this.#service.writes.wake();
@@ -292,36 +292,36 @@ export class Answers {
   // ---- lists of names ----
 
   /** Handles the requests `2` and `2|pattern`, which list account names. The pattern is compiled later, so that an expensive one does not block the parser. */
-  list(connection: Connection, item: PendingRequest, pattern: string | null): void {
+  list(connection: Connection, pending: PendingRequest, pattern: string | null): void {
     if (pattern === null) {
-      this.#readNames(connection, item, null);
+      this.#readNames(connection, pending, null);
       return;
     }
-    item.progress = { kind: 'preparing' };
-    this.#uncompiled.push({ connection, item, pattern });
+    pending.progress = { kind: 'preparing' };
+    this.#uncompiled.push({ connection, pending, pattern });
     this.#service.writes.wake();
   }
 
   #mayCompile(): boolean {
     if (this.#uncompiled.length === 0) return false;
-    for (const item of this.#withPattern)
-      if (isDropped(item.connection, item)) this.#withPattern.delete(item);
+    for (const pending of this.#withPattern)
+      if (isDropped(pending.connection, pending)) this.#withPattern.delete(pending);
     return this.#withPattern.size < this.#context.options.maxActivePatterns;
   }
 
   #compileOne(): void {
     if (!this.#mayCompile()) return;
-    const { connection, item, pattern } = this.#takeUncompiled();
-    if (isDropped(connection, item)) return;
+    const { connection, pending, pattern } = this.#takeUncompiled();
+    if (isDropped(connection, pending)) return;
     connection.searchSteps += COMPILING_STEPS;
     const answer = compilePattern(pattern);
     if (answer.kind === 'refused') {
-      item.answer(invalidReply(answer.why));
+      pending.answer(invalidReply(answer.why));
       this.#onAnswered(connection);
       return;
     }
-    this.#withPattern.add(item);
-    this.#readNames(connection, item, { source: pattern, compiled: answer.pattern });
+    this.#withPattern.add(pending);
+    this.#readNames(connection, pending, { source: pattern, compiled: answer.pattern });
   }
 
   /** Dequeues the search of the connection that has used the least work so far, so that constant searching does not delay others. */
@@ -333,11 +333,11 @@ export class Answers {
     return next;
   }
 
-  #readNames(connection: Connection, item: PendingRequest, pattern: Pattern | null): void {
-    this.#service.reads.start(connection, item, () => {
-      item.progress = { kind: 'listing' };
+  #readNames(connection: Connection, pending: PendingRequest, pattern: Pattern | null): void {
+    this.#service.reads.start(connection, pending, () => {
+      pending.progress = { kind: 'listing' };
       const names = this.#context.views.freezeNames();
-      this.#enqueue({ connection, item, pieces: namesIn(names, item, pattern) });
+      this.#enqueue({ connection, pending, pieces: namesIn(names, pending, pattern) });
     });
   }
 }
@@ -427,10 +427,10 @@ export class LinearizableReads {
   }
 
   /** Calls back once the replica may be read, unless the request is settled by then. */
-  start(connection: Connection, item: PendingRequest, onSafe: () => void): void {
+  start(connection: Connection, pending: PendingRequest, onSafe: () => void): void {
     this.#read({
-      begun: (read) => (item.progress = { kind: 'reading', read }),
-      isDropped: () => isDropped(connection, item),
+      begun: (read) => (pending.progress = { kind: 'reading', read }),
+      isDropped: () => isDropped(connection, pending),
       onSafe: () => {
         onSafe();
         this.#service.flow.advance(connection);
@@ -439,8 +439,8 @@ export class LinearizableReads {
   }
 
   /** Waits until the replica may be read. */
-  *untilReadable(item: PendingRequest): Steps<void> {
-    yield* wait<void>((done) => this.start(item.connection, item, done));
+  *untilReadable(pending: PendingRequest): Steps<void> {
+    yield* wait<void>((done) => this.start(pending.connection, pending, done));
   }
 
   /** Calls back once the replica may be read, unless `isDropped` is true by then. For callers without a connection. */
@@ -477,5 +477,5 @@ export class LinearizableReads {
 }
 
 /** Whether no client is left to read the answer. */
-const isDropped = ({ phase, outbox }: Connection, item: PendingRequest): boolean =>
-  item.isSettled || phase.kind === 'gone' || outbox.isAbandoned;
+const isDropped = ({ phase, outbox }: Connection, pending: PendingRequest): boolean =>
+  pending.isSettled || phase.kind === 'gone' || outbox.isAbandoned;

@@ -102,29 +102,29 @@ export class Attachments {
     ];
   }
 
-  *attach(item: PendingRequest, request: Attach): Steps {
+  *attach(pending: PendingRequest, request: Attach): Steps {
     const { context, passwords, reads, runner } = this.#service;
     const { views } = context;
-    const { connection } = item;
+    const { connection } = pending;
     const { id, password } = request;
-    yield* reads.untilReadable(item);
+    yield* reads.untilReadable(pending);
     passwords.notRecognized(connection, id);
     const key = passwords.appKeyFor(id, password);
-    const proof = key === null ? yield* passwords.prove(item, id, password) : ({ kind: 'app', key } as const);
+    const proof = key === null ? yield* passwords.prove(pending, id, password) : ({ kind: 'app', key } as const);
     const account = views.credentialById(id)?.account;
     if (account === undefined || (proof.kind === 'checked' && !proof.passwordMatches))
       return replyTo(request, { kind: 'not-recognized', id });
     const device =
       request.device === '' ? this.#freeSlot(account, id) : this.#deviceOf(account, request.device);
-    this.#reserved.set(item, device.key);
+    this.#reserved.set(pending, device.key);
     // `floor` is the lowest command number whose reply the client has not received.
     const hello = { kind: 'hello-device', client: device.key, floor: device.next } as const;
-    const greeted = yield* runner.submitted(item, hello, null);
+    const greeted = yield* runner.submitted(pending, hello, null);
     if (greeted.kind !== 'hello') return replyTo(request, greeted as ShortResult);
     connection.role = { kind: 'client', clientId: device.clientId, as: 'device' };
     const login = this.#loginWith(id, proof, device.after as MessageId | 0);
     const number = { number: device.next, fingerprint: FINGERPRINT };
-    const result = yield* runner.submitted(item, login, number);
+    const result = yield* runner.submitted(pending, login, number);
     const reply = replyTo(request, result as ShortResult);
     if (result.kind !== 'logged-in') return reply;
     // A new device begins with new messages. The client fetches older ones itself.
@@ -145,7 +145,7 @@ export class Attachments {
   #freeSlot(account: AccountIndex, id: string): Device {
     const all = this.#unnamedSlots.map((name) => this.#deviceOf(account, name));
     const { views } = this.#service.context;
-    for (const item of this.#reserved.keys()) if (item.isSettled) this.#reserved.delete(item);
+    for (const pending of this.#reserved.keys()) if (pending.isSettled) this.#reserved.delete(pending);
     // A user's clients may connect at the same moment, as after a node failure. They need different slots, or one would disconnect the other.
     const given = new Set(this.#reserved.values());
     const places = all.filter(({ key }) => !given.has(key));

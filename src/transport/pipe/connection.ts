@@ -323,17 +323,17 @@ export class RequestQueue {
   /** The requests that were not answered yet, oldest first. The caller may remove requests while it iterates. */
   *unsettled(): Iterable<PendingRequest> {
     for (let number = this.#removed; number < this.#removed + this.length; number += 1) {
-      const item = this.#requests.at(number - this.#removed);
-      if (item !== undefined && !item.isSettled) yield item;
+      const pending = this.#requests.at(number - this.#removed);
+      if (pending !== undefined && !pending.isSettled) yield pending;
     }
   }
 
   /** Sets the deadline of this request and all after it. */
   allowUntil(dueAtMs: number, first: PendingRequest): void {
     let isReached = false;
-    for (const item of this.unsettled()) {
-      isReached ||= item === first;
-      if (isReached) item.dueAtMs = dueAtMs;
+    for (const pending of this.unsettled()) {
+      isReached ||= pending === first;
+      if (isReached) pending.dueAtMs = dueAtMs;
     }
   }
 }

@@ -48,9 +48,9 @@ export class Deliveries {
    * Delays a login while the account's previous connection has unconfirmed messages, because the login returns those to the mailbox. Without the
    * delay, it could overtake the delivery report that another node submits after a `bye`. The user would then read the messages twice.
    */
-  *beforeTakeover(item: PendingRequest, account: AccountIndex): Steps<void> {
+  *beforeTakeover(pending: PendingRequest, account: AccountIndex): Steps<void> {
     const { views, node, clock } = this.#service.context;
-    const { connection } = item;
+    const { connection } = pending;
     const at = connection.isDevice ? null : views.plainLoginOf(account);
     if (at === null || sameConnection(at, { node, number: connection.number })) return;
     const isConfirmed = (): boolean => {
@@ -59,8 +59,8 @@ export class Deliveries {
     };
     if (isConfirmed()) return;
     const dueAtMs = clock.nowMs() + TAKEOVER_WAIT_MS;
-    item.progress = { kind: 'preparing' };
-    connection.queue.allowUntil(item.dueAtMs + TAKEOVER_WAIT_MS, item);
+    pending.progress = { kind: 'preparing' };
+    connection.queue.allowUntil(pending.dueAtMs + TAKEOVER_WAIT_MS, pending);
     yield* wait<void>((resume) => this.#takeovers.add({ connection, isConfirmed, dueAtMs, resume }));
   }
 

@@ -48,9 +48,9 @@ const NO_FILES = nothingDone('this node keeps no files');
 const NO_SIZE = { width: null, height: null };
 
 /** Handles a request that sends files. It waits until a majority of the nodes has them, and then submits the command. */
-export function* sendFile(service: PipeService, item: PendingRequest, request: SendFile): Steps {
+export function* sendFile(service: PipeService, pending: PendingRequest, request: SendFile): Steps {
   const { views, files, node } = service.context;
-  const { connection } = item;
+  const { connection } = pending;
   const account = views.connection(node, connection.number)?.account ?? null;
   if (account === null) return NOT_LOGGED_IN;
   const uploads: Secured[] = [];
@@ -58,7 +58,7 @@ export function* sendFile(service: PipeService, item: PendingRequest, request: S
     // If a message already has this file, submit anyway. Only the cluster can detect whether this is a retry of that command.
     const sent = views.files()?.find(id) ?? null;
     if (sent === null && files === undefined) return NO_FILES;
-    const known = sent === null ? yield* secured(service, item, id, account.index) : { ...sent, ...NO_SIZE };
+    const known = sent === null ? yield* secured(service, pending, id, account.index) : { ...sent, ...NO_SIZE };
     if (known === null) return conversationReply(refused('no-upload', id));
     uploads.push(known);
   }
@@ -66,7 +66,7 @@ export function* sendFile(service: PipeService, item: PendingRequest, request: S
     const [upload] = uploads;
     if (Math.max(upload?.width ?? 0, upload?.height ?? 0) > MAX_PIXELS)
       return invalidReply(refusalText('picture-too-wide', { limit: MAX_PIXELS }));
-    return yield* service.runner.submitted(item, {
+    return yield* service.runner.submitted(pending, {
       kind: 'picture',
       // Unknown dimensions could be any, so the rules must refuse the file unless it is the account's picture already.
       file:
@@ -81,8 +81,8 @@ export function* sendFile(service: PipeService, item: PendingRequest, request: S
     file: storedOf(it),
   }));
   const [first] = parts;
-  if (request.kind === 'files') return yield* service.runner.submitted(item, { ...request, parts });
-  return first === undefined ? NO_FILES : yield* service.runner.submitted(item, { ...request, ...first });
+  if (request.kind === 'files') return yield* service.runner.submitted(pending, { ...request, parts });
+  return first === undefined ? NO_FILES : yield* service.runner.submitted(pending, { ...request, ...first });
 }
 
 const storedOf = ({ id, name, type, bytes, checksum }: Secured): StoredFile => ({
@@ -95,16 +95,16 @@ const storedOf = ({ id, name, type, bytes, checksum }: Secured): StoredFile => (
 
 const secured = (
   { context, flow, writes }: PipeService,
-  item: PendingRequest,
+  pending: PendingRequest,
   id: string,
   account: AccountIndex,
 ): Steps<Upload | null> =>
   wait((done) => {
-    item.progress = { kind: 'preparing' };
+    pending.progress = { kind: 'preparing' };
     context.files?.secure(id, account, (upload) => {
-      if (item.isSettled || item.progress.kind !== 'preparing') return;
+      if (pending.isSettled || pending.progress.kind !== 'preparing') return;
       done(upload);
-      flow.advance(item.connection);
+      flow.advance(pending.connection);
       writes.wake();
     });
   });

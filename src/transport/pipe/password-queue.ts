@@ -12,7 +12,7 @@ const SHARE_OF_LAST = 1 / 8;
 
 /** A password to hash or check, with the request that needs the result. */
 export interface PasswordQuestion {
-  readonly item: PendingRequest;
+  readonly pending: PendingRequest;
   readonly password: string;
   /** The credential to check against; null for a new password. */
   readonly credential: CredentialView | null;
@@ -39,7 +39,7 @@ export class PasswordJobs {
   ask(question: PasswordQuestion): void {
     this.#last += 1;
     const job = passwordJobId(this.#last);
-    question.item.progress = { kind: 'hashing', job };
+    question.pending.progress = { kind: 'hashing', job };
     this.#open.set(job, question);
     const passwordHash = question.credential?.passwordHash ?? null;
     if (
@@ -50,11 +50,11 @@ export class PasswordJobs {
       this.#start(job, question);
       return;
     }
-    this.#turns.add(question.item.connection, job);
+    this.#turns.add(question.pending.connection, job);
     this.#startNext();
-    question.item.connection.toldPlace = Infinity;
+    question.pending.connection.toldPlace = Infinity;
     if (!this.#running.has(job))
-      this.#sendPosition(question.item.connection, this.#open.size - this.#running.size);
+      this.#sendPosition(question.pending.connection, this.#open.size - this.#running.size);
   }
 
   /** Periodically sends queue positions to the clients that asked for them. */
@@ -65,7 +65,7 @@ export class PasswordJobs {
     for (const job of this.#turns.inOrder()) {
       place += 1;
       const question = this.#open.get(job);
-      if (question !== undefined) this.#sendPosition(question.item.connection, place);
+      if (question !== undefined) this.#sendPosition(question.pending.connection, place);
     }
   }
 
@@ -98,15 +98,15 @@ export class PasswordJobs {
   /** Cancels a queued job. A running job is finished anyway. */
   drop(job: PasswordJobId): void {
     const question = this.#open.get(job);
-    if (question !== undefined && this.#turns.remove(question.item.connection, job) === 'removed')
+    if (question !== undefined && this.#turns.remove(question.pending.connection, job) === 'removed')
       this.#open.delete(job);
   }
 
   /** Queues a waiting job again, because its connection may now belong to another class in `PasswordScheduler`. */
   requeue(job: PasswordJobId): void {
     const question = this.#open.get(job);
-    if (question !== undefined && this.#turns.remove(question.item.connection, job) === 'removed')
-      this.#turns.add(question.item.connection, job);
+    if (question !== undefined && this.#turns.remove(question.pending.connection, job) === 'removed')
+      this.#turns.add(question.pending.connection, job);
   }
 
   /** How many jobs can run at the same time. Other nodes are asked only while this node's threads are not enough. */

@@ -41,24 +41,24 @@ export class PasswordRequests {
   }
 
   /** Creates an account, with or without an invitation. Obvious refusals are answered before the password is hashed. */
-  *create(item: PendingRequest, { name, password, code }: NewAccount): Steps {
+  *create(pending: PendingRequest, { name, password, code }: NewAccount): Steps {
     const { context, reads, runner } = this.#service;
-    const { quota } = item.connection;
+    const { quota } = pending.connection;
     if (this.#whyClosed(code) !== null) {
       // This replica may not have applied the invitation yet.
-      yield* reads.untilReadable(item);
+      yield* reads.untilReadable(pending);
       const why = this.#whyClosed(code);
-      if (why !== null && runner.recalled(item.connection, item) === undefined)
+      if (why !== null && runner.recalled(pending.connection, pending) === undefined)
         return conversationReply(refused(why, ''));
     }
-    const weakness = password === null ? null : this.#weakness(item, name, password);
+    const weakness = password === null ? null : this.#weakness(pending, name, password);
     if (weakness !== null) return weakness;
     if (quota?.accounts.isEmpty(context.clock.nowMs()) === true)
       return oneLine('full', tooManyAccounts(context.options.clientLimits.accountsPerHour));
     quota?.accounts.take();
-    const passwordHash = password === null ? null : yield* this.#hash(item, password);
+    const passwordHash = password === null ? null : yield* this.#hash(pending, password);
     return yield* runner.submitted(
-      item,
+      pending,
       code === null
         ? { kind: 'create', name, passwordHash }
         : { kind: 'register', invitation: invitationKeyOf(code), name, passwordHash },
@@ -76,11 +76,11 @@ export class PasswordRequests {
   }
 
   /** Refuses a weak new password on listeners that are open to the network. Existing passwords stay valid. */
-  #weakness(item: PendingRequest, name: string, password: string): Reply | null {
-    const { connection } = item;
+  #weakness(pending: PendingRequest, name: string, password: string): Reply | null {
+    const { connection } = pending;
     if (!isOpenToNetwork(connection, this.#service.context.options)) return null;
     const why = passwordFault(password, name);
-    return why === null || this.#service.runner.recalled(connection, item) !== undefined
+    return why === null || this.#service.runner.recalled(connection, pending) !== undefined
       ? null
       : invalidReply(why);
   }
@@ -93,20 +93,20 @@ export class PasswordRequests {
   }
 
   /** Checks the password against this replica, and again if the account has changed by the time the login is applied. */
-  *login(item: PendingRequest, id: string, typed: string | null): Steps {
+  *login(pending: PendingRequest, id: string, typed: string | null): Steps {
     for (;;) {
-      const outcome = yield* this.#tryLogin(item, id, typed);
+      const outcome = yield* this.#tryLogin(pending, id, typed);
       if ('code' in outcome || outcome.kind !== 'check-again') return outcome;
     }
   }
 
-  *#tryLogin(item: PendingRequest, id: string, typed: string | null): Steps {
+  *#tryLogin(pending: PendingRequest, id: string, typed: string | null): Steps {
     const { context, deliveries, runner } = this.#service;
     const credential = context.views.credentialById(id);
     const key = this.appKeyFor(id, typed);
     if (key !== null && credential !== undefined) {
-      yield* deliveries.beforeTakeover(item, credential.account);
-      return yield* runner.submitted(item, { kind: 'log-in-app', id, key, after: 0 });
+      yield* deliveries.beforeTakeover(pending, credential.account);
+      return yield* runner.submitted(pending, { kind: 'log-in-app', id, key, after: 0 });
     }
     // Password reset: `0|id|ticket|new`, where the ticket comes from an emailed link.
     const [ticket, renewed] = cutAt(typed ?? '', '|');
@@ -115,32 +115,32 @@ export class PasswordRequests {
       const { account } = credential;
       const { credentialVersion } = link;
       if (renewed === '') return conversationReply(refused('choose-password', nameOfId(id)));
-      return yield* this.#choose(item, nameOfId(id), renewed, (passwordHash) => {
+      return yield* this.#choose(pending, nameOfId(id), renewed, (passwordHash) => {
         return { kind: 'renew-password', account, credentialVersion, passwordHash };
       });
     }
     // With a one-time password from an operator, the line also contains the new password.
     const [given, chosen] = typed !== null && credential?.serves === 'once' ? cutAt(typed, '|') : [typed, ''];
-    const proof = yield* this.prove(item, id, given);
+    const proof = yield* this.prove(pending, id, given);
     if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
-      yield* deliveries.beforeTakeover(item, credential.account);
+      yield* deliveries.beforeTakeover(pending, credential.account);
     if (chosen === '' || proof.kind === 'none' || !proof.passwordMatches)
-      return yield* runner.submitted(item, { kind: 'login', id, proof });
-    return yield* this.#choose(item, nameOfId(id), chosen, (passwordHash) => {
+      return yield* runner.submitted(pending, { kind: 'login', id, proof });
+    return yield* this.#choose(pending, nameOfId(id), chosen, (passwordHash) => {
       return { kind: 'choose-password', id, proof, passwordHash };
     });
   }
 
   /** Submits a new password, unless it is easy to guess. */
   *#choose(
-    item: PendingRequest,
+    pending: PendingRequest,
     name: string,
     password: string,
     command: (passwordHash: string) => CommandBody,
   ): Steps {
-    const weakness = this.#weakness(item, name, password);
+    const weakness = this.#weakness(pending, name, password);
     if (weakness !== null) return weakness;
-    return yield* this.#service.runner.submitted(item, command(yield* this.#hash(item, password)));
+    return yield* this.#service.runner.submitted(pending, command(yield* this.#hash(pending, password)));
   }
 
   /** Returns the stored key if this is one of the account's app passwords, and otherwise null. Such logins need no slow hash, so they skip the queue. */
@@ -154,24 +154,24 @@ export class PasswordRequests {
   }
 
   /** Checks whether this is the account's password. */
-  *prove(item: PendingRequest, id: string, password: string | null): Steps<LoginProof> {
+  *prove(pending: PendingRequest, id: string, password: string | null): Steps<LoginProof> {
     const credential = this.#service.context.views.credentialById(id);
     if (credential === undefined || credential.passwordHash === null) return { kind: 'none' };
-    const found = password === null ? 'wrong' : yield* this.#check(item, { id, password, credential });
+    const found = password === null ? 'wrong' : yield* this.#check(pending, { id, password, credential });
     return proofOf(credential, found);
   }
 
   /** Changes the password. `typed` is `current|new`. Both may contain `|`, so several splits are checked against the current password. */
-  *change(item: PendingRequest, typed: string): Steps {
+  *change(pending: PendingRequest, typed: string): Steps {
     for (;;) {
-      const outcome = yield* this.#tryChange(item, typed);
+      const outcome = yield* this.#tryChange(pending, typed);
       if ('code' in outcome || outcome.kind !== 'check-again') return outcome;
     }
   }
 
-  *#tryChange(item: PendingRequest, typed: string): Steps {
+  *#tryChange(pending: PendingRequest, typed: string): Steps {
     const { context, runner } = this.#service;
-    const account = context.views.connection(context.node, item.connection.number)?.account ?? null;
+    const account = context.views.connection(context.node, pending.connection.number)?.account ?? null;
     const id = `${account?.name ?? ''}123`;
     const credential = account === null ? undefined : context.views.credentialById(id);
     const cuts = cutsOf(typed);
@@ -183,13 +183,13 @@ export class PasswordRequests {
         cut = cuts[place] ?? 0;
         const guess = { id, password: typed.slice(0, cut), credential };
         const isLast = place + 1 >= cuts.length;
-        found = yield* this.#check(item, isLast ? guess : { ...guess, series: 'begins' });
+        found = yield* this.#check(pending, isLast ? guess : { ...guess, series: 'begins' });
       }
       proof = proofOf(credential, found);
       if (found === 'wrong')
-        return yield* runner.submitted(item, { kind: 'change-password', proof, passwordHash: '' });
+        return yield* runner.submitted(pending, { kind: 'change-password', proof, passwordHash: '' });
     }
-    return yield* this.#choose(item, account?.name ?? '', typed.slice(cut + 1), (passwordHash) => {
+    return yield* this.#choose(pending, account?.name ?? '', typed.slice(cut + 1), (passwordHash) => {
       return { kind: 'change-password', proof, passwordHash };
     });
   }
@@ -202,14 +202,14 @@ export class PasswordRequests {
   answered(job: PasswordJobId, answer: PasswordAnswer): Connection | null {
     const question = this.#jobs.take(job);
     if (question === undefined) return null;
-    const { item } = question;
-    const { connection } = item;
+    const { pending } = question;
+    const { connection } = pending;
     connection.lastPassword = answer.kind === 'checked' && !answer.matches ? 'wrong' : 'right';
     if (connection.lastPassword === 'wrong')
       this.#service.problems.note('wrong-password', this.#service.context.clock.nowMs());
-    if (item.isSettled) return null;
-    this.resetDeadline(connection, item);
-    if (answer.kind === 'refused') item.answer(busyReply(answer.why));
+    if (pending.isSettled) return null;
+    this.resetDeadline(connection, pending);
+    if (answer.kind === 'refused') pending.answer(busyReply(answer.why));
     else question.onAnswer(answer);
     return connection;
   }
@@ -232,15 +232,15 @@ export class PasswordRequests {
   }
 
   /** Restarts the request's deadline, so that time in the password queue does not count. Closed connections get no extension. */
-  resetDeadline({ outbox, queue }: Connection, item: PendingRequest): void {
+  resetDeadline({ outbox, queue }: Connection, pending: PendingRequest): void {
     const { clock, options } = this.#service.context;
-    if (!outbox.isAbandoned) queue.allowUntil(clock.nowMs() + options.commandTimeoutMs, item);
+    if (!outbox.isAbandoned) queue.allowUntil(clock.nowMs() + options.commandTimeoutMs, pending);
   }
 
-  #hash(item: PendingRequest, password: string): Steps<string> {
+  #hash(pending: PendingRequest, password: string): Steps<string> {
     return wait((done) =>
       this.#ask({
-        item,
+        pending,
         password,
         credential: null,
         onAnswer: (answer) => {
@@ -250,16 +250,16 @@ export class PasswordRequests {
     );
   }
 
-  #check(item: PendingRequest, { id, password, credential, series }: Guess): Steps<'right' | 'wrong'> {
+  #check(pending: PendingRequest, { id, password, credential, series }: Guess): Steps<'right' | 'wrong'> {
     const { context, reports, runner } = this.#service;
-    const { connection } = item;
+    const { connection } = pending;
     const { account } = credential;
     return wait((done) => {
       const place = this.#throttleKey(connection, credential);
       const waitMs = this.#throttle.waitMs(place, account, context.clock.nowMs());
-      if (waitMs > 0) return runner.putOff(connection, item, guessedTooOften(waitMs));
+      if (waitMs > 0) return runner.putOff(connection, pending, guessedTooOften(waitMs));
       this.#ask({
-        item,
+        pending,
         password,
         credential,
         onAnswer: (answer) => {
@@ -277,10 +277,10 @@ export class PasswordRequests {
 
   /** Queues the job, and extends the deadline for clients that are willing to wait. A timeout and retry would waste the work already begun. */
   #ask(question: PasswordQuestion): void {
-    const { outbox, queue, listener, wantsPlace } = question.item.connection;
+    const { outbox, queue, listener, wantsPlace } = question.pending.connection;
     const withinMs = wantsPlace ? QUEUE_MS : listener.passwordWithinMs;
     if (withinMs !== undefined && !outbox.isAbandoned)
-      queue.allowUntil(this.#service.context.clock.nowMs() + withinMs, question.item);
+      queue.allowUntil(this.#service.context.clock.nowMs() + withinMs, question.pending);
     this.#jobs.ask(question);
   }
 
@@ -340,21 +340,21 @@ type SsoLogin = Extract<TypedCommand, { readonly kind: 'vouch' }>;
 type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
 
 /** Handles single sign-on. This node verifies the ticket from the provider's callback, which the rules cannot do. */
-export function* ssoLogin({ context, runner }: PipeService, item: PendingRequest, request: SsoLogin): Steps {
+export function* ssoLogin({ context, runner }: PipeService, pending: PendingRequest, request: SsoLogin): Steps {
   const user = context.sso?.verifyTicket(request.ticket, request.code) ?? null;
-  if (user !== null) return yield* runner.submitted(item, { kind: 'vouch', ...user });
+  if (user !== null) return yield* runner.submitted(pending, { kind: 'vouch', ...user });
   // This may be the retry of a command that succeeded while the ticket was valid.
-  const before = runner.recalled(item.connection, item);
+  const before = runner.recalled(pending.connection, pending);
   return before === undefined
     ? conversationReply(refused('no-ticket', ''))
     : replyTo(request, before as ShortResult);
 }
 
 /** Handles `mail`, which sets an account's email address or, without a login, sends a password reset link. */
-export function* mail({ context, runner }: PipeService, item: PendingRequest, request: MailRequest): Steps {
+export function* mail({ context, runner }: PipeService, pending: PendingRequest, request: MailRequest): Steps {
   const { typed } = request;
-  if (typed === '') return yield* runner.submitted(item, { kind: 'mail' });
-  const { number, addressKey: place, listener } = item.connection;
+  if (typed === '') return yield* runner.submitted(pending, { kind: 'mail' });
+  const { number, addressKey: place, listener } = pending.connection;
   const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
   // An app password must not set the address, because the address can reset the password.
   if (app !== '') return conversationReply(refused('only-logs-in', app));

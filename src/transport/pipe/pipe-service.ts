@@ -163,9 +163,9 @@ export class PipeService implements LogListener<ChatResult> {
     this.passwords.closed(connection);
     this.#bySocket.delete(socket);
     if (connection.phase.kind === 'open') connection.phase = { kind: 'finishing', by: 'client' };
-    for (const item of connection.queue.unsettled()) {
-      if (item.request.kind === 'list' || item.progress.kind === 'streaming')
-        item.progress = { kind: 'written' };
+    for (const pending of connection.queue.unsettled()) {
+      if (pending.request.kind === 'list' || pending.progress.kind === 'streaming')
+        pending.progress = { kind: 'written' };
     }
     this.flow.finish(connection);
     this.signOff.proceed(connection);
@@ -339,7 +339,7 @@ export class PipeService implements LogListener<ChatResult> {
     for (const connection of this.#byNumber.values()) {
       connection.isBound = false;
       this.#stopInput(connection);
-      for (const item of connection.queue.unsettled()) this.runner.cutOff(connection, item);
+      for (const pending of connection.queue.unsettled()) this.runner.cutOff(connection, pending);
       this.flow.advance(connection);
       this.signOff.proceed(connection);
       this.signOff.loggedOut(connection);

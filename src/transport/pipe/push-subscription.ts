@@ -8,7 +8,7 @@ type Push = Extract<TypedCommand, { readonly kind: 'push' }>;
 /** Submits a browser's Web Push subscription. Refuses it if nodes may not call its push service, because notifications would then never arrive. */
 export function* subscribe(
   { context, reads, runner }: PipeService,
-  item: PendingRequest,
+  pending: PendingRequest,
   request: Push,
 ): Steps {
   const isUnknown = (): boolean => {
@@ -16,10 +16,10 @@ export function* subscribe(
     return push?.isPushEnabled === true && context.mayPushTo?.(request.address, push.services) === false;
   };
   // An operator may just have added the service on another node.
-  if (isUnknown()) yield* reads.untilReadable(item);
-  if (isUnknown() && runner.recalled(item.connection, item) === undefined)
+  if (isUnknown()) yield* reads.untilReadable(pending);
+  if (isUnknown() && runner.recalled(pending.connection, pending) === undefined)
     return invalidReply(
       "this browser's push service is not allowed. An operator can add it with conclave people push-services",
     );
-  return yield* runner.submitted(item, request);
+  return yield* runner.submitted(pending, request);
 }

@@ -125,9 +125,9 @@ export class RequestFlow {
       if (line === null) break;
       connection.bucket.take();
       connection.quota?.commands.take();
-      const item = new PendingRequest(connection, this.#parse(line, connection), nowMs + commandTimeoutMs);
-      connection.queue.push(item);
-      weight += item.request.kind === 'help' ? HELP_WEIGHT : lineWeight(item.command.length);
+      const pending = new PendingRequest(connection, this.#parse(line, connection), nowMs + commandTimeoutMs);
+      connection.queue.push(pending);
+      weight += pending.request.kind === 'help' ? HELP_WEIGHT : lineWeight(pending.command.length);
     }
     this.#turns.spend(weight);
     return weight;
@@ -168,25 +168,25 @@ export class RequestFlow {
   #writeReplies(connection: Connection): 'again' | 'waits' {
     const { queue } = connection;
     let outcome: 'again' | 'waits' = 'waits';
-    for (let item = queue.front; item?.isSettled === true; item = queue.front) {
-      if (item.progress.kind === 'answered-at-length')
-        this.#service.answers.begin(connection, item, item.progress.reply);
-      if (!item.isSettled) break;
+    for (let pending = queue.front; pending?.isSettled === true; pending = queue.front) {
+      if (pending.progress.kind === 'answered-at-length')
+        this.#service.answers.begin(connection, pending, pending.progress.reply);
+      if (!pending.isSettled) break;
       outcome = 'again';
       queue.shift();
-      if (connection.gate === item) connection.gate = null;
-      this.#writeReply(connection, item);
+      if (connection.gate === pending) connection.gate = null;
+      this.#writeReply(connection, pending);
     }
     return outcome;
   }
 
-  #writeReply(connection: Connection, item: PendingRequest): void {
+  #writeReply(connection: Connection, pending: PendingRequest): void {
     const { knownNodes, writes, pushes } = this.#service;
-    if (item.progress.kind === 'answered') {
-      const { reply } = item.progress;
-      const asked = asksByName(connection, item);
+    if (pending.progress.kind === 'answered') {
+      const { reply } = pending.progress;
+      const asked = asksByName(connection, pending);
       const text =
-        asked !== null && item.tag === null ? formatAsNotice(asked, reply) : formatReply(item.tag, reply);
+        asked !== null && pending.tag === null ? formatAsNotice(asked, reply) : formatReply(pending.tag, reply);
       const nodes = asked === 'hello' ? knownNodes.noticeFor(connection.listener, reply.code) : null;
       // A refused client disconnects after this reply, so it needs the other nodes' addresses first.
       if (nodes !== null && reply.code !== 'ok') writes.write(connection, nodes);
@@ -195,9 +195,9 @@ export class RequestFlow {
     } else {
       pushes.stale(connection);
     }
-    if (item.carries === null) return;
+    if (pending.carries === null) return;
     connection.openCollects -= 1;
-    for (const message of item.carries) connection.carriedByReply.add(message);
+    for (const message of pending.carries) connection.carriedByReply.add(message);
     // Check at once, because the next login must see that messages are on their way to the socket.
     pushes.look(connection);
   }

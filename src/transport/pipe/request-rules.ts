@@ -38,17 +38,17 @@ const TEXT_FIELDS: ReadonlyMap<string, string | null> = new Map(
  */
 export const validate = (
   connection: Connection,
-  item: PendingRequest,
+  pending: PendingRequest,
   options: PipeOptions,
   version: number,
 ): Reply | null => {
-  const { request, tag } = item;
+  const { request, tag } = pending;
   if (request.kind === 'invalid') {
-    if (isComing(version, item.command)) return invalidReply(noCommand(typedWord(item.command)).why);
+    if (isComing(version, pending.command)) return invalidReply(noCommand(typedWord(pending.command)).why);
     const { why, newer: later } = request;
     return invalidReply(later !== undefined && later.since > version ? later.until : why);
   }
-  if (!knows(version, request)) return unknownCommand(item);
+  if (!knows(version, request)) return unknownCommand(pending);
   const known = untilUpgrade(version, request);
   if (typeof known === 'string') return invalidReply(known);
   if (request.kind === 'hello' || request.kind === 'bye' || request.kind === 'irc') return null;

@@ -81,32 +81,32 @@ export class RequestRunner {
   /** Starts all requests of the connection that may be started by now. */
   startNext(connection: Connection): void {
     const { queue } = connection;
-    for (let item = queue.nextToStart; item !== undefined; item = queue.nextToStart) {
+    for (let pending = queue.nextToStart; pending !== undefined; pending = queue.nextToStart) {
       if (connection.gate !== null && !allowsPipelining(connection.gate)) return;
       connection.gate = null;
-      if (!item.isSettled) {
-        if (waitsForEarlier(connection, item.request) && queue.front !== item) return;
+      if (!pending.isSettled) {
+        if (waitsForEarlier(connection, pending.request) && queue.front !== pending) return;
         // Unconfirmed messages would be delivered twice if the login ended now.
-        if (endsLogin(item.request) && connection.hasOpenMail) {
+        if (endsLogin(pending.request) && connection.hasOpenMail) {
           this.#service.context.output.follow(connection.socket, 'at-once');
           return;
         }
       }
       queue.started();
-      if (!item.isSettled) this.#start(connection, item);
+      if (!pending.isSettled) this.#start(connection, pending);
       if (connection.phase.kind !== 'open' && connection.phase.kind !== 'finishing') return;
     }
   }
 
-  #start(connection: Connection, item: PendingRequest): void {
+  #start(connection: Connection, pending: PendingRequest): void {
     const { options, views } = this.#service.context;
-    const { request } = item;
+    const { request } = pending;
     const rules = versionIn(views);
-    const reply = validate(connection, item, options, rules);
-    if (!knows(rules, request) && item.progress.kind === 'waiting') {
+    const reply = validate(connection, pending, options, rules);
+    if (!knows(rules, request) && pending.progress.kind === 'waiting') {
       // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable read.
-      connection.gate = item;
-      this.#service.reads.start(connection, item, () => this.#start(connection, item));
+      connection.gate = pending;
+      this.#service.reads.start(connection, pending, () => this.#start(connection, pending));
       return;
     }
     if (
@@ -114,69 +114,69 @@ export class RequestRunner {
       comparesNames(connection, request, options) &&
       this.#lookAlikes.learn() === 'more'
     ) {
-      item.progress = { kind: 'preparing' };
-      connection.gate = item;
-      this.#untilNamesKnown.push(item);
+      pending.progress = { kind: 'preparing' };
+      connection.gate = pending;
+      this.#untilNamesKnown.push(pending);
       this.#service.writes.wake();
       return;
     }
-    const refusal = reply ?? this.#guard(connection, item);
+    const refusal = reply ?? this.#guard(connection, pending);
     if (refusal !== null) {
-      item.answer(refusal);
+      pending.answer(refusal);
       return;
     }
-    connection.gate = item;
+    connection.gate = pending;
     switch (request.kind) {
       case 'create':
-        this.#carryOut(item, this.#service.passwords.create(item, { ...request, code: null }));
+        this.#carryOut(pending, this.#service.passwords.create(pending, { ...request, code: null }));
         return;
       case 'register':
-        this.#carryOut(item, this.#service.passwords.create(item, request));
+        this.#carryOut(pending, this.#service.passwords.create(pending, request));
         return;
       case 'login':
-        this.#carryOut(item, this.#service.passwords.login(item, request.id, request.password));
+        this.#carryOut(pending, this.#service.passwords.login(pending, request.id, request.password));
         return;
       case 'attach':
-        this.#carryOut(item, this.#attachments.attach(item, request));
+        this.#carryOut(pending, this.#attachments.attach(pending, request));
         return;
       case 'change-password':
-        this.#carryOut(item, this.#service.passwords.change(item, request.typed));
+        this.#carryOut(pending, this.#service.passwords.change(pending, request.typed));
         return;
       case 'make-pass':
-        this.submit(connection, item, { kind: 'make-pass', key: passKeyOf(request.code) });
+        this.submit(connection, pending, { kind: 'make-pass', key: passKeyOf(request.code) });
         return;
       case 'app':
-        this.submit(connection, item, { kind: 'app', name: request.name, key: appKeyOf(request.code) });
+        this.submit(connection, pending, { kind: 'app', name: request.name, key: appKeyOf(request.code) });
         return;
       case 'invitation':
-        this.submit(connection, item, { kind: 'invitation', key: invitationKeyOf(request.code) });
+        this.submit(connection, pending, { kind: 'invitation', key: invitationKeyOf(request.code) });
         return;
       case 'hook': {
         const { kind, room, name, code } = request;
-        this.submit(connection, item, { kind, room, name, key: hookKeyOf(code) });
+        this.submit(connection, pending, { kind, room, name, key: hookKeyOf(code) });
         return;
       }
       case 'vouch':
-        this.#carryOut(item, ssoLogin(this.#service, item, request));
+        this.#carryOut(pending, ssoLogin(this.#service, pending, request));
         return;
       case 'mail':
-        this.#carryOut(item, mail(this.#service, item, request));
+        this.#carryOut(pending, mail(this.#service, pending, request));
         return;
       case 'push':
-        this.#carryOut(item, subscribe(this.#service, item, request));
+        this.#carryOut(pending, subscribe(this.#service, pending, request));
         return;
       case 'enter':
-        this.submit(connection, item, { kind: 'enter', id: request.id, key: passKeyOf(request.code) });
+        this.submit(connection, pending, { kind: 'enter', id: request.id, key: passKeyOf(request.code) });
         return;
       case 'list':
-        this.#service.answers.list(connection, item, request.pattern);
+        this.#service.answers.list(connection, pending, request.pattern);
         return;
       case 'send': {
         const { to } = request;
         const wallTimeMs = this.#service.context.clock.wallTimeMs();
         const text = connection.isDevice ? decodeDeviceText(request.text) : request.text;
         if (to.startsWith('#')) this.#readsRooms(connection);
-        this.submit(connection, item, { kind: 'send', to, text, wallTimeMs });
+        this.submit(connection, pending, { kind: 'send', to, text, wallTimeMs });
         return;
       }
       case 'file':
@@ -184,16 +184,16 @@ export class RequestRunner {
       case 'files':
       case 'picture':
         if (request.kind !== 'file' || request.to.startsWith('#')) this.#readsRooms(connection);
-        this.#carryOut(item, sendFile(this.#service, item, request));
+        this.#carryOut(pending, sendFile(this.#service, pending, request));
         return;
       case 'question':
         this.#readsRooms(connection);
-        this.#service.answers.answerQuestion(connection, item, request.question);
+        this.#service.answers.answerQuestion(connection, pending, request.question);
         return;
       case 'hello': {
         const client = clientKeyOf(request.clientId);
         const kind = request.as === 'device' ? 'hello-device' : 'hello';
-        this.submit(connection, item, { kind, client, floor: request.floor });
+        this.submit(connection, pending, { kind, client, floor: request.floor });
         return;
       }
       case 'react':
@@ -202,35 +202,35 @@ export class RequestRunner {
         const account = views.connection(node, connection.number)?.account?.index ?? null;
         const emoji = views.conversations()?.storedEmoji(account, request.message, request.emoji);
         this.#readsRooms(connection);
-        this.submit(connection, item, { ...request, emoji: emoji ?? request.emoji });
+        this.submit(connection, pending, { ...request, emoji: emoji ?? request.emoji });
         return;
       }
       case 'bye':
       case 'irc':
-        this.#bye(connection, item);
+        this.#bye(connection, pending);
         return;
       case 'queue':
       case 'credit':
       case 'flags':
-        item.answer(this.#service.pushes.configure(connection, request));
+        pending.answer(this.#service.pushes.configure(connection, request));
         return;
       case 'help':
       case 'invalid':
         return;
       default:
         if (isAboutConversations(request)) this.#readsRooms(connection);
-        this.submit(connection, item, asKnown(rules, connection.isDevice ? withPlainText(request) : request));
+        this.submit(connection, pending, asKnown(rules, connection.isDevice ? withPlainText(request) : request));
     }
   }
 
   /** Runs a handler coroutine until its request is answered. */
-  #carryOut(item: PendingRequest, steps: Steps): void {
+  #carryOut(pending: PendingRequest, steps: Steps): void {
     const goOn = (...outcome: [] | [never]): void => {
-      if (item.isSettled) return;
+      if (pending.isSettled) return;
       const { done, value } = steps.next(...outcome);
       if (done !== true) value(goOn);
-      else if ('code' in value) item.answer(value);
-      else this.#answerWith(item, value);
+      else if ('code' in value) pending.answer(value);
+      else this.#answerWith(pending, value);
     };
     goOn();
   }
@@ -251,17 +251,17 @@ export class RequestRunner {
     if (this.#lookAlikes.learn() === 'more') return 'more';
     const waiting = this.#untilNamesKnown;
     this.#untilNamesKnown = [];
-    for (const item of waiting) {
-      if (!item.isSettled) this.#start(item.connection, item);
-      this.#service.flow.advance(item.connection);
+    for (const pending of waiting) {
+      if (!pending.isSettled) this.#start(pending.connection, pending);
+      this.#service.flow.advance(pending.connection);
     }
     return 'idle';
   }
 
   /** Applies `guard`, except to a retried command, which gets its original result whatever the current state is. */
-  #guard(connection: Connection, item: PendingRequest): Reply | null {
-    const refusal = guard(this.#service.context, this.#lookAlikes, connection, item.request);
-    return refusal === null || this.recalled(connection, item) !== undefined ? null : refusal;
+  #guard(connection: Connection, pending: PendingRequest): Reply | null {
+    const refusal = guard(this.#service.context, this.#lookAlikes, connection, pending.request);
+    return refusal === null || this.recalled(connection, pending) !== undefined ? null : refusal;
   }
 
   /** Starts pushing room lines to a plain connection at its first command about rooms. */
@@ -276,68 +276,68 @@ export class RequestRunner {
   }
 
   /** Submits a command for the request, under the client's command number. */
-  submit(connection: Connection, item: PendingRequest, body: CommandBody): void {
-    const request = item.request.kind === 'hello' ? null : numberOf(connection, item);
-    this.submitAs(connection, item, body, request);
+  submit(connection: Connection, pending: PendingRequest, body: CommandBody): void {
+    const request = pending.request.kind === 'hello' ? null : numberOf(connection, pending);
+    this.submitAs(connection, pending, body, request);
   }
 
   /** Submits a command for the request, under the given command number or none. */
   submitAs(
     connection: Connection,
-    item: PendingRequest,
+    pending: PendingRequest,
     body: CommandBody,
     request: ClientRequest | null,
   ): void {
-    if (endsLogin(item.request)) this.#service.deliveries.submitNow(connection);
+    if (endsLogin(pending.request)) this.#service.deliveries.submitNow(connection);
     this.#service.nodeCommands.sayClock();
-    const answer = this.#service.submissions.submit({ connection: connection.number, request, body }, item);
+    const answer = this.#service.submissions.submit({ connection: connection.number, request, body }, pending);
     if (answer.kind === 'refused') {
       // If most disks are full, every node is read-only, so trying another one would not help.
       const refused = answer.reason === 'no-room' ? busyReply : nothingDone;
-      this.#settle(connection, item, refused(refusedBecause(answer)));
+      this.#settle(connection, pending, refused(refusedBecause(answer)));
       return;
     }
-    item.progress = { kind: 'submitted', id: answer.id };
-    if (opensSession(item.request)) connection.openBindings += 1;
+    pending.progress = { kind: 'submitted', id: answer.id };
+    if (opensSession(pending.request)) connection.openBindings += 1;
     if (body.kind === 'collect') {
-      item.carries = [];
+      pending.carries = [];
       connection.openCollects += 1;
     }
   }
 
   /** Submits a command for the request, and waits for its result. */
   *submitted(
-    item: PendingRequest,
+    pending: PendingRequest,
     body: CommandBody,
-    request = numberOf(item.connection, item),
+    request = numberOf(pending.connection, pending),
   ): Steps<ChatResult> {
     return yield* wait<ChatResult>((done) => {
-      item.onResult = done;
-      this.submitAs(item.connection, item, body, request);
+      pending.onResult = done;
+      this.submitAs(pending.connection, pending, body, request);
     });
   }
 
-  applied(connection: Connection, item: PendingRequest, result: ChatResult): void {
-    this.#inDoubt.end(item);
-    if (opensSession(item.request)) this.#bindingApplied(connection, result);
-    if (item.isSettled) return;
-    const { onResult } = item;
-    item.onResult = null;
-    if (onResult === null) this.#answerWith(item, result);
+  applied(connection: Connection, pending: PendingRequest, result: ChatResult): void {
+    this.#inDoubt.end(pending);
+    if (opensSession(pending.request)) this.#bindingApplied(connection, result);
+    if (pending.isSettled) return;
+    const { onResult } = pending;
+    pending.onResult = null;
+    if (onResult === null) this.#answerWith(pending, result);
     else onResult(result);
   }
 
-  #answerWith(item: PendingRequest, result: ChatResult): void {
-    const { connection } = item;
+  #answerWith(pending: PendingRequest, result: ChatResult): void {
+    const { connection } = pending;
     if (result.kind === 'not-recognized') this.#service.passwords.notRecognized(connection, result.id);
     if (result.kind === 'collected') {
       const { id, messages } = result;
-      item.carries = messages.ids;
-      const reply = textOf(item.tag, collectedLines(id, this.#readable(messages, connection)));
-      item.progress = { kind: 'answered-at-length', reply };
+      pending.carries = messages.ids;
+      const reply = textOf(pending.tag, collectedLines(id, this.#readable(messages, connection)));
+      pending.progress = { kind: 'answered-at-length', reply };
     } else {
-      const told = hidePrivateRooms(this.#service.context, connection, item.request, result);
-      this.#settle(connection, item, replyTo(item.request, told));
+      const told = hidePrivateRooms(this.#service.context, connection, pending.request, result);
+      this.#settle(connection, pending, replyTo(pending.request, told));
     }
   }
 
@@ -347,28 +347,28 @@ export class RequestRunner {
   }
 
   /** Handles a command that was not executed and never will be. */
-  voided(connection: Connection, item: PendingRequest): void {
-    this.#inDoubt.end(item);
-    if (opensSession(item.request)) connection.openBindings -= 1;
-    this.#settle(connection, item, nothingDone(NODE_CUT_OFF));
+  voided(connection: Connection, pending: PendingRequest): void {
+    this.#inDoubt.end(pending);
+    if (opensSession(pending.request)) connection.openBindings -= 1;
+    this.#settle(connection, pending, nothingDone(NODE_CUT_OFF));
   }
 
   /** Handles a command that was applied without this node seeing the result. The outcome is unknown unless the state has stored it. */
-  lost(connection: Connection, item: PendingRequest): void {
-    this.#inDoubt.end(item);
-    const result = this.recalled(connection, item);
-    if (result === undefined) this.#settle(connection, item, inDoubtReply(NOT_SEEN));
-    else this.applied(connection, item, result);
+  lost(connection: Connection, pending: PendingRequest): void {
+    this.#inDoubt.end(pending);
+    const result = this.recalled(connection, pending);
+    if (result === undefined) this.#settle(connection, pending, inDoubtReply(NOT_SEEN));
+    else this.applied(connection, pending, result);
   }
 
   /** Returns the stored result if the request is the retry of an executed command. */
-  recalled(connection: Connection, item: PendingRequest): ChatResult | undefined {
+  recalled(connection: Connection, pending: PendingRequest): ChatResult | undefined {
     const { node, views } = this.#service.context;
-    if (item.request.kind === 'hello') {
-      const client = clientKeyOf(item.request.clientId);
+    if (pending.request.kind === 'hello') {
+      const client = clientKeyOf(pending.request.clientId);
       return views.clientAt(node, connection.number) === client ? { kind: 'hello' } : undefined;
     }
-    const request = numberOf(connection, item);
+    const request = numberOf(connection, pending);
     if (request === null || connection.role.kind !== 'client') return undefined;
     return views.storedResult(clientKeyOf(connection.role.clientId), request);
   }
@@ -377,28 +377,28 @@ export class RequestRunner {
    * Gives up on the request. Replies `nothing was done` if that is certain, and otherwise that the outcome is unknown. `because` is the reason, if it
    * is not the deadline.
    */
-  expire(connection: Connection, item: PendingRequest, because: string | null = null): void {
+  expire(connection: Connection, pending: PendingRequest, because: string | null = null): void {
     const { context } = this.#service;
-    if (item.progress.kind === 'hashing') {
-      const isRunning = this.#service.passwords.isRunning(item.progress.job);
-      this.putOff(connection, item, isRunning ? PASSWORD_SLOW : PASSWORDS_BUSY);
+    if (pending.progress.kind === 'hashing') {
+      const isRunning = this.#service.passwords.isRunning(pending.progress.job);
+      this.putOff(connection, pending, isRunning ? PASSWORD_SLOW : PASSWORDS_BUSY);
       return;
     }
     const why = because ?? noAnswerIn(context.options.commandTimeoutMs, context.log);
-    if (this.#withdraw(connection, item) === 'in-doubt') {
-      this.#inDoubt.begin(connection, item);
-      this.#settle(connection, item, inDoubtReply(why));
+    if (this.#withdraw(connection, pending) === 'in-doubt') {
+      this.#inDoubt.begin(connection, pending);
+      this.#settle(connection, pending, inDoubtReply(why));
       return;
     }
-    this.#settle(connection, item, nothingDone(why));
-    if (connection.role.kind === 'client' && isDeduplicated(item.request)) this.#refuseRest(connection);
+    this.#settle(connection, pending, nothingDone(why));
+    if (connection.role.kind === 'client' && isDeduplicated(pending.request)) this.#refuseRest(connection);
   }
 
   /** Refuses a request whose password cannot be checked now, and the requests sent after it. */
-  putOff(connection: Connection, item: PendingRequest, why: string): void {
-    this.#service.passwords.resetDeadline(connection, item);
-    this.#withdraw(connection, item);
-    this.#settle(connection, item, busyReply(why));
+  putOff(connection: Connection, pending: PendingRequest, why: string): void {
+    this.#service.passwords.resetDeadline(connection, pending);
+    this.#withdraw(connection, pending);
+    this.#settle(connection, pending, busyReply(why));
     this.#refuseRest(connection);
   }
 
@@ -407,27 +407,27 @@ export class RequestRunner {
    * the commands between two logins are meant for the first login's account.
    */
   #refuseRest(connection: Connection): void {
-    for (const item of connection.queue.unsettled()) {
+    for (const pending of connection.queue.unsettled()) {
       // A partly written reply means that the request was executed.
-      if (item.progress.kind === 'streaming') continue;
-      if (connection.role.kind !== 'client' && endsLogin(item.request)) return;
-      if (isDeduplicated(item.request) && this.#withdraw(connection, item) === 'withdrawn')
-        this.#settle(connection, item, nothingDone(BEHIND_ANOTHER));
+      if (pending.progress.kind === 'streaming') continue;
+      if (connection.role.kind !== 'client' && endsLogin(pending.request)) return;
+      if (isDeduplicated(pending.request) && this.#withdraw(connection, pending) === 'withdrawn')
+        this.#settle(connection, pending, nothingDone(BEHIND_ANOTHER));
     }
   }
 
   /** Refuses a request after the other nodes have ended this node's incarnation. Unless it is in doubt, its command was certainly not executed. */
-  cutOff(connection: Connection, item: PendingRequest): void {
-    if (item.progress.kind === 'streaming' || item.progress.kind === 'listing') return;
-    if (this.#withdraw(connection, item) === 'withdrawn')
-      this.#settle(connection, item, nothingDone(NODE_CUT_OFF));
+  cutOff(connection: Connection, pending: PendingRequest): void {
+    if (pending.progress.kind === 'streaming' || pending.progress.kind === 'listing') return;
+    if (this.#withdraw(connection, pending) === 'withdrawn')
+      this.#settle(connection, pending, nothingDone(NODE_CUT_OFF));
   }
 
-  #withdraw(connection: Connection, item: PendingRequest): 'withdrawn' | 'in-doubt' {
-    if (item.progress.kind === 'hashing') this.#service.passwords.drop(item.progress.job);
-    if (item.progress.kind !== 'submitted') return 'withdrawn';
-    const answer = this.#service.submissions.withdraw(item.progress.id);
-    if (answer === 'withdrawn' && opensSession(item.request)) connection.openBindings -= 1;
+  #withdraw(connection: Connection, pending: PendingRequest): 'withdrawn' | 'in-doubt' {
+    if (pending.progress.kind === 'hashing') this.#service.passwords.drop(pending.progress.job);
+    if (pending.progress.kind !== 'submitted') return 'withdrawn';
+    const answer = this.#service.submissions.withdraw(pending.progress.id);
+    if (answer === 'withdrawn' && opensSession(pending.request)) connection.openBindings -= 1;
     return answer;
   }
 
@@ -437,12 +437,12 @@ export class RequestRunner {
     if (result.kind === 'created' || result.kind === 'logged-in') connection.loggedOutBecause = null;
   }
 
-  #settle(connection: Connection, item: PendingRequest, reply: Reply): void {
-    if (item.isSettled) return;
+  #settle(connection: Connection, pending: PendingRequest, reply: Reply): void {
+    if (pending.isSettled) return;
     const isOpen =
-      (reply.code === 'unavailable' || reply.code === 'busy') && this.#inDoubt.has(connection, item);
-    item.answer(isOpen ? inDoubtReply(SENT_BEFORE) : reply);
-    if (item.request.kind === 'hello') connection.role = roleAfterHello(connection.role, item.request, reply);
+      (reply.code === 'unavailable' || reply.code === 'busy') && this.#inDoubt.has(connection, pending);
+    pending.answer(isOpen ? inDoubtReply(SENT_BEFORE) : reply);
+    if (pending.request.kind === 'hello') connection.role = roleAfterHello(connection.role, pending.request, reply);
   }
 }
 
@@ -460,12 +460,12 @@ const roleAfterHello = (
   return { kind: 'refused-client', reply: SAY_HELLO_AGAIN };
 };
 
-const numberOf = (connection: Connection, item: PendingRequest): ClientRequest | null => {
-  if (connection.role.kind !== 'client' || item.tag === null) return null;
-  const number = commandNumber(item.tag);
+const numberOf = (connection: Connection, pending: PendingRequest): ClientRequest | null => {
+  if (connection.role.kind !== 'client' || pending.tag === null) return null;
+  const number = commandNumber(pending.tag);
   return number === null
     ? null
-    : { number, fingerprint: fingerprintOf(connection.role.clientId, item.command) };
+    : { number, fingerprint: fingerprintOf(connection.role.clientId, pending.command) };
 };
 
 /**
@@ -476,21 +476,21 @@ class InDoubt {
   readonly #open = new Map<string, PendingRequest>();
   readonly #keys = new WeakMap<PendingRequest, string>();
 
-  begin(connection: Connection, item: PendingRequest): void {
-    const key = keyOf(connection, item);
+  begin(connection: Connection, pending: PendingRequest): void {
+    const key = keyOf(connection, pending);
     if (key === null) return;
-    this.#keys.set(item, key);
-    this.#open.set(key, item);
+    this.#keys.set(pending, key);
+    this.#open.set(key, pending);
   }
 
   /** Removes a command whose outcome is now known. */
-  end(item: PendingRequest): void {
-    const key = this.#keys.get(item);
-    if (key !== undefined && this.#open.get(key) === item) this.#open.delete(key);
+  end(pending: PendingRequest): void {
+    const key = this.#keys.get(pending);
+    if (key !== undefined && this.#open.get(key) === pending) this.#open.delete(key);
   }
 
-  has(connection: Connection, item: PendingRequest): boolean {
-    const key = this.#open.size === 0 ? null : keyOf(connection, item);
+  has(connection: Connection, pending: PendingRequest): boolean {
+    const key = this.#open.size === 0 ? null : keyOf(connection, pending);
     return key !== null && this.#open.has(key);
   }
 }

@@ -56,9 +56,9 @@ export const isDeduplicated = ({ kind }: Request): boolean => TRAITS[kind].isNum
 export const isAboutConversations = ({ kind }: Request): boolean => TRAITS[kind].about === 'conversations';
 
 /** Whether the requests after this one may start. */
-export const allowsPipelining = (item: PendingRequest): boolean => {
-  if (item.isSettled) return true;
-  const { progress, request } = item;
+export const allowsPipelining = (pending: PendingRequest): boolean => {
+  if (pending.isSettled) return true;
+  const { progress, request } = pending;
   if (request.kind === 'question' || request.kind === 'list')
     return progress.kind === 'listing' || progress.kind === 'streaming';
   const { alone } = TRAITS[request.kind];

@@ -136,11 +136,11 @@ export class Deadlines {
 
   /** Expires the requests that are due. They are at the front of the queue, because all requests of a connection get the same timeout. */
   #expireDue(connection: Connection, nowMs: number): void {
-    for (const item of connection.queue.unsettled()) {
-      if (item.dueAtMs > nowMs) return;
+    for (const pending of connection.queue.unsettled()) {
+      if (pending.dueAtMs > nowMs) return;
       // A partly written reply continues, and `bye` is always answered.
-      if (item.progress.kind === 'streaming' || item.request.kind === 'bye') continue;
-      if (this.#service.answers.expire(item) === 'not-here') this.#service.runner.expire(connection, item);
+      if (pending.progress.kind === 'streaming' || pending.request.kind === 'bye') continue;
+      if (this.#service.answers.expire(pending) === 'not-here') this.#service.runner.expire(connection, pending);
     }
   }
 }

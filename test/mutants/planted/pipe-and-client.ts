@@ -7,8 +7,8 @@ export const pipeBugs: readonly Mutant[] = [
     origin: shippedBy('hashicorp/raft', '#561; openraft #963'),
     breaks: 'When time is up, what may still happen is called not done.',
     file: 'src/transport/pipe/request-runner.ts',
-    find: 'this.#inDoubt.begin(connection, item);\n      this.#settle(connection, item, inDoubtReply(why));',
-    replace: 'this.#settle(connection, item, nothingDone(why));',
+    find: "this.#inDoubt.begin(connection, pending);\n      this.#settle(connection, pending, inDoubtReply(why));",
+    replace: "this.#settle(connection, pending, nothingDone(why));",
   },
   {
     name: 'pushes-held-back-for-ever',
