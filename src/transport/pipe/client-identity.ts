@@ -19,7 +19,7 @@ export const invitationKeyOf = (code: string): string =>
   createHash('sha256').update(`invitation ${code.toLowerCase()}`).digest('hex').slice(0, HEX_DIGITS);
 
 /** Returns the stored hash of a login code. */
-export const passKeyOf = (code: string): string =>
+export const loginCodeKeyOf = (code: string): string =>
   createHash('sha256').update(`pass ${code}`).digest('hex').slice(0, HEX_DIGITS);
 
 /** Returns the stored hash of an app password. */
@@ -57,7 +57,7 @@ export function guestOf(chat: ChatViews, nick: string, account: AccountIndex): C
 /** Device slots for simultaneous clients of one account that give no device name. */
 const UNNAMED_SLOTS = ['/1', '/2', '/3', '/4'] as const;
 /** How many client IDs are tried for one device. A device that the cluster has forgotten needs a new ID. */
-const MAX_LIVES = 16;
+const MAX_GENERATIONS = 16;
 
 /** A fixed fingerprint for `attach`, so that the password is not fingerprinted. */
 const FINGERPRINT = createHash('sha256').update('attach').digest('hex').slice(0, 32);
@@ -95,10 +95,10 @@ export class Attachments {
   constructor(service: PipeService) {
     this.#service = service;
     const { nodes = [], node } = service.context;
-    const isOwn = (place: number): boolean => nodes[place % nodes.length]?.id === node;
+    const isOwn = (index: number): boolean => nodes[index % nodes.length]?.id === node;
     this.#unnamedSlots = [
-      ...UNNAMED_SLOTS.filter((_, place) => isOwn(place)),
-      ...UNNAMED_SLOTS.filter((_, place) => !isOwn(place)),
+      ...UNNAMED_SLOTS.filter((_, index) => isOwn(index)),
+      ...UNNAMED_SLOTS.filter((_, index) => !isOwn(index)),
     ];
   }
 
@@ -148,9 +148,9 @@ export class Attachments {
     for (const pending of this.#reserved.keys()) if (pending.isSettled) this.#reserved.delete(pending);
     // A user's clients may connect at the same moment, as after a node failure. They need different slots, or one would disconnect the other.
     const given = new Set(this.#reserved.values());
-    const places = all.filter(({ key }) => !given.has(key));
-    const free = places.find(({ key }) => views.client(key)?.isConnected !== true);
-    const [oldest] = places.toSorted(
+    const unreserved = all.filter(({ key }) => !given.has(key));
+    const free = unreserved.find(({ key }) => views.client(key)?.isConnected !== true);
+    const [oldest] = unreserved.toSorted(
       (one, other) => (views.client(one.key)?.lastUse ?? 0) - (views.client(other.key)?.lastUse ?? 0),
     );
     const device = free ?? oldest ?? this.#deviceOf(account, UNNAMED_SLOTS[0]);
@@ -163,11 +163,11 @@ export class Attachments {
 
   #deviceOf(account: AccountIndex, name: string): Device {
     const { views } = this.#service.context;
-    for (let life = 0; ; life += 1) {
-      const clientId = `irc:${account}:${name}${life === 0 ? '' : `:${life}`}`;
+    for (let generation = 0; ; generation += 1) {
+      const clientId = `irc:${account}:${name}${generation === 0 ? '' : `:${generation}`}`;
       const key = clientKeyOf(clientId);
       const client = views.client(key);
-      if (client?.isForgotten === true && life < MAX_LIVES) continue;
+      if (client?.isForgotten === true && generation < MAX_GENERATIONS) continue;
       return { clientId, key, next: client?.next ?? 1, after: client?.receivedUpTo ?? 0 };
     }
   }

@@ -22,7 +22,7 @@ import {
   fingerprintOf,
   hookKeyOf,
   invitationKeyOf,
-  passKeyOf,
+  loginCodeKeyOf,
 } from './client-identity.ts';
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
@@ -143,7 +143,7 @@ export class RequestRunner {
         this.#carryOut(pending, this.#service.passwords.change(pending, request.typed));
         return;
       case 'make-pass':
-        this.submit(connection, pending, { kind: 'make-pass', key: passKeyOf(request.code) });
+        this.submit(connection, pending, { kind: 'make-pass', key: loginCodeKeyOf(request.code) });
         return;
       case 'app':
         this.submit(connection, pending, { kind: 'app', name: request.name, key: appKeyOf(request.code) });
@@ -166,7 +166,7 @@ export class RequestRunner {
         this.#carryOut(pending, subscribe(this.#service, pending, request));
         return;
       case 'enter':
-        this.submit(connection, pending, { kind: 'enter', id: request.id, key: passKeyOf(request.code) });
+        this.submit(connection, pending, { kind: 'enter', id: request.id, key: loginCodeKeyOf(request.code) });
         return;
       case 'list':
         this.#service.answers.list(connection, pending, request.pattern);
