@@ -8,32 +8,32 @@ const NAMES_PER_TURN = 2_000;
 export class ConfusableNames {
   readonly #views: ChatViews;
   /** Maps a name's skeleton to the name's index in creation order. Names that look alike have the same skeleton. */
-  readonly #places = new Map<string, number>();
-  #known = 0;
+  readonly #indexBySkeleton = new Map<string, number>();
+  #indexedCount = 0;
 
   constructor(views: ChatViews) {
     this.#views = views;
   }
 
-  /** Indexes the next batch of names. Returns `ready` once `of` may be called. */
-  learn(): 'ready' | 'more' {
+  /** Indexes the next batch of names. Returns `ready` once `find` may be called. */
+  indexMore(): 'ready' | 'more' {
     const names = this.#views.freezeNames();
     // The state was replaced by an older one.
-    if (names.length < this.#known) this.#known = 0;
-    for (const end = this.#known + NAMES_PER_TURN; this.#known < names.length; this.#known += 1) {
-      if (this.#known === end) return 'more';
-      const known = names.at(this.#known);
-      if (known === undefined) continue;
-      const looks = skeleton(known);
-      const before = this.#places.get(looks);
-      if (before === undefined || names.at(before) === undefined) this.#places.set(looks, this.#known);
+    if (names.length < this.#indexedCount) this.#indexedCount = 0;
+    for (const end = this.#indexedCount + NAMES_PER_TURN; this.#indexedCount < names.length; this.#indexedCount += 1) {
+      if (this.#indexedCount === end) return 'more';
+      const existing = names.at(this.#indexedCount);
+      if (existing === undefined) continue;
+      const nameSkeleton = skeleton(existing);
+      const before = this.#indexBySkeleton.get(nameSkeleton);
+      if (before === undefined || names.at(before) === undefined) this.#indexBySkeleton.set(nameSkeleton, this.#indexedCount);
     }
     return 'ready';
   }
 
   /** Returns the existing account name that looks like `name`; undefined if there is none. */
-  of(name: string): string | undefined {
-    const place = this.#places.get(skeleton(name));
-    return place === undefined ? undefined : this.#views.freezeNames().at(place);
+  find(name: string): string | undefined {
+    const index = this.#indexBySkeleton.get(skeleton(name));
+    return index === undefined ? undefined : this.#views.freezeNames().at(index);
   }
 }

@@ -50,7 +50,7 @@ export function guard(
       const own = views.connection(node, connection.number)?.account?.name ?? '';
       const isOwn = skeleton(own) === skeleton(request.words);
       // The rules only refuse an exact match with another account's name.
-      return isOwn || confusableNames.of(request.words) === undefined
+      return isOwn || confusableNames.find(request.words) === undefined
         ? null
         : conversationReply(refused('name-of-another', request.words));
     }
@@ -63,7 +63,7 @@ export function guard(
 function nameGuard(confusableNames: ConfusableNames, name: string): Reply | null {
   if (looksOfficial(name) || isService(name))
     return invalidReply(refusalText('name-reserved', { subject: name }));
-  const other = confusableNames.of(name);
+  const other = confusableNames.find(name);
   // An exact match is left to the rules, which refuse it as taken.
   return other !== undefined && other.toLowerCase() !== name.toLowerCase()
     ? oneLine('taken', refusalText('name-confusable', { subject: name }))

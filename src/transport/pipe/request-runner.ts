@@ -67,14 +67,14 @@ const SAY_HELLO_AGAIN = nothingDone('say hello again first, it was not answered 
 export class RequestRunner {
   readonly #service: PipeService;
   readonly #attachments: Attachments;
-  readonly #lookAlikes: ConfusableNames;
+  readonly #confusableNames: ConfusableNames;
   readonly #inDoubt = new InDoubt();
   /** Requests with new names that wait until the index of confusable names is complete. */
-  #untilNamesKnown: PendingRequest[] = [];
+  #awaitingNameIndex: PendingRequest[] = [];
 
   constructor(service: PipeService) {
     this.#service = service;
-    this.#lookAlikes = new ConfusableNames(service.context.views);
+    this.#confusableNames = new ConfusableNames(service.context.views);
     this.#attachments = new Attachments(service);
   }
 
@@ -112,11 +112,11 @@ export class RequestRunner {
     if (
       reply === null &&
       comparesNames(connection, request, options) &&
-      this.#lookAlikes.learn() === 'more'
+      this.#confusableNames.indexMore() === 'more'
     ) {
       pending.progress = { kind: 'preparing' };
       connection.gate = pending;
-      this.#untilNamesKnown.push(pending);
+      this.#awaitingNameIndex.push(pending);
       this.#service.writes.wake();
       return;
     }
@@ -247,10 +247,10 @@ export class RequestRunner {
 
   /** Continues indexing names, and starts the requests that waited for that. Returns whether work remains. */
   work(): 'more' | 'idle' {
-    if (this.#untilNamesKnown.length === 0) return 'idle';
-    if (this.#lookAlikes.learn() === 'more') return 'more';
-    const waiting = this.#untilNamesKnown;
-    this.#untilNamesKnown = [];
+    if (this.#awaitingNameIndex.length === 0) return 'idle';
+    if (this.#confusableNames.indexMore() === 'more') return 'more';
+    const waiting = this.#awaitingNameIndex;
+    this.#awaitingNameIndex = [];
     for (const pending of waiting) {
       if (!pending.isSettled) this.#start(pending.connection, pending);
       this.#service.flow.advance(pending.connection);
@@ -260,7 +260,7 @@ export class RequestRunner {
 
   /** Applies `guard`, except to a retried command, which gets its original result whatever the current state is. */
   #guard(connection: Connection, pending: PendingRequest): Reply | null {
-    const refusal = guard(this.#service.context, this.#lookAlikes, connection, pending.request);
+    const refusal = guard(this.#service.context, this.#confusableNames, connection, pending.request);
     return refusal === null || this.recalled(connection, pending) !== undefined ? null : refusal;
   }
 
