@@ -106,9 +106,9 @@ export class Connection {
   /** Whether the connection gets `!activity` notices. */
   watchesActivity = false;
   /** Whether the client sent `queue`, so that it waits in the password queue and gets notices of its position. */
-  wantsPlace = false;
+  wantsQueuePosition = false;
   /** The best queue position sent so far. */
-  toldPlace = Infinity;
+  sentQueuePosition = Infinity;
   /** Characters of an answer that are buffered until the socket has room. */
   answerCharacters = 0;
   /** The work spent on its name lists so far. The connection with the least gets its pattern compiled first. */

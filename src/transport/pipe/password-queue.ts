@@ -29,7 +29,7 @@ export class PasswordJobs {
   readonly #running = new Map<PasswordJobId, number>();
   #last = 0;
   #takesMs = FIRST_GUESS_MS;
-  #toldAtMs = Number.NEGATIVE_INFINITY;
+  #positionsSentAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(service: PipeService) {
     this.#service = service;
@@ -52,15 +52,15 @@ export class PasswordJobs {
     }
     this.#turns.add(question.pending.connection, job);
     this.#startNext();
-    question.pending.connection.toldPlace = Infinity;
+    question.pending.connection.sentQueuePosition = Infinity;
     if (!this.#running.has(job))
       this.#sendPosition(question.pending.connection, this.#open.size - this.#running.size);
   }
 
   /** Periodically sends queue positions to the clients that asked for them. */
   tick(nowMs: number): void {
-    if (nowMs - this.#toldAtMs < POSITION_EVERY_MS || this.#open.size === this.#running.size) return;
-    this.#toldAtMs = nowMs;
+    if (nowMs - this.#positionsSentAtMs < POSITION_EVERY_MS || this.#open.size === this.#running.size) return;
+    this.#positionsSentAtMs = nowMs;
     let place = 0;
     for (const job of this.#turns.inOrder()) {
       place += 1;
@@ -71,10 +71,10 @@ export class PasswordJobs {
 
   /** Sends the queue position. The reported position never gets worse, even if a job from another address moves ahead. */
   #sendPosition(connection: Connection, place: number): void {
-    if (!connection.wantsPlace || connection.phase.kind !== 'open' || connection.isMidReply) return;
-    connection.toldPlace = Math.min(connection.toldPlace, place);
+    if (!connection.wantsQueuePosition || connection.phase.kind !== 'open' || connection.isMidReply) return;
+    connection.sentQueuePosition = Math.min(connection.sentQueuePosition, place);
     const seconds = Math.ceil((place * this.#takesMs) / this.#threads / 1_000);
-    this.#service.writes.write(connection, queuePositionNotice(connection.toldPlace, seconds));
+    this.#service.writes.write(connection, queuePositionNotice(connection.sentQueuePosition, seconds));
   }
 
   /** Removes a finished job, returns its data, and starts the next one. */
@@ -237,9 +237,9 @@ class PasswordScheduler {
     }
   }
 
-  #kindOf({ lastPassword, outbox, wantsPlace }: Connection): RoundRobin {
+  #kindOf({ lastPassword, outbox, wantsQueuePosition }: Connection): RoundRobin {
     if (lastPassword === 'wrong' || outbox.isAbandoned) return this.#wrong;
     if (lastPassword === 'right') return this.#right;
-    return wantsPlace ? this.#patient : this.#newcomers;
+    return wantsQueuePosition ? this.#patient : this.#newcomers;
   }
 }

@@ -277,8 +277,8 @@ export class PasswordRequests {
 
   /** Queues the job, and extends the deadline for clients that are willing to wait. A timeout and retry would waste the work already begun. */
   #ask(question: PasswordQuestion): void {
-    const { outbox, queue, listener, wantsPlace } = question.pending.connection;
-    const withinMs = wantsPlace ? QUEUE_MS : listener.passwordWithinMs;
+    const { outbox, queue, listener, wantsQueuePosition } = question.pending.connection;
+    const withinMs = wantsQueuePosition ? QUEUE_MS : listener.passwordWithinMs;
     if (withinMs !== undefined && !outbox.isAbandoned)
       queue.allowUntil(this.#service.context.clock.nowMs() + withinMs, question.pending);
     this.#jobs.ask(question);

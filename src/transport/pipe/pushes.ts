@@ -101,7 +101,7 @@ export class Pushes {
     request: Extract<Request, { readonly kind: 'queue' | 'credit' | 'flags' }>,
   ): Reply {
     if (request.kind === 'queue') {
-      connection.wantsPlace = true;
+      connection.wantsQueuePosition = true;
       return oneLine('ok', 'Your passwords wait for their turn');
     }
     if (request.kind === 'flags') {
