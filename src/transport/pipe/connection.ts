@@ -170,13 +170,13 @@ export class Connection {
   get isQuiet(): boolean {
     const { phase, queue, outbox, framer } = this;
     const isRead = !framer.hasBacklog && framer.pauseEndsAtMs() === null;
-    const isTaken = outbox.bufferedBytes === 0 && !this.hasOpenMail;
+    const isTaken = outbox.bufferedBytes === 0 && !this.hasUnconfirmedMessages;
     return phase.kind === 'open' && queue.length === 0 && isTaken && isRead;
   }
 
   /** Whether chat messages were written that may not have arrived yet. Always false for the role `client`, which acknowledges messages itself. */
-  get hasOpenMail(): boolean {
-    return this.role.kind !== 'client' && this.outbox.holdsOpenMail;
+  get hasUnconfirmedMessages(): boolean {
+    return this.role.kind !== 'client' && this.outbox.hasUnconfirmedMessages;
   }
 
   /** Whether it belongs to a known account or client. */

@@ -39,7 +39,7 @@ export class Outbox {
   }
 
   /** Whether the output includes messages that are not known to have arrived. */
-  get holdsOpenMail(): boolean {
+  get hasUnconfirmedMessages(): boolean {
     return this.#gatheredOrdinal > this.#arrivedOrdinal;
   }
 
@@ -53,7 +53,7 @@ export class Outbox {
   }
 
   /** Records that the text added so far includes all in-flight messages up to this ordinal. */
-  holdsUpTo(ordinal: number): void {
+  markWrittenUpTo(ordinal: number): void {
     this.#gatheredOrdinal = Math.max(this.#gatheredOrdinal, ordinal);
   }
 
@@ -92,7 +92,7 @@ export class Outbox {
   }
 
   /** Ensures that messages written after the time `ms` do not count as delivered, even if they arrive. */
-  disownMailSince(ms: number): void {
+  ignoreDeliveriesSince(ms: number): void {
     this.#marks = this.#marks.filter(({ atMs }) => atMs <= ms);
     this.#markedOrdinal = this.#marks.at(-1)?.ordinal ?? this.#arrivedOrdinal;
     this.#gatheredOrdinal = this.#markedOrdinal;
@@ -101,12 +101,12 @@ export class Outbox {
   abandon(): void {
     this.#abandoned = true;
     this.#gathered = '';
-    this.disownMailSince(Number.NEGATIVE_INFINITY);
+    this.ignoreDeliveriesSince(Number.NEGATIVE_INFINITY);
     this.#takenBytes = this.#writtenBytes;
   }
 
   /** Returns how long the socket has accepted none of the pending bytes; 0 if none are pending. */
-  silentMs(nowMs: number): number {
+  stalledMs(nowMs: number): number {
     return this.#writtenBytes > this.#takenBytes ? nowMs - this.#lastProgressAtMs : 0;
   }
 }
@@ -128,8 +128,8 @@ export class Writes {
   }
 
   /** Records that the output includes all in-flight messages up to this ordinal. */
-  holdsUpTo(connection: Connection, ordinal: number): void {
-    connection.outbox.holdsUpTo(ordinal);
+  markWrittenUpTo(connection: Connection, ordinal: number): void {
+    connection.outbox.markWrittenUpTo(ordinal);
     if (!connection.waitsForFlush) this.#note(connection);
   }
 
@@ -176,6 +176,6 @@ export class Writes {
     const bytes = text === '' ? 0 : Buffer.byteLength(text);
     outbox.written(bytes, nowMs);
     if (bytes > 0) this.#service.context.output.write(connection.socket, text, bytes);
-    if (connection.hasOpenMail) this.follow(connection);
+    if (connection.hasUnconfirmedMessages) this.follow(connection);
   }
 }

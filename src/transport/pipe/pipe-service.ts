@@ -145,10 +145,10 @@ export class PipeService implements LogListener<ChatResult> {
     connection.framer.end();
     connection.phase = { kind: 'finishing', by: 'client' };
     // The latest pushes may have been written after the client left. A mailbox that it requested still counts as delivered.
-    connection.outbox.disownMailSince(this.flow.readUpToMs);
-    this.writes.holdsUpTo(connection, connection.collectedOrdinal);
+    connection.outbox.ignoreDeliveriesSince(this.flow.readUpToMs);
+    this.writes.markWrittenUpTo(connection, connection.collectedOrdinal);
     this.deliveries.submitNow(connection);
-    if (connection.hasOpenMail) this.writes.follow(connection);
+    if (connection.hasUnconfirmedMessages) this.writes.follow(connection);
     this.flow.finish(connection);
   }
 
@@ -192,7 +192,7 @@ export class PipeService implements LogListener<ChatResult> {
     if (phase.kind !== 'open' || input === 'open') connection.outbox.arrived(bytes);
     if (phase.kind === 'open') this.deliveries.gather(connection);
     else this.deliveries.submitNow(connection);
-    if (connection.hasOpenMail) this.context.output.follow(socket, 'soon');
+    if (connection.hasUnconfirmedMessages) this.context.output.follow(socket, 'soon');
     if (connection.waitsForRoom) this.flow.advance(connection);
     this.signOff.proceed(connection);
   }

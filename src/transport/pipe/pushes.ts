@@ -165,7 +165,7 @@ export class Pushes {
     let outcome: 'more' | 'wait' | 'done' = 'more';
     while (outcome === 'more') outcome = this.#pushBatch(connection, view, format);
     if (connection.pushedOrdinal > before && view.client !== 'current')
-      this.#service.writes.holdsUpTo(connection, connection.pushedOrdinal);
+      this.#service.writes.markWrittenUpTo(connection, connection.pushedOrdinal);
   }
 
   #pushBatch(

@@ -87,7 +87,7 @@ export class RequestRunner {
       if (!pending.isSettled) {
         if (waitsForEarlier(connection, pending.request) && queue.front !== pending) return;
         // Unconfirmed messages would be delivered twice if the login ended now.
-        if (endsLogin(pending.request) && connection.hasOpenMail) {
+        if (endsLogin(pending.request) && connection.hasUnconfirmedMessages) {
           this.#service.context.output.follow(connection.socket, 'at-once');
           return;
         }

@@ -18,7 +18,7 @@ export class SignOff {
     connection.phase = { kind: 'draining', farewell, dueAtMs: this.#dueAtMs() };
     connection.framer.discard();
     this.#service.deliveries.submitNow(connection);
-    if (connection.hasOpenMail) this.#service.writes.follow(connection);
+    if (connection.hasUnconfirmedMessages) this.#service.writes.follow(connection);
     this.proceed(connection);
   }
 
@@ -26,7 +26,7 @@ export class SignOff {
   proceed(connection: Connection): void {
     const { phase, outbox, needsLogout } = connection;
     if (phase.kind === 'draining') {
-      const isTaken = outbox.isAbandoned || (outbox.bufferedBytes === 0 && !connection.hasOpenMail);
+      const isTaken = outbox.isAbandoned || (outbox.bufferedBytes === 0 && !connection.hasUnconfirmedMessages);
       if (needsLogout && !isTaken && !this.#isDue(phase.dueAtMs)) return;
       if (!needsLogout) {
         this.#finish(connection, phase.farewell);
@@ -113,7 +113,7 @@ export class Deadlines {
 
   #sweep(connection: Connection, nowMs: number): void {
     const { context, flow, signOff } = this.#service;
-    if (connection.outbox.silentMs(nowMs) >= context.options.stalledAfterMs) {
+    if (connection.outbox.stalledMs(nowMs) >= context.options.stalledAfterMs) {
       this.#service.dropSlowReader(connection);
       return;
     }
@@ -176,5 +176,5 @@ function slowestReaders(
 
 const slownessOf = (connection: Connection, nowMs: number): number =>
   connection.heldBytes *
-  (1_000 + connection.outbox.silentMs(nowMs)) *
+  (1_000 + connection.outbox.stalledMs(nowMs)) *
   (connection.isLoggedIn ? 1 : STRANGER_WEIGHT);
