@@ -66,7 +66,7 @@ export class Connection {
   phase: Phase = { kind: 'open' };
   socketReading: 'on' | 'paused' = 'on';
   /** The last request that was started, while it may still block the next one. See `allowsPipelining`. */
-  gate: PendingRequest | null = null;
+  blockingRequest: PendingRequest | null = null;
 
   /** The number of logins and hellos whose outcome is pending or will never be known. */
   openBindings = 0;
@@ -148,7 +148,7 @@ export class Connection {
   }
 
   /** Whether the connection or its address has reached its rate limit. */
-  isTooFast(nowMs: number): boolean {
+  isRateLimited(nowMs: number): boolean {
     return this.bucket.isEmpty(nowMs) || this.quota?.commands.isEmpty(nowMs) === true;
   }
 
@@ -329,7 +329,7 @@ export class RequestQueue {
   }
 
   /** Sets the deadline of this request and all after it. */
-  allowUntil(dueAtMs: number, first: PendingRequest): void {
+  setDeadlineFrom(dueAtMs: number, first: PendingRequest): void {
     let isReached = false;
     for (const pending of this.unsettled()) {
       isReached ||= pending === first;

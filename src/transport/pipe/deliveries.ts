@@ -60,7 +60,7 @@ export class Deliveries {
     if (isConfirmed()) return;
     const dueAtMs = clock.nowMs() + TAKEOVER_WAIT_MS;
     pending.progress = { kind: 'preparing' };
-    connection.queue.allowUntil(pending.dueAtMs + TAKEOVER_WAIT_MS, pending);
+    connection.queue.setDeadlineFrom(pending.dueAtMs + TAKEOVER_WAIT_MS, pending);
     yield* wait<void>((resume) => this.#takeovers.add({ connection, isConfirmed, dueAtMs, resume }));
   }
 

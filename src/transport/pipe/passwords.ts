@@ -224,17 +224,17 @@ export class PasswordRequests {
   }
 
   /** Shortens the deadline and lowers the priority of a closed connection's password job, so that it does not delay other clients. */
-  closed({ gate, queue }: Connection): void {
-    if (gate?.progress.kind !== 'hashing') return;
+  closed({ blockingRequest, queue }: Connection): void {
+    if (blockingRequest?.progress.kind !== 'hashing') return;
     const { clock, options } = this.#service.context;
-    queue.allowUntil(Math.min(gate.dueAtMs, clock.nowMs() + options.commandTimeoutMs), gate);
-    this.#jobs.requeue(gate.progress.job);
+    queue.setDeadlineFrom(Math.min(blockingRequest.dueAtMs, clock.nowMs() + options.commandTimeoutMs), blockingRequest);
+    this.#jobs.requeue(blockingRequest.progress.job);
   }
 
   /** Restarts the request's deadline, so that time in the password queue does not count. Closed connections get no extension. */
   resetDeadline({ outbox, queue }: Connection, pending: PendingRequest): void {
     const { clock, options } = this.#service.context;
-    if (!outbox.isAbandoned) queue.allowUntil(clock.nowMs() + options.commandTimeoutMs, pending);
+    if (!outbox.isAbandoned) queue.setDeadlineFrom(clock.nowMs() + options.commandTimeoutMs, pending);
   }
 
   #hash(pending: PendingRequest, password: string): Steps<string> {
@@ -280,7 +280,7 @@ export class PasswordRequests {
     const { outbox, queue, listener, wantsQueuePosition } = question.pending.connection;
     const withinMs = wantsQueuePosition ? QUEUE_MS : listener.passwordWithinMs;
     if (withinMs !== undefined && !outbox.isAbandoned)
-      queue.allowUntil(this.#service.context.clock.nowMs() + withinMs, question.pending);
+      queue.setDeadlineFrom(this.#service.context.clock.nowMs() + withinMs, question.pending);
     this.#jobs.ask(question);
   }
 

@@ -16,7 +16,7 @@ export class RequestFlow {
   readonly #service: PipeService;
   readonly #turns = new LineScheduler();
   /** Connections that have reached their rate limit. Their sockets are not read for the moment. */
-  readonly #tooFast = new Set<Connection>();
+  readonly #rateLimited = new Set<Connection>();
   /** Connections with an unterminated line, which may become a command after a pause. */
   #pausing = new Set<Connection>();
   #lastTickMs = Number.NEGATIVE_INFINITY;
@@ -39,9 +39,9 @@ export class RequestFlow {
   tick(nowMs: number): void {
     this.#readUpToMs = this.#lastTickMs;
     this.#lastTickMs = nowMs;
-    for (const connection of this.#tooFast) {
-      if (isActive(connection) && connection.isTooFast(nowMs)) continue;
-      this.#tooFast.delete(connection);
+    for (const connection of this.#rateLimited) {
+      if (isActive(connection) && connection.isRateLimited(nowMs)) continue;
+      this.#rateLimited.delete(connection);
       this.advance(connection, nowMs);
     }
     if (this.#pausing.size === 0) return;
@@ -117,8 +117,8 @@ export class RequestFlow {
     const { commandTimeoutMs } = this.#service.context.options;
     let weight = 0;
     while (weight < share && this.#hasRoom(connection)) {
-      if (connection.isTooFast(nowMs)) {
-        this.#tooFast.add(connection);
+      if (connection.isRateLimited(nowMs)) {
+        this.#rateLimited.add(connection);
         break;
       }
       const line = connection.framer.next(nowMs, this.#readUpToMs);
@@ -174,7 +174,7 @@ export class RequestFlow {
       if (!pending.isSettled) break;
       outcome = 'again';
       queue.shift();
-      if (connection.gate === pending) connection.gate = null;
+      if (connection.blockingRequest === pending) connection.blockingRequest = null;
       this.#writeReply(connection, pending);
     }
     return outcome;

@@ -82,8 +82,8 @@ export class RequestRunner {
   startNext(connection: Connection): void {
     const { queue } = connection;
     for (let pending = queue.nextToStart; pending !== undefined; pending = queue.nextToStart) {
-      if (connection.gate !== null && !allowsPipelining(connection.gate)) return;
-      connection.gate = null;
+      if (connection.blockingRequest !== null && !allowsPipelining(connection.blockingRequest)) return;
+      connection.blockingRequest = null;
       if (!pending.isSettled) {
         if (waitsForEarlier(connection, pending.request) && queue.front !== pending) return;
         // Unconfirmed messages would be delivered twice if the login ended now.
@@ -105,7 +105,7 @@ export class RequestRunner {
     const reply = validate(connection, pending, options, rules);
     if (!knows(rules, request) && pending.progress.kind === 'waiting') {
       // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable read.
-      connection.gate = pending;
+      connection.blockingRequest = pending;
       this.#service.reads.start(connection, pending, () => this.#start(connection, pending));
       return;
     }
@@ -115,7 +115,7 @@ export class RequestRunner {
       this.#confusableNames.indexMore() === 'more'
     ) {
       pending.progress = { kind: 'preparing' };
-      connection.gate = pending;
+      connection.blockingRequest = pending;
       this.#awaitingNameIndex.push(pending);
       this.#service.writes.wake();
       return;
@@ -125,7 +125,7 @@ export class RequestRunner {
       pending.answer(refusal);
       return;
     }
-    connection.gate = pending;
+    connection.blockingRequest = pending;
     switch (request.kind) {
       case 'create':
         this.#carryOut(pending, this.#service.passwords.create(pending, { ...request, code: null }));
@@ -271,8 +271,8 @@ export class RequestRunner {
   }
 
   /** Drops the pending password job of a connection that has ended. */
-  forget({ gate }: Connection): void {
-    if (gate?.progress.kind === 'hashing') this.#service.passwords.drop(gate.progress.job);
+  forget({ blockingRequest }: Connection): void {
+    if (blockingRequest?.progress.kind === 'hashing') this.#service.passwords.drop(blockingRequest.progress.job);
   }
 
   /** Submits a command for the request, under the client's command number. */

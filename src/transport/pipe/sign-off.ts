@@ -126,7 +126,7 @@ export class Deadlines {
       if (connection.outbox.isAbandoned) {
         // The socket is closed and others are waiting, so expire all remaining requests too. Earlier requests have had their time.
         connection.framer.discard();
-        connection.queue.allowUntil(front.dueAtMs, front);
+        connection.queue.setDeadlineFrom(front.dueAtMs, front);
       }
       this.#expireDue(connection, nowMs);
       flow.advance(connection);
