@@ -21,7 +21,7 @@ interface Takeover {
 export class Deliveries {
   readonly #service: PipeService;
   /** Pending reports, ordered by due time. */
-  readonly #gathered = new Map<Connection, { readonly upTo: number; readonly dueAtMs: number }>();
+  readonly #pendingReports = new Map<Connection, { readonly upTo: number; readonly dueAtMs: number }>();
   readonly #takeovers = new Set<Takeover>();
 
   constructor(service: PipeService) {
@@ -30,18 +30,18 @@ export class Deliveries {
 
   /** Whether any report is pending. */
   get areWaiting(): boolean {
-    return this.#gathered.size > 0;
+    return this.#pendingReports.size > 0;
   }
 
   /** Schedules a report if messages have arrived at the client since the last one. */
-  gather(connection: Connection): void {
+  scheduleReport(connection: Connection): void {
     const upTo = connection.outbox.arrivedOrdinal;
     if (!isUnreported(connection, upTo)) return;
     const { clock, options } = this.#service.context;
     const nowMs = clock.nowMs();
-    const dueAtMs = this.#gathered.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
+    const dueAtMs = this.#pendingReports.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
     // Messages that arrive in the second half of the delay wait for the next report.
-    if (dueAtMs - nowMs >= options.deliveredAfterMs / 2) this.#gathered.set(connection, { upTo, dueAtMs });
+    if (dueAtMs - nowMs >= options.deliveredAfterMs / 2) this.#pendingReports.set(connection, { upTo, dueAtMs });
   }
 
   /**
@@ -76,9 +76,9 @@ export class Deliveries {
 
   tick(): void {
     this.resumeTakeovers();
-    if (this.#gathered.size === 0) return;
+    if (this.#pendingReports.size === 0) return;
     const nowMs = this.#service.context.clock.nowMs();
-    for (const [connection, { upTo, dueAtMs }] of this.#gathered) {
+    for (const [connection, { upTo, dueAtMs }] of this.#pendingReports) {
       if (dueAtMs > nowMs) return;
       this.#submit(connection, upTo);
     }
@@ -91,7 +91,7 @@ export class Deliveries {
 
   #submit(connection: Connection, upTo: number): void {
     if (!isUnreported(connection, upTo)) {
-      this.#gathered.delete(connection);
+      this.#pendingReports.delete(connection);
       return;
     }
     const answer = this.#service.submissions.submit(
@@ -99,20 +99,20 @@ export class Deliveries {
       { kind: 'delivered', connection },
     );
     if (answer.kind === 'refused') return;
-    this.#gathered.delete(connection);
+    this.#pendingReports.delete(connection);
     connection.deliveredOrdinal = upTo;
-    this.gather(connection);
+    this.scheduleReport(connection);
   }
 
   /** Schedules the report again, because its command was not executed. */
   failed(connection: Connection): void {
     if (connection.phase.kind === 'gone') return;
     connection.deliveredOrdinal = 0;
-    this.gather(connection);
+    this.scheduleReport(connection);
   }
 
   forget(connection: Connection): void {
-    this.#gathered.delete(connection);
+    this.#pendingReports.delete(connection);
   }
 }
 

@@ -190,7 +190,7 @@ export class PipeService implements LogListener<ChatResult> {
     const { phase } = connection;
     // If the input has just ended, record nothing, because `ended` is about to be called and decides which messages count.
     if (phase.kind !== 'open' || input === 'open') connection.outbox.arrived(bytes);
-    if (phase.kind === 'open') this.deliveries.gather(connection);
+    if (phase.kind === 'open') this.deliveries.scheduleReport(connection);
     else this.deliveries.submitNow(connection);
     if (connection.hasUnconfirmedMessages) this.context.output.follow(socket, 'soon');
     if (connection.waitsForRoom) this.flow.advance(connection);
