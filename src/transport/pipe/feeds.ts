@@ -58,7 +58,7 @@ export class Feeds {
   }
 
   /** Writes the available lines. `mayBlock` makes disk reads synchronous, for a connection that is about to end. */
-  show(connection: Connection, view: ConnectionView, mayBlock: boolean): Outcome {
+  send(connection: Connection, view: ConnectionView, mayBlock: boolean): Outcome {
     this.#mayBlock = mayBlock;
     const views = this.#service.context.views.conversations();
     if (views === null || view.account === null) {
@@ -66,12 +66,12 @@ export class Feeds {
       if (views !== null && connection.readsRoomsFrom !== null) connection.readsRoomsFrom = views.last;
       return 'done';
     }
-    if (view.receivedUpTo !== null) return this.#showDevice(connection, view, view.receivedUpTo, views);
+    if (view.receivedUpTo !== null) return this.#sendToDevice(connection, view, view.receivedUpTo, views);
     const from = connection.readsRoomsFrom;
-    return from === null ? 'done' : this.#showRooms(connection, view, from, views);
+    return from === null ? 'done' : this.#sendRoomLines(connection, view, from, views);
   }
 
-  #showDevice(
+  #sendToDevice(
     connection: Connection,
     { account }: ConnectionView,
     receivedUpTo: number,
@@ -119,10 +119,10 @@ export class Feeds {
       feed.gap = null;
       feed.upTo = gap.end;
     }
-    return this.#goOn(connection, feed, views, 'all', format);
+    return this.#sendBatches(connection, feed, views, 'all', format);
   }
 
-  #showRooms(
+  #sendRoomLines(
     connection: Connection,
     { account }: ConnectionView,
     from: number,
@@ -136,7 +136,7 @@ export class Feeds {
         : feedFrom(account.index, before === null ? from : views.last, false);
     connection.feed = feed;
     // Users have already seen their own actions in the reply.
-    return this.#goOn(connection, feed, views, 'rooms', (line) =>
+    return this.#sendBatches(connection, feed, views, 'rooms', (line) =>
       line.from === account.name || (line.kind === 'left' && line.text === account.name)
         ? ''
         : roomPushLine(readable(line, this.#service.context.files, 'person')),
@@ -144,7 +144,7 @@ export class Feeds {
   }
 
   /** Writes batches of lines until the feed is up to date or has to wait. */
-  #goOn(
+  #sendBatches(
     connection: Connection,
     feed: Feed,
     views: ConversationViews,

@@ -138,8 +138,8 @@ export class Pushes {
     if (view.client === 'replaced') return 'replaced';
     this.#noticeLogout(connection, view);
     this.#push(connection, view);
-    let outcome = this.#feeds.show(connection, view, lines === 'all');
-    if (lines === 'all') while (outcome === 'more') outcome = this.#feeds.show(connection, view, true);
+    let outcome = this.#feeds.send(connection, view, lines === 'all');
+    if (lines === 'all') while (outcome === 'more') outcome = this.#feeds.send(connection, view, true);
     if (outcome === 'held') this.#paused.add(connection);
     if (outcome === 'more') this.stale(connection);
     return 'current';
