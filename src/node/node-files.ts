@@ -134,7 +134,7 @@ export class NodeFiles implements FileService {
   }
 
   /** Ensures that a majority has the upload. Passes null to `done` if that fails, or if the account cannot send this upload. */
-  secure(id: string, account: AccountIndex, done: (upload: Upload | null) => void): void {
+  ensureReplicated(id: string, account: AccountIndex, done: (upload: Upload | null) => void): void {
     this.store.ensureReplicated(id, account).then(done, (error: Error) => {
       this.#warn(error.message);
       done(null);

@@ -23,7 +23,7 @@ import type { ReadId } from '../../base/ordered-log.ts';
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import { publicKeyOf } from '../push-notices.ts';
 import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
-import { readable } from './files.ts';
+import { withFileUrl } from './files.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { answerTookTooLong, listTookTooLong } from './failure-reasons.ts';
@@ -240,7 +240,7 @@ export class Answers {
       account,
       reader,
       wantsFlags: connection.wantsFlags,
-      readable: (line) => readable(line, files, reader),
+      readable: (line) => withFileUrl(line, files, reader),
       isLate: () => clock.nowMs() >= lateAtMs,
       watchPeople: (wanted) => (connection.watchesPeople = wanted === 'on'),
       watchActivity: () => (connection.watchesActivity = true),

@@ -7,7 +7,7 @@ import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import { devicePushLine, roomPushLine } from '../../chat/views/lines.ts';
 import { activityNotice } from './activity-notices.ts';
 import type { Connection } from './connection.ts';
-import { readable } from './files.ts';
+import { withFileUrl } from './files.ts';
 import type { PipeService } from './pipe-service.ts';
 
 /** How many lines are read from the state at a time. */
@@ -79,7 +79,7 @@ export class Feeds {
   ): Outcome {
     if (account === null) return 'done';
     const format = (stored: Line): string => {
-      const line = readable(stored, this.#service.context.files, 'program');
+      const line = withFileUrl(stored, this.#service.context.files, 'program');
       return (
         activityNotice(connection, views, account.index, line) + devicePushLine(line, connection.wantsFlags)
       );
@@ -139,7 +139,7 @@ export class Feeds {
     return this.#sendBatches(connection, feed, views, 'rooms', (line) =>
       line.from === account.name || (line.kind === 'left' && line.text === account.name)
         ? ''
-        : roomPushLine(readable(line, this.#service.context.files, 'person')),
+        : roomPushLine(withFileUrl(line, this.#service.context.files, 'person')),
     );
   }
 

@@ -26,11 +26,11 @@ export interface FileService {
   /** Issues a ticket to upload a file of this size. Calls back once, with the ticket or a readable reason for the refusal. */
   ticketFor(account: AccountIndex, bytes: number, done: (answer: TicketAnswer) => void): void;
   /** Ensures that a majority of the nodes has the file. Calls back once with its metadata, or with null if this account uploaded no such file. */
-  secure(id: string, account: AccountIndex, done: (upload: Upload | null) => void): void;
+  ensureReplicated(id: string, account: AccountIndex, done: (upload: Upload | null) => void): void;
 }
 
 /** Returns the message with its file link expanded to a full URL. For a `person`, the link is also described in plain text. */
-export function readable<Message extends { readonly text: string }>(
+export function withFileUrl<Message extends { readonly text: string }>(
   message: Message,
   files: FileService | undefined,
   reader: 'person' | 'program',
@@ -42,7 +42,7 @@ export function readable<Message extends { readonly text: string }>(
 }
 
 type SendFile = Extract<TypedCommand, { readonly kind: 'file' | 'answer' | 'files' | 'picture' }>;
-type Secured = Omit<Upload, 'account'>;
+type ReplicatedUpload = Omit<Upload, 'account'>;
 
 const NO_FILES = nothingDone('this node keeps no files');
 const NO_SIZE = { width: null, height: null };
@@ -53,12 +53,12 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   const { connection } = pending;
   const account = views.connection(node, connection.number)?.account ?? null;
   if (account === null) return NOT_LOGGED_IN;
-  const uploads: Secured[] = [];
+  const uploads: ReplicatedUpload[] = [];
   for (const id of 'ids' in request ? request.ids : [request.id]) {
     // If a message already has this file, submit anyway. Only the cluster can detect whether this is a retry of that command.
     const sent = views.files()?.find(id) ?? null;
     if (sent === null && files === undefined) return NO_FILES;
-    const known = sent === null ? yield* secured(service, pending, id, account.index) : { ...sent, ...NO_SIZE };
+    const known = sent === null ? yield* awaitReplication(service, pending, id, account.index) : { ...sent, ...NO_SIZE };
     if (known === null) return conversationReply(refused('no-upload', id));
     uploads.push(known);
   }
@@ -75,9 +75,9 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
           : { ...storedOf(upload), ...(upload.width === null && { type: UNKNOWN_FILE_INFO.type }) },
     });
   }
-  const said = connection.isDevice ? decodeDeviceText(request.caption) : request.caption;
+  const caption = connection.isDevice ? decodeDeviceText(request.caption) : request.caption;
   const parts = uploads.map((it, at) => ({
-    text: textWithFile(at === 0 ? said : '', { ...it, isGone: false }),
+    text: textWithFile(at === 0 ? caption : '', { ...it, isGone: false }),
     file: storedOf(it),
   }));
   const [first] = parts;
@@ -85,7 +85,7 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   return first === undefined ? NO_FILES : yield* service.runner.submitted(pending, { ...request, ...first });
 }
 
-const storedOf = ({ id, name, type, bytes, checksum }: Secured): StoredFile => ({
+const storedOf = ({ id, name, type, bytes, checksum }: ReplicatedUpload): StoredFile => ({
   id,
   name,
   type,
@@ -93,7 +93,7 @@ const storedOf = ({ id, name, type, bytes, checksum }: Secured): StoredFile => (
   checksum,
 });
 
-const secured = (
+const awaitReplication = (
   { context, flow, writes }: PipeService,
   pending: PendingRequest,
   id: string,
@@ -101,7 +101,7 @@ const secured = (
 ): Steps<Upload | null> =>
   wait((done) => {
     pending.progress = { kind: 'preparing' };
-    context.files?.secure(id, account, (upload) => {
+    context.files?.ensureReplicated(id, account, (upload) => {
       if (pending.isSettled || pending.progress.kind !== 'preparing') return;
       done(upload);
       flow.advance(pending.connection);

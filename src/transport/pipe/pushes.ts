@@ -24,7 +24,7 @@ import type { ConnectionView, InFlight } from '../../chat/views/chat-views.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { Connection } from './connection.ts';
 import { Feeds } from './feeds.ts';
-import { readable } from './files.ts';
+import { withFileUrl } from './files.ts';
 import type { PipeService } from './pipe-service.ts';
 import { TimeBudget } from './request-flow.ts';
 
@@ -159,8 +159,8 @@ export class Pushes {
     const { files } = this.#service.context;
     const format: typeof pushLine =
       view.client === 'current'
-        ? (message) => clientPushLine(readable(message, files, 'program'))
-        : (message) => pushLine(readable(message, files, 'person'));
+        ? (message) => clientPushLine(withFileUrl(message, files, 'program'))
+        : (message) => pushLine(withFileUrl(message, files, 'person'));
     const before = connection.pushedOrdinal;
     let outcome: 'more' | 'wait' | 'done' = 'more';
     while (outcome === 'more') outcome = this.#pushBatch(connection, view, format);

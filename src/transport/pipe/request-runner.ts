@@ -26,7 +26,7 @@ import {
 } from './client-identity.ts';
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
-import { readable, sendFile } from './files.ts';
+import { withFileUrl, sendFile } from './files.ts';
 import { mail, ssoLogin } from './passwords.ts';
 import type { PipeService } from './pipe-service.ts';
 import { asKnown, knows, validate, versionIn, withPlainText } from './request-rules.ts';
@@ -343,7 +343,7 @@ export class RequestRunner {
 
   *#readable(messages: Iterable<Message>, { role }: Connection): Iterable<Message> {
     const reader = role.kind === 'plain' ? 'person' : 'program';
-    for (const message of messages) yield readable(message, this.#service.context.files, reader);
+    for (const message of messages) yield withFileUrl(message, this.#service.context.files, reader);
   }
 
   /** Handles a command that was not executed and never will be. */

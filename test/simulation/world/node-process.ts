@@ -148,7 +148,7 @@ const outsideOf = (views: ChatViews): Pick<PipeContext, 'sso' | 'accountMail' | 
     site: null,
     makeKey: () => 'key',
     ticketFor: (_account, _bytes, done) => done({ ticket: 'ticket' }),
-    secure: (id, account, done) =>
+    ensureReplicated: (id, account, done) =>
       done({
         ...(id.startsWith(PICTURE) ? PICTURE_INFO : UNKNOWN_FILE_INFO),
         id,

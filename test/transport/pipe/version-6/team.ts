@@ -22,7 +22,7 @@ export class Team {
       site: null,
       makeKey: () => 'key',
       ticketFor: (_account, _bytes, done) => done({ ticket: 'ticket' }),
-      secure: (id, account, done) => {
+      ensureReplicated: (id, account, done) => {
         const upload = this.#uploads.get(id);
         this.#due.push(() => done(upload?.account === account ? upload : null));
       },
