@@ -35,7 +35,7 @@ export class Arrivals {
   }
 
   /** Calls `onArrived` once for this socket, unless it closes first. */
-  follow(id: SocketId, when: 'soon' | 'at-once'): void {
+  checkArrival(id: SocketId, when: 'soon' | 'at-once'): void {
     this.#followed.add(id);
     const atMs = this.#last.endedMs + PAUSE_AFTER_READ[when] * this.#last.tookMs;
     if (this.#next !== null && this.#next.atMs <= atMs) return;
@@ -76,7 +76,7 @@ export class Arrivals {
       } else {
         // The connection was probably reset. But Linux can also skip an entry while the table changes.
         this.#unlisted.add(tcp);
-        ifOpen(tcp, () => this.follow(id, 'soon'));
+        ifOpen(tcp, () => this.checkArrival(id, 'soon'));
       }
     }
   }

@@ -124,13 +124,13 @@ export class Writes {
 
   write(connection: Connection, text: string): void {
     connection.outbox.add(text);
-    if (!connection.waitsForFlush) this.#note(connection);
+    if (!connection.waitsForFlush) this.#scheduleFlush(connection);
   }
 
   /** Records that the output includes all in-flight messages up to this ordinal. */
   markWrittenUpTo(connection: Connection, ordinal: number): void {
     connection.outbox.markWrittenUpTo(ordinal);
-    if (!connection.waitsForFlush) this.#note(connection);
+    if (!connection.waitsForFlush) this.#scheduleFlush(connection);
   }
 
   /** Schedules a flush, unless one is scheduled already. */
@@ -159,11 +159,11 @@ export class Writes {
   }
 
   /** Starts a check whether the connection's messages have arrived. The check is urgent if the connection is about to end. */
-  follow({ socket, phase }: Connection): void {
-    this.#service.context.output.follow(socket, phase.kind === 'open' ? 'soon' : 'at-once');
+  checkArrival({ socket, phase }: Connection): void {
+    this.#service.context.output.checkArrival(socket, phase.kind === 'open' ? 'soon' : 'at-once');
   }
 
-  #note(connection: Connection): void {
+  #scheduleFlush(connection: Connection): void {
     connection.waitsForFlush = true;
     this.#changed.push(connection);
     this.wake();
@@ -176,6 +176,6 @@ export class Writes {
     const bytes = text === '' ? 0 : Buffer.byteLength(text);
     outbox.written(bytes, nowMs);
     if (bytes > 0) this.#service.context.output.write(connection.socket, text, bytes);
-    if (connection.hasUnconfirmedMessages) this.follow(connection);
+    if (connection.hasUnconfirmedMessages) this.checkArrival(connection);
   }
 }

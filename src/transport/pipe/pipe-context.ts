@@ -87,7 +87,7 @@ export interface PipeOutput {
    * Checks how many bytes the client has acknowledged. Use `at-once` if something waits for the result. The server then calls `arrived`, unless the
    * socket closes first.
    */
-  follow(socket: SocketId, when: 'soon' | 'at-once'): void;
+  checkArrival(socket: SocketId, when: 'soon' | 'at-once'): void;
   /** Closes the socket after its pending output. The service no longer tracks it. */
   end(socket: SocketId): void;
   /** Closes the socket at once. The service no longer tracks it. */

@@ -155,8 +155,8 @@ export class PipeServer implements PipeOutput {
     this.#sockets.get(id)?.pipeSocket.write(text, bytes);
   }
 
-  follow(id: SocketId, when: 'soon' | 'at-once'): void {
-    this.#arrivals.follow(id, when);
+  checkArrival(id: SocketId, when: 'soon' | 'at-once'): void {
+    this.#arrivals.checkArrival(id, when);
   }
 
   end(id: SocketId): void {

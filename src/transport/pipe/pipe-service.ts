@@ -148,7 +148,7 @@ export class PipeService implements LogListener<ChatResult> {
     connection.outbox.ignoreDeliveriesSince(this.flow.readUpToMs);
     this.writes.markWrittenUpTo(connection, connection.collectedOrdinal);
     this.deliveries.submitNow(connection);
-    if (connection.hasUnconfirmedMessages) this.writes.follow(connection);
+    if (connection.hasUnconfirmedMessages) this.writes.checkArrival(connection);
     this.flow.finish(connection);
   }
 
@@ -192,7 +192,7 @@ export class PipeService implements LogListener<ChatResult> {
     if (phase.kind !== 'open' || input === 'open') connection.outbox.arrived(bytes);
     if (phase.kind === 'open') this.deliveries.scheduleReport(connection);
     else this.deliveries.submitNow(connection);
-    if (connection.hasUnconfirmedMessages) this.context.output.follow(socket, 'soon');
+    if (connection.hasUnconfirmedMessages) this.context.output.checkArrival(socket, 'soon');
     if (connection.waitsForRoom) this.flow.advance(connection);
     this.signOff.proceed(connection);
   }
@@ -265,7 +265,7 @@ export class PipeService implements LogListener<ChatResult> {
     switch (submission.kind) {
       case 'request':
         this.runner.applied(submission.connection, submission, result);
-        this.#note(submission.connection);
+        this.#scheduleAdvance(submission.connection);
         return;
       case 'logout': {
         const connection = this.#byNumber.get(submission.number);
@@ -280,7 +280,7 @@ export class PipeService implements LogListener<ChatResult> {
     }
   }
 
-  #note(connection: Connection): void {
+  #scheduleAdvance(connection: Connection): void {
     if (connection.waitsForReplies) return;
     connection.waitsForReplies = true;
     this.#answered.push(connection);

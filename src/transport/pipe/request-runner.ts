@@ -88,7 +88,7 @@ export class RequestRunner {
         if (waitsForEarlier(connection, pending.request) && queue.front !== pending) return;
         // Unconfirmed messages would be delivered twice if the login ended now.
         if (endsLogin(pending.request) && connection.hasUnconfirmedMessages) {
-          this.#service.context.output.follow(connection.socket, 'at-once');
+          this.#service.context.output.checkArrival(connection.socket, 'at-once');
           return;
         }
       }

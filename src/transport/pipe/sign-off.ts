@@ -18,7 +18,7 @@ export class SignOff {
     connection.phase = { kind: 'draining', farewell, dueAtMs: this.#dueAtMs() };
     connection.framer.discard();
     this.#service.deliveries.submitNow(connection);
-    if (connection.hasUnconfirmedMessages) this.#service.writes.follow(connection);
+    if (connection.hasUnconfirmedMessages) this.#service.writes.checkArrival(connection);
     this.proceed(connection);
   }
 

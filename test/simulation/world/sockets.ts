@@ -105,7 +105,7 @@ export class Sockets {
     const of = (id: SocketId): Socket | undefined => this.#sockets.get(id);
     return {
       write: (id, text) => this.#written(of(id), Buffer.from(text)),
-      follow: (id) => this.#follow(of(id)),
+      checkArrival: (id) => this.#follow(of(id)),
       end: (id) => this.#endByServer(of(id), 'the node closed the connection'),
       destroy: (id) => this.#endByServer(of(id), 'the node cut the connection'),
       pauseReading: (id) => {

@@ -22,11 +22,11 @@ function outcomeOfWrite(tcp: Socket): Promise<'arrived' | 'closed'> {
   return new Promise((resolve) => {
     const arrivals: Arrivals = new Arrivals(
       () => ({ tcp, pipeSocket: { takenBytes: 5 } }),
-      (id, bytes) => (bytes === 5 ? resolve('arrived') : arrivals.follow(id, 'soon')),
+      (id, bytes) => (bytes === 5 ? resolve('arrived') : arrivals.checkArrival(id, 'soon')),
     );
     onTestFinished(() => arrivals.stop());
     tcp.once('close', () => resolve('closed'));
-    tcp.write('hello', () => arrivals.follow(socketId(1), 'at-once'));
+    tcp.write('hello', () => arrivals.checkArrival(socketId(1), 'at-once'));
   });
 }
 

@@ -71,7 +71,7 @@ class FakeOutput implements PipeOutput {
     socket.untakenBytes += bytes;
   }
 
-  follow(id: SocketId): void {
+  checkArrival(id: SocketId): void {
     this.socket(id).isFollowed = true;
   }
 
