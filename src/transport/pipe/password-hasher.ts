@@ -35,7 +35,7 @@ type Answer = (answer: PasswordAnswer) => void;
 
 /** Hashes passwords off the event loop. Each job occupies a thread of the pool, so callers should limit concurrency. */
 export class PasswordHasher {
-  readonly #proven: PasswordCache;
+  readonly #cache: PasswordCache;
   readonly #pool: ScryptPool;
   readonly #nowMs: () => number;
   /** For each stored hash, the start time of its last check. A successful check removes the entry. */
@@ -44,7 +44,7 @@ export class PasswordHasher {
   constructor(nowMs: () => number = () => performance.now(), pool = new ScryptPool()) {
     this.#pool = pool;
     this.#nowMs = nowMs;
-    this.#proven = new PasswordCache(nowMs);
+    this.#cache = new PasswordCache(nowMs);
   }
 
   /** Calls back with `$scrypt$ln=15,r=8,p=3$salt$hash`, using a fresh salt. Never throws, and never calls back synchronously. */
@@ -54,14 +54,14 @@ export class PasswordHasher {
     this.#pool.run(job, true, (hash) => {
       if (hash === null) return answer(FAILED);
       const passwordHash = `$scrypt$ln=${LOG2_N},r=${R},p=${P}$${base64(salt)}$${base64(hash)}`;
-      this.#proven.add(password, passwordHash);
+      this.#cache.add(password, passwordHash);
       answer({ kind: 'hashed', passwordHash });
     });
   }
 
   /** Whether this password recently matched this hash. If so, `check` skips scrypt. */
-  knows(password: string, passwordHash: string): boolean {
-    return this.#proven.has(password, passwordHash);
+  isCached(password: string, passwordHash: string): boolean {
+    return this.#cache.has(password, passwordHash);
   }
 
   /**
@@ -69,7 +69,7 @@ export class PasswordHasher {
    * composed and decomposed form.
    */
   check(password: string, passwordHash: string, answer: Answer): void {
-    if (this.knows(password, passwordHash)) {
+    if (this.isCached(password, passwordHash)) {
       setImmediate(answer, { kind: 'checked', matches: true } satisfies PasswordAnswer);
       return;
     }
@@ -85,7 +85,7 @@ export class PasswordHasher {
     this.#checkForms(formsOf(password, stored), stored, isFirst, (result) => {
       if (result.kind === 'checked' && result.matches) {
         this.#guessedAtMs.delete(passwordHash);
-        this.#proven.add(password, passwordHash);
+        this.#cache.add(password, passwordHash);
       }
       answer(result);
     });
@@ -132,7 +132,7 @@ const CACHE_SIZE = 10_000;
 const CACHE_TTL_MS = 12 * 60 * 60_000;
 
 /** A cache entry. It holds a digest of a verified password, never the password itself. */
-interface Proof {
+interface CacheEntry {
   readonly tag: Buffer;
   readonly atMs: number;
 }
@@ -144,7 +144,7 @@ interface Proof {
 class PasswordCache {
   readonly #key = randomBytes(32);
   /** Keyed by the stored hash, so an entry stops matching when the password changes. */
-  readonly #proofs = new RecentMap<string, Proof>(CACHE_SIZE);
+  readonly #entries = new RecentMap<string, CacheEntry>(CACHE_SIZE);
   readonly #nowMs: () => number;
 
   constructor(nowMs: () => number) {
@@ -152,15 +152,15 @@ class PasswordCache {
   }
 
   add(password: string, passwordHash: string): void {
-    this.#proofs.set(passwordHash, { tag: this.#tagOf(password, passwordHash), atMs: this.#nowMs() });
+    this.#entries.set(passwordHash, { tag: this.#tagOf(password, passwordHash), atMs: this.#nowMs() });
   }
 
   has(password: string, passwordHash: string): boolean {
-    const proof = this.#proofs.get(passwordHash);
-    if (proof === undefined) return false;
-    if (this.#nowMs() - proof.atMs < CACHE_TTL_MS)
-      return timingSafeEqual(proof.tag, this.#tagOf(password, passwordHash));
-    this.#proofs.delete(passwordHash);
+    const entry = this.#entries.get(passwordHash);
+    if (entry === undefined) return false;
+    if (this.#nowMs() - entry.atMs < CACHE_TTL_MS)
+      return timingSafeEqual(entry.tag, this.#tagOf(password, passwordHash));
+    this.#entries.delete(passwordHash);
     return false;
   }
 

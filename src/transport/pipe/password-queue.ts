@@ -44,7 +44,7 @@ export class PasswordJobs {
     const passwordHash = question.credential?.passwordHash ?? null;
     if (
       passwordHash !== null &&
-      this.#service.context.output.knowsPassword(question.password, passwordHash)
+      this.#service.context.output.isPasswordCached(question.password, passwordHash)
     ) {
       // A cached password takes no time, so it skips the queue.
       this.#start(job, question);

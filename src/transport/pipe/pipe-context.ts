@@ -99,7 +99,7 @@ export interface PipeOutput {
   /** Compares a password with a stored hash. Answered by `passwordAnswered` with `checked`, or `refused`. */
   checkPassword(job: PasswordJobId, password: string, passwordHash: string): void;
   /** Whether the password was verified recently, so that `checkPassword` would succeed at once. */
-  knowsPassword(password: string, passwordHash: string): boolean;
+  isPasswordCached(password: string, passwordHash: string): boolean;
   /** How many more jobs can run at the same time, on other nodes. Only called while this node's threads are busy. */
   remotePasswordThreads?(): number;
   /** Schedules a call of `flush`. Not called again until that has happened. */

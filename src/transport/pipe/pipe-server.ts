@@ -189,8 +189,8 @@ export class PipeServer implements PipeOutput {
     this.#hasher.check(password, passwordHash, (answer) => this.#service?.passwordAnswered(job, answer));
   }
 
-  knowsPassword(password: string, passwordHash: string): boolean {
-    return this.#hasher.knows(password, passwordHash);
+  isPasswordCached(password: string, passwordHash: string): boolean {
+    return this.#hasher.isCached(password, passwordHash);
   }
 
   remotePasswordThreads(): number {

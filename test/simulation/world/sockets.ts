@@ -117,7 +117,7 @@ export class Sockets {
         host.answerPassword(job, { kind: 'hashed', passwordHash: `simulated$${password}` }),
       checkPassword: (job, password, passwordHash) =>
         host.answerPassword(job, { kind: 'checked', matches: passwordHash === `simulated$${password}` }),
-      knowsPassword: () => false,
+      isPasswordCached: () => false,
       wake: () => host.wake(),
     };
   }

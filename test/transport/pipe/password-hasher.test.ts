@@ -50,13 +50,13 @@ describe('passwords', () => {
     const answer = await hash(hasher, 'secret');
     const { passwordHash } = answer as Extract<PasswordAnswer, { kind: 'hashed' }>;
     const other = new PasswordHasher(() => nowMs);
-    expect([hasher, other].map((it) => it.knows('secret', passwordHash))).toEqual([true, false]);
+    expect([hasher, other].map((it) => it.isCached('secret', passwordHash))).toEqual([true, false]);
     expect(await check(other, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
     expect(await check(other, 'secret', passwordHash)).toEqual({ kind: 'checked', matches: true });
-    expect(['secret', 'wrong'].map((it) => other.knows(it, passwordHash))).toEqual([true, false]);
+    expect(['secret', 'wrong'].map((it) => other.isCached(it, passwordHash))).toEqual([true, false]);
     expect(await check(other, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
     nowMs = 12 * 60 * 60_000;
-    expect(other.knows('secret', passwordHash)).toBe(false);
+    expect(other.isCached('secret', passwordHash)).toBe(false);
   });
 
   it.each(['', 'x', '$scrypt$ln=40,r=8,p=1$AAAA$AAAA', '$argon2id$v=19$AAAA$AAAA'])(

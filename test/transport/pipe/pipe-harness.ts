@@ -99,7 +99,7 @@ class FakeOutput implements PipeOutput {
     this.passwords.push({ job, password, against: passwordHash });
   }
 
-  knowsPassword(password: string, passwordHash: string): boolean {
+  isPasswordCached(password: string, passwordHash: string): boolean {
     return this.known.has(`${password} ${passwordHash}`);
   }
 
