@@ -11,7 +11,7 @@ const FIRST_GUESS_MS = 250;
 const SHARE_OF_LAST = 1 / 8;
 
 /** A password to hash or check, with the request that needs the result. */
-export interface PasswordQuestion {
+export interface PasswordTask {
   readonly pending: PendingRequest;
   readonly password: string;
   /** The credential to check against; null for a new password. */
@@ -23,12 +23,12 @@ export interface PasswordQuestion {
 /** Queues password jobs, and runs a few of them at a time. */
 export class PasswordJobs {
   readonly #service: PipeService;
-  readonly #open = new Map<PasswordJobId, PasswordQuestion>();
-  readonly #turns = new PasswordScheduler();
+  readonly #open = new Map<PasswordJobId, PasswordTask>();
+  readonly #scheduler = new PasswordScheduler();
   /** Running jobs and their start times. */
   readonly #running = new Map<PasswordJobId, number>();
   #last = 0;
-  #takesMs = FIRST_GUESS_MS;
+  #averageMs = FIRST_GUESS_MS;
   #positionsSentAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(service: PipeService) {
@@ -36,25 +36,25 @@ export class PasswordJobs {
   }
 
   /** Queues a password to be hashed or checked. A connection has one job at a time. */
-  ask(question: PasswordQuestion): void {
+  enqueue(task: PasswordTask): void {
     this.#last += 1;
     const job = passwordJobId(this.#last);
-    question.pending.progress = { kind: 'hashing', job };
-    this.#open.set(job, question);
-    const passwordHash = question.credential?.passwordHash ?? null;
+    task.pending.progress = { kind: 'hashing', job };
+    this.#open.set(job, task);
+    const passwordHash = task.credential?.passwordHash ?? null;
     if (
       passwordHash !== null &&
-      this.#service.context.output.isPasswordCached(question.password, passwordHash)
+      this.#service.context.output.isPasswordCached(task.password, passwordHash)
     ) {
       // A cached password takes no time, so it skips the queue.
-      this.#start(job, question);
+      this.#start(job, task);
       return;
     }
-    this.#turns.add(question.pending.connection, job);
+    this.#scheduler.add(task.pending.connection, job);
     this.#startNext();
-    question.pending.connection.sentQueuePosition = Infinity;
+    task.pending.connection.sentQueuePosition = Infinity;
     if (!this.#running.has(job))
-      this.#sendPosition(question.pending.connection, this.#open.size - this.#running.size);
+      this.#sendPosition(task.pending.connection, this.#open.size - this.#running.size);
   }
 
   /** Periodically sends queue positions to the clients that asked for them. */
@@ -62,10 +62,10 @@ export class PasswordJobs {
     if (nowMs - this.#positionsSentAtMs < POSITION_EVERY_MS || this.#open.size === this.#running.size) return;
     this.#positionsSentAtMs = nowMs;
     let place = 0;
-    for (const job of this.#turns.inOrder()) {
+    for (const job of this.#scheduler.inOrder()) {
       place += 1;
-      const question = this.#open.get(job);
-      if (question !== undefined) this.#sendPosition(question.pending.connection, place);
+      const task = this.#open.get(job);
+      if (task !== undefined) this.#sendPosition(task.pending.connection, place);
     }
   }
 
@@ -73,21 +73,21 @@ export class PasswordJobs {
   #sendPosition(connection: Connection, place: number): void {
     if (!connection.wantsQueuePosition || connection.phase.kind !== 'open' || connection.isMidReply) return;
     connection.sentQueuePosition = Math.min(connection.sentQueuePosition, place);
-    const seconds = Math.ceil((place * this.#takesMs) / this.#threads / 1_000);
+    const seconds = Math.ceil((place * this.#averageMs) / this.#threads / 1_000);
     this.#service.writes.write(connection, queuePositionNotice(connection.sentQueuePosition, seconds));
   }
 
   /** Removes a finished job, returns its data, and starts the next one. */
-  take(job: PasswordJobId): PasswordQuestion | undefined {
-    const question = this.#open.get(job);
-    if (question === undefined) return undefined;
+  take(job: PasswordJobId): PasswordTask | undefined {
+    const task = this.#open.get(job);
+    if (task === undefined) return undefined;
     const tookMs = this.#service.context.clock.nowMs() - (this.#running.get(job) ?? 0);
     // Cache hits are left out of the average.
-    if (tookMs > 1) this.#takesMs += (tookMs - this.#takesMs) * SHARE_OF_LAST;
+    if (tookMs > 1) this.#averageMs += (tookMs - this.#averageMs) * SHARE_OF_LAST;
     this.#open.delete(job);
     this.#running.delete(job);
     this.#startNext();
-    return question;
+    return task;
   }
 
   /** Whether the job has started, as opposed to being queued. */
@@ -97,16 +97,16 @@ export class PasswordJobs {
 
   /** Cancels a queued job. A running job is finished anyway. */
   drop(job: PasswordJobId): void {
-    const question = this.#open.get(job);
-    if (question !== undefined && this.#turns.remove(question.pending.connection, job) === 'removed')
+    const task = this.#open.get(job);
+    if (task !== undefined && this.#scheduler.remove(task.pending.connection, job) === 'removed')
       this.#open.delete(job);
   }
 
   /** Queues a waiting job again, because its connection may now belong to another class in `PasswordScheduler`. */
   requeue(job: PasswordJobId): void {
-    const question = this.#open.get(job);
-    if (question !== undefined && this.#turns.remove(question.pending.connection, job) === 'removed')
-      this.#turns.add(question.pending.connection, job);
+    const task = this.#open.get(job);
+    if (task !== undefined && this.#scheduler.remove(task.pending.connection, job) === 'removed')
+      this.#scheduler.add(task.pending.connection, job);
   }
 
   /** How many jobs can run at the same time. Other nodes are asked only while this node's threads are not enough. */
@@ -118,14 +118,14 @@ export class PasswordJobs {
 
   #startNext(): void {
     while (this.#running.size < this.#threads) {
-      const job = this.#turns.next();
-      const question = job === undefined ? undefined : this.#open.get(job);
-      if (job === undefined || question === undefined) return;
-      this.#start(job, question);
+      const job = this.#scheduler.next();
+      const task = job === undefined ? undefined : this.#open.get(job);
+      if (job === undefined || task === undefined) return;
+      this.#start(job, task);
     }
   }
 
-  #start(job: PasswordJobId, { password, credential }: PasswordQuestion): void {
+  #start(job: PasswordJobId, { password, credential }: PasswordTask): void {
     const { clock, output } = this.#service.context;
     this.#running.set(job, clock.nowMs());
     const passwordHash = credential?.passwordHash ?? null;

@@ -14,7 +14,7 @@ import { refused, type Refusal } from '../../chat/state/result.ts';
 import type { CredentialView } from '../../chat/views/chat-views.ts';
 import { appKeyOf, clientKeyOf, invitationKeyOf } from './client-identity.ts';
 import { wait, type Connection, type PendingRequest, type Steps } from './connection.ts';
-import { PasswordJobs, type PasswordQuestion } from './password-queue.ts';
+import { PasswordJobs, type PasswordTask } from './password-queue.ts';
 import type { PasswordAnswer, PasswordJobId } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { LoginThrottle } from './rate-limits.ts';
@@ -200,9 +200,9 @@ export class PasswordRequests {
 
   /** Handles a finished password job. Returns the connection whose request can continue. */
   answered(job: PasswordJobId, answer: PasswordAnswer): Connection | null {
-    const question = this.#jobs.take(job);
-    if (question === undefined) return null;
-    const { pending } = question;
+    const task = this.#jobs.take(job);
+    if (task === undefined) return null;
+    const { pending } = task;
     const { connection } = pending;
     connection.lastPassword = answer.kind === 'checked' && !answer.matches ? 'wrong' : 'right';
     if (connection.lastPassword === 'wrong')
@@ -210,7 +210,7 @@ export class PasswordRequests {
     if (pending.isSettled) return null;
     this.resetDeadline(connection, pending);
     if (answer.kind === 'refused') pending.answer(busyReply(answer.why));
-    else question.onAnswer(answer);
+    else task.onAnswer(answer);
     return connection;
   }
 
@@ -239,7 +239,7 @@ export class PasswordRequests {
 
   #hash(pending: PendingRequest, password: string): Steps<string> {
     return wait((done) =>
-      this.#ask({
+      this.#enqueue({
         pending,
         password,
         credential: null,
@@ -258,7 +258,7 @@ export class PasswordRequests {
       const place = this.#throttleKey(connection, credential);
       const waitMs = this.#throttle.waitMs(place, account, context.clock.nowMs());
       if (waitMs > 0) return runner.putOff(connection, pending, guessedTooOften(waitMs));
-      this.#ask({
+      this.#enqueue({
         pending,
         password,
         credential,
@@ -276,12 +276,12 @@ export class PasswordRequests {
   }
 
   /** Queues the job, and extends the deadline for clients that are willing to wait. A timeout and retry would waste the work already begun. */
-  #ask(question: PasswordQuestion): void {
-    const { outbox, queue, listener, wantsQueuePosition } = question.pending.connection;
+  #enqueue(task: PasswordTask): void {
+    const { outbox, queue, listener, wantsQueuePosition } = task.pending.connection;
     const withinMs = wantsQueuePosition ? QUEUE_MS : listener.passwordWithinMs;
     if (withinMs !== undefined && !outbox.isAbandoned)
-      queue.setDeadlineFrom(this.#service.context.clock.nowMs() + withinMs, question.pending);
-    this.#jobs.ask(question);
+      queue.setDeadlineFrom(this.#service.context.clock.nowMs() + withinMs, task.pending);
+    this.#jobs.enqueue(task);
   }
 
   /**
