@@ -108,7 +108,7 @@ export class Attachments {
     const { connection } = pending;
     const { id, password } = request;
     yield* reads.untilReadable(pending);
-    passwords.notRecognized(connection, id);
+    passwords.reportUnknownId(connection, id);
     const key = passwords.appKeyFor(id, password);
     const proof = key === null ? yield* passwords.prove(pending, id, password) : ({ kind: 'app', key } as const);
     const account = views.credentialById(id)?.account;

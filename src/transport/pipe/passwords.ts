@@ -24,7 +24,7 @@ import type { CommandBody, TypedCommand } from '../../chat/commands/index.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 
 /** How many `|` characters to try as the separator between the old and the new password. Most passwords contain none. */
-const MAX_CUTS = 4;
+const MAX_SEPARATORS = 4;
 /** How long a password may stay queued if its client sent `queue`. */
 const QUEUE_MS = 600_000;
 
@@ -44,14 +44,14 @@ export class PasswordRequests {
   *create(pending: PendingRequest, { name, password, code }: NewAccount): Steps {
     const { context, reads, runner } = this.#service;
     const { quota } = pending.connection;
-    if (this.#whyClosed(code) !== null) {
+    if (this.#registrationRefusal(code) !== null) {
       // This replica may not have applied the invitation yet.
       yield* reads.untilReadable(pending);
-      const why = this.#whyClosed(code);
+      const why = this.#registrationRefusal(code);
       if (why !== null && runner.recalled(pending.connection, pending) === undefined)
         return conversationReply(refused(why, ''));
     }
-    const weakness = password === null ? null : this.#weakness(pending, name, password);
+    const weakness = password === null ? null : this.#refuseIfWeak(pending, name, password);
     if (weakness !== null) return weakness;
     if (quota?.accounts.isEmpty(context.clock.nowMs()) === true)
       return oneLine('full', tooManyAccounts(context.options.clientLimits.accountsPerHour));
@@ -66,7 +66,7 @@ export class PasswordRequests {
   }
 
   /** Returns why no account can be created with this invitation code, or without one. Null leaves the decision to the cluster. */
-  #whyClosed(code: string | null): Refusal | null {
+  #registrationRefusal(code: string | null): Refusal | null {
     const people = this.#service.context.views.people();
     if (people === null) return null;
     if (people.registration === 'closed') return 'registration-closed';
@@ -76,7 +76,7 @@ export class PasswordRequests {
   }
 
   /** Refuses a weak new password on listeners that are open to the network. Existing passwords stay valid. */
-  #weakness(pending: PendingRequest, name: string, password: string): Reply | null {
+  #refuseIfWeak(pending: PendingRequest, name: string, password: string): Reply | null {
     const { connection } = pending;
     if (!isOpenToNetwork(connection, this.#service.context.options)) return null;
     const why = passwordFault(password, name);
@@ -86,7 +86,7 @@ export class PasswordRequests {
   }
 
   /** Logs a failed login for an unknown ID. Call it only once the cluster has confirmed that, because this replica may have been behind. */
-  notRecognized(connection: Connection, id: string): void {
+  reportUnknownId(connection: Connection, id: string): void {
     const { context, reports } = this.#service;
     if (context.views.credentialById(id) === undefined)
       reports.loginFailed(connection, null, 1, context.clock.nowMs());
@@ -109,36 +109,36 @@ export class PasswordRequests {
       return yield* runner.submitted(pending, { kind: 'log-in-app', id, key, after: 0 });
     }
     // Password reset: `0|id|ticket|new`, where the ticket comes from an emailed link.
-    const [ticket, renewed] = cutAt(typed ?? '', '|');
+    const [ticket, renewed] = splitAt(typed ?? '', '|');
     const link = context.accountMail?.verifyResetTicket(ticket) ?? null;
     if (link !== null && credential?.account === link.account) {
       const { account } = credential;
       const { credentialVersion } = link;
       if (renewed === '') return conversationReply(refused('choose-password', nameOfId(id)));
-      return yield* this.#choose(pending, nameOfId(id), renewed, (passwordHash) => {
+      return yield* this.#submitNewPassword(pending, nameOfId(id), renewed, (passwordHash) => {
         return { kind: 'renew-password', account, credentialVersion, passwordHash };
       });
     }
     // With a one-time password from an operator, the line also contains the new password.
-    const [given, chosen] = typed !== null && credential?.serves === 'once' ? cutAt(typed, '|') : [typed, ''];
+    const [given, chosen] = typed !== null && credential?.serves === 'once' ? splitAt(typed, '|') : [typed, ''];
     const proof = yield* this.prove(pending, id, given);
     if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
       yield* deliveries.beforeTakeover(pending, credential.account);
     if (chosen === '' || proof.kind === 'none' || !proof.passwordMatches)
       return yield* runner.submitted(pending, { kind: 'login', id, proof });
-    return yield* this.#choose(pending, nameOfId(id), chosen, (passwordHash) => {
+    return yield* this.#submitNewPassword(pending, nameOfId(id), chosen, (passwordHash) => {
       return { kind: 'choose-password', id, proof, passwordHash };
     });
   }
 
   /** Submits a new password, unless it is easy to guess. */
-  *#choose(
+  *#submitNewPassword(
     pending: PendingRequest,
     name: string,
     password: string,
     command: (passwordHash: string) => CommandBody,
   ): Steps {
-    const weakness = this.#weakness(pending, name, password);
+    const weakness = this.#refuseIfWeak(pending, name, password);
     if (weakness !== null) return weakness;
     return yield* this.#service.runner.submitted(pending, command(yield* this.#hash(pending, password)));
   }
@@ -174,7 +174,7 @@ export class PasswordRequests {
     const account = context.views.connection(context.node, pending.connection.number)?.account ?? null;
     const id = `${account?.name ?? ''}123`;
     const credential = account === null ? undefined : context.views.credentialById(id);
-    const cuts = cutsOf(typed);
+    const cuts = separatorOffsets(typed);
     let [cut = 0] = cuts;
     let proof: LoginProof = { kind: 'none' };
     if (credential !== undefined && credential.passwordHash !== null) {
@@ -189,7 +189,7 @@ export class PasswordRequests {
       if (found === 'wrong')
         return yield* runner.submitted(pending, { kind: 'change-password', proof, passwordHash: '' });
     }
-    return yield* this.#choose(pending, account?.name ?? '', typed.slice(cut + 1), (passwordHash) => {
+    return yield* this.#submitNewPassword(pending, account?.name ?? '', typed.slice(cut + 1), (passwordHash) => {
       return { kind: 'change-password', proof, passwordHash };
     });
   }
@@ -303,16 +303,16 @@ interface NewAccount {
 }
 
 /** Returns the positions of the first few `|` characters that are followed by text. */
-function cutsOf(typed: string): readonly number[] {
+function separatorOffsets(typed: string): readonly number[] {
   const cuts: number[] = [];
   let bar = typed.indexOf('|');
-  for (; bar !== -1 && bar + 1 < typed.length && cuts.length < MAX_CUTS; bar = typed.indexOf('|', bar + 1))
+  for (; bar !== -1 && bar + 1 < typed.length && cuts.length < MAX_SEPARATORS; bar = typed.indexOf('|', bar + 1))
     cuts.push(bar);
   return cuts;
 }
 
 /** Splits the text at the first occurrence of `sign`. */
-const cutAt = (text: string, sign: string): readonly [string, string] => {
+const splitAt = (text: string, sign: string): readonly [string, string] => {
   const at = text.indexOf(sign);
   return at === -1 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
 };

@@ -329,7 +329,7 @@ export class RequestRunner {
 
   #answerWith(pending: PendingRequest, result: ChatResult): void {
     const { connection } = pending;
-    if (result.kind === 'not-recognized') this.#service.passwords.notRecognized(connection, result.id);
+    if (result.kind === 'not-recognized') this.#service.passwords.reportUnknownId(connection, result.id);
     if (result.kind === 'collected') {
       const { id, messages } = result;
       pending.carries = messages.ids;
