@@ -21,7 +21,7 @@ const TICK_EVERY_MS = 10;
 const QUIET_TICK_EVERY_MS = 1_000;
 /** The idle time after which TCP keep-alives start. A connection that does not answer them ends within some seconds. */
 const KEEP_ALIVE_AFTER_MS = 10_000;
-const LOOK_FOR_VANISHED_EVERY_MS = 10_000;
+const DEAD_CHECK_EVERY_MS = 10_000;
 /** How long an ended socket may go on sending before it is destroyed. */
 const LINGER_MS = 2_000;
 /** How many refused connections may stay open at a time, so that they can read the reason. */
@@ -68,7 +68,7 @@ export class PipeServer implements PipeOutput {
   /** Runs only while there are connections, or logouts that the log has not accepted yet. */
   #timer: NodeJS.Timeout | null = null;
   #pace: 'usual' | 'quiet' = 'quiet';
-  #lookedForVanishedAtMs = 0;
+  #deadCheckAtMs = 0;
   readonly #arrivals = new Arrivals(
     (id) => this.#sockets.get(id),
     (id, bytes, input) => this.#service?.arrived(id, bytes, input),
@@ -110,7 +110,7 @@ export class PipeServer implements PipeOutput {
   /** Serves a connection from any listener. All listeners share the same limits. */
   accept(connection: Accepted): void {
     connection.tcp.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
-    if (this.#state === 'open' && this.#sockets.size < this.#mostSockets) return this.#opened(connection);
+    if (this.#state === 'open' && this.#sockets.size < this.#maxSockets) return this.#opened(connection);
     if (this.#state === 'open') this.#service?.turnedAway();
     connection.stream.destroy();
   }
@@ -151,7 +151,7 @@ export class PipeServer implements PipeOutput {
   // ---- calls from the service ----
 
   write(id: SocketId, text: string, bytes: number): void {
-    this.#markDirty();
+    this.#tickFast();
     this.#sockets.get(id)?.pipeSocket.write(text, bytes);
   }
 
@@ -198,7 +198,7 @@ export class PipeServer implements PipeOutput {
   }
 
   wake(): void {
-    this.#markDirty();
+    this.#tickFast();
     this.#turn ??= setImmediate(() => {
       this.#turn = null;
       this.flush();
@@ -208,24 +208,24 @@ export class PipeServer implements PipeOutput {
   // ---- socket events ----
 
   #opened({ stream: socket, tcp, listener, remoteAddress }: Accepted): void {
-    this.#markDirty();
+    this.#tickFast();
     this.#lastSocket += 1;
     const id = socketId(this.#lastSocket);
     const pipeSocket = new PipeSocket(socket, (bytes) => this.#service?.taken(id, bytes));
     this.#sockets.set(id, { pipeSocket, tcp });
     socket.on('data', (bytes: Buffer) => {
-      this.#markDirty();
+      this.#tickFast();
       this.#service?.received(id, bytes);
     });
     socket.on('end', () => {
-      this.#markDirty();
+      this.#tickFast();
       this.#service?.ended(id);
     });
     // Every error is followed by `close`, which does the cleanup.
     socket.on('error', () => {});
     socket.on('close', () => {
       this.#sockets.delete(id);
-      this.#markDirty();
+      this.#tickFast();
       this.#service?.closed(id);
       if (this.#sockets.size === 0) this.#onEmpty?.();
     });
@@ -233,13 +233,13 @@ export class PipeServer implements PipeOutput {
   }
 
   /** Switches to fast ticks, because new activity may have started a timeout. */
-  #markDirty(): void {
+  #tickFast(): void {
     if (this.#pace === 'usual') return;
     this.#pace = 'usual';
-    this.#sleep();
+    this.#scheduleTick();
   }
 
-  #sleep(): void {
+  #scheduleTick(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     const ms = this.#pace === 'usual' ? TICK_EVERY_MS : QUIET_TICK_EVERY_MS;
     // `setImmediate` ensures that sockets are read between two ticks.
@@ -249,10 +249,10 @@ export class PipeServer implements PipeOutput {
   #tick(): void {
     if (this.#timer === null) return;
     this.#pace = this.#service?.tick() ?? 'quiet';
-    this.#sleep();
+    this.#scheduleTick();
     const nowMs = performance.now();
-    if (nowMs - this.#lookedForVanishedAtMs >= LOOK_FOR_VANISHED_EVERY_MS) {
-      this.#lookedForVanishedAtMs = nowMs;
+    if (nowMs - this.#deadCheckAtMs >= DEAD_CHECK_EVERY_MS) {
+      this.#deadCheckAtMs = nowMs;
       void closeDeadConnections([...this.#sockets.values()].map(({ tcp }) => tcp));
     }
     if (this.#onIdle !== null) this.wake();
@@ -278,7 +278,7 @@ export class PipeServer implements PipeOutput {
   }
 
   /** The socket limit. It exceeds the service's limit, so that refused clients can be sent a reason. */
-  get #mostSockets(): number {
+  get #maxSockets(): number {
     return slotsFor(this.#options.maxConnections) + MAX_REFUSED_SOCKETS;
   }
 }
