@@ -303,7 +303,7 @@ export class PipeSocket<Socket extends Writable> {
   /** The total number of bytes that the socket has accepted. */
   takenBytes = 0;
   /** The size of the write in progress. */
-  #givenBytes = 0;
+  #writingBytes = 0;
   #waiting: Buffer[] = [];
   #gathered = '';
   #state: 'open' | 'ending' = 'open';
@@ -315,51 +315,51 @@ export class PipeSocket<Socket extends Writable> {
 
   /** `bytes` is the text's length in UTF-8. */
   write(text: string, bytes: number): void {
-    if (this.#givenBytes === 0 && bytes <= PIECE_BYTES) {
-      this.#givenBytes = bytes;
+    if (this.#writingBytes === 0 && bytes <= PIECE_BYTES) {
+      this.#writingBytes = bytes;
       // For ASCII, Latin-1 is the fastest encoding.
-      this.socket.write(text, bytes === text.length ? 'latin1' : 'utf8', this.#taken);
+      this.socket.write(text, bytes === text.length ? 'latin1' : 'utf8', this.#onWritten);
       return;
     }
     this.#gathered += text;
-    if (this.#gathered.length >= GATHERED_CHARACTERS) this.#keepGathered();
-    if (this.#givenBytes === 0) this.#giveNext();
+    if (this.#gathered.length >= GATHERED_CHARACTERS) this.#queueGathered();
+    if (this.#writingBytes === 0) this.#writeNext();
   }
 
   /** Ends the socket once all queued output has been passed to it. */
   end(): void {
     this.#state = 'ending';
-    if (this.#isAllGiven) this.socket.end();
+    if (this.#isQueueEmpty) this.socket.end();
   }
 
-  get #isAllGiven(): boolean {
+  get #isQueueEmpty(): boolean {
     return this.#waiting.length === 0 && this.#gathered === '';
   }
 
-  #keepGathered(): void {
+  #queueGathered(): void {
     this.#waiting.push(Buffer.from(this.#gathered));
     this.#gathered = '';
   }
 
-  #giveNext(): void {
-    if (this.#waiting.length === 0 && this.#gathered !== '') this.#keepGathered();
+  #writeNext(): void {
+    if (this.#waiting.length === 0 && this.#gathered !== '') this.#queueGathered();
     const [first] = this.#waiting;
     if (first === undefined) return;
     const piece = first.subarray(0, PIECE_BYTES);
     if (piece.length === first.length) this.#waiting.shift();
     else this.#waiting[0] = first.subarray(PIECE_BYTES);
-    this.#givenBytes = piece.length;
-    this.socket.write(piece, this.#taken);
-    if (this.#state === 'ending' && this.#isAllGiven) this.socket.end();
+    this.#writingBytes = piece.length;
+    this.socket.write(piece, this.#onWritten);
+    if (this.#state === 'ending' && this.#isQueueEmpty) this.socket.end();
   }
 
   /** One callback for all writes of the socket. A failed write is followed by `close`, so the error needs no handling. */
-  readonly #taken = (error?: Error | null): void => {
-    const bytes = this.#givenBytes;
-    this.#givenBytes = 0;
+  readonly #onWritten = (error?: Error | null): void => {
+    const bytes = this.#writingBytes;
+    this.#writingBytes = 0;
     if (error) return;
     this.takenBytes += bytes;
-    this.#giveNext();
+    this.#writeNext();
     this.#onTaken(bytes);
   };
 }
