@@ -206,7 +206,7 @@ export class Replication {
           accountMail: this.loginsAndMail.accountMail,
           mayPushTo,
           report: reportTo(logger),
-          onSaid: (id) => this.#pushNotices.said(id),
+          onMessage: (id) => this.#pushNotices.onMessage(id),
         });
         this.pipe.serve(this.#service);
         return this.#service;
@@ -363,7 +363,7 @@ export class Replication {
     this.#parts.folder.tend();
     this.history.poll(nowMs);
     this.#purge.poll(nowMs);
-    this.#parts.alarms.clients((trouble) => this.#service.has(trouble));
+    this.#parts.alarms.clients((trouble) => this.#service.hasProblem(trouble));
     if (!this.#isLeaving) this.loginsAndMail.poll(this.node.core?.role === 'leader' ? 'leader' : 'other');
     this.#clockLog.check();
     this.membershipMonitor.warnIfRemoved();

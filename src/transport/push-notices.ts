@@ -64,7 +64,7 @@ export class PushNotices {
   }
 
   /** Schedules the notifications for a message that this node received. */
-  said(id: MessageId): void {
+  onMessage(id: MessageId): void {
     const { views, nowMs } = this.#parts;
     const outside = views.outside();
     if (outside?.isPushEnabled !== true) return;

@@ -45,7 +45,7 @@ beforeEach(() => {
 /** Types a line, tells the notices of the message, and lets so much time pass. Gives who was told. */
 async function says(name: string, line: string, ms = 0, before?: () => void): Promise<readonly string[]> {
   talk.type(name, line);
-  notices.said(messageId(talk.views.last));
+  notices.onMessage(messageId(talk.views.last));
   before?.();
   return pass(ms);
 }

@@ -81,14 +81,14 @@ export class ConnectionLimits {
     this.#lastNumber += 1;
     const number = connectionNumber(this.#lastNumber);
     const quota = this.#quotas.of(addressKey, nowMs);
-    this.#service.entered(new Connection(socket, number, listener, address, quota, this.#rules, nowMs));
+    this.#service.register(new Connection(socket, number, listener, address, quota, this.#rules, nowMs));
   }
 
   /** Counts a connection and returns null, or returns why it is refused. May evict an idle connection to make room. */
   #takeSlot(address: string, nowMs: number): string | null {
     const refusal = this.#slots.enter(address);
     if (refusal === null) return null;
-    this.#service.turnedAway();
+    this.#service.countRefusal();
     const idle = this.#idle.chooseVictim(address, refusal.where, this.#service.all, nowMs);
     if (idle === undefined) return refusal.why;
     this.#service.signOff.begin(idle, formatReply(null, nothingDone(EVICTED)));

@@ -58,7 +58,7 @@ export interface PipeContext {
   /** Whether nodes may call this Web Push address. `added` lists the services that operators added. */
   readonly mayPushTo?: (address: string, added: readonly string[]) => boolean;
   /** Called for each chat message that was submitted through this node, once it is applied. */
-  readonly onSaid?: (id: MessageId) => void;
+  readonly onMessage?: (id: MessageId) => void;
   /** Called with reports about attackers, for the log. */
   readonly report?: Reporter;
   /** The nodes in this node's configuration. Clients are assumed to have this list already. */

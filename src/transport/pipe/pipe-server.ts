@@ -111,7 +111,7 @@ export class PipeServer implements PipeOutput {
   accept(connection: Accepted): void {
     connection.tcp.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
     if (this.#state === 'open' && this.#sockets.size < this.#maxSockets) return this.#opened(connection);
-    if (this.#state === 'open') this.#service?.turnedAway();
+    if (this.#state === 'open') this.#service?.countRefusal();
     connection.stream.destroy();
   }
 

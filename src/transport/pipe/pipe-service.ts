@@ -85,7 +85,7 @@ export class PipeService implements LogListener<ChatResult> {
   }
 
   /** Whether the problem has recently occurred often enough to warn an operator. */
-  has(problem: Problem): boolean {
+  hasProblem(problem: Problem): boolean {
     return this.problems.has(problem, this.context.clock.nowMs());
   }
 
@@ -113,14 +113,14 @@ export class PipeService implements LogListener<ChatResult> {
   }
 
   /** Registers an admitted connection and greets it. */
-  entered(connection: Connection): void {
+  register(connection: Connection): void {
     this.#bySocket.set(connection.socket, connection);
     this.#byNumber.set(connection.number, connection);
     this.writes.write(connection, `${GREETING}\n`);
   }
 
   /** Records that a connection found no free slot. */
-  turnedAway(): void {
+  countRefusal(): void {
     this.counts.refusedConnections += 1;
     this.problems.note('crowded', this.context.clock.nowMs());
   }
@@ -260,8 +260,8 @@ export class PipeService implements LogListener<ChatResult> {
     if (!UNCOUNTED.has(result.kind)) this.counts.result(result.kind);
     const submission = this.submissions.settle(id);
     if (submission === undefined) return;
-    const said = saidBy(result);
-    if (said !== null) this.context.onSaid?.(said);
+    const addedId = messageIdOf(result);
+    if (addedId !== null) this.context.onMessage?.(addedId);
     switch (submission.kind) {
       case 'request':
         this.runner.applied(submission.connection, submission, result);
@@ -422,10 +422,10 @@ export class PipeCounts {
 /** Results of the service's own commands and retries, which the metrics leave out. */
 const UNCOUNTED: ReadonlySet<ChatResult['kind']> = new Set(['noted', 'check-again', 'logged-out']);
 
-const SAYS: ReadonlySet<string> = new Set(['said', 'replied', 'noticed']);
+const MESSAGE_ACTIONS: ReadonlySet<string> = new Set(['said', 'replied', 'noticed']);
 
 /** Returns the ID of the user message that a command added, or null. */
-function saidBy(result: ChatResult): MessageId | null {
+function messageIdOf(result: ChatResult): MessageId | null {
   if (result.kind === 'sent') return result.id;
-  return result.kind === 'done' && result.id !== 0 && SAYS.has(result.deed) ? result.id : null;
+  return result.kind === 'done' && result.id !== 0 && MESSAGE_ACTIONS.has(result.deed) ? result.id : null;
 }

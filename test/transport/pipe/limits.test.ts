@@ -214,7 +214,7 @@ describe('limits', () => {
       ]),
     );
     expect([ann.isClosed, reader.isClosed]).toEqual([false, false]);
-    expect(chat.n1.service.has('crowded')).toBe(true);
+    expect(chat.n1.service.hasProblem('crowded')).toBe(true);
   });
 
   it('who sits there quietly is left alone as long as there are places, and who is logged in always', () => {
