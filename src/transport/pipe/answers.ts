@@ -195,7 +195,7 @@ export class Answers {
 
   /** After an answer is complete, sends the notices that were held back, and then continues with the connection's other requests. */
   #onAnswered(connection: Connection): void {
-    this.#service.notices.tellMissed(connection);
+    this.#service.notices.sendPending(connection);
     this.#service.flow.advance(connection);
   }
 

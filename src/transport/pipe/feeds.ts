@@ -183,7 +183,7 @@ export class Feeds {
       if (done === true) return value;
       if (value === undefined || value.isDone || this.#mayBlock) continue;
       feed.loading = { views, view, reads: value };
-      value.whenDone(() => this.#service.pushes.stale(connection));
+      value.whenDone(() => this.#service.pushes.markStale(connection));
       return null;
     }
   }

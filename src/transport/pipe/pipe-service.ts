@@ -355,9 +355,9 @@ export class PipeService implements LogListener<ChatResult> {
     }
     for (const number of this.context.views.takeChangedConnections(this.context.node)) {
       const connection = this.#byNumber.get(number);
-      if (connection !== undefined) this.pushes.stale(connection);
+      if (connection !== undefined) this.pushes.markStale(connection);
     }
-    this.notices.tell(this.#byNumber.values());
+    this.notices.queueChanges(this.#byNumber.values());
     this.deliveries.resumeTakeovers();
   }
 

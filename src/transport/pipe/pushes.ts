@@ -66,7 +66,7 @@ export class Pushes {
   }
 
   /** Schedules a check of the connection for the end of the turn. */
-  stale(connection: Connection): void {
+  markStale(connection: Connection): void {
     this.#stale.add(connection);
     this.#service.writes.wake();
   }
@@ -84,7 +84,7 @@ export class Pushes {
       if (!this.#turn.isLeft) break;
       this.#stale.delete(connection);
       this.#turn.spend(() => {
-        if (this.#show(connection) === 'current') return;
+        if (this.#check(connection) === 'current') return;
         this.#service.writes.write(connection, REPLACED_NOTICE);
         replaced.push(connection);
       });
@@ -116,7 +116,7 @@ export class Pushes {
 
   /** Resumes paused pushes after the socket has accepted bytes. */
   onDrain(connection: Connection): void {
-    if (this.#paused.has(connection)) this.stale(connection);
+    if (this.#paused.has(connection)) this.markStale(connection);
   }
 
   forget(connection: Connection): void {
@@ -125,11 +125,11 @@ export class Pushes {
   }
 
   /** Checks one connection at once, and writes as much as its buffer allows, because it may be about to close. */
-  look(connection: Connection): void {
-    if (this.#show(connection, 'all') === 'replaced') this.stale(connection);
+  checkNow(connection: Connection): void {
+    if (this.#check(connection, 'all') === 'replaced') this.markStale(connection);
   }
 
-  #show(connection: Connection, lines: 'some' | 'all' = 'some'): 'replaced' | 'current' {
+  #check(connection: Connection, lines: 'some' | 'all' = 'some'): 'replaced' | 'current' {
     const { phase, outbox } = connection;
     if (phase.kind !== 'open' && phase.kind !== 'finishing') return 'current';
     if (outbox.isAbandoned || connection.isMidReply || this.#incarnation === 'none') return 'current';
@@ -141,7 +141,7 @@ export class Pushes {
     let outcome = this.#feeds.send(connection, view, lines === 'all');
     if (lines === 'all') while (outcome === 'more') outcome = this.#feeds.send(connection, view, true);
     if (outcome === 'held') this.#paused.add(connection);
-    if (outcome === 'more') this.stale(connection);
+    if (outcome === 'more') this.markStale(connection);
     return 'current';
   }
 
@@ -227,13 +227,13 @@ export class ChangeNotices {
   }
 
   /** Queues the latest changes. Called once a turn, with all connections of the node. */
-  tell(connections: Iterable<Connection>): void {
+  queueChanges(connections: Iterable<Connection>): void {
     const { node, views } = this.#service.context;
-    const news = views.conversations()?.takeChanges(node) ?? null;
-    if (news === null) return;
+    const changes = views.conversations()?.takeChanges(node) ?? null;
+    if (changes === null) return;
     for (const connection of connections) {
       if (connection.phase.kind !== 'open' || !isListening(connection)) continue;
-      this.#add(connection, news);
+      this.#add(connection, changes);
       if (!connection.isMidReply) this.#ready.add(connection);
     }
     if (this.areWaiting) this.#service.writes.wake();
@@ -250,20 +250,20 @@ export class ChangeNotices {
     for (const connection of this.#ready) {
       if (!this.#turn.isLeft) return;
       this.#ready.delete(connection);
-      this.#turn.spend(() => this.tellMissed(connection));
+      this.#turn.spend(() => this.sendPending(connection));
     }
   }
 
   /** Sends one batch of the connection's pending notices, unless a reply is being written. Schedules the rest for later. */
-  tellMissed(connection: Connection): void {
+  sendPending(connection: Connection): void {
     const pending = this.#pending.get(connection);
     if (pending === undefined || connection.phase.kind !== 'open' || connection.isMidReply) return;
     // `onDrain` resumes this once the buffer has space.
     if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) return;
     let text = '';
-    for (let told = 0; told < BATCH;) {
-      const news = pending.notices === null ? pending.news.shift() : undefined;
-      if (news !== undefined) pending.notices = this.#noticesOf(connection, news);
+    for (let sent = 0; sent < BATCH;) {
+      const changes = pending.notices === null ? pending.changeSets.shift() : undefined;
+      if (changes !== undefined) pending.notices = this.#noticesOf(connection, changes);
       const notice = pending.notices?.next();
       if (notice === undefined) {
         this.#pending.delete(connection);
@@ -271,7 +271,7 @@ export class ChangeNotices {
       }
       if (notice.done === true) pending.notices = null;
       else text += notice.value;
-      told += notice.done === true ? 0 : 1;
+      sent += notice.done === true ? 0 : 1;
     }
     if (text !== '') this.#service.writes.write(connection, text);
     if (!this.#pending.has(connection)) return;
@@ -286,20 +286,20 @@ export class ChangeNotices {
     this.#service.writes.wake();
   }
 
-  #add(connection: Connection, news: ChangeSet): void {
+  #add(connection: Connection, changes: ChangeSet): void {
     const pending = this.#pending.get(connection);
-    if (pending === undefined) this.#pending.set(connection, { news: [news], notices: null });
-    else if (pending.news.length < MAX_MISSED) pending.news.push(news);
-    else pending.news.splice(0, pending.news.length, { ...news, everything: true });
+    if (pending === undefined) this.#pending.set(connection, { changeSets: [changes], notices: null });
+    else if (pending.changeSets.length < MAX_MISSED) pending.changeSets.push(changes);
+    else pending.changeSets.splice(0, pending.changeSets.length, { ...changes, everything: true });
   }
 
-  *#noticesOf(connection: Connection, news: ChangeSet): Generator<string> {
+  *#noticesOf(connection: Connection, changes: ChangeSet): Generator<string> {
     const views = this.#service.context.views.conversations();
     if (views === null) return;
     if (connection.watchesPeople && this.#isLoggedIn(connection))
-      yield* this.#presenceFor(connection, news, views);
+      yield* this.#presenceFor(connection, changes, views);
     if (connection.isDevice && connection.feed !== null)
-      yield* noticesFor(connection.feed.account as AccountIndex, news, views);
+      yield* noticesFor(connection.feed.account as AccountIndex, changes, views);
   }
 
   /** Only logged-in connections get presence notices. */
@@ -309,20 +309,20 @@ export class ChangeNotices {
   }
 
   /** Yields presence notices, and for clients also notices of profile changes. */
-  *#presenceFor(connection: Connection, news: ChangeSet, views: ConversationViews): Generator<string> {
+  *#presenceFor(connection: Connection, changes: ChangeSet, views: ConversationViews): Generator<string> {
     const isProgram = connection.role.kind === 'client';
-    for (const [account, parts] of isProgram ? news.profiles : []) {
+    for (const [account, parts] of isProgram ? changes.profiles : []) {
       const name = views.nameOf(account);
       // The IRC service needs to know which part has changed.
       const what = connection.listener.by === 'irc' ? `|${[...parts].join(',')}` : '';
       if (name !== null) yield profileNotice(`${name}${what}`);
     }
     const format = isProgram ? presenceNotice : presenceLine;
-    const known = this.#presence.get(news) ?? new Map<typeof presenceLine, string>();
-    this.#presence.set(news, known);
+    const known = this.#presence.get(changes) ?? new Map<typeof presenceLine, string>();
+    this.#presence.set(changes, known);
     let text = known.get(format);
     if (text === undefined) {
-      const names = Array.from(news.presence, (it) => ({
+      const names = Array.from(changes.presence, (it) => ({
         name: views.nameOf(it),
         isOnline: views.isOnline(it),
       }));
@@ -335,7 +335,7 @@ export class ChangeNotices {
 
 /** The changes that have not been sent to a connection yet. */
 interface PendingNotices {
-  readonly news: ChangeSet[];
+  readonly changeSets: ChangeSet[];
   /** The remaining notices of the change set that is being sent. */
   notices: Generator<string> | null;
 }
@@ -344,21 +344,21 @@ const isListening = ({ watchesPeople, isDevice, feed }: Connection): boolean =>
   watchesPeople || (isDevice && feed !== null);
 
 /** Yields the notices for a device of this account. */
-function* noticesFor(account: AccountIndex, news: ChangeSet, views: ConversationViews): Generator<string> {
-  if (news.history) yield historyNotice(views.limits);
-  if (news.history || news.everything) yield statusNotices(account, views);
-  else if (news.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
-  if (news.everything || news.listChanged.has(account)) yield CHANGED_NOTICE;
-  const marks: Iterable<ConversationIndex> = news.marks.get(account) ?? [];
+function* noticesFor(account: AccountIndex, changes: ChangeSet, views: ConversationViews): Generator<string> {
+  if (changes.history) yield historyNotice(views.limits);
+  if (changes.history || changes.everything) yield statusNotices(account, views);
+  else if (changes.activityMarks.has(account)) yield activityMarksNotice(views.activityMarks(account));
+  if (changes.everything || changes.listChanged.has(account)) yield CHANGED_NOTICE;
+  const marks: Iterable<ConversationIndex> = changes.marks.get(account) ?? [];
   for (const conversation of marks) {
     const chat = views.chat(account, conversation);
     yield chat === null ? CHANGED_NOTICE : marksNotices(chat);
   }
-  for (const message of news.reactions) {
+  for (const message of changes.reactions) {
     const reactions = views.reactionsTo(account, message);
     yield reactions === null ? '' : reactionsNotice(reactions);
   }
-  for (const conversation of news.pins) {
+  for (const conversation of changes.pins) {
     const pins = views.pinnedIn(account, conversation);
     yield pins === null ? '' : pinsNotice(pins);
   }

@@ -98,7 +98,7 @@ export class RequestFlow {
       !connection.framer.hasBacklog
     ) {
       const { bufferedBytes } = connection.outbox;
-      this.#service.pushes.look(connection);
+      this.#service.pushes.checkNow(connection);
       this.#turns.spend(END_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / LAST_BYTES_PER_LINE);
       this.#service.signOff.begin(connection, '');
     }
@@ -193,13 +193,13 @@ export class RequestFlow {
       writes.write(connection, text);
       if (nodes !== null && reply.code === 'ok') writes.write(connection, nodes);
     } else {
-      pushes.stale(connection);
+      pushes.markStale(connection);
     }
     if (pending.carries === null) return;
     connection.openCollects -= 1;
     for (const message of pending.carries) connection.carriedByReply.add(message);
     // Check at once, because the next login must see that messages are on their way to the socket.
-    pushes.look(connection);
+    pushes.checkNow(connection);
   }
 
   /** Applies backpressure by pausing the socket while unprocessed lines are waiting. */

@@ -238,7 +238,7 @@ export class RequestRunner {
   /** Closes the connection. All earlier requests are already answered. */
   #bye(connection: Connection, { request, tag }: PendingRequest): void {
     const { context, pushes, signOff } = this.#service;
-    pushes.look(connection);
+    pushes.checkNow(connection);
     signOff.begin(
       connection,
       request.kind === 'irc' ? notIrc(context.options.ircAddress) : formatReply(tag, GOODBYE),

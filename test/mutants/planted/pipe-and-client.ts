@@ -15,7 +15,7 @@ export const pipeBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Messages that had to wait for room are forgotten when there is room again.',
     file: 'src/transport/pipe/pushes.ts',
-    find: '    if (this.#heldBack.has(connection)) this.stale(connection);',
+    find: "    if (this.#heldBack.has(connection)) this.markStale(connection);",
     replace: '    if (this.#heldBack.has(connection)) this.#heldBack.delete(connection);',
   },
   {
