@@ -264,10 +264,10 @@ export class PasswordRequests {
         credential,
         onAnswer: (answer) => {
           if (answer.kind !== 'checked') return;
-          if (answer.matches) this.#throttle.right(place, account);
+          if (answer.matches) this.#throttle.recordSuccess(place, account);
           else if (series !== 'begins') {
             const nowMs = context.clock.nowMs();
-            reports.loginFailed(connection, id, this.#throttle.wrong(place, account, nowMs), nowMs);
+            reports.loginFailed(connection, id, this.#throttle.recordFailure(place, account, nowMs), nowMs);
           }
           done(answer.matches ? 'right' : 'wrong');
         },

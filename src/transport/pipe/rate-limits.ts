@@ -34,18 +34,18 @@ export class TokenBucket {
   readonly #pace: RateLimit;
   /** Tokens used. The number decays at the sustained rate. */
   #taken = 0;
-  #lookedAtMs: number;
+  #refilledAtMs: number;
 
   constructor(pace: RateLimit, nowMs: number) {
     this.#pace = pace;
-    this.#lookedAtMs = nowMs;
+    this.#refilledAtMs = nowMs;
   }
 
   /** Refills the bucket, and returns true if no token is available. */
   isEmpty(nowMs: number): boolean {
     const { perSecond, atOnce } = this.#pace;
-    this.#taken = Math.max(0, this.#taken - ((nowMs - this.#lookedAtMs) / 1_000) * perSecond);
-    this.#lookedAtMs = nowMs;
+    this.#taken = Math.max(0, this.#taken - ((nowMs - this.#refilledAtMs) / 1_000) * perSecond);
+    this.#refilledAtMs = nowMs;
     return atOnce - this.#taken < 1;
   }
 
@@ -141,7 +141,7 @@ export class LoginThrottle {
   }
 
   /** Records a wrong password. Returns the number of consecutive failures. */
-  wrong(addressKey: string, account: number, nowMs: number): number {
+  recordFailure(addressKey: string, account: number, nowMs: number): number {
     const key = keyOf(addressKey, account);
     const before = this.#known.get(key);
     const isOver = before === undefined || nowMs - before.lastMs >= FORGOTTEN_AFTER_MS;
@@ -150,7 +150,7 @@ export class LoginThrottle {
     return failures;
   }
 
-  right(addressKey: string, account: number): void {
+  recordSuccess(addressKey: string, account: number): void {
     this.#known.delete(keyOf(addressKey, account));
   }
 }
@@ -175,25 +175,25 @@ const WINDOW_MS = 60_000;
 
 /** Counts problems, and forgets them after a minute or two. */
 export class Problems {
-  #before = new Map<Problem, number>();
-  #now = new Map<Problem, number>();
+  #previousWindow = new Map<Problem, number>();
+  #currentWindow = new Map<Problem, number>();
   #beganAtMs = 0;
 
   note(problem: Problem, nowMs: number): void {
-    this.#moveOn(nowMs);
-    this.#now.set(problem, (this.#now.get(problem) ?? 0) + 1);
+    this.#advanceWindow(nowMs);
+    this.#currentWindow.set(problem, (this.#currentWindow.get(problem) ?? 0) + 1);
   }
 
   has(problem: Problem, nowMs: number): boolean {
-    this.#moveOn(nowMs);
-    return (this.#before.get(problem) ?? 0) + (this.#now.get(problem) ?? 0) >= WARNING_THRESHOLDS[problem];
+    this.#advanceWindow(nowMs);
+    return (this.#previousWindow.get(problem) ?? 0) + (this.#currentWindow.get(problem) ?? 0) >= WARNING_THRESHOLDS[problem];
   }
 
-  #moveOn(nowMs: number): void {
+  #advanceWindow(nowMs: number): void {
     const windows = Math.floor((nowMs - this.#beganAtMs) / WINDOW_MS);
     if (windows < 1) return;
-    this.#before = windows === 1 ? this.#now : new Map();
-    this.#now = new Map();
+    this.#previousWindow = windows === 1 ? this.#currentWindow : new Map();
+    this.#currentWindow = new Map();
     this.#beganAtMs += windows * WINDOW_MS;
   }
 }
@@ -220,13 +220,13 @@ const REPORTS_PER_SECOND = 20;
 
 /** Passes reports on, at a limited rate. */
 export class Reports {
-  readonly #tell: Reporter;
+  readonly #reporter: Reporter;
   #second = Number.NEGATIVE_INFINITY;
-  #told = 0;
+  #written = 0;
   #unwritten = 0;
 
-  constructor(tell: Reporter) {
-    this.#tell = tell;
+  constructor(reporter: Reporter) {
+    this.#reporter = reporter;
   }
 
   loginFailed({ address }: Connection, account: string | null, failures: number, nowMs: number): void {
@@ -239,14 +239,14 @@ export class Reports {
 
   #report(report: Report, nowMs: number): void {
     const second = Math.floor(nowMs / 1_000);
-    if (second !== this.#second) this.#told = 0;
+    if (second !== this.#second) this.#written = 0;
     this.#second = second;
-    if (this.#told >= REPORTS_PER_SECOND) {
+    if (this.#written >= REPORTS_PER_SECOND) {
       this.#unwritten += 1;
       return;
     }
-    this.#told += 1;
-    this.#tell(report, this.#unwritten);
+    this.#written += 1;
+    this.#reporter(report, this.#unwritten);
     this.#unwritten = 0;
   }
 }
