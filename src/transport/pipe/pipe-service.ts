@@ -372,7 +372,7 @@ export class PipeService implements LogListener<ChatResult> {
   nodesChanged(nodes: readonly ReachableNode[]): void {
     if (this.knownNodes.change(nodes) === 'nothing-new') return;
     this.#notifyClients(({ listener }) => this.knownNodes.noticeFor(listener) ?? '');
-    if (this.redirect.members(nodes.map(({ id }) => id)) === 'left') this.#redirectClients();
+    if (this.redirect.setMembers(nodes.map(({ id }) => id)) === 'left') this.#redirectClients();
   }
 
   #notifyClients(noticeFor: (connection: Connection) => string): void {

@@ -30,14 +30,14 @@ export class Redirect {
   }
 
   /** Sets the present members. Returns whether this node was just removed. */
-  members(ids: readonly string[]): 'left' | 'as-before' {
+  setMembers(ids: readonly string[]): 'left' | 'as-before' {
     const before = this.#isMember;
     this.#isMember = ids.includes(this.#self);
     return before && !this.#isMember ? 'left' : 'as-before';
   }
 
   /** Why a client should go to another node; null if it may stay. */
-  get why(): string | null {
+  get reason(): string | null {
     if (!this.#isMember) return NO_MEMBER;
     const leader = this.#log.leader();
     if (this.#hasIncarnation || leader === null || leader === this.#self) {
@@ -79,7 +79,7 @@ export class KnownNodes {
    */
   noticeFor({ by }: PipeListener, answer = 'ok'): string | null {
     if (by === 'tls') return this.#tlsNotice;
-    return answer === 'unavailable' && this.#configured !== NOBODY
+    return answer === 'unavailable' && this.#configured !== EMPTY_NOTICE
       ? (this.#notice ?? this.#configured)
       : this.#notice;
   }
@@ -95,7 +95,7 @@ export class KnownNodes {
   }
 }
 
-const NOBODY = nodesNotice([]);
+const EMPTY_NOTICE = nodesNotice([]);
 
 const tlsNotice = (nodes: readonly ReachableNode[]): string =>
   nodesNotice(

@@ -86,9 +86,9 @@ export class Deadlines {
     this.#sweptAtMs = nowMs;
     let pace: 'usual' | 'quiet' = 'quiet';
     let heldBytes = 0;
-    const elsewhere = this.#service.redirect.why;
+    const redirectReason = this.#service.redirect.reason;
     for (const connection of this.#service.all) {
-      if (elsewhere !== null) this.#sendOn(connection, elsewhere);
+      if (redirectReason !== null) this.#redirectHello(connection, redirectReason);
       this.#sweep(connection, nowMs);
       if (!connection.outbox.isAbandoned) heldBytes += connection.heldBytes;
       if (!connection.isQuiet) pace = 'usual';
@@ -104,7 +104,7 @@ export class Deadlines {
   }
 
   /** Refuses a pending hello at once, so that the client tries another node. */
-  #sendOn(connection: Connection, why: string): void {
+  #redirectHello(connection: Connection, why: string): void {
     const { front } = connection.queue;
     if (front?.request.kind !== 'hello' || front.isSettled) return;
     this.#service.runner.expire(connection, front, why);
@@ -148,7 +148,7 @@ export class Deadlines {
 /** Memory is reduced to this share of the limit, so that the next few bytes do not trigger another search. */
 const LEFT_OF_LIMIT = 3 / 4;
 /** Connections without a login are closed sooner by this factor, because they have less to lose and are more likely to be attackers. */
-const STRANGER_WEIGHT = 4;
+const ANONYMOUS_WEIGHT = 4;
 
 /**
  * Chooses which connections to close to bring total memory below the limit. Those that have held the most bytes for the longest go first. `heldBytes`
@@ -177,4 +177,4 @@ function slowestReaders(
 const slownessOf = (connection: Connection, nowMs: number): number =>
   connection.heldBytes *
   (1_000 + connection.outbox.stalledMs(nowMs)) *
-  (connection.isLoggedIn ? 1 : STRANGER_WEIGHT);
+  (connection.isLoggedIn ? 1 : ANONYMOUS_WEIGHT);
