@@ -125,7 +125,7 @@ export class Answers {
   work(): 'more' | 'idle' {
     this.#turn.begin();
     this.#compileOne();
-    while (this.#turn.isLeft) {
+    while (this.#turn.hasRemaining) {
       const job = this.#runnable.shift();
       if (job === undefined) break;
       this.#slice(job);
@@ -136,13 +136,13 @@ export class Answers {
 
   /** Runs the job at once if no other is queued and the turn has time left. Otherwise queues it. */
   #start(job: Job): void {
-    if (this.#runnable.length === 0 && this.#turn.isLeft) this.#slice(job);
+    if (this.#runnable.length === 0 && this.#turn.hasRemaining) this.#slice(job);
     else this.#enqueue(job);
   }
 
   #slice(job: Job): void {
     let outcome: 'more' | 'held-back' | 'over' = 'more';
-    for (let tookMs = 0; outcome === 'more' && tookMs < SLICE_MS && this.#turn.isLeft;) {
+    for (let tookMs = 0; outcome === 'more' && tookMs < SLICE_MS && this.#turn.hasRemaining;) {
       outcome = this.#turn.spend(() => this.#step(job));
       tookMs += this.#turn.lastMs;
     }

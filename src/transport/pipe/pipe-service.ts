@@ -228,7 +228,7 @@ export class PipeService implements LogListener<ChatResult> {
 
   /** Ends the turn. Processes waiting lines, notices and pushes, and sends the collected output of each socket as one write. */
   flush(): void {
-    this.flow.takeTurns();
+    this.flow.processWaitingLines();
     this.notices.catchUp();
     for (const connection of this.pushes.catchUp()) this.signOff.begin(connection, '');
     this.writes.flush();

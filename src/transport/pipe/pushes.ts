@@ -81,7 +81,7 @@ export class Pushes {
     const replaced: Connection[] = [];
     this.#turn.begin();
     for (const connection of this.#stale) {
-      if (!this.#turn.isLeft) break;
+      if (!this.#turn.hasRemaining) break;
       this.#stale.delete(connection);
       this.#turn.spend(() => {
         if (this.#check(connection) === 'current') return;
@@ -248,7 +248,7 @@ export class ChangeNotices {
   catchUp(): void {
     this.#turn.begin();
     for (const connection of this.#ready) {
-      if (!this.#turn.isLeft) return;
+      if (!this.#turn.hasRemaining) return;
       this.#ready.delete(connection);
       this.#turn.spend(() => this.sendPending(connection));
     }

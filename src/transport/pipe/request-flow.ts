@@ -14,7 +14,7 @@ const PIPELINED_COSTLY = 32;
 /** Parses a connection's lines into requests, and writes the replies in the same order. */
 export class RequestFlow {
   readonly #service: PipeService;
-  readonly #turns = new LineScheduler();
+  readonly #scheduler = new LineScheduler();
   /** Connections that have reached their rate limit. Their sockets are not read for the moment. */
   readonly #rateLimited = new Set<Connection>();
   /** Connections with an unterminated line, which may become a command after a pause. */
@@ -57,13 +57,13 @@ export class RequestFlow {
 
   /** Whether waiting lines could be processed at once. */
   get areLinesWaiting(): boolean {
-    return this.#turns.areWaiting;
+    return this.#scheduler.areWaiting;
   }
 
   /** Processes lines that had to wait for others, as many as fit into one turn of the event loop. */
-  takeTurns(): void {
-    this.#turns.begin();
-    for (let next = this.#turns.next(); next !== undefined; next = this.#turns.next()) this.advance(next);
+  processWaitingLines(): void {
+    this.#scheduler.begin();
+    for (let next = this.#scheduler.next(); next !== undefined; next = this.#scheduler.next()) this.advance(next);
   }
 
   /** Handles bytes from the connection's socket. */
@@ -75,14 +75,14 @@ export class RequestFlow {
 
   /** Handles the end of input. Thousands of connections may end at once when a network fails, so this work is also spread over turns. */
   finish(connection: Connection): void {
-    if (this.#turns.shareOf(connection) > 0) this.advance(connection);
+    if (this.#scheduler.shareOf(connection) > 0) this.advance(connection);
     else this.#waitForTurn(connection);
   }
 
   /** Parses lines, starts requests and writes replies as far as possible. `readMs` is the current time, if the caller has it already. */
   advance(connection: Connection, readMs: number | null = null): void {
     let outcome: 'again' | 'waits' = 'again';
-    let share = this.#turns.shareOf(connection);
+    let share = this.#scheduler.shareOf(connection);
     while (outcome === 'again' && isActive(connection)) {
       if (share > 0 && connection.framer.mayHaveLine)
         share -= this.#pullLines(connection, share, readMs ?? this.#service.context.clock.nowMs());
@@ -99,7 +99,7 @@ export class RequestFlow {
     ) {
       const { bufferedBytes } = connection.outbox;
       this.#service.pushes.checkNow(connection);
-      this.#turns.spend(END_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / LAST_BYTES_PER_LINE);
+      this.#scheduler.spend(END_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / LAST_BYTES_PER_LINE);
       this.#service.signOff.begin(connection, '');
     }
     this.#applyBackpressure(connection);
@@ -108,7 +108,7 @@ export class RequestFlow {
   }
 
   #waitForTurn(connection: Connection): void {
-    this.#turns.wait(connection);
+    this.#scheduler.wait(connection);
     this.#service.writes.wake();
   }
 
@@ -129,7 +129,7 @@ export class RequestFlow {
       connection.queue.push(pending);
       weight += pending.request.kind === 'help' ? HELP_WEIGHT : lineWeight(pending.command.length);
     }
-    this.#turns.spend(weight);
+    this.#scheduler.spend(weight);
     return weight;
   }
 
@@ -184,7 +184,7 @@ export class RequestFlow {
     const { knownNodes, writes, pushes } = this.#service;
     if (pending.progress.kind === 'answered') {
       const { reply } = pending.progress;
-      const asked = asksByName(connection, pending);
+      const asked = noticeNameOf(connection, pending);
       const text =
         asked !== null && pending.tag === null ? formatAsNotice(asked, reply) : formatReply(pending.tag, reply);
       const nodes = asked === 'hello' ? knownNodes.noticeFor(connection.listener, reply.code) : null;
@@ -218,7 +218,7 @@ export class RequestFlow {
 }
 
 /** Returns the request's name if it is one that clients send without a command number. Without a tag, its reply is a notice of that name. */
-function asksByName({ role }: Connection, { request }: PendingRequest): 'hello' | 'queue' | null {
+function noticeNameOf({ role }: Connection, { request }: PendingRequest): 'hello' | 'queue' | null {
   if (request.kind === 'hello' || (request.kind === 'invalid' && request.asked === 'hello')) return 'hello';
   return request.kind === 'queue' && role.kind !== 'plain' ? 'queue' : null;
 }
@@ -229,17 +229,17 @@ const isActive = (connection: Connection): boolean =>
 /** Limits one kind of work in a turn of the event loop, by both time and number of steps. The step limit is needed because a simulated clock stands still. */
 export class TimeBudget {
   readonly #clock: PipeClock;
-  readonly #mostMs: number;
-  readonly #mostSteps: number;
+  readonly #maxMs: number;
+  readonly #maxSteps: number;
   #spentMs = 0;
   #steps = 0;
   /** The duration of the last step. */
   lastMs = 0;
 
-  constructor(clock: PipeClock, mostMs: number, mostSteps: number) {
+  constructor(clock: PipeClock, maxMs: number, maxSteps: number) {
     this.#clock = clock;
-    this.#mostMs = mostMs;
-    this.#mostSteps = mostSteps;
+    this.#maxMs = maxMs;
+    this.#maxSteps = maxSteps;
   }
 
   /** Resets the budget for a new turn. */
@@ -248,8 +248,8 @@ export class TimeBudget {
     this.#steps = 0;
   }
 
-  get isLeft(): boolean {
-    return this.#spentMs < this.#mostMs && this.#steps < this.#mostSteps;
+  get hasRemaining(): boolean {
+    return this.#spentMs < this.#maxMs && this.#steps < this.#maxSteps;
   }
 
   /** Runs one step and charges it to the budget. */
