@@ -23,7 +23,7 @@ const NEWER: ReadonlyMap<string, readonly CommandExtension<unknown>[]> = new Map
 );
 
 /** Returns the request without the parts that this version of the rules lacks, or the text of its refusal. */
-function untilUpgrade<Typed extends Request>(version: number, typed: Typed): Typed | string {
+function downgradeOrRefuse<Typed extends Request>(version: number, typed: Typed): Typed | string {
   const until = NEWER.get(typed.kind)?.find(({ since, isIn }) => since > version && isIn(typed))?.until;
   return typeof until === 'function' ? (until(typed) as Typed | string) : (until ?? typed);
 }
@@ -44,12 +44,12 @@ export const validate = (
 ): Reply | null => {
   const { request, tag } = pending;
   if (request.kind === 'invalid') {
-    if (isComing(version, pending.command)) return invalidReply(noCommand(typedWord(pending.command)).why);
+    if (needsNewerRules(version, pending.command)) return invalidReply(noCommand(typedWord(pending.command)).why);
     const { why, newer: later } = request;
     return invalidReply(later !== undefined && later.since > version ? later.until : why);
   }
-  if (!knows(version, request)) return unknownCommand(pending);
-  const known = untilUpgrade(version, request);
+  if (!isSupported(version, request)) return unknownCommand(pending);
+  const known = downgradeOrRefuse(version, request);
   if (typeof known === 'string') return invalidReply(known);
   if (request.kind === 'hello' || request.kind === 'bye' || request.kind === 'irc') return null;
   if (request.kind === 'credit' || request.kind === 'flags') return null;
@@ -77,19 +77,19 @@ export const validate = (
 };
 
 /** Returns the request without the parts that the cluster's version of the rules lacks. */
-export const asKnown = <Typed extends TypedCommand>(version: number, typed: Typed): Typed => {
-  const known = untilUpgrade(version, typed);
+export const downgraded = <Typed extends TypedCommand>(version: number, typed: Typed): Typed => {
+  const known = downgradeOrRefuse(version, typed);
   return typeof known === 'string' ? typed : known;
 };
 
 /** The cluster's version of the rules, as far as this node knows. */
-export function versionIn(views: ChatViews): number {
+export function rulesVersionOf(views: ChatViews): number {
   if (views.conversations() === null) return 1;
   return views.people() === null ? 2 : views.rulesVersion;
 }
 
 /** Whether this version of the rules has the command. */
-export const knows = (version: number, request: Request): boolean => {
+export const isSupported = (version: number, request: Request): boolean => {
   switch (request.kind) {
     case 'question':
       return (SINCE.get(request.question.kind) ?? 1) <= version;
@@ -109,7 +109,7 @@ const SINCE_BY_WORD: ReadonlyMap<string, number> = new Map(
 );
 
 /** Whether the command needs a later version of the rules. A usage error would then be misleading. */
-const isComing = (version: number, command: string): boolean =>
+const needsNewerRules = (version: number, command: string): boolean =>
   (SINCE_BY_WORD.get(typedWord(command).toLowerCase()) ?? 1) > version;
 
 /** The reply to a command that the cluster's version of the rules lacks. */

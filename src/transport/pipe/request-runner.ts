@@ -29,7 +29,7 @@ import { wait, type Connection, type PendingRequest, type Role, type Steps } fro
 import { withFileUrl, sendFile } from './files.ts';
 import { mail, ssoLogin } from './passwords.ts';
 import type { PipeService } from './pipe-service.ts';
-import { asKnown, knows, validate, versionIn, withPlainText } from './request-rules.ts';
+import { downgraded, isSupported, validate, rulesVersionOf, withPlainText } from './request-rules.ts';
 import {
   endsLogin,
   isDeduplicated,
@@ -101,9 +101,9 @@ export class RequestRunner {
   #start(connection: Connection, pending: PendingRequest): void {
     const { options, views } = this.#service.context;
     const { request } = pending;
-    const rules = versionIn(views);
+    const rules = rulesVersionOf(views);
     const reply = validate(connection, pending, options, rules);
-    if (!knows(rules, request) && pending.progress.kind === 'waiting') {
+    if (!isSupported(rules, request) && pending.progress.kind === 'waiting') {
       // This replica may be behind and miss an upgrade of the rules, so check again after a linearizable read.
       connection.blockingRequest = pending;
       this.#service.reads.start(connection, pending, () => this.#start(connection, pending));
@@ -219,7 +219,7 @@ export class RequestRunner {
         return;
       default:
         if (isAboutConversations(request)) this.#readsRooms(connection);
-        this.submit(connection, pending, asKnown(rules, connection.isDevice ? withPlainText(request) : request));
+        this.submit(connection, pending, downgraded(rules, connection.isDevice ? withPlainText(request) : request));
     }
   }
 
