@@ -119,12 +119,12 @@ export class Attachments {
     this.#reserved.set(pending, device.key);
     // `floor` is the lowest command number whose reply the client has not received.
     const hello = { kind: 'hello-device', client: device.key, floor: device.next } as const;
-    const greeted = yield* runner.submitted(pending, hello, null);
+    const greeted = yield* runner.submitAndWait(pending, hello, null);
     if (greeted.kind !== 'hello') return replyTo(request, greeted as ShortResult);
     connection.role = { kind: 'client', clientId: device.clientId, as: 'device' };
     const login = this.#loginWith(id, proof, device.after as MessageId | 0);
     const number = { number: device.next, fingerprint: FINGERPRINT };
-    const result = yield* runner.submitted(pending, login, number);
+    const result = yield* runner.submitAndWait(pending, login, number);
     const reply = replyTo(request, result as ShortResult);
     if (result.kind !== 'logged-in') return reply;
     // A new device begins with new messages. The client fetches older ones itself.

@@ -66,7 +66,7 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
     const [upload] = uploads;
     if (Math.max(upload?.width ?? 0, upload?.height ?? 0) > MAX_PIXELS)
       return invalidReply(refusalText('picture-too-wide', { limit: MAX_PIXELS }));
-    return yield* service.runner.submitted(pending, {
+    return yield* service.runner.submitAndWait(pending, {
       kind: 'picture',
       // Unknown dimensions could be any, so the rules must refuse the file unless it is the account's picture already.
       file:
@@ -81,8 +81,8 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
     file: storedOf(it),
   }));
   const [first] = parts;
-  if (request.kind === 'files') return yield* service.runner.submitted(pending, { ...request, parts });
-  return first === undefined ? NO_FILES : yield* service.runner.submitted(pending, { ...request, ...first });
+  if (request.kind === 'files') return yield* service.runner.submitAndWait(pending, { ...request, parts });
+  return first === undefined ? NO_FILES : yield* service.runner.submitAndWait(pending, { ...request, ...first });
 }
 
 const storedOf = ({ id, name, type, bytes, checksum }: ReplicatedUpload): StoredFile => ({

@@ -48,7 +48,7 @@ export class PasswordRequests {
       // This replica may not have applied the invitation yet.
       yield* reads.untilReadable(pending);
       const why = this.#registrationRefusal(code);
-      if (why !== null && runner.recalled(pending.connection, pending) === undefined)
+      if (why !== null && runner.storedResult(pending.connection, pending) === undefined)
         return conversationReply(refused(why, ''));
     }
     const weakness = password === null ? null : this.#refuseIfWeak(pending, name, password);
@@ -57,7 +57,7 @@ export class PasswordRequests {
       return oneLine('full', tooManyAccounts(context.options.clientLimits.accountsPerHour));
     quota?.accounts.take();
     const passwordHash = password === null ? null : yield* this.#hash(pending, password);
-    return yield* runner.submitted(
+    return yield* runner.submitAndWait(
       pending,
       code === null
         ? { kind: 'create', name, passwordHash }
@@ -80,7 +80,7 @@ export class PasswordRequests {
     const { connection } = pending;
     if (!isOpenToNetwork(connection, this.#service.context.options)) return null;
     const why = passwordFault(password, name);
-    return why === null || this.#service.runner.recalled(connection, pending) !== undefined
+    return why === null || this.#service.runner.storedResult(connection, pending) !== undefined
       ? null
       : invalidReply(why);
   }
@@ -106,7 +106,7 @@ export class PasswordRequests {
     const key = this.appKeyFor(id, typed);
     if (key !== null && credential !== undefined) {
       yield* deliveries.beforeTakeover(pending, credential.account);
-      return yield* runner.submitted(pending, { kind: 'log-in-app', id, key, after: 0 });
+      return yield* runner.submitAndWait(pending, { kind: 'log-in-app', id, key, after: 0 });
     }
     // Password reset: `0|id|ticket|new`, where the ticket comes from an emailed link.
     const [ticket, renewed] = splitAt(typed ?? '', '|');
@@ -125,7 +125,7 @@ export class PasswordRequests {
     if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
       yield* deliveries.beforeTakeover(pending, credential.account);
     if (chosen === '' || proof.kind === 'none' || !proof.passwordMatches)
-      return yield* runner.submitted(pending, { kind: 'login', id, proof });
+      return yield* runner.submitAndWait(pending, { kind: 'login', id, proof });
     return yield* this.#submitNewPassword(pending, nameOfId(id), chosen, (passwordHash) => {
       return { kind: 'choose-password', id, proof, passwordHash };
     });
@@ -140,7 +140,7 @@ export class PasswordRequests {
   ): Steps {
     const weakness = this.#refuseIfWeak(pending, name, password);
     if (weakness !== null) return weakness;
-    return yield* this.#service.runner.submitted(pending, command(yield* this.#hash(pending, password)));
+    return yield* this.#service.runner.submitAndWait(pending, command(yield* this.#hash(pending, password)));
   }
 
   /** Returns the stored key if this is one of the account's app passwords, and otherwise null. Such logins need no slow hash, so they skip the queue. */
@@ -187,7 +187,7 @@ export class PasswordRequests {
       }
       proof = proofOf(credential, found);
       if (found === 'wrong')
-        return yield* runner.submitted(pending, { kind: 'change-password', proof, passwordHash: '' });
+        return yield* runner.submitAndWait(pending, { kind: 'change-password', proof, passwordHash: '' });
     }
     return yield* this.#submitNewPassword(pending, account?.name ?? '', typed.slice(cut + 1), (passwordHash) => {
       return { kind: 'change-password', proof, passwordHash };
@@ -257,7 +257,7 @@ export class PasswordRequests {
     return wait((done) => {
       const place = this.#throttleKey(connection, credential);
       const waitMs = this.#throttle.waitMs(place, account, context.clock.nowMs());
-      if (waitMs > 0) return runner.putOff(connection, pending, guessedTooOften(waitMs));
+      if (waitMs > 0) return runner.refuseAsBusy(connection, pending, guessedTooOften(waitMs));
       this.#enqueue({
         pending,
         password,
@@ -342,9 +342,9 @@ type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
 /** Handles single sign-on. This node verifies the ticket from the provider's callback, which the rules cannot do. */
 export function* ssoLogin({ context, runner }: PipeService, pending: PendingRequest, request: SsoLogin): Steps {
   const user = context.sso?.verifyTicket(request.ticket, request.code) ?? null;
-  if (user !== null) return yield* runner.submitted(pending, { kind: 'vouch', ...user });
+  if (user !== null) return yield* runner.submitAndWait(pending, { kind: 'vouch', ...user });
   // This may be the retry of a command that succeeded while the ticket was valid.
-  const before = runner.recalled(pending.connection, pending);
+  const before = runner.storedResult(pending.connection, pending);
   return before === undefined
     ? conversationReply(refused('no-ticket', ''))
     : replyTo(request, before as ShortResult);
@@ -353,7 +353,7 @@ export function* ssoLogin({ context, runner }: PipeService, pending: PendingRequ
 /** Handles `mail`, which sets an account's email address or, without a login, sends a password reset link. */
 export function* mail({ context, runner }: PipeService, pending: PendingRequest, request: MailRequest): Steps {
   const { typed } = request;
-  if (typed === '') return yield* runner.submitted(pending, { kind: 'mail' });
+  if (typed === '') return yield* runner.submitAndWait(pending, { kind: 'mail' });
   const { number, addressKey: place, listener } = pending.connection;
   const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
   // An app password must not set the address, because the address can reset the password.

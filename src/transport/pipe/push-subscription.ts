@@ -17,9 +17,9 @@ export function* subscribe(
   };
   // An operator may just have added the service on another node.
   if (isUnknown()) yield* reads.untilReadable(pending);
-  if (isUnknown() && runner.recalled(pending.connection, pending) === undefined)
+  if (isUnknown() && runner.storedResult(pending.connection, pending) === undefined)
     return invalidReply(
       "this browser's push service is not allowed. An operator can add it with conclave people push-services",
     );
-  return yield* runner.submitted(pending, request);
+  return yield* runner.submitAndWait(pending, request);
 }

@@ -128,19 +128,19 @@ export class RequestRunner {
     connection.blockingRequest = pending;
     switch (request.kind) {
       case 'create':
-        this.#carryOut(pending, this.#service.passwords.create(pending, { ...request, code: null }));
+        this.#runHandler(pending, this.#service.passwords.create(pending, { ...request, code: null }));
         return;
       case 'register':
-        this.#carryOut(pending, this.#service.passwords.create(pending, request));
+        this.#runHandler(pending, this.#service.passwords.create(pending, request));
         return;
       case 'login':
-        this.#carryOut(pending, this.#service.passwords.login(pending, request.id, request.password));
+        this.#runHandler(pending, this.#service.passwords.login(pending, request.id, request.password));
         return;
       case 'attach':
-        this.#carryOut(pending, this.#attachments.attach(pending, request));
+        this.#runHandler(pending, this.#attachments.attach(pending, request));
         return;
       case 'change-password':
-        this.#carryOut(pending, this.#service.passwords.change(pending, request.typed));
+        this.#runHandler(pending, this.#service.passwords.change(pending, request.typed));
         return;
       case 'make-pass':
         this.submit(connection, pending, { kind: 'make-pass', key: loginCodeKeyOf(request.code) });
@@ -157,13 +157,13 @@ export class RequestRunner {
         return;
       }
       case 'vouch':
-        this.#carryOut(pending, ssoLogin(this.#service, pending, request));
+        this.#runHandler(pending, ssoLogin(this.#service, pending, request));
         return;
       case 'mail':
-        this.#carryOut(pending, mail(this.#service, pending, request));
+        this.#runHandler(pending, mail(this.#service, pending, request));
         return;
       case 'push':
-        this.#carryOut(pending, subscribe(this.#service, pending, request));
+        this.#runHandler(pending, subscribe(this.#service, pending, request));
         return;
       case 'enter':
         this.submit(connection, pending, { kind: 'enter', id: request.id, key: loginCodeKeyOf(request.code) });
@@ -175,7 +175,7 @@ export class RequestRunner {
         const { to } = request;
         const wallTimeMs = this.#service.context.clock.wallTimeMs();
         const text = connection.isDevice ? decodeDeviceText(request.text) : request.text;
-        if (to.startsWith('#')) this.#readsRooms(connection);
+        if (to.startsWith('#')) this.#startRoomFeed(connection);
         this.submit(connection, pending, { kind: 'send', to, text, wallTimeMs });
         return;
       }
@@ -183,11 +183,11 @@ export class RequestRunner {
       case 'answer':
       case 'files':
       case 'picture':
-        if (request.kind !== 'file' || request.to.startsWith('#')) this.#readsRooms(connection);
-        this.#carryOut(pending, sendFile(this.#service, pending, request));
+        if (request.kind !== 'file' || request.to.startsWith('#')) this.#startRoomFeed(connection);
+        this.#runHandler(pending, sendFile(this.#service, pending, request));
         return;
       case 'question':
-        this.#readsRooms(connection);
+        this.#startRoomFeed(connection);
         this.#service.answers.answerQuestion(connection, pending, request.question);
         return;
       case 'hello': {
@@ -201,7 +201,7 @@ export class RequestRunner {
         const { node, views } = this.#service.context;
         const account = views.connection(node, connection.number)?.account?.index ?? null;
         const emoji = views.conversations()?.storedEmoji(account, request.message, request.emoji);
-        this.#readsRooms(connection);
+        this.#startRoomFeed(connection);
         this.submit(connection, pending, { ...request, emoji: emoji ?? request.emoji });
         return;
       }
@@ -218,21 +218,21 @@ export class RequestRunner {
       case 'invalid':
         return;
       default:
-        if (isAboutConversations(request)) this.#readsRooms(connection);
+        if (isAboutConversations(request)) this.#startRoomFeed(connection);
         this.submit(connection, pending, downgraded(rules, connection.isDevice ? withPlainText(request) : request));
     }
   }
 
   /** Runs a handler coroutine until its request is answered. */
-  #carryOut(pending: PendingRequest, steps: Steps): void {
-    const goOn = (...outcome: [] | [never]): void => {
+  #runHandler(pending: PendingRequest, steps: Steps): void {
+    const resume = (...outcome: [] | [never]): void => {
       if (pending.isSettled) return;
       const { done, value } = steps.next(...outcome);
-      if (done !== true) value(goOn);
+      if (done !== true) value(resume);
       else if ('code' in value) pending.answer(value);
       else this.#answerWith(pending, value);
     };
-    goOn();
+    resume();
   }
 
   /** Closes the connection. All earlier requests are already answered. */
@@ -261,11 +261,11 @@ export class RequestRunner {
   /** Applies `guard`, except to a retried command, which gets its original result whatever the current state is. */
   #guard(connection: Connection, pending: PendingRequest): Reply | null {
     const refusal = guard(this.#service.context, this.#confusableNames, connection, pending.request);
-    return refusal === null || this.recalled(connection, pending) !== undefined ? null : refusal;
+    return refusal === null || this.storedResult(connection, pending) !== undefined ? null : refusal;
   }
 
   /** Starts pushing room lines to a plain connection at its first command about rooms. */
-  #readsRooms(connection: Connection): void {
+  #startRoomFeed(connection: Connection): void {
     const last = this.#service.context.views.conversations()?.last ?? null;
     if (connection.role.kind === 'plain') connection.readsRoomsFrom ??= last;
   }
@@ -306,7 +306,7 @@ export class RequestRunner {
   }
 
   /** Submits a command for the request, and waits for its result. */
-  *submitted(
+  *submitAndWait(
     pending: PendingRequest,
     body: CommandBody,
     request = numberOf(pending.connection, pending),
@@ -336,8 +336,8 @@ export class RequestRunner {
       const reply = textOf(pending.tag, collectedLines(id, this.#readable(messages, connection)));
       pending.progress = { kind: 'answered-at-length', reply };
     } else {
-      const told = hidePrivateRooms(this.#service.context, connection, pending.request, result);
-      this.#settle(connection, pending, replyTo(pending.request, told));
+      const redacted = hidePrivateRooms(this.#service.context, connection, pending.request, result);
+      this.#settle(connection, pending, replyTo(pending.request, redacted));
     }
   }
 
@@ -356,13 +356,13 @@ export class RequestRunner {
   /** Handles a command that was applied without this node seeing the result. The outcome is unknown unless the state has stored it. */
   lost(connection: Connection, pending: PendingRequest): void {
     this.#inDoubt.end(pending);
-    const result = this.recalled(connection, pending);
+    const result = this.storedResult(connection, pending);
     if (result === undefined) this.#settle(connection, pending, inDoubtReply(NOT_SEEN));
     else this.applied(connection, pending, result);
   }
 
   /** Returns the stored result if the request is the retry of an executed command. */
-  recalled(connection: Connection, pending: PendingRequest): ChatResult | undefined {
+  storedResult(connection: Connection, pending: PendingRequest): ChatResult | undefined {
     const { node, views } = this.#service.context;
     if (pending.request.kind === 'hello') {
       const client = clientKeyOf(pending.request.clientId);
@@ -381,7 +381,7 @@ export class RequestRunner {
     const { context } = this.#service;
     if (pending.progress.kind === 'hashing') {
       const isRunning = this.#service.passwords.isRunning(pending.progress.job);
-      this.putOff(connection, pending, isRunning ? PASSWORD_SLOW : PASSWORDS_BUSY);
+      this.refuseAsBusy(connection, pending, isRunning ? PASSWORD_SLOW : PASSWORDS_BUSY);
       return;
     }
     const why = because ?? noAnswerIn(context.options.commandTimeoutMs, context.log);
@@ -395,7 +395,7 @@ export class RequestRunner {
   }
 
   /** Refuses a request whose password cannot be checked now, and the requests sent after it. */
-  putOff(connection: Connection, pending: PendingRequest, why: string): void {
+  refuseAsBusy(connection: Connection, pending: PendingRequest, why: string): void {
     this.#service.passwords.resetDeadline(connection, pending);
     this.#withdraw(connection, pending);
     this.#settle(connection, pending, busyReply(why));
