@@ -289,7 +289,7 @@ export class RequestRunner {
     request: ClientRequest | null,
   ): void {
     if (endsLogin(pending.request)) this.#service.deliveries.submitNow(connection);
-    this.#service.nodeCommands.sayClock();
+    this.#service.nodeCommands.reportClock();
     const answer = this.#service.submissions.submit({ connection: connection.number, request, body }, pending);
     if (answer.kind === 'refused') {
       // If most disks are full, every node is read-only, so trying another one would not help.

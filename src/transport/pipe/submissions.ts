@@ -77,7 +77,7 @@ export class Submissions {
  */
 export class Logouts {
   readonly #service: PipeService;
-  readonly #again = new Set<ConnectionNumber>();
+  readonly #toRetry = new Set<ConnectionNumber>();
   /** Counts ended incarnations, so that a failed logout of an earlier one is not retried. */
   #era = 0;
 
@@ -87,7 +87,7 @@ export class Logouts {
 
   /** Whether any logout must be retried. */
   get areWaiting(): boolean {
-    return this.#again.size > 0;
+    return this.#toRetry.size > 0;
   }
 
   submit(number: ConnectionNumber): void {
@@ -95,22 +95,22 @@ export class Logouts {
       { connection: number, request: null, body: { kind: 'logout' } },
       { kind: 'logout', number, era: this.#era },
     );
-    if (answer.kind === 'refused') this.#again.add(number);
-    else this.#again.delete(number);
+    if (answer.kind === 'refused') this.#toRetry.add(number);
+    else this.#toRetry.delete(number);
   }
 
   tick(): void {
-    for (const number of this.#again) this.submit(number);
+    for (const number of this.#toRetry) this.submit(number);
   }
 
   failed(submission: Extract<Submission, { kind: 'logout' }>): void {
-    if (submission.era === this.#era) this.#again.add(submission.number);
+    if (submission.era === this.#era) this.#toRetry.add(submission.number);
   }
 
   /** The incarnation has ended, and all its connections with it. */
   incarnationEnded(): void {
     this.#era += 1;
-    this.#again.clear();
+    this.#toRetry.clear();
   }
 }
 
@@ -150,7 +150,7 @@ export type ChatLimitChanges = Omit<Extract<OutsideCommand, { readonly kind: 'li
 
 const EVERY_MS = 1_000;
 /** The wall clock is reported again if it has jumped by more than this. */
-const CLOCK_WAS_SET_MS = 1_000;
+const CLOCK_JUMP_MS = 1_000;
 /** The longest interval between `trim` commands, because history expires even when there are no new messages. */
 const TRIM_EVERY_MS = 600_000;
 const DEPART_EVERY_MS = 100;
@@ -165,7 +165,7 @@ export class NodeCommands {
   #departedAtMs = Number.NEGATIVE_INFINITY;
   #trimmedAtMs = Number.NEGATIVE_INFINITY;
   /** The wall clock minus the monotonic clock at the last report; null before the first report. */
-  #toldAheadMs: number | null = null;
+  #reportedOffsetMs: number | null = null;
 
   constructor(service: PipeService) {
     this.#service = service;
@@ -173,48 +173,48 @@ export class NodeCommands {
 
   /** Submits an `OutsideCommand`. Calls `done` exactly once, as do the methods below. */
   submit(body: OutsideCommand, done: TaskDone): void {
-    this.sayClock();
-    this.#submitIfKnown(this.#service.context.views.outside(), body, done);
+    this.reportClock();
+    this.#submitIfSupported(this.#service.context.views.outside(), body, done);
   }
 
   /** Submits an operator's order about user accounts. */
   operate(by: string, order: Order, done: TaskDone): void {
     // The order needs a timestamp, and this node may not have reported its clock yet.
-    this.sayClock();
-    this.#submitIfKnown(this.#service.context.views.people(), { kind: 'operate', by, order }, done);
+    this.reportClock();
+    this.#submitIfSupported(this.#service.context.views.people(), { kind: 'operate', by, order }, done);
   }
 
   /** Submits an operator's limits for conversations. */
   limitConversations(limits: ConversationLimits, done: TaskDone): void {
-    this.sayClock();
-    this.#submitIfKnown(this.#service.context.views.conversations(), { kind: 'configure', limits }, done);
+    this.reportClock();
+    this.#submitIfSupported(this.#service.context.views.conversations(), { kind: 'configure', limits }, done);
   }
 
   /** Submits an operator's limits for files. */
   limitFiles(limits: FileLimits, done: TaskDone): void {
-    this.#submitIfKnown(this.#service.context.views.files(), { kind: 'limit-files', ...limits }, done);
+    this.#submitIfSupported(this.#service.context.views.files(), { kind: 'limit-files', ...limits }, done);
   }
 
   /** Reports the wall clock unless that is done already. Called before other commands, so that every message gets a real timestamp. */
-  sayClock(): void {
+  reportClock(): void {
     const { clock, views } = this.#service.context;
-    if (this.#toldAheadMs !== null || views.conversations() === null) return;
+    if (this.#reportedOffsetMs !== null || views.conversations() === null) return;
     const wallTimeMs = clock.wallTimeMs();
     if (this.#submit({ kind: 'clock', wallTimeMs }) === 'accepted')
-      this.#toldAheadMs = wallTimeMs - clock.nowMs();
+      this.#reportedOffsetMs = wallTimeMs - clock.nowMs();
   }
 
   /** Ensures that the clock is reported again, because the state has no clock for a new incarnation. */
   incarnationBegan(): void {
-    this.#toldAheadMs = null;
+    this.#reportedOffsetMs = null;
   }
 
   /** Reports the clock again, because another node's clock now drives cluster time and the stored difference may be wrong. */
   leaderChanged(): void {
-    if (this.#toldAheadMs === null) return;
-    this.#toldAheadMs = null;
+    if (this.#reportedOffsetMs === null) return;
+    this.#reportedOffsetMs = null;
     // Report at once, because `tick` is not called while there are no connections.
-    this.sayClock();
+    this.reportClock();
   }
 
   /** On the leader, removes deleted accounts from the next batch of their rooms. Must also be called while there are no connections, and so no ticks. */
@@ -234,9 +234,9 @@ export class NodeCommands {
     this.#dueAtMs = nowMs + EVERY_MS;
     const conversations = views.conversations();
     if (conversations === null) return;
-    if (Math.abs(clock.wallTimeMs() - nowMs - (this.#toldAheadMs ?? 0)) > CLOCK_WAS_SET_MS)
-      this.#toldAheadMs = null;
-    this.sayClock();
+    if (Math.abs(clock.wallTimeMs() - nowMs - (this.#reportedOffsetMs ?? 0)) > CLOCK_JUMP_MS)
+      this.#reportedOffsetMs = null;
+    this.reportClock();
     if (files !== undefined && views.files()?.uploadKey === null)
       this.#submit({ kind: 'sign-uploads', key: files.makeKey() });
     if (log.leader() !== node) return;
@@ -245,7 +245,7 @@ export class NodeCommands {
   }
 
   /** Submits the command, or refuses it if `views` is null, which means that the cluster's rules lack the feature. */
-  #submitIfKnown(views: object | null, body: NodeCommand, done: TaskDone): void {
+  #submitIfSupported(views: object | null, body: NodeCommand, done: TaskDone): void {
     if (views === null || this.#submit(body, done) === 'refused') done('refused');
   }
 
