@@ -7,7 +7,7 @@ const TABLES = { IPv4: '/proc/net/tcp', IPv6: '/proc/net/tcp6' };
  * Retransmissions before a connection counts as dead. The interval doubles each time, so this takes half a minute on a near network and a minute on a
  * far one.
  */
-const GIVEN_UP_AFTER = 7;
+const MAX_RETRANSMISSIONS = 7;
 
 /**
  * Matches an open connection that has retransmissions (hexadecimal) or window probes (decimal). Captures the local port, the remote address and port,
@@ -46,11 +46,11 @@ async function* unansweredIn(table: string): AsyncGenerator<string> {
 /** Parses whole lines of a TCP table, and returns the keys of connections that have long been unresponsive. */
 export function unanswered(lines: string): readonly string[] {
   return [...lines.matchAll(LINE)]
-    .filter(([, , , , sentAgain = '', asked = '']) =>
-      [Number.parseInt(sentAgain, 16), Number(asked)].some((times) => times >= GIVEN_UP_AFTER),
+    .filter(([, , , , retransmissions = '', probes = '']) =>
+      [Number.parseInt(retransmissions, 16), Number(probes)].some((times) => times >= MAX_RETRANSMISSIONS),
     )
     .map(([, localPort = '', address = '', port = '']) =>
-      endOf(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
+      connectionKey(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
     );
 }
 
@@ -87,21 +87,21 @@ export function unacknowledged(
   return [...table.matchAll(OPEN_LINE)]
     .filter(([, , , port = '']) => ports.has(Number.parseInt(port, 16)))
     .map(([, localPort = '', address = '', port = '', state, bytes = '']) => [
-      endOf(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
+      connectionKey(Number.parseInt(localPort, 16), addressOf(address), Number.parseInt(port, 16)),
       { bytes: Number.parseInt(bytes, 16), hasEnded: state === '8' },
     ]);
 }
 
-const endOf = (localPort = 0, address = '', port = 0): string => `${localPort} ${address} ${port}`;
+const connectionKey = (localPort = 0, address = '', port = 0): string => `${localPort} ${address} ${port}`;
 
 /** A socket's key in the results of this file. The table omits the zone of a link-local address. */
 export const keyOf = ({ localPort, remoteAddress, remotePort }: Socket): string =>
-  endOf(localPort, remoteAddress?.split('%', 1)[0], remotePort);
+  connectionKey(localPort, remoteAddress?.split('%', 1)[0], remotePort);
 
 /** Parses a hexadecimal address made of little-endian 32-bit words. */
 function addressOf(hex: string): string {
   const bytes = [...hex.matchAll(/(..)(..)(..)(..)/g)].flatMap(([, a, b, c, d]) => [d, c, b, a]);
   if (bytes.length === 4) return bytes.map((byte) => Number.parseInt(byte ?? '', 16)).join('.');
-  const address = bytes.map((byte, place) => `${byte}${place % 2 === 1 && place < 15 ? ':' : ''}`).join('');
+  const address = bytes.map((byte, index) => `${byte}${index % 2 === 1 && index < 15 ? ':' : ''}`).join('');
   return new SocketAddress({ family: 'ipv6', address }).address;
 }
