@@ -354,7 +354,7 @@ export class Replication {
     this.#initialUpgrade.poll(nowMs);
     if (nowMs - this.#noticesAtMs < NOTICES_EVERY_MS) return;
     this.#noticesAtMs = nowMs;
-    if (!this.#isLeaving) this.#pushNotices.look();
+    if (!this.#isLeaving) this.#pushNotices.poll();
     if (!this.#isLeaving) this.#service.nodeCommands.continueDepartures();
     this.#parts.files.poll();
     this.#parts.shared.poll(settingsReplica(this), nowMs);

@@ -26,7 +26,7 @@ interface PushNoticesParts {
 /** The delay for online users, so that a message read on a computer causes no notification on the phone. */
 const ONLINE_DELAY_MS = 30_000;
 /** A notification that could not be delivered within this time is dropped. */
-const LONGEST_PAUSE_MS = 600_000;
+const RETRY_WINDOW_MS = 600_000;
 /** Notifications beyond this limit are dropped. Their messages still count as unread. */
 const MAX_WAITING = 10_000;
 /** The interval for resubmitting a new signing key, which is lost if there is no leader. */
@@ -35,7 +35,7 @@ const MAX_CONCURRENT = 8;
 const WARNS_EVERY_MS = 600_000;
 
 /** A pending notification. */
-interface Waiting {
+interface PendingNotification {
   readonly account: AccountIndex;
   readonly id: MessageId;
   readonly dueMs: number;
@@ -51,9 +51,9 @@ interface Waiting {
  */
 export class PushNotices {
   readonly #parts: PushNoticesParts;
-  #waiting: Waiting[] = [];
+  #waiting: PendingNotification[] = [];
   /** Deferred notifications of accounts that have paused them. Only the last message of each conversation is kept. */
-  readonly #held = new Map<string, Waiting>();
+  readonly #deferred = new Map<string, PendingNotification>();
   #jobs: (() => Promise<void>)[] = [];
   #inFlight = 0;
   #madeKeyMs = Number.NEGATIVE_INFINITY;
@@ -71,16 +71,16 @@ export class PushNotices {
     for (const account of outside.reachable(id)) {
       const isOnline = views.conversations()?.isOnline(account) === true;
       const dueMs = nowMs() + (isOnline ? ONLINE_DELAY_MS : 0);
-      this.#wait({ account, id, browser: null, dueMs, untilMs: dueMs + LONGEST_PAUSE_MS });
+      this.#enqueue({ account, id, browser: null, dueMs, untilMs: dueMs + RETRY_WINDOW_MS });
     }
   }
 
   /** Sends the notifications that are due. Call it periodically. */
-  look(): void {
+  poll(): void {
     const outside = this.#parts.views.outside();
     if (outside?.isPushEnabled !== true) {
       this.#waiting = [];
-      this.#held.clear();
+      this.#deferred.clear();
       return;
     }
     const nowMs = this.#parts.nowMs();
@@ -88,9 +88,9 @@ export class PushNotices {
       this.#madeKeyMs = nowMs;
       this.#parts.submit({ kind: 'sign-push', key: newPushKey() });
     }
-    const isDue = ({ dueMs }: Waiting): boolean => dueMs <= nowMs;
-    const released = [...this.#held].filter(([, it]) => isDue(it));
-    for (const [key] of released) this.#held.delete(key);
+    const isDue = ({ dueMs }: PendingNotification): boolean => dueMs <= nowMs;
+    const released = [...this.#deferred].filter(([, it]) => isDue(it));
+    for (const [key] of released) this.#deferred.delete(key);
     const due = [...this.#waiting.filter(isDue), ...released.map(([, it]) => it)];
     if (due.length === 0) return;
     this.#waiting = this.#waiting.filter((it) => !isDue(it));
@@ -98,7 +98,7 @@ export class PushNotices {
       const wallTimeMs = this.#parts.wallTimeMs();
       const quietMs = outside.quietUntilMs(it.account, wallTimeMs) - wallTimeMs;
       if (quietMs > 0) {
-        this.#holdBack(it, nowMs + quietMs);
+        this.#defer(it, nowMs + quietMs);
         continue;
       }
       for (const browser of outside.subscriptions(it.account))
@@ -108,14 +108,14 @@ export class PushNotices {
     this.#runJobs();
   }
 
-  #holdBack({ account, id }: Waiting, dueMs: number): void {
+  #defer({ account, id }: PendingNotification, dueMs: number): void {
     const conversation = this.#parts.views.conversations()?.line(account, id)?.conversation;
     const key = `${account} ${conversation}`;
-    if (conversation === undefined || (this.#held.size >= MAX_WAITING && !this.#held.has(key))) return;
-    this.#held.set(key, { account, id, browser: null, dueMs, untilMs: dueMs + LONGEST_PAUSE_MS });
+    if (conversation === undefined || (this.#deferred.size >= MAX_WAITING && !this.#deferred.has(key))) return;
+    this.#deferred.set(key, { account, id, browser: null, dueMs, untilMs: dueMs + RETRY_WINDOW_MS });
   }
 
-  #wait(waiting: Waiting): void {
+  #enqueue(waiting: PendingNotification): void {
     if (this.#waiting.length < MAX_WAITING) this.#waiting.push(waiting);
   }
 
@@ -133,7 +133,7 @@ export class PushNotices {
     }
   }
 
-  async #send({ account, id, untilMs }: Waiting, browser: Subscription): Promise<void> {
+  async #send({ account, id, untilMs }: PendingNotification, browser: Subscription): Promise<void> {
     const { views, sender, submit, nowMs } = this.#parts;
     const conversations = views.conversations();
     if (conversations === null) return;
@@ -147,7 +147,7 @@ export class PushNotices {
     if (sent.kind === 'gone') submit({ kind: 'end-push', address: browser.address });
     else if (sent.kind === 'lost') this.#warn(sent.why);
     else if (sent.kind === 'later' && nowMs() + sent.afterMs <= untilMs)
-      this.#wait({ account, id, browser: browser.address, dueMs: nowMs() + sent.afterMs, untilMs });
+      this.#enqueue({ account, id, browser: browser.address, dueMs: nowMs() + sent.afterMs, untilMs });
   }
 
   #warn(why: string): void {
@@ -384,10 +384,10 @@ const publicLookup: LookupFunction = (hostname, options, found) => {
       found(error, '', 0);
       return;
     }
-    const closed = addresses.find(({ address }) => !isPublic(address));
+    const nonPublic = addresses.find(({ address }) => !isPublic(address));
     const [first] = addresses;
-    if (closed !== undefined || first === undefined)
-      found(new Error(`${hostname} has the address ${closed?.address}, which is not public`), '', 0);
+    if (nonPublic !== undefined || first === undefined)
+      found(new Error(`${hostname} has the address ${nonPublic?.address}, which is not public`), '', 0);
     else if (options.all === true) found(null, addresses);
     else found(null, first.address, first.family);
   });

@@ -39,7 +39,7 @@ beforeEach(() => {
     nowMs: () => nowMs,
     wallTimeMs: () => WALL_MS + nowMs,
   });
-  notices.look();
+  notices.poll();
 });
 
 /** Types a line, tells the notices of the message, and lets so much time pass. Gives who was told. */
@@ -52,7 +52,7 @@ async function says(name: string, line: string, ms = 0, before?: () => void): Pr
 
 async function pass(ms: number): Promise<readonly string[]> {
   nowMs += ms;
-  notices.look();
+  notices.poll();
   await new Promise((resolve) => {
     setImmediate(resolve);
   });
@@ -175,7 +175,7 @@ describe('a node', () => {
     });
     for (const ms of [0, 1_000, 60_000]) {
       nowMs += ms;
-      unheard.look();
+      unheard.poll();
     }
     expect(offered).toEqual(['sign-push', 'sign-push']);
   });
