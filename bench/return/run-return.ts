@@ -144,7 +144,9 @@ async function makeAccounts(
     const chat = await LineConnection.open(home.client);
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
       const isOwn = next.kind === 'own';
-      const answer = await chat.request(`1|${next.nick}|${isOwn ? next.password : `password of ${next.nick}`}`);
+      const answer = await chat.request(
+        `1|${next.nick}|${isOwn ? next.password : `password of ${next.nick}`}`,
+      );
       if (!answer.startsWith('Success ')) throw new Error(`an account could not be made: ${answer}`);
       const said = isOwn ? '[' : await chat.request(`app|irc|${next.password}`);
       if (!said.startsWith('[')) throw new Error(`a password for a program could not be made: ${said}`);

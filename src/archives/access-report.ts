@@ -112,7 +112,11 @@ const STALE_ACCOUNT_TEXT: Readonly<Record<StaleAccount['standing'], string>> = {
 };
 
 /** Lists where the cluster grants more access than the export, with the commands that fix it. */
-function accessFixes({ format }: Archive, { review, joined }: Differences, commands: Commands): readonly string[] {
+function accessFixes(
+  { format }: Archive,
+  { review, joined }: Differences,
+  commands: Commands,
+): readonly string[] {
   const { vanished, accounts, owners, isIncomplete } = review;
   // Rooms whose only difference is members who were invited or joined in the cluster. That may be intended, so they get a separate command.
   const widened = review.exposures.filter(

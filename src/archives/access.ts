@@ -48,7 +48,8 @@ export function reviewAccess(
   plan: Plan,
   facts: Pick<ImportFacts, 'people' | 'rooms'>,
 ): AccessReview {
-  const isFromThisExport = ({ origin }: KnownPerson | KnownRoom): boolean => origin.startsWith(`${archive.origin} `);
+  const isFromThisExport = ({ origin }: KnownPerson | KnownRoom): boolean =>
+    origin.startsWith(`${archive.origin} `);
   const accounts = new Map(facts.people.map((person) => [person.account, person]));
   const peopleByOrigin = new Map(archive.people.map((person) => [originOf(archive, person), person]));
   const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.what), room]));
@@ -72,7 +73,9 @@ export function reviewAccess(
     const hasAccess = (account: number): boolean =>
       mayRead(peopleByOrigin.get(accounts.get(account)?.origin ?? ''));
     // Accounts that were invited in the cluster are exempt. In an open room, an invitation counts only if the inviter has access in the export.
-    const invitedHere = new Set(invitedBy.filter(([, by]) => clusterEntry !== 'open' || hasAccess(by)).map(([it]) => it));
+    const invitedHere = new Set(
+      invitedBy.filter(([, by]) => clusterEntry !== 'open' || hasAccess(by)).map(([it]) => it),
+    );
     return [...members, ...invited]
       .filter((account) => !invitedHere.has(account))
       .flatMap((account) => accounts.get(account) ?? [])
@@ -104,7 +107,13 @@ export function reviewAccess(
     owners: rooms.flatMap(({ room, access, there: plannedRoom }) => {
       const owner = accounts.get(access.owner);
       const id = peopleByOrigin.get(owner?.origin ?? '')?.id;
-      if (owner === undefined || id === undefined || plannedRoom === undefined || plannedRoom.hasFallbackOwner) return [];
+      if (
+        owner === undefined ||
+        id === undefined ||
+        plannedRoom === undefined ||
+        plannedRoom.hasFallbackOwner
+      )
+        return [];
       // The import chose the owner arbitrarily if it is the first admitted member. Any other owner got the room by a transfer in the cluster.
       const isArbitrary =
         plannedRoom.what.owners?.includes(id) === false &&

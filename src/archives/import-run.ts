@@ -136,7 +136,9 @@ export class ImportRun {
   async run(): Promise<ImportResult> {
     const newcomers = this.#plan.people.filter(({ is }) => is !== 'known');
     if (newcomers.length > 0)
-      await this.#target.createAccounts(newcomers, this.#archive.origin, (people) => this.#onProgress({ people }));
+      await this.#target.createAccounts(newcomers, this.#archive.origin, (people) =>
+        this.#onProgress({ people }),
+      );
     const facts = await this.#target.facts();
     this.#takesUpdates = facts.takesUpdates === true;
     const byOrigin = new Map(facts.people.map(({ origin, account }) => [origin, account]));

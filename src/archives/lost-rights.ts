@@ -58,7 +58,8 @@ export async function findLostRights(
   readClusterLines: ReadClusterLines,
 ): Promise<LostRights> {
   if (facts.takesUpdates !== true) return NOTHING_LOST;
-  const isFromThisExport = ({ origin }: KnownPerson | KnownRoom): boolean => origin.startsWith(`${archive.origin} `);
+  const isFromThisExport = ({ origin }: KnownPerson | KnownRoom): boolean =>
+    origin.startsWith(`${archive.origin} `);
   const review = reviewAccess(archive, plan, facts);
   const exposures = new Map(review.exposures.map((it) => [it.room.origin, it]));
   const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.what), room]));
@@ -89,7 +90,11 @@ export async function findLostRights(
 
   const banned = review.accounts.filter(({ standing }) => standing === 'left').map(({ name }) => name);
   if (rooms.length + banned.length === 0) return NOTHING_LOST;
-  if (facts.rooms.some((it) => isFromThisExport(it) && Math.max(it.broughtMs, it.lateMs ?? 0) > lastMs + SAME_TIME_MS))
+  if (
+    facts.rooms.some(
+      (it) => isFromThisExport(it) && Math.max(it.broughtMs, it.lateMs ?? 0) > lastMs + SAME_TIME_MS,
+    )
+  )
     return { ...NOTHING_LOST, doubt: 'This export ends before an earlier one, so no access is taken away.' };
   if (2 * banned.length > facts.people.filter((it) => isFromThisExport(it) && it.isBanned !== true).length)
     return {
@@ -195,7 +200,9 @@ export function lostRightsReport(
     ...(doubt === undefined ? [] : [doubt]),
     ...list(`Ban ${counted(banned.length, 'account')} of people who are deactivated in ${format}`, banned),
     ...(closed.length === 0 ? [] : [`Close rooms that are private in ${format}: ${truncatedList(closed)}`]),
-    ...(archived.length === 0 ? [] : [`Archive rooms that are archived in ${format}: ${truncatedList(archived)}`]),
+    ...(archived.length === 0
+      ? []
+      : [`Archive rooms that are archived in ${format}: ${truncatedList(archived)}`]),
     ...rooms.flatMap(({ room, members }) => {
       const named = (isRemoved: boolean): readonly string[] =>
         members.filter(({ rank }) => (rank === 'none') === isRemoved).map(({ name }) => name);

@@ -260,7 +260,9 @@ class DirectoryBuilder {
     this.#rooms.set(id, {
       id,
       kind: isGroup ? 'group' : record['type'] === 'O' ? 'open' : 'invited',
-      name: isGroup ? '' : (this.isOurs && nameOf(conclaveProps['name'])) || (usesTitle ? title : channelName),
+      name: isGroup
+        ? ''
+        : (this.isOurs && nameOf(conclaveProps['name'])) || (usesTitle ? title : channelName),
       ...(!isGroup && title !== '' && { title }),
       topic: textOf(record['header']) || textOf(record['purpose']),
       members: [],

@@ -193,7 +193,11 @@ class RecordWriter {
     const key = userKey(account, name);
     if (this.#users.has(key)) return;
     const plain = name.replaceAll(/[^A-Za-z0-9_.-]/g, '') || `account-${account}`;
-    this.#users.set(key, { username: reserveName(plain.toLowerCase(), this.#usernames), name: plain, person });
+    this.#users.set(key, {
+      username: reserveName(plain.toLowerCase(), this.#usernames),
+      name: plain,
+      person,
+    });
   }
 
   /** Adds users for authors and reactions without a current account. Mattermost rejects a post or reaction whose user is not in the export. */
@@ -288,7 +292,10 @@ class RecordWriter {
       const isUsable = mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail) && !mails.has(mail);
       mails.add(mail);
       const placeholder = `${username}${PLACEHOLDER_DOMAIN}`;
-      const conclaveProps = { ...(name !== username && { name }), ...(person?.isWebhook === true && { bot: true }) };
+      const conclaveProps = {
+        ...(name !== username && { name }),
+        ...(person?.isWebhook === true && { bot: true }),
+      };
       const memberships = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...(channels.get(key) ?? [])];
       const user = {
         username,

@@ -90,7 +90,11 @@ export function planFor(
   const admitted = new Set([...regulars, ...archive.people.filter(isInvited).map(({ id }) => id)]);
   const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
   const trusted = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
-  const { people, doubtful: ambiguous, readdressed } = planPeople(archive, facts.people, choices.same ?? [], admitted);
+  const {
+    people,
+    doubtful: ambiguous,
+    readdressed,
+  } = planPeople(archive, facts.people, choices.same ?? [], admitted);
   const accounts = new Map(people.map(({ what, name }) => [what.id, name]));
   const taken = new Set([...facts.people, ...people].map(({ name }) => name.toLowerCase()));
   // People without an account are mentioned too, and must not be mistaken for an account with their name.
@@ -101,7 +105,11 @@ export function planFor(
     ]),
     ...accounts,
   ]);
-  const { rooms, met: conflicts, aside: renames } = planRooms(
+  const {
+    rooms,
+    met: conflicts,
+    aside: renames,
+  } = planRooms(
     archive,
     facts.rooms,
     choices.takeNames,
@@ -323,7 +331,11 @@ export const hasNoLocalPosts = ({ lastMs, broughtMs, lateMs = broughtMs }: Known
  * if that is not needed or not possible, for example if they would displace existing lines.
  * @param lines the number of lines that the export has for the conversation.
  */
-export function appendLateAfter(room: KnownRoom | undefined, lines: number, historyLines: number): number | null {
+export function appendLateAfter(
+  room: KnownRoom | undefined,
+  lines: number,
+  historyLines: number,
+): number | null {
   return room === undefined || hasNoLocalPosts(room) || room.lines + lines > historyLines
     ? null
     : (room.lateMs ?? null);

@@ -90,7 +90,9 @@ function headline(
     counted(named, 'room'),
     ...(rooms.length > named ? [counted(rooms.length - named, 'private conversation')] : []),
     counted(lines.size, 'message'),
-    ...(files > 0 ? [`${counted(files, 'file')}${fileBytes > 0 ? ` (${fileSizeText(fileBytes)})` : ''}`] : []),
+    ...(files > 0
+      ? [`${counted(files, 'file')}${fileBytes > 0 ? ` (${fileSizeText(fileBytes)})` : ''}`]
+      : []),
   ];
   const when = lines.size === 0 ? '' : `, ${dayOf(firstMs)} to ${dayOf(lastMs)}`;
   return `${format}${when}: ${parts.join(', ')}`;

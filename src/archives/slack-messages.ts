@@ -189,7 +189,8 @@ export class SlackMessages {
     const words = [this.#textOf(message, names), ...links].filter((text) => text.trim() !== '');
     const texts = words.length === 0 ? [] : [...splitText(words.join('\n'))];
     if (texts.length === 0 && files.length === 0) {
-      if (listOf(message['files']).length === 0) this.#notes.addMalformed(where.slice(this.#root.length), 'is empty');
+      if (listOf(message['files']).length === 0)
+        this.#notes.addMalformed(where.slice(this.#root.length), 'is empty');
       return [];
     }
     const person = this.#people.get(textOf(user));

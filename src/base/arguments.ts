@@ -31,7 +31,9 @@ const MAX_QUOTED_LENGTH = 60;
 export function describeValue(value: unknown): string {
   switch (typeof value) {
     case 'string':
-      return JSON.stringify(value.length > MAX_QUOTED_LENGTH ? `${value.slice(0, MAX_QUOTED_LENGTH)}…` : value);
+      return JSON.stringify(
+        value.length > MAX_QUOTED_LENGTH ? `${value.slice(0, MAX_QUOTED_LENGTH)}…` : value,
+      );
     case 'function':
       return 'a function';
     case 'object':

@@ -338,7 +338,8 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
 
   outside(): OutsideViews | null {
     if (this.#state.conversations.marginsFrom === 0) return null;
-    if (this.#integrations?.isViewOf(this.#state) !== true) this.#integrations = new OutsideViews(this.#state);
+    if (this.#integrations?.isViewOf(this.#state) !== true)
+      this.#integrations = new OutsideViews(this.#state);
     return this.#integrations;
   }
 

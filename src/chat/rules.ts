@@ -8,7 +8,13 @@ import {
   type Decision,
   type Origin,
 } from './decide/command.ts';
-import { refuseIfNoSpaceForLine, withTrim, freesSpace, isFullOfBytes, refuseIfReserveFull } from './decide/limits.ts';
+import {
+  refuseIfNoSpaceForLine,
+  withTrim,
+  freesSpace,
+  isFullOfBytes,
+  refuseIfReserveFull,
+} from './decide/limits.ts';
 import { hidingRooms } from './decide/rooms.ts';
 import type { ChatState } from './state/chat-state.ts';
 import type { ConnectionRef, Client, StoredResult } from './state/records.ts';
@@ -40,7 +46,8 @@ export function rulesOfVersion(version: number): Rules {
     const decide = decideWith(command, version < VERSION_WITH_METADATA ? rule : hidePrivateRooms(rule));
     deciders.set(command.kind, rejectNewerFields(command, version, decide));
   }
-  return (state, ref, { request, body }) => deciders.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
+  return (state, ref, { request, body }) =>
+    deciders.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
 }
 
 /** Treats commands that use newer fields as unreadable, and stores no result for them, exactly as a release with only this version would. */
@@ -160,9 +167,7 @@ function decideOnce(
   const before = client.results.get(number);
   if (before !== undefined) {
     return changeNothing(
-      before.fingerprint === fingerprint
-        ? replayResult(state, client, number, before)
-        : { kind: 'conflict' },
+      before.fingerprint === fingerprint ? replayResult(state, client, number, before) : { kind: 'conflict' },
     );
   }
   const limit = state.limits.outstandingPerClient;

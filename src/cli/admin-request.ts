@@ -126,7 +126,9 @@ export async function runRequest(
 
 /** Returns a clause that explains why no node can take a request. */
 export function noNodeReason(answers: readonly NodeAnswer[]): string {
-  const reasons = answers.flatMap((answer) => (answer.kind === 'down' ? [`${answer.node}: ${answer.why}`] : []));
+  const reasons = answers.flatMap((answer) =>
+    answer.kind === 'down' ? [`${answer.node}: ${answer.why}`] : [],
+  );
   return reasons.length === answers.length
     ? `no node responds (${reasons.join('; ')})`
     : 'the running nodes do not belong to a cluster yet';

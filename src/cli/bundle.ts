@@ -17,7 +17,15 @@ import type { NodeAnswer } from './query-node.ts';
 import { fetchJson } from './compare-settings.ts';
 import { diagnose, report, type Diagnosis, type DoctorOptions } from './doctor.ts';
 import { formatLogLine } from './node-log.ts';
-import { CliError, EXIT, explainError, printLines, shellQuote, systemdTemplate, withoutColours } from './output.ts';
+import {
+  CliError,
+  EXIT,
+  explainError,
+  printLines,
+  shellQuote,
+  systemdTemplate,
+  withoutColours,
+} from './output.ts';
 import { replay } from './replay.ts';
 import { fetchRecordings, recordingsElement, recordingsIn, type Recordings } from './replay/recordings.ts';
 import { judgeCluster, renderStatus } from './status.ts';
@@ -86,7 +94,8 @@ function localSettings(config: ClusterConfig): object {
 
 async function sectionsOf(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Contents['sections']> {
   const { node } = answer;
-  const fetchPath = (path: string): Promise<unknown> => fetchJson(answer, path, diagnosis.cluster, diagnosis.config);
+  const fetchPath = (path: string): Promise<unknown> =>
+    fetchJson(answer, path, diagnosis.cluster, diagnosis.config);
   const { lines } = ((await fetchPath('/log')) ?? {}) as { readonly lines?: readonly string[] };
   const log = lines === undefined ? localLog(answer, diagnosis) : { from: 'the running node', lines };
   const logSection = [`${node}: log, from ${log.from}`, log.lines.map(logLine).join('\n')] as const;

@@ -4,7 +4,11 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastify from 'fastify';
 import type { WebSocket } from 'ws';
 import { z } from 'zod';
-import { CONTROL_ACTIONS, type NodeInfoMessage, type ControlsMessage } from '../transport/http/stream-message.ts';
+import {
+  CONTROL_ACTIONS,
+  type NodeInfoMessage,
+  type ControlsMessage,
+} from '../transport/http/stream-message.ts';
 import { addWebRoutes, type Site } from '../transport/http/web-routes.ts';
 import { openWebSockets, type Refusal, type SocketHandler } from '../transport/http/web-sockets.ts';
 import type { NodeControls, LinkTokens } from './node-controls.ts';
@@ -165,7 +169,10 @@ function relayStreams(
  * Returns why a request is rejected, or null. The Host header must name this machine, which prevents DNS rebinding. The Origin header must be this
  * server's own, which keeps out other pages.
  */
-export function rejectionReason({ headers, method }: Pick<FastifyRequest, 'headers' | 'method'>): string | null {
+export function rejectionReason({
+  headers,
+  method,
+}: Pick<FastifyRequest, 'headers' | 'method'>): string | null {
   if (!isAllowedHost(headers.host, [])) return 'This server accepts requests only for localhost.';
   const own = `http://${headers.host ?? ''}`;
   const { origin } = headers;

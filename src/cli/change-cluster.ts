@@ -225,7 +225,11 @@ export async function snapshotCommand(ids: readonly string[], options: ClusterOp
   const up = answers.filter(({ kind }) => kind === 'up').map(({ node }): string => node);
   let exitCode: number = EXIT.ok;
   for (const { id, http } of members.filter(({ id }) => (ids.length === 0 ? up : ids).includes(id))) {
-    const { code, message } = await sendAdminRequest(http, { method: 'POST', path: '/snapshot' }, credentials);
+    const { code, message } = await sendAdminRequest(
+      http,
+      { method: 'POST', path: '/snapshot' },
+      credentials,
+    );
     (code === 'done' ? process.stdout : process.stderr).write(`${id}: ${message}\n`);
     if (code !== 'done') exitCode = EXIT.failed;
   }

@@ -51,7 +51,8 @@ export class ChatLoad {
     const { mailboxes } = this.#options;
     if (worker >= mailboxes) return;
     const chat = await LineConnection.open(this.#addressOf(0));
-    for (let index = worker; index < mailboxes; index += SETUP_WORKERS) await chat.create(this.#mailbox(index));
+    for (let index = worker; index < mailboxes; index += SETUP_WORKERS)
+      await chat.create(this.#mailbox(index));
     chat.close();
   }
 

@@ -99,8 +99,10 @@ export function readerCredentials({
 }
 
 /** `plain` is `taken` if the command may fall back to an unauthenticated connection. */
-const credentialsForKey = ({ identity, key }: OperatorKeyFile, plain: 'taken' | 'refused'): readonly Credentials[] =>
-  credentialsFor([{ identity, key: Buffer.from(key, 'base64url') }], plain);
+const credentialsForKey = (
+  { identity, key }: OperatorKeyFile,
+  plain: 'taken' | 'refused',
+): readonly Credentials[] => credentialsFor([{ identity, key: Buffer.from(key, 'base64url') }], plain);
 
 function secretFileOf(config: string | undefined): string | null {
   const file = configFilePath(config, process.cwd());

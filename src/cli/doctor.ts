@@ -78,7 +78,11 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   const findings = {
     ...found,
     toDo: [...unreported(faults, cluster.answers), ...found.toDo],
-    known: [...(found.known ?? []), ...notes, ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : [])],
+    known: [
+      ...(found.known ?? []),
+      ...notes,
+      ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : []),
+    ],
   };
   return { config, cluster, settings, findings };
 }
@@ -315,7 +319,9 @@ function checkDisks(up: readonly NodeStatus[]): Findings {
   return {
     toDo: groupByMessage(up, (status) => (status.disk ? lowDiskSpace(status.disk, status) : [])),
     unknown:
-      young.length === 0 ? [] : [`when the disks of ${joinWithAnd(young)} will be full (needs an hour of data)`],
+      young.length === 0
+        ? []
+        : [`when the disks of ${joinWithAnd(young)} will be full (needs an hour of data)`],
   };
 }
 

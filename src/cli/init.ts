@@ -14,7 +14,16 @@ import { newSecret } from '../keys/cluster-keys.ts';
 import { queryCluster } from './query-cluster.ts';
 import { requireUnit, ssh } from './machine/system.ts';
 import { judgeCluster } from './status.ts';
-import { CliError, EXIT, printError, inFolder, printLines, shellPath, shellQuote, systemdTemplate } from './output.ts';
+import {
+  CliError,
+  EXIT,
+  printError,
+  inFolder,
+  printLines,
+  shellPath,
+  shellQuote,
+  systemdTemplate,
+} from './output.ts';
 import { copyCommands, steps } from './keys.ts';
 import { isThisMachine } from './preflight.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';

@@ -52,7 +52,11 @@ const TIMEOUT_MS = 3_000;
  * node's folder, so that the next start needs no `--join`. Idempotent.
  * @throws {CliError} if the cluster is unreachable, is not formed yet, uses an unsupported data format, or refuses the node.
  */
-export async function joinCluster(self: NodeId, options: JoinOptions, local: LocalEnvironment): Promise<Joined> {
+export async function joinCluster(
+  self: NodeId,
+  options: JoinOptions,
+  local: LocalEnvironment,
+): Promise<Joined> {
   const at = parseAddress(options.join);
   if (at === undefined)
     throw new CliError(
@@ -174,7 +178,11 @@ async function requestMembership(
     http: formatAddress(http),
   };
   const path = replace === undefined ? '/members' : `/members/${encodeURIComponent(replace)}/replace`;
-  const reply = await sendAdminRequest(formatAddress(dialAddress(at)), { method: 'POST', path, body }, credentials);
+  const reply = await sendAdminRequest(
+    formatAddress(dialAddress(at)),
+    { method: 'POST', path, body },
+    credentials,
+  );
   switch (reply.code) {
     case 'done':
     case 'unknown':
@@ -206,7 +214,11 @@ function pendingAddresses(member: MemberStatus | undefined): NodeConfig | undefi
   return member?.folderId === '' ? nodeOf(member)[0] : undefined;
 }
 
-function alreadyMemberText(member: MemberStatus, ownConfig: NodeConfig, earlier: NodeConfig | undefined): string {
+function alreadyMemberText(
+  member: MemberStatus,
+  ownConfig: NodeConfig,
+  earlier: NodeConfig | undefined,
+): string {
   const peer = formatAddress(ownConfig.peer);
   if (member.peer === peer) return `${member.id} is already a member.`;
   // The node joined earlier with this data folder.

@@ -254,7 +254,9 @@ async function queryWithRetries(
 ): Promise<readonly NodeAnswer[]> {
   for (let tried = 1; ; tried += 1) {
     const { answers } = await queryCluster({ config: file });
-    const silent = answers.filter((it) => isTimedOut(it) && !without.includes(it.node)).map(({ node }) => node);
+    const silent = answers
+      .filter((it) => isTimedOut(it) && !without.includes(it.node))
+      .map(({ node }) => node);
     if (silent.length === 0) return answers;
     if (tried === TRIES)
       throw new CliError(
@@ -337,7 +339,9 @@ export function copyCommands(nodes: readonly MemberAddresses[], files: readonly 
     );
   const names = files.map((file) => shellQuote(basename(file))).join(' ');
   const quotedFolder = shellQuote(folder);
-  return [...hosts].map((host) => `tar -C ${quotedFolder} -c ${names} | ssh ${host} tar -C ${quotedFolder} -x`);
+  return [...hosts].map(
+    (host) => `tar -C ${quotedFolder} -c ${names} | ssh ${host} tar -C ${quotedFolder} -x`,
+  );
 }
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;

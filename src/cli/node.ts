@@ -317,7 +317,11 @@ class NetworkCable {
   /** @param sparedPort the local port on which HTTP keeps working. */
   unplug(sparedPort: number): void {
     if (this.#state.kind === 'out') return;
-    this.#state = { kind: 'out', sparedPort, pollTimer: setInterval(() => this.#silenceAll(), POLL_EVERY_MS) };
+    this.#state = {
+      kind: 'out',
+      sparedPort,
+      pollTimer: setInterval(() => this.#silenceAll(), POLL_EVERY_MS),
+    };
     this.#silenceAll();
   }
 

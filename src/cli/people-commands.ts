@@ -74,7 +74,8 @@ function addOrder(
     if (!names.includes(option)) command.option(`--${option}${typed}`, about);
   }
   // A trailing reason needs no quotes, as in `ban spammer too loud`.
-  const endsWithFreeText = placeholders.at(-1)?.startsWith('[') === true && given[names.at(-1) ?? '']?.type === 'note';
+  const endsWithFreeText =
+    placeholders.at(-1)?.startsWith('[') === true && given[names.at(-1) ?? '']?.type === 'note';
   command.allowExcessArguments(endsWithFreeText).action(async (...all: readonly unknown[]) => {
     const options = all.at(-2) as ClusterOptions & CommandArguments;
     const typed = {

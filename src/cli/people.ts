@@ -171,7 +171,9 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
   const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isTurnedOffWithAll(webhook));
   const enabledCount = webhooks.length - banned.length;
   if (state === 'off')
-    printLines('All webhooks are off. They keep their URLs. To turn them on: npx --no conclave people hooks on');
+    printLines(
+      'All webhooks are off. They keep their URLs. To turn them on: npx --no conclave people hooks on',
+    );
   else
     printLines(
       enabledCount === 1 ? '1 webhook is on.' : `${enabledCount} webhooks are on.`,
@@ -187,7 +189,11 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
 export type CommandArguments = Readonly<Record<string, string | undefined>>;
 
 /** Sends an order (an operator's command) to the cluster, and prints the result. @returns the exit code. */
-export async function runOrder(order: OrderKind, typed: CommandArguments, options: ClusterOptions): Promise<number> {
+export async function runOrder(
+  order: OrderKind,
+  typed: CommandArguments,
+  options: ClusterOptions,
+): Promise<number> {
   if (order.kind === 'export') return saveExport(typed['name'] ?? '', options);
   if (order.kind === 'registration' && typed['registration'] === undefined) return showRegistration(options);
   const request = requestOf(order, typed);
@@ -206,7 +212,10 @@ function secretIn(file: string): string {
 }
 
 /** Builds an order's HTTP request. The typed values fill the path's parameters and the body. */
-function requestOf({ method, path, parameters: given = {} }: OrderKind, typed: CommandArguments): AdminRequest {
+function requestOf(
+  { method, path, parameters: given = {} }: OrderKind,
+  typed: CommandArguments,
+): AdminRequest {
   const body = Object.entries(given).map(([name, { type }]) => {
     const value = typed[type === 'secret' ? `${name}File` : name];
     if (value === undefined) return [name, value];

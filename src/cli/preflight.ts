@@ -49,7 +49,8 @@ export function configToStart(
   const isNamed = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
   const isBuiltIn = !isNamed && file === programFile('cluster.config.json');
   // Keep the configured folder when running inside a clone, or if the clone's file was edited to point elsewhere.
-  if (!isBuiltIn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER)) return config;
+  if (!isBuiltIn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER))
+    return config;
   const here = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
   return withLegacyDataFolder(config, here, folder, nodes ?? config.nodes.map(({ id }) => id));
 }

@@ -77,7 +77,10 @@ export async function queryFromSeeds(
     if (more.length === 0)
       return { answers: answers.filter((answer) => shouldReport(answer, members)), members, credentials };
     for (const { id, http } of more) queried.add(`${id} ${http}`);
-    answers = mergeAnswers(answers, await Promise.all(more.map((member) => queryMember(member, credentials))));
+    answers = mergeAnswers(
+      answers,
+      await Promise.all(more.map((member) => queryMember(member, credentials))),
+    );
   }
 }
 

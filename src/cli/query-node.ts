@@ -210,7 +210,12 @@ export async function requestHttp(at: string, path: string, requestOptions: Http
 }
 
 /** Sends one request with one credential. On failure, the `RequestError` records whether the request may have reached the node. */
-function sendOnce(at: string, path: string, requestOptions: HttpRequest, credential: Credentials): Promise<HttpReply> {
+function sendOnce(
+  at: string,
+  path: string,
+  requestOptions: HttpRequest,
+  credential: Credentials,
+): Promise<HttpReply> {
   const { method = 'GET', body, timeoutMs, maxBytes = MAX_BYTES } = requestOptions;
   return new Promise((resolve, reject) => {
     let wasSent = false;

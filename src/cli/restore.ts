@@ -153,7 +153,10 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   }
   const rivals = rivalsOf(
     chat.members,
-    [...configured, ...(await queryLeaderlessNodes(unqueriedMembers(configured, chat.members), options.config))],
+    [
+      ...configured,
+      ...(await queryLeaderlessNodes(unqueriedMembers(configured, chat.members), options.config)),
+    ],
     here.map((other) => other.node),
   );
   for (const rival of rivals) printLines(`${rival.node} ${rival.what}.`);
@@ -193,7 +196,11 @@ async function readLogEnds(folders: readonly NodeFolder[]): Promise<readonly Fou
 }
 
 /** Returns the named node's folder, or else the most up-to-date one, comparing logs as Raft does (§5.4.1). */
-function chooseFolder(found: readonly FoundFolder[], id: string | undefined, config: ClusterConfig): FoundFolder {
+function chooseFolder(
+  found: readonly FoundFolder[],
+  id: string | undefined,
+  config: ClusterConfig,
+): FoundFolder {
   const [most] = found.toSorted((a, b) => (isBefore(a.end, b.end) ? 1 : -1));
   const folder = id === undefined ? most : found.find(({ node }) => node === id);
   if (folder !== undefined) return folder;
@@ -260,7 +267,10 @@ async function queryLeaderlessNodes(
   addresses: readonly NodeAddress[],
   file: string | undefined,
 ): Promise<readonly NodeAnswer[]> {
-  const { answers } = await queryFromSeeds(addresses, readerCredentials(file === undefined ? {} : { config: file }));
+  const { answers } = await queryFromSeeds(
+    addresses,
+    readerCredentials(file === undefined ? {} : { config: file }),
+  );
   const leader = answers.find((answer) => answer.kind === 'up' && answer.status.role === 'leader');
   if (leader === undefined) return answers;
   throw new CliError(

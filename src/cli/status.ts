@@ -184,7 +184,9 @@ export function judgeCluster(answers: readonly NodeAnswer[]): Verdict {
       ...compareSecrets(up).hints,
       ...restartHints(up),
       ...clusterTimeHint(up),
-      ...(copies.lacking.length === 0 || isLimitedByFileCopies(spareVotes, copies) ? [] : [partialCopies(copies)]),
+      ...(copies.lacking.length === 0 || isLimitedByFileCopies(spareVotes, copies)
+        ? []
+        : [partialCopies(copies)]),
     ],
     warnings: [...warningsAbout(up), ...lostFiles(copies)],
   };
@@ -324,7 +326,9 @@ function warningsAbout(up: readonly NodeStatus[]): readonly string[] {
     ...groupByMessage(up, recoveryWarnings),
     ...groupByMessage(up, ({ disagreement }) => (disagreement === null ? [] : [disagreement])),
     ...groupByMessage(up, (status) => unreachablePeerWarnings(status, up)),
-    ...groupByMessage(up, ({ alarms }) => (splitClusterAdvice(up) === null ? alarms : alarms.filter(isNotOfSplit))),
+    ...groupByMessage(up, ({ alarms }) =>
+      splitClusterAdvice(up) === null ? alarms : alarms.filter(isNotOfSplit),
+    ),
     ...groupByMessage(up, refusesFiles),
   ];
 }

@@ -70,7 +70,9 @@ export class ClientSession {
   /** Whether to send a hello that confirms the replies received. It is sent periodically, or because the next command needs it. */
   helloIsDue(nowMs: number): boolean {
     if (this.#repliesSinceHello === 0) return false;
-    return this.#repliesSinceHello >= this.#options.helloAfterReplies || this.#nextNeedsConfirmedReplies(nowMs);
+    return (
+      this.#repliesSinceHello >= this.#options.helloAfterReplies || this.#nextNeedsConfirmedReplies(nowMs)
+    );
   }
 
   helloSent(): void {
@@ -243,7 +245,9 @@ export class ClientSession {
   }
 
   #loginChangeInFlight(): boolean {
-    return this.#outbox.numbered.some(({ sendState: standing, line }) => standing.kind === 'sent' && changesLogin(line));
+    return this.#outbox.numbered.some(
+      ({ sendState: standing, line }) => standing.kind === 'sent' && changesLogin(line),
+    );
   }
 
   #acknowledgementIsDue(nowMs: number): boolean {

@@ -46,7 +46,11 @@ export function fileMethods({ runCommand: done, escapeField: written }: CommandS
       const url = await requestUploadUrl(source.size, options);
       url.searchParams.set('name', source.name);
       try {
-        const response = await httpRequest(url, options, { method: 'POST', body: source.body(), duplex: 'half' });
+        const response = await httpRequest(url, options, {
+          method: 'POST',
+          body: source.body(),
+          duplex: 'half',
+        });
         return ((await response.json()) as { readonly id: string }).id;
       } catch (cause) {
         if (hasBroken(cause)) breaks += 1;

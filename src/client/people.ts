@@ -107,7 +107,10 @@ export function readAppPassword(fields: string): AppPassword {
 const PEOPLE_LIMIT = 100;
 
 /** The methods for profiles. `account` returns the ID of the client's account, or null. */
-export function peopleMethods({ runCommand: done }: CommandSender, account: () => string | null): PeopleClient {
+export function peopleMethods(
+  { runCommand: done }: CommandSender,
+  account: () => string | null,
+): PeopleClient {
   const setField = async (part: string, text: string, options: CommandOptions): Promise<void> => {
     assertText(part, text);
     // A line break would end the command.

@@ -113,7 +113,9 @@ export function assertWhole(what: string, value: unknown, least: number): void {
 
 export function assertOneOf(what: string, value: unknown, choice: readonly string[]): void {
   if (typeof value !== 'string' || !choice.includes(value))
-    throw badArgument(`${what} must be ${choice.map((it) => `'${it}'`).join(' or ')}, not ${describeValue(value)}.`);
+    throw badArgument(
+      `${what} must be ${choice.map((it) => `'${it}'`).join(' or ')}, not ${describeValue(value)}.`,
+    );
 }
 
 export function assertText(what: string, value: unknown): void {

@@ -148,7 +148,12 @@ const SEARCH_LIMIT = 50;
 
 /** The methods for rooms and conversations. Each builds protocol lines and parses the replies. */
 export function roomMethods({ runCommand: done, escapeField: written }: CommandSender): RoomClient {
-  const sendForRoom = async (verb: string, room: string, rest: string, options: CommandOptions): Promise<void> => {
+  const sendForRoom = async (
+    verb: string,
+    room: string,
+    rest: string,
+    options: CommandOptions,
+  ): Promise<void> => {
     assertRoom(room);
     await done(`${verb}|${room}${rest}`, options);
   };
@@ -214,7 +219,12 @@ export function roomMethods({ runCommand: done, escapeField: written }: CommandS
       // Set the display name last, because a rename clears it.
       if (displayName !== undefined) {
         assertText('displayName', displayName);
-        await sendForRoom('room', name ?? room, `|display|${displayName.replaceAll(/[\r\n]+/g, ' ')}`, options);
+        await sendForRoom(
+          'room',
+          name ?? room,
+          `|display|${displayName.replaceAll(/[\r\n]+/g, ' ')}`,
+          options,
+        );
       }
     },
     async invite(room, name, options = {}) {

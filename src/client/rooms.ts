@@ -121,7 +121,10 @@ export function readRoom(fields: string): Room {
     past: attribute('shows') === 'all' ? 'shown' : 'hidden',
     topic: decodeDeviceText(fields.slice(name.length + attributes.length + 2)),
     writes,
-    mayWrite: writes === 'all' ? role === 'owner' || role === 'member' : writes === 'operators' && mayWriteIfRestricted,
+    mayWrite:
+      writes === 'all'
+        ? role === 'owner' || role === 'member'
+        : writes === 'operators' && mayWriteIfRestricted,
     topics: attribute('topics') === 'operators' ? 'operators' : 'all',
     talk: participantsIn(attributes),
   };
@@ -191,7 +194,8 @@ function participantsIn(attributes: string): readonly string[] | null {
 }
 
 /** Defaults to `all` if the field is missing. */
-const writersOf = (value: string): RoomWriters => (value === 'operators' || value === 'nobody' ? value : 'all');
+const writersOf = (value: string): RoomWriters =>
+  value === 'operators' || value === 'nobody' ? value : 'all';
 
 /** Older clusters do not send the level, so the default applies. */
 function levelOf(value: string, conversation: string): NotifyLevel {

@@ -166,7 +166,8 @@ function explain(problem: ParseError | null, text: string): string {
   const before = text.slice(0, offset).split(/\r\n|\r|\n/);
   const column = (before.at(-1)?.length ?? 0) + 1;
   const code = printParseErrorCode(error);
-  const what = code === 'InvalidSymbol' ? explainSymbol(text.slice(offset, offset + length)) : PARSE_ERROR_TEXTS[code];
+  const what =
+    code === 'InvalidSymbol' ? explainSymbol(text.slice(offset, offset + length)) : PARSE_ERROR_TEXTS[code];
   return `is not valid JSON at line ${before.length}, column ${column}: ${what ?? code}.`;
 }
 

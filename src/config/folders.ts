@@ -75,7 +75,8 @@ function inHome(written: string, literal: string): DataFolder {
   const home = homeFolder();
   const path = home === null ? null : join(home, written.replace(HOME, ''));
   if (hasNodeData(literal)) {
-    const advice = path === null ? '' : ` To use the home folder, stop all nodes and move the data to ${path}.`;
+    const advice =
+      path === null ? '' : ` To use the home folder, stop all nodes and move the data to ${path}.`;
     return {
       kind: 'folder',
       path: literal,

@@ -76,7 +76,8 @@ export class Copies {
       else this.#keeper.onFetchFailed(id, 'absent', Date.now());
     } catch (error) {
       // Only a problem with this node's own disk deserves a warning.
-      const isLocalFault = error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
+      const isLocalFault =
+        error instanceof FileFolderError && error.code !== 'damaged' && error.code !== 'taken';
       if (isLocalFault)
         warn(`${error.message}, so some files are missing here. To see how many: npx --no conclave status`);
       this.#keeper.onFetchFailed(id, isLocalFault ? 'no-room' : 'failed', Date.now());
@@ -135,7 +136,8 @@ export class Copies {
   async repairIfDifferent(id: string): Promise<void> {
     const storedChecksum = await this.#options.folder.storedChecksum(id);
     const named = this.#find(id);
-    if (storedChecksum !== null && named !== null && storedChecksum !== named.checksum) await this.repair(named);
+    if (storedChecksum !== null && named !== null && storedChecksum !== named.checksum)
+      await this.repair(named);
   }
 
   #find(id: string): NamedFile | null {

@@ -227,7 +227,8 @@ export class IncomingFile {
     if (checksum !== upload.checksum || this.#bytes !== upload.bytes)
       throw new FileFolderError('damaged', 'the file was corrupted in transit');
     const acceptedChecksum = expectedChecksum ?? (await this.#folder.storedChecksum(this.id)) ?? checksum;
-    if (acceptedChecksum !== checksum) throw new FileFolderError('taken', 'a different file already has this name');
+    if (acceptedChecksum !== checksum)
+      throw new FileFolderError('taken', 'a different file already has this name');
     const { writeQueue: writing, path: folder } = this.#folder;
     const file = this.#folder.pathOf(this.id);
     await writing

@@ -300,7 +300,8 @@ export class FileStore {
     const held = await folder.statFile(id);
     if (held === null) return null;
     const known = this.#findNamed(id);
-    const upload = (await folder.readMetadata(id)) ?? (known && { ...known, width: null, height: null, account: 0 });
+    const upload =
+      (await folder.readMetadata(id)) ?? (known && { ...known, width: null, height: null, account: 0 });
     if (upload === null || upload.bytes !== held.bytes) return null;
     return { upload, body: createReadStream(folder.pathOf(id)) };
   }
@@ -467,7 +468,9 @@ export class FileStore {
   /** Resolves with the outcome of copying the file to a majority. */
   #waitForReplication(id: string): Promise<'safe' | 'failed'> {
     if (this.#state === 'closed') return Promise.resolve('failed');
-    return new Promise((resolve) => this.#replicationWaiters.set(id, [...(this.#replicationWaiters.get(id) ?? []), resolve]));
+    return new Promise((resolve) =>
+      this.#replicationWaiters.set(id, [...(this.#replicationWaiters.get(id) ?? []), resolve]),
+    );
   }
 
   #settle(id: string, outcome: 'safe' | 'failed'): void {

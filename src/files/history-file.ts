@@ -381,7 +381,11 @@ export class HistoryFile implements ColdStore {
   }
 
   /** Verifies the pages. Returns the problem, or null if they match what was written. */
-  #verifyPages({ firstPage: first, checksums, isReleased }: Extent, from: number, bytes: Uint8Array): string | null {
+  #verifyPages(
+    { firstPage: first, checksums, isReleased }: Extent,
+    from: number,
+    bytes: Uint8Array,
+  ): string | null {
     if (isReleased) return 'they were released before the read';
     const size = this.#pageBytes;
     for (let at = 0, page = from; at < bytes.length; at += size, page += 1)

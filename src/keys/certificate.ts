@@ -54,7 +54,8 @@ export class Certificate {
     const { certFile, keyFile } = this.#files;
     return new WatchedFiles([certFile, keyFile], known, {
       changed: ([cert = Buffer.alloc(0), key = Buffer.alloc(0)]) => this.#reload(cert, key),
-      failed: ({ message }) => this.#listener.onProblem(`${message}; the previous certificate is still in use`),
+      failed: ({ message }) =>
+        this.#listener.onProblem(`${message}; the previous certificate is still in use`),
     });
   }
 
@@ -84,7 +85,9 @@ export class Certificate {
       this.#inUse = load(this.#files, cert, key);
     } catch (error) {
       // The certificate and the key may be replaced a moment apart.
-      return this.#listener.onProblem(`${(error as Error).message} The previous certificate is still in use.`);
+      return this.#listener.onProblem(
+        `${(error as Error).message} The previous certificate is still in use.`,
+      );
     }
     this.#listener.changed();
     this.#check();
@@ -104,7 +107,9 @@ export class Certificate {
       this.#listener.onProblem(missing?.fault === 'certain' ? withoutChain(certFile, missing) : null);
     else if (leftMs > 0) this.#listener.onProblem(`the certificate ${certFile} expires on ${day}. Renew it`);
     else
-      this.#listener.onProblem(`the certificate ${certFile} expired on ${day}, so clients reject it. Renew it`);
+      this.#listener.onProblem(
+        `the certificate ${certFile} expired on ${day}, so clients reject it. Renew it`,
+      );
   }
 }
 

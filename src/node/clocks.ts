@@ -74,7 +74,8 @@ export class CommonClock {
 
   #offset(): number {
     const nowMs = this.#own.monotonicMs();
-    if (nowMs - this.#cachedMedian.atMs > CACHE_MS) this.#cachedMedian = { distance: this.#median(nowMs), atMs: nowMs };
+    if (nowMs - this.#cachedMedian.atMs > CACHE_MS)
+      this.#cachedMedian = { distance: this.#median(nowMs), atMs: nowMs };
     return this.#cachedMedian.distance;
   }
 

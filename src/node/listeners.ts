@@ -111,19 +111,28 @@ export async function openTlsListeners(
       const listener = { reach, framing: 'lines', by: 'tls' } as const;
       const onConnection = (stream: Socket, tcp: Socket): void =>
         pipe.accept({ stream, tcp, listener, remoteAddress: tcp.remoteAddress ?? 'unknown' });
-      listeners.push(await openTlsListener({ address: clientTls, listenHosts: hosts, context, onConnection }));
+      listeners.push(
+        await openTlsListener({ address: clientTls, listenHosts: hosts, context, onConnection }),
+      );
     }
     if (ircTls !== undefined) {
       const hosts = await listenHosts(ircTls);
       const reach = hosts.every(isLoopback) ? 'loopback' : 'network';
       const entered = (stream: Socket, tcp: Socket): void =>
         irc.accept({ stream, tcp, reach, remoteAddress: tcp.remoteAddress ?? 'unknown' });
-      listeners.push(await openTlsListener({ address: ircTls, listenHosts: hosts, context, onConnection: entered }));
+      listeners.push(
+        await openTlsListener({ address: ircTls, listenHosts: hosts, context, onConnection: entered }),
+      );
     }
     if (https !== undefined) {
       const entered = (socket: Socket): void => http.accept(socket);
       listeners.push(
-        await openTlsListener({ address: https, listenHosts: await listenHosts(https), context, onConnection: entered }),
+        await openTlsListener({
+          address: https,
+          listenHosts: await listenHosts(https),
+          context,
+          onConnection: entered,
+        }),
       );
     }
   } catch (error) {

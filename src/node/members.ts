@@ -156,7 +156,9 @@ export function disagreementWith(
     ...configured.flatMap((node) => addressMismatches(node, reportedAddresses)),
   ];
   if (corrections.length === 0) return null;
-  const elsewhere = configured.filter((node) => addressMismatches(node, reportedAddresses).length > 0).map(({ id }) => id);
+  const elsewhere = configured
+    .filter((node) => addressMismatches(node, reportedAddresses).length > 0)
+    .map(({ id }) => id);
   const orMove =
     elsewhere.length === 0
       ? ''
@@ -175,7 +177,10 @@ const isAmong = (nodes: readonly MemberAddresses[], node: MemberAddresses): bool
 const addition = ({ id, peer }: MemberAddresses): string => `add ${id}${peer === '' ? '' : ` (${peer})`}`;
 
 /** Describes each configured address of a node that differs from the one that the node reports. */
-function addressMismatches(node: MemberAddresses, reportedAddresses: readonly MemberAddresses[]): readonly string[] {
+function addressMismatches(
+  node: MemberAddresses,
+  reportedAddresses: readonly MemberAddresses[],
+): readonly string[] {
   const reported = reportedAddresses.find(({ id }) => id === node.id);
   if (reported === undefined) return [];
   return ENDPOINTS.filter(

@@ -104,14 +104,22 @@ export type Definition =
     })
   | (Named & { readonly kind: 'histogram'; readonly read: (inputs: MetricInputs) => BucketCounts });
 
-export const gauge = (name: string, help: string, read: (inputs: MetricInputs) => number | null): Definition => ({
+export const gauge = (
+  name: string,
+  help: string,
+  read: (inputs: MetricInputs) => number | null,
+): Definition => ({
   kind: 'gauge',
   name,
   help,
   read,
 });
 
-export const counter = (name: string, help: string, read: (inputs: MetricInputs) => number | null): Definition => ({
+export const counter = (
+  name: string,
+  help: string,
+  read: (inputs: MetricInputs) => number | null,
+): Definition => ({
   kind: 'counter',
   name,
   help,

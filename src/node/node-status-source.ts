@@ -92,7 +92,8 @@ function statusOf(parts: StatusParts): NodeStatus {
     lastIndex: snapshot.lastIndex,
     durableIndex: snapshot.durableIndex,
     firstIndex: snapshot.firstIndex,
-    snapshot: snapshot.snapshot === null ? null : { ...snapshot.snapshot, at: parts.membershipMonitor.snapshotAt },
+    snapshot:
+      snapshot.snapshot === null ? null : { ...snapshot.snapshot, at: parts.membershipMonitor.snapshotAt },
     versions: snapshot.versions,
     stateHash: snapshot.stateHash,
     incarnation: snapshot.incarnation,

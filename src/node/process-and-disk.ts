@@ -202,7 +202,8 @@ export class DiskWatch {
       // A missing folder has its own warning.
       this.#newest = null;
     }
-    if (this.#state === 'open') this.#timer = setTimeout(() => void this.#takeSample(), DISK_EVERY_MS).unref();
+    if (this.#state === 'open')
+      this.#timer = setTimeout(() => void this.#takeSample(), DISK_EVERY_MS).unref();
   }
 }
 

@@ -70,7 +70,10 @@ const outcomeOf = (submit: (done: TaskDone) => void): Promise<Outcome> =>
     submit((...outcome) => resolve(outcome));
   });
 
-async function find({ machine }: Parts, { name, room, sinceMs }: PurgeMessages): Promise<readonly AuthoredLines[]> {
+async function find(
+  { machine }: Parts,
+  { name, room, sinceMs }: PurgeMessages,
+): Promise<readonly AuthoredLines[]> {
   const search = machine.people()?.writtenBy({ name, room, sinceMs });
   return search === undefined ? [] : runView(search);
 }

@@ -223,7 +223,8 @@ export class Replication {
       logger,
       members: () => this.node.snapshot().members,
       isRemoved: () => this.node.snapshot().removed,
-      reportedAddresses: () => this.node.snapshot().peers.flatMap(({ place }) => (place === null ? [] : [place])),
+      reportedAddresses: () =>
+        this.node.snapshot().peers.flatMap(({ place }) => (place === null ? [] : [place])),
       limits: () => this.machine.limits,
       canLimit: () => this.chatLimits !== null,
       isCurrent: () => this.isCurrent,

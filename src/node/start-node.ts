@@ -187,7 +187,10 @@ async function openServices(
     random: seededRandom(randomInt(2 ** 31)),
     randomBytes,
     network: links,
-    peers: { others: () => othersIn(replication, self.id), send: (...note) => files.peers.sendMessage(...note) },
+    peers: {
+      others: () => othersIn(replication, self.id),
+      send: (...note) => files.peers.sendMessage(...note),
+    },
     files,
     watch,
     maxConnections: () => bounds().clients,

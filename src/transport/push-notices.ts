@@ -111,7 +111,8 @@ export class PushNotices {
   #defer({ account, id }: PendingNotification, dueMs: number): void {
     const conversation = this.#parts.views.conversations()?.line(account, id)?.conversation;
     const key = `${account} ${conversation}`;
-    if (conversation === undefined || (this.#deferred.size >= MAX_WAITING && !this.#deferred.has(key))) return;
+    if (conversation === undefined || (this.#deferred.size >= MAX_WAITING && !this.#deferred.has(key)))
+      return;
     this.#deferred.set(key, { account, id, browser: null, dueMs, untilMs: dueMs + RETRY_WINDOW_MS });
   }
 

@@ -221,7 +221,10 @@ describe('an import', () => {
     await imported(await place.zip('a.zip', slackWith(day(['U3', '*bye* :tada:', 1]))));
     const path = `${place.folder}/out.zip`;
     const whole = chat.machine.whole();
-    await writeMattermost({ chat: whole, identity: 'f00d', version: '1', files: '', existingFileIds: new Set() }, path);
+    await writeMattermost(
+      { chat: whole, identity: 'f00d', version: '1', files: '', existingFileIds: new Set() },
+      path,
+    );
     const other = nextChat();
     other.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     await imported(path, { into: other });

@@ -1,6 +1,11 @@
 import { createHash } from 'node:crypto';
 import type { Archive } from '../../src/archives/archive.ts';
-import { ImportRun, type Batch, type ImportResult, type ImportTarget } from '../../src/archives/import-run.ts';
+import {
+  ImportRun,
+  type Batch,
+  type ImportResult,
+  type ImportTarget,
+} from '../../src/archives/import-run.ts';
 import { accessReport } from '../../src/archives/access-report.ts';
 import { reviewAccess } from '../../src/archives/access.ts';
 import { afterRevoking, findLostRights, revokeLostRights } from '../../src/archives/lost-rights.ts';
@@ -97,7 +102,11 @@ export function chatOfVersion5(limits: Partial<ChatLimits>): Chat {
 }
 
 /** Brings an archive into a chat. */
-export async function importInto(chat: Chat, path: string, choices: ImportChoices = {}): Promise<ImportResult> {
+export async function importInto(
+  chat: Chat,
+  path: string,
+  choices: ImportChoices = {},
+): Promise<ImportResult> {
   const facts = chat.machine.whole().facts();
   const { same = null, guests = [] } = choices;
   const archive = withReusedNames(

@@ -150,7 +150,9 @@ describe("Mattermost's export", () => {
     const props = { conclave: { from: 'boss', kind: 'notice' } };
     const archive = await opened(post('seconds', { create_at: AT / 1_000 }), post('hi', { props }));
     expect(await linesIn(archive)).toMatchObject([{ from: 'ann', kind: 'text' }]);
-    expect(archive.notes.malformedSamples).toEqual([expect.stringContaining('create_at must be in milliseconds')]);
+    expect(archive.notes.malformedSamples).toEqual([
+      expect.stringContaining('create_at must be in milliseconds'),
+    ]);
   });
 
   it('finds files if the zip has a folder around the export', async () => {
@@ -219,7 +221,13 @@ describe('a chat that goes out', () => {
     writeFileSync(join(files, ID), 'a cat');
     const path = join(place.folder, 'chat.zip');
     await writeMattermost(
-      { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1', files, existingFileIds: new Set([ID]) },
+      {
+        chat: talk.chat.machine.whole(),
+        identity: 'f00d',
+        version: '1',
+        files,
+        existingFileIds: new Set([ID]),
+      },
       path,
     );
     return path;

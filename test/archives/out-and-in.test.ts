@@ -25,17 +25,20 @@ function seen(machine: ChatMachine) {
   const whole = machine.whole();
   const nameOf = (account: AccountIndex): string => whole.nameOf(account) ?? 'nobody';
   const linesOf = (index: ConversationIndex) =>
-    Array.from(whole.textsIn(index), ({ about, from, kind, text, wallTimeMs, metadata: margin, isPinned, flags }) => ({
-      flags,
-      from,
-      kind,
-      text: fileIn(text)?.caption ?? text,
-      wallTimeMs,
-      answers: about === 0 ? '' : (whole.text(about)?.text ?? ''),
-      reactions: (margin?.reactions ?? []).map(({ emoji, by }) => [emoji, by.map(nameOf)]),
-      file: margin?.file?.name ?? '',
-      isPinned,
-    }));
+    Array.from(
+      whole.textsIn(index),
+      ({ about, from, kind, text, wallTimeMs, metadata: margin, isPinned, flags }) => ({
+        flags,
+        from,
+        kind,
+        text: fileIn(text)?.caption ?? text,
+        wallTimeMs,
+        answers: about === 0 ? '' : (whole.text(about)?.text ?? ''),
+        reactions: (margin?.reactions ?? []).map(({ emoji, by }) => [emoji, by.map(nameOf)]),
+        file: margin?.file?.name ?? '',
+        isPinned,
+      }),
+    );
   return {
     people: Array.from(whole.people(), ({ name, displayName, isBot }) => [name, displayName, isBot]),
     // Their order says nothing.

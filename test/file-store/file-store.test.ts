@@ -150,7 +150,9 @@ describe('a copy', () => {
     const id = 'b'.repeat(32);
     const damaged = Buffer.from(BYTES.toString().replace('sent', 'sXnt'));
     for (const bytes of [damaged, BYTES.subarray(1)])
-      await expect(stores.at('n2').receiveCopy(id, whole(bytes), () => ({ ...sent, id }))).rejects.toMatchObject({
+      await expect(
+        stores.at('n2').receiveCopy(id, whole(bytes), () => ({ ...sent, id })),
+      ).rejects.toMatchObject({
         code: 'damaged',
       });
     expect(namesAt('n2').filter((name) => name.startsWith(id))).toEqual([]);

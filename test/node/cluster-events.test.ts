@@ -1,7 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ClusterEvents } from '../../src/node/cluster-events.ts';
 import { PROGRAM } from '../../src/raft/driver/payloads.ts';
-import type { NodeEventMessage, NodeEventDetails, Sample, StreamMessage } from '../../src/transport/http/stream-message.ts';
+import type {
+  NodeEventMessage,
+  NodeEventDetails,
+  Sample,
+  StreamMessage,
+} from '../../src/transport/http/stream-message.ts';
 import { NodeLab, type LabNode } from '../raft/driver/support/node-lab.ts';
 
 const SAMPLE_MS = 100;
@@ -53,7 +58,9 @@ function read(lab: LabNode): Reading {
 }
 
 const happened = ({ messages }: Reading): readonly NodeEventDetails[] =>
-  messages.filter((message): message is NodeEventMessage => message.kind === 'happened').map(({ what }) => what);
+  messages
+    .filter((message): message is NodeEventMessage => message.kind === 'happened')
+    .map(({ what }) => what);
 
 const lastSample = ({ messages }: Reading): Sample =>
   messages.findLast((message): message is Sample => message.kind === 'sample')!;

@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { BucketCounts } from '../../src/node/counts.ts';
-import { METRICS, counter, renderMetrics, gauge, type Definition, type MetricInputs } from '../../src/node/metrics.ts';
+import {
+  METRICS,
+  counter,
+  renderMetrics,
+  gauge,
+  type Definition,
+  type MetricInputs,
+} from '../../src/node/metrics.ts';
 
 const textOf = async (...definitions: readonly Definition[]): Promise<string> =>
   (await renderMetrics(definitions, {} as MetricInputs)).text;

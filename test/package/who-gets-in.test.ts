@@ -129,7 +129,9 @@ const ROWS: Readonly<Record<string, () => Promise<string | null>>> = {
     const eve = chat.connect();
     eve.says('1|eve|secret');
     eve.says('mail|boss@example.com');
-    const { account, mail: given } = desk.verifyAddressTicket(/ticket=(\S+)/.exec(letters.pop() ?? '')?.[1] ?? '')!;
+    const { account, mail: given } = desk.verifyAddressTicket(
+      /ticket=(\S+)/.exec(letters.pop() ?? '')?.[1] ?? '',
+    )!;
     chat.n1.service.nodeCommands.submit({ kind: 'set-mail', account, mail: given }, () => undefined);
     chat.settle();
     expect(chat.cluster.machine.people()?.withMail(given)?.name).toBe('eve');

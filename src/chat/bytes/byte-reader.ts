@@ -127,7 +127,10 @@ export class ByteReader {
   /** Like `storedText`, but faster for short texts that repeat. */
   storedName(): string {
     const start = this.#take(this.whole());
-    return shortTextCache.find(this.#bytes, start, this.#offset) ?? this.#bytes.toString('utf8', start, this.#offset);
+    return (
+      shortTextCache.find(this.#bytes, start, this.#offset) ??
+      this.#bytes.toString('utf8', start, this.#offset)
+    );
   }
 
   /** Reads and validates a text without copying or decoding it. Throws where `text` would. */

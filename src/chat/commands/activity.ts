@@ -2,7 +2,14 @@ import type { Pause } from '../../base/cold-store.ts';
 import { fault } from '../declare/line.ts';
 import type { ActivityQuery } from '../views/activity.ts';
 import { fieldsOf } from '../views/lines.ts';
-import { counted, formatLazily, linesFor, question, type Answer, type QuestionContext } from '../views/question.ts';
+import {
+  counted,
+  formatLazily,
+  linesFor,
+  question,
+  type Answer,
+  type QuestionContext,
+} from '../views/question.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 

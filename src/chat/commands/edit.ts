@@ -23,7 +23,8 @@ export const edit = command('edit', {
     const [rewritten, ...notifications] = decision.changes;
     if (rewritten === undefined) return decision;
     // `margins` holds the metadata of messages. The file stays attached only if the new text still links to it.
-    const before = state.messageMetadata.get(body.message) ?? MessageMetadata.create({ message: body.message });
+    const before =
+      state.messageMetadata.get(body.message) ?? MessageMetadata.create({ message: body.message });
     const keepsFile = before.file !== null && body.text.includes(`/files/${before.file.id}/`);
     const metadata = { ...before, edit: state.nextMessage, file: keepsFile ? before.file : null };
     return {

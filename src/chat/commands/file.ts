@@ -68,7 +68,8 @@ function withFile(
 /** Returns the refusal for a file that cannot be sent, or null. */
 export function fileRefusal(state: ChatState, attachment: StoredFile): Decision<never> | null {
   const limits = fileLimits(state);
-  if (attachment.bytes > limits.file) return refuse('file-too-large', attachment.name, Math.ceil(limits.file / MEGABYTE));
+  if (attachment.bytes > limits.file)
+    return refuse('file-too-large', attachment.name, Math.ceil(limits.file / MEGABYTE));
   if (fileWithId(state, attachment.id) !== null) return refuse('file-sent', attachment.name);
   if (state.files.bytes > limits.inAll * (1 + OVERSHOOT)) return refuse('files-full', attachment.name);
   return null;

@@ -101,7 +101,15 @@ export const importBatch = internalCommand('bring', {
     until: 'this cluster does not support that part of an import yet',
   },
   decide(state, _node, batch) {
-    const { origin, beginning: conversationSpec, after, lines, opening: roomSetup, isLate, displayName = '' } = batch;
+    const {
+      origin,
+      beginning: conversationSpec,
+      after,
+      lines,
+      opening: roomSetup,
+      isLate,
+      displayName = '',
+    } = batch;
     const { conversations } = state;
     if (isLate === true) return appendLate(state, origin, batch);
     const known = conversations.findByOrigin(origin);
@@ -111,13 +119,16 @@ export const importBatch = internalCommand('bring', {
       return imported(state, origin, lastMs, []);
     const full = lines.length === 0 ? null : noSpaceToImport(state, lines.length);
     if (full !== null) return full;
-    const creation = known === undefined ? createConversation(state, origin, conversationSpec, displayName) : [];
+    const creation =
+      known === undefined ? createConversation(state, origin, conversationSpec, displayName) : [];
     if ('result' in creation) return creation;
     const index = known ?? conversations.next;
     const stored = storedLines(state, batch);
     return imported(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
       ...creation,
-      ...(stored.length > 0 && eventLines.length > 0 ? [{ kind: 'drop-lines', messages: eventLines } as const] : []),
+      ...(stored.length > 0 && eventLines.length > 0
+        ? [{ kind: 'drop-lines', messages: eventLines } as const]
+        : []),
       { kind: 'bring-lines', conversation: index, lines: stored },
       ...(roomSetup === null ? [] : completeRoom(state, index, conversationSpec, stored.length, roomSetup)),
       // Must come last, because it adds a line.
@@ -203,7 +214,8 @@ function createConversation(
   const isFree = aside !== '' && findRoom(state, aside) === null;
   if (existing !== null && !isFree) return refuse('room-taken', name);
   // The existing room can be renamed to free its name, but not to free its display name.
-  if (existing !== null && nameKey(`#${existing.displayName}`) === nameKey(name)) return refuse('room-taken', name);
+  if (existing !== null && nameKey(`#${existing.displayName}`) === nameKey(name))
+    return refuse('room-taken', name);
   const shown = `#${displayName}`;
   const isShown = findRoom(state, shown) === null && nameKey(shown) !== nameKey(aside);
   const room = {
@@ -315,21 +327,23 @@ function completeRoom(
   if (owner === undefined) return [];
   const last = messageId(Math.max(1, state.nextMessage + lines - 1));
   return [
-    ...newMembers.slice(0, Math.max(0, roomMembers - (room?.members ?? 0))).map(([account, rank]): Change => ({
-      kind: 'set-place',
-      room: index,
-      account,
-      place: {
-        kind: 'member',
-        since: last,
-        readUpTo: last,
-        rank: rank === 'operator' ? rank : 'member',
-        // These members may read the imported history, even if the room hides earlier history from new members.
-        readsFrom: isOpen || settings.shows === 'all' ? 0 : messageId(1),
-        speaks: rank === 'speaker',
-        unreadFrom: 0,
-      },
-    })),
+    ...newMembers
+      .slice(0, Math.max(0, roomMembers - (room?.members ?? 0)))
+      .map(([account, rank]): Change => ({
+        kind: 'set-place',
+        room: index,
+        account,
+        place: {
+          kind: 'member',
+          since: last,
+          readUpTo: last,
+          rank: rank === 'operator' ? rank : 'member',
+          // These members may read the imported history, even if the room hides earlier history from new members.
+          readsFrom: isOpen || settings.shows === 'all' ? 0 : messageId(1),
+          speaks: rank === 'speaker',
+          unreadFrom: 0,
+        },
+      })),
     ...(isOpen || isGroup ? [] : [{ kind: 'set-owner', room: index, owner } as const]),
     ...(isOpen ? [] : [{ kind: 'set-room', room: index, to: settings } as const]),
   ];

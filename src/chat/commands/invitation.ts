@@ -35,7 +35,8 @@ export const invitation = command('invitation', {
     const own = userInvitations.filter((it) => it.inviter === inviter);
     if (own.some((it) => it.key === key)) return done('invitation-made', { subject: name }, []);
     if (own.length >= limit) return refuse('too-many-invitations-of-yours', '', limit);
-    if (userInvitations.length >= MAX_USER_INVITATIONS) return refuse('too-many-invitations', '', MAX_USER_INVITATIONS);
+    if (userInvitations.length >= MAX_USER_INVITATIONS)
+      return refuse('too-many-invitations', '', MAX_USER_INVITATIONS);
     const created = createInvitation(state, { key, uses: 1, forMs: VALID_MS, note: `from ${name}`, inviter });
     return 'result' in created ? created : done('invitation-made', { subject: name }, created.changes);
   },

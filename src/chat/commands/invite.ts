@@ -28,7 +28,8 @@ export const invite = command('invite', {
     // Invited, removed and banned users together are limited to the same number as members.
     const nonMembers = room.places.size - room.members;
     const { roomMembers } = state.conversations.limits;
-    if (membership === undefined && nonMembers >= roomMembers) return refuse('room-full', room.name, roomMembers);
+    if (membership === undefined && nonMembers >= roomMembers)
+      return refuse('room-full', room.name, roomMembers);
     const notification: Change = {
       kind: 'tell-devices',
       to: person.index,

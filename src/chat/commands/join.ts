@@ -18,7 +18,8 @@ export const join = command('join', {
     if (membership === 'banned') return refuse('banned-from', room.name);
     // A user who has left a group conversation may rejoin it.
     const mayJoinUninvited = room.entry === 'open' || room.talk?.includes(by.index) === true;
-    if (membership === 'barred' || (membership === 'none' && !mayJoinUninvited)) return refuse('not-invited', room.name);
+    if (membership === 'barred' || (membership === 'none' && !mayJoinUninvited))
+      return refuse('not-invited', room.name);
     const { roomMembers } = state.conversations.limits;
     if (room.talk === null && room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
     const refusal = tooManyRooms(state, by, room.name, room.talk === null ? 'rooms' : 'talks');

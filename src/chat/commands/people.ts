@@ -34,7 +34,9 @@ export const people = question<'people', PeopleQuery>('people', {
     const own = views.nameOf(account);
     const words = counted(people.length, 'person', 'people');
     return {
-      lines: formatLazily(people, (it) => personLine(it, reader, it.name === own ? views.privateProfile(account) : null)),
+      lines: formatLazily(people, (it) =>
+        personLine(it, reader, it.name === own ? views.privateProfile(account) : null),
+      ),
       end: next === 0 ? 'end' : `more|${next}`,
       words: next === 0 ? words : `${words}; more: people|${query.words}|${next}`,
     };

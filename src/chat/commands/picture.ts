@@ -29,7 +29,8 @@ export const picture = command('picture', {
     if (!TYPES.includes(file.type) || file.bytes > MAX_BYTES) return refuse('not-a-picture', '', MAX_KIB);
     // Pictures are never deleted to free space, so each one is counted at the maximum size.
     const maxPictures = Math.floor(fileLimits(state).inAll / MAX_BYTES);
-    if (before === undefined && state.pictures.size >= maxPictures) return refuse('too-many-pictures', '', maxPictures);
+    if (before === undefined && state.pictures.size >= maxPictures)
+      return refuse('too-many-pictures', '', maxPictures);
     return (
       refuseIfFull(state) ??
       done('picture-set', { subject }, [

@@ -92,7 +92,11 @@ function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly Messa
 }
 
 /** Whether the other user of a direct conversation is online. They may then have seen a message that their device has not acknowledged yet. */
-function isOtherSideOnline(state: ChatState, by: Readonly<Account>, conversation: ConversationIndex): boolean {
+function isOtherSideOnline(
+  state: ChatState,
+  by: Readonly<Account>,
+  conversation: ConversationIndex,
+): boolean {
   const pair = state.conversations.table.get(conversation);
   if (pair?.kind !== 'pair' || sideOf(pair, by.index) === null) return false;
   return state.presence.online.has(otherSide(pair, by.index).account);

@@ -52,7 +52,10 @@ export const rank = command('rank', {
     const wanted = rest?.split('|')[2]?.trim().toLowerCase();
     const known = RANKS.find((it) => it === wanted);
     return known === undefined
-      ? fault('a rank is operator, speaker, member, banned or none, as in rank|#room|name|operator', SPEAKER_EXTENSION)
+      ? fault(
+          'a rank is operator, speaker, member, banned or none, as in rank|#room|name|operator',
+          SPEAKER_EXTENSION,
+        )
       : { room: String(found['room']), name: String(found['name']), rank: known satisfies RequestedRank };
   },
   help: { besides: 'room|#room|shows|all' },
@@ -102,7 +105,8 @@ type RankCheck = (
 /** Room operators grant and revoke the speaker rank. Only the owner appoints and demotes operators. */
 const rankRefusal: RankCheck = (room, account, membership, wanted) => {
   if (room.owner === account) return null;
-  if (wanted === 'operator' || membership?.rank === 'operator') return refuseUnprivileged(room, 'not-the-owner');
+  if (wanted === 'operator' || membership?.rank === 'operator')
+    return refuseUnprivileged(room, 'not-the-owner');
   return isOperatorOf(room, account) ? null : refuseUnprivileged(room, 'not-an-operator');
 };
 
@@ -127,7 +131,9 @@ function decideRank(
     case 'speaker':
     case 'member': {
       const membership = memberOf(room, person.index);
-      return checkRank(room, by.index, membership, wanted) ?? setRank(state, by, room, person, membership, wanted);
+      return (
+        checkRank(room, by.index, membership, wanted) ?? setRank(state, by, room, person, membership, wanted)
+      );
     }
     case 'banned':
       return ban(state, by, room, person);
@@ -159,7 +165,12 @@ function setRank(
     rank === membership.rank && speaks === membership.speaks
       ? []
       : [
-          { kind: 'set-place', room: room.index, account: person.index, place: { ...membership, rank, speaks } },
+          {
+            kind: 'set-place',
+            room: room.index,
+            account: person.index,
+            place: { ...membership, rank, speaks },
+          },
           roomLine(room.index, by, 'room', roomEventText({ kind, name })),
         ];
   return doneInRoom(state, latestLineMs(state, room), `made-${wanted}`, room.name, name, changes);
@@ -190,7 +201,8 @@ function clearMembership(
   const membership = room.places.get(person.index);
   if (membership === undefined) return refuse('no-place', person.name);
   if (membership.kind === 'member') return refuse('member-already', person.name);
-  if (membership.kind !== 'invited' && !isOperatorOf(room, by.index)) return refuse('not-an-operator', room.name);
+  if (membership.kind !== 'invited' && !isOperatorOf(room, by.index))
+    return refuse('not-an-operator', room.name);
   return done(
     membership.kind === 'invited' ? 'invitation-withdrawn' : 'unbanned',
     { subject: room.name, name: person.name },

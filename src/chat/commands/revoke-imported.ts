@@ -52,7 +52,8 @@ export const revokeImported = internalCommand('revoke-imported', {
       if (membership?.kind === 'invited' && rank === 'none') changes.push(removal);
       else if (membership?.kind === 'member' && rank === 'none')
         changes.push(roomLine(room.index, person, 'left', OPERATOR.name), removal);
-      else if (membership?.kind === 'member') changes.push(...demotion(room, person, membership, rank === 'speaker'));
+      else if (membership?.kind === 'member')
+        changes.push(...demotion(room, person, membership, rank === 'speaker'));
       if (changes.length > before) names.push(person.name);
     }
     if (closes && room.entry === 'open')

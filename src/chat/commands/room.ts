@@ -202,7 +202,14 @@ function applySetting(
     eventText === ''
       ? []
       : [...before, { kind: 'set-room', room: room.index, to }, roomLine(room.index, by, 'room', eventText)];
-  return doneInRoom(state, latestLineMs(state, room), action, to.name ?? room.name, to.displayName ?? '', changes);
+  return doneInRoom(
+    state,
+    latestLineMs(state, room),
+    action,
+    to.name ?? room.name,
+    to.displayName ?? '',
+    changes,
+  );
 }
 
 /** Renames a room. The previous name still resolves to it, so that messages in flight arrive. */
@@ -228,7 +235,14 @@ function setDisplayName(
       ? 'removed the display name of the room'
       : `set the display name of the room to ${displayName}`;
   const action = displayName === '' ? 'display-cleared' : 'display-set';
-  return applySetting(state, by, room, action, { displayName }, displayName === room.displayName ? '' : eventText);
+  return applySetting(
+    state,
+    by,
+    room,
+    action,
+    { displayName },
+    displayName === room.displayName ? '' : eventText,
+  );
 }
 
 /** Sets who may join. Messages from the time when the room needed an invitation stay hidden from new members. */
@@ -240,7 +254,14 @@ function setEntry(
 ): Decision<RoomChange> {
   const isUnchanged = room.entry === entry;
   if (entry === 'invited')
-    return applySetting(state, by, room, 'closed', { entry }, isUnchanged ? '' : roomEventText({ kind: 'closed' }));
+    return applySetting(
+      state,
+      by,
+      room,
+      'closed',
+      { entry },
+      isUnchanged ? '' : roomEventText({ kind: 'closed' }),
+    );
   const eventText = isUnchanged ? '' : roomEventText({ kind: 'opened' });
   return room.shows === 'joining'
     ? applySetting(state, by, room, 'opened', { entry }, eventText)

@@ -47,7 +47,10 @@ export const ssoLogin = command('vouch', {
       if (known === undefined ? person.company !== '' : known.account !== currentAccount.index)
         return refuse('other-login', currentAccount.name);
       // A login by app password must not link an identity, which would outlive that password.
-      return (known === undefined ? refuseIfAppPassword(from) : null) ?? logInAs(state, from, currentAccount, identity);
+      return (
+        (known === undefined ? refuseIfAppPassword(from) : null) ??
+        logInAs(state, from, currentAccount, identity)
+      );
     }
     const owner = known ?? personByMail(state, identity.mail);
     const account = owner === undefined ? undefined : accounts.get(owner.account);
@@ -120,7 +123,12 @@ function create(
 ): Decision<never> {
   const account = { name: freeName(state, name), passwordHash: NO_PASSWORD };
   const { result, changes } = createPerson(state, from, account);
-  const identityFields = { company, companyMs: state.atMs, mail, displayName: displayNameFor(state, displayName) };
+  const identityFields = {
+    company,
+    companyMs: state.atMs,
+    mail,
+    displayName: displayNameFor(state, displayName),
+  };
   return {
     result,
     changes: changes.map((it) =>

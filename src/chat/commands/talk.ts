@@ -1,5 +1,12 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestLineMs, refuseHookBot, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
+import {
+  doneInRoom,
+  latestLineMs,
+  refuseHookBot,
+  roomLine,
+  addMember,
+  tooManyRooms,
+} from '../decide/rooms.ts';
 import { checkGroupQuota } from '../decide/limits.ts';
 import { list, text } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';

@@ -92,7 +92,8 @@ export function revokeAppPassword(
   const changes: Change[] = [{ kind: 'drop-app', account: index, name }];
   const holder =
     session?.kind === 'client' ? state.clients.get(session.client) : session && state.connection(session.at);
-  if (usesAppPassword(holder, name)) changes.push({ kind: 'end-session', account: index, because: 'password' });
+  if (usesAppPassword(holder, name))
+    changes.push({ kind: 'end-session', account: index, because: 'password' });
   const logged = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
   return [
     ...changes,

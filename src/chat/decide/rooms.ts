@@ -156,20 +156,31 @@ export function findRoom(state: ChatState, name: string): Readonly<Room> | null 
 }
 
 /** Returns the room if the account is a member, and otherwise a refusal. */
-export function roomOfMember(state: ChatState, by: ReadonlyAccount, name: string): Readonly<Room> | Decision<never> {
+export function roomOfMember(
+  state: ChatState,
+  by: ReadonlyAccount,
+  name: string,
+): Readonly<Room> | Decision<never> {
   const room = findRoom(state, name);
   if (room === null) return refuse('no-room', name);
   return memberOf(room, by.index) === null ? refuse('not-a-member', room.name) : room;
 }
 
 /** Returns the room if the account may post in it, and otherwise a refusal. */
-export function roomToWriteIn(state: ChatState, by: ReadonlyAccount, name: string): Readonly<Room> | Decision<never> {
+export function roomToWriteIn(
+  state: ChatState,
+  by: ReadonlyAccount,
+  name: string,
+): Readonly<Room> | Decision<never> {
   const room = roomOfMember(state, by, name);
   return 'result' in room ? room : (refusePosting(room, by) ?? room);
 }
 
 /** The refusal if a member may not write in the room; null if they may. */
-export function refusePosting(room: Readonly<Room>, { index }: Pick<Account, 'index'>): Decision<never> | null {
+export function refusePosting(
+  room: Readonly<Room>,
+  { index }: Pick<Account, 'index'>,
+): Decision<never> | null {
   if (room.writes === 'all') return null;
   if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
   return isOperatorOf(room, index) || memberOf(room, index)?.speaks === true
@@ -244,7 +255,11 @@ export const refuseUnprivileged = (
 ): Decision<never> => refuse(talk === null ? reason : 'talk-stays', name);
 
 /** The refusal if the account may not remove this person from the room; null if it may. */
-export function refuseRemoval(room: Readonly<Room>, by: ReadonlyAccount, person: ReadonlyAccount): Decision<never> | null {
+export function refuseRemoval(
+  room: Readonly<Room>,
+  by: ReadonlyAccount,
+  person: ReadonlyAccount,
+): Decision<never> | null {
   if (!isOperatorOf(room, by.index)) return refuseUnprivileged(room, 'not-an-operator');
   if (room.owner === person.index) return refuse('owns-the-room', person.name);
   return isOperatorOf(room, person.index) && room.owner !== by.index
@@ -257,7 +272,9 @@ export function memberToRemove(
   state: ChatState,
   by: ReadonlyAccount,
   { room: roomName, name }: { readonly room: string; readonly name: string },
-): { readonly room: Readonly<Room>; readonly person: ReadonlyAccount; readonly place: Member } | Decision<never> {
+):
+  | { readonly room: Readonly<Room>; readonly person: ReadonlyAccount; readonly place: Member }
+  | Decision<never> {
   const room = roomOfOperator(state, by, roomName);
   if ('result' in room) return room;
   const person = findAccount(state, name);

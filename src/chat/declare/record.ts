@@ -138,7 +138,9 @@ function compileConstructor(label: string, fields: Fields, what: 'create' | 'cop
   const values = Object.entries(fields).map(([name, field]) => {
     const { begin, copy, unset } = field as Partial<WithInitial<unknown> & { readonly unset: unknown }>;
     const value =
-      what === 'copy' && copy !== undefined ? `${source.capture(copy)}(${propertyAccess(name)})` : propertyAccess(name);
+      what === 'copy' && copy !== undefined
+        ? `${source.capture(copy)}(${propertyAccess(name)})`
+        : propertyAccess(name);
     if (what === 'copy' || (begin === undefined && !('unset' in field)))
       return `${JSON.stringify(name)}: ${value}`;
     return `${JSON.stringify(name)}: ${begin === undefined ? source.capture(unset) : `${source.capture(begin)}()`}`;

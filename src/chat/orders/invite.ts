@@ -56,7 +56,12 @@ export const invite = order('invite', {
   },
   secret: 'code',
   returnsCount: true,
-  toFields: ({ uses, days, note, to }, key) => ({ key, uses: accountsFor(uses, to), forMs: days * DAY_MS, note }),
+  toFields: ({ uses, days, note, to }, key) => ({
+    key,
+    uses: accountsFor(uses, to),
+    forMs: days * DAY_MS,
+    note,
+  }),
   formatReply: ({ count, secret, page }, { uses, days, to }) => {
     const accounts = accountsFor(uses, to);
     return (

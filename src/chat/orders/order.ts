@@ -35,11 +35,19 @@ export interface Parameter<Value> {
 /** A valid name for a new account. */
 export const newName: Parameter<string> = { type: 'new-name', description: '' };
 /** An optional text. Defaults to the empty text. */
-export const note = (description: string): Parameter<string> => ({ type: 'note', defaultValue: '', description });
+export const note = (description: string): Parameter<string> => ({
+  type: 'note',
+  defaultValue: '',
+  description,
+});
 /** A required text. */
 export const words = (description: string): Parameter<string> => ({ type: 'note', description });
 /** A secret for another service. `conclave people` reads it from a file, because other users can see command lines. */
-export const secretInFile = (description: string): Parameter<string> => ({ type: 'secret', defaultValue: '', description });
+export const secretInFile = (description: string): Parameter<string> => ({
+  type: 'secret',
+  defaultValue: '',
+  description,
+});
 /** A whole number from 1 to `most`. */
 export const number = (max: number, defaultValue: number, description: string): Parameter<number> => ({
   type: 'number',
@@ -48,7 +56,11 @@ export const number = (max: number, defaultValue: number, description: string): 
   description,
 });
 /** A date or time, in wall-clock milliseconds. Defaults to 0. */
-export const time = (description: string): Parameter<number> => ({ type: 'time', defaultValue: 0, description });
+export const time = (description: string): Parameter<number> => ({
+  type: 'time',
+  defaultValue: 0,
+  description,
+});
 export const oneOfWords = <const Word extends string>(
   words: readonly Word[],
   description: string,

@@ -34,7 +34,10 @@ export const push = order('push', {
     },
     contact: note('a contact email address for the push services; Apple requires one'),
   },
-  toFields: ({ push, contact }) => ({ push, contact: isMailAddress(contact) ? `mailto:${contact}` : contact }),
+  toFields: ({ push, contact }) => ({
+    push,
+    contact: isMailAddress(contact) ? `mailto:${contact}` : contact,
+  }),
   formatReply: (_done, { push }) =>
     push === 'on'
       ? 'Users can now turn on push notifications. The push services of browser makers will see who gets a message, and when.'

@@ -36,7 +36,8 @@ export const settings = order('settings', {
     const after = new Map(sharedSettings(state));
     const isInitialCopy = values.some(({ name }) => name === MOVED_FROM);
     // The initial values are copied from one node's file. A late or repeated copy must not overwrite what an operator has changed since.
-    if (isInitialCopy && after.has(MOVED_FROM)) return changeNothing({ kind: 'ordered', subject: '', count: 0 });
+    if (isInitialCopy && after.has(MOVED_FROM))
+      return changeNothing({ kind: 'ordered', subject: '', count: 0 });
     for (const { name, value } of values)
       if (value === null) after.delete(name);
       else after.set(name, value);

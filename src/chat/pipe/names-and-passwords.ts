@@ -83,10 +83,16 @@ export function looksOfficial(name: string): boolean {
   const unaccented = toLatin(name).normalize('NFD').replaceAll(/\p{M}/gu, '');
   return (
     RESERVED_NON_LATIN.test(folded(name)) ||
-    [unaccented.toLowerCase(), normalizeConfusables(unaccented, 'l'), normalizeConfusables(unaccented, 'i')].some(
+    [
+      unaccented.toLowerCase(),
+      normalizeConfusables(unaccented, 'l'),
+      normalizeConfusables(unaccented, 'i'),
+    ].some(
       (normalized) =>
         RESERVED.has(normalized) ||
-        normalized.split(/[^a-z]+/).some((part) => RESERVED_PARTS.has(mergeIAndL(part)) || part.endsWith('serv')),
+        normalized
+          .split(/[^a-z]+/)
+          .some((part) => RESERVED_PARTS.has(mergeIAndL(part)) || part.endsWith('serv')),
     )
   );
 }

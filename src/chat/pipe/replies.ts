@@ -310,7 +310,8 @@ export const nodesNotice = (nodes: readonly { readonly id: string; readonly clie
 export const leaderNotice = (leader: NodeId): string => `!leader|${leader}\n`;
 
 /** Sent to a client that waits for a password check. It has the position in the queue, from 1, and the estimated wait in seconds. */
-export const queuePositionNotice = (position: number, seconds: number): string => `!place|${position}|${seconds}\n`;
+export const queuePositionNotice = (position: number, seconds: number): string =>
+  `!place|${position}|${seconds}\n`;
 
 /** Reports to a device that the lines between these IDs were skipped. */
 export const gapNotice = (after: number, upTo: number): string => `!gap|${after}|${upTo}\n`;

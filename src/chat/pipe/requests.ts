@@ -1,4 +1,10 @@
-import { COMMANDS, QUESTIONS, PROTOCOL_REQUESTS, type TypedCommand, type TypedQuestion } from '../commands/index.ts';
+import {
+  COMMANDS,
+  QUESTIONS,
+  PROTOCOL_REQUESTS,
+  type TypedCommand,
+  type TypedQuestion,
+} from '../commands/index.ts';
 import { send } from '../commands/send.ts';
 import { isFault, commandWordOf, type Fault, type LineReader } from '../declare/line.ts';
 import { refusalText } from '../text/refusals.ts';

@@ -139,7 +139,8 @@ export class ClientBuilder {
     if (client.results.has(number)) throw new SnapshotError(`a result for number ${number} is in it twice`);
     client.results.set(number, remembered);
     this.#state.hash.add(resultFact(client.key, number, remembered));
-    if (account !== 0) this.#pendingHeld = { client, number, owner: this.#mail.writableAccount(account), messages: [] };
+    if (account !== 0)
+      this.#pendingHeld = { client, number, owner: this.#mail.writableAccount(account), messages: [] };
   }
 
   /** Reads IDs of the mailbox messages that the last result holds. */

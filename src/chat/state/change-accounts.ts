@@ -275,7 +275,12 @@ export function raiseFloor(state: ChatState, key: ClientKey, floor: number): voi
 }
 
 /** Stores the result of a client's numbered request, so that a retry gets the same reply. */
-export function storeResult(state: ChatState, key: ClientKey, number: number, remembered: StoredResult): void {
+export function storeResult(
+  state: ChatState,
+  key: ClientKey,
+  number: number,
+  remembered: StoredResult,
+): void {
   const client = state.clients.write(key);
   if (client === undefined) return;
   client.results.set(number, remembered);

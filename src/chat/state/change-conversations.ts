@@ -25,7 +25,13 @@ import {
 } from '../ids.ts';
 import { deliverNew } from './change-mail.ts';
 import type { ChatState } from './chat-state.ts';
-import { addLine, alterConversation, endConversation, countLatestAsUnread, type NewLine } from './change-lines.ts';
+import {
+  addLine,
+  alterConversation,
+  endConversation,
+  countLatestAsUnread,
+  type NewLine,
+} from './change-lines.ts';
 import type { ConnectionRef } from './records.ts';
 import { markDevicesDirty, markReaderDirty } from './presence.ts';
 
@@ -100,7 +106,8 @@ export function markRead(
   if (isAdvancing || unreadFrom !== before.unreadFrom)
     setMarks(state, index, account, { readUpTo: isAdvancing ? upTo : before.readUpTo, unreadFrom });
   if (unreadFrom !== before.unreadFrom) state.pendingChanges.listChanged(account);
-  if (isAdvancing || state.conversations.table.get(index)?.kind === 'pair') state.pendingChanges.marks(account, index);
+  if (isAdvancing || state.conversations.table.get(index)?.kind === 'pair')
+    state.pendingChanges.marks(account, index);
 }
 
 /** Marks other users' messages as unread again, from this message on. */

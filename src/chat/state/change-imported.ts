@@ -1,7 +1,14 @@
 import { textInPlace, type TextInPlace } from '../bytes/byte-writer.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
-import { addLine, alterConversation, dropLine, endConversation, recordHour, trimToLineLimit } from './change-lines.ts';
+import {
+  addLine,
+  alterConversation,
+  dropLine,
+  endConversation,
+  recordHour,
+  trimToLineLimit,
+} from './change-lines.ts';
 import { setRelation } from './change-conversations.ts';
 import { countAsHistory } from './conversation-tables.ts';
 import { memberOf, relationFact, type Side } from './conversation.ts';
@@ -108,7 +115,8 @@ export function appendLateLines(
   });
   const it = state.conversations.table.get(index);
   if (it?.kind === 'room') state.roomsWithNewLines.add(index);
-  else if (it !== undefined) for (const { account } of [it.first, it.second]) markDevicesDirty(state, account);
+  else if (it !== undefined)
+    for (const { account } of [it.first, it.second]) markDevicesDirty(state, account);
 }
 
 /** Removes the account from the room, and prompts its devices to reload their rooms. */
@@ -178,7 +186,12 @@ export function firstLineSince(state: ChatState, index: ConversationIndex, wallT
 }
 
 /** Makes devices start after the imported lines. Read marks that were at the old end move to the new end. */
-function skipImportedLines(state: ChatState, index: ConversationIndex, before: number, last: MessageId): void {
+function skipImportedLines(
+  state: ChatState,
+  index: ConversationIndex,
+  before: number,
+  last: MessageId,
+): void {
   const moved = (side: Side): Side => (side.readUpTo >= before ? { ...side, readUpTo: last } : side);
   alterConversation(state, index, (it) => {
     it.shownFrom = messageId(last + 1);

@@ -224,7 +224,11 @@ export function uncountOnReceipt(
 /** Stops counting a message against its sender's quota. Call this before the message is changed or removed. */
 export const uncountAsUnread = (state: ChatState, id: MessageId): void => updateUnreadCount(state, id, 'end');
 
-function updateUnreadCount({ people, messages, conversations }: ChatState, id: MessageId, what: 'begin' | 'end'): void {
+function updateUnreadCount(
+  { people, messages, conversations }: ChatState,
+  id: MessageId,
+  what: 'begin' | 'end',
+): void {
   if (people.countedFrom === 0 || id < people.countedFrom) return;
   const head = messages.lineHead(id);
   const pair = head === undefined ? undefined : conversations.table.get(head.conversation);

@@ -306,7 +306,8 @@ export function emptyMailbox(state: ChatState, account: AccountIndex): void {
 function connectionsWith({ nodes }: ChatState, account: AccountIndex): readonly ConnectionRef[] {
   const found: ConnectionRef[] = [];
   for (const { connections } of nodes.values())
-    for (const { ref, inFlight } of connections.values()) if (inFlight.hasMessagesFor(account)) found.push(ref);
+    for (const { ref, inFlight } of connections.values())
+      if (inFlight.hasMessagesFor(account)) found.push(ref);
   return found;
 }
 

@@ -255,7 +255,8 @@ const CHANGES = {
   'set-room': (state: ChatState, it: Has<{ room: ConversationIndex; to: RoomSettings }>) =>
     setRoom(state, it.room, it.to),
   /** Preserves what members may read when the room's history visibility changes. The change of that setting must follow. */
-  'keep-reading': (state: ChatState, it: Has<{ room: ConversationIndex }>) => preserveReadAccess(state, it.room),
+  'keep-reading': (state: ChatState, it: Has<{ room: ConversationIndex }>) =>
+    preserveReadAccess(state, it.room),
   /** Sets an account's notification level and star for a conversation. */
   'set-level': (state: ChatState, it: Has<{ level: Level }>) => setLevel(state, it.level),
 
@@ -271,7 +272,10 @@ const CHANGES = {
     people.persons.set({ ...people.personOf(it.account), ...it.to });
     pendingChanges.profile(it.account, Object.keys(it.to));
   },
-  'set-activity-marks': ({ activityMarks, pendingChanges }: ChatState, { marks }: Has<{ marks: ActivityMarks }>) => {
+  'set-activity-marks': (
+    { activityMarks, pendingChanges }: ChatState,
+    { marks }: Has<{ marks: ActivityMarks }>,
+  ) => {
     activityMarks.set(marks);
     pendingChanges.activityMarks(marks.account);
   },

@@ -69,7 +69,9 @@ export interface LineHead {
 const LINE_MARKER = [0x80, 0x00] as const;
 
 const isLine = ({ view, start, end }: BytesInPlace): boolean =>
-  end - start > LINE_MARKER.length && view.getUint8(start) === LINE_MARKER[0] && view.getUint8(start + 1) === LINE_MARKER[1];
+  end - start > LINE_MARKER.length &&
+  view.getUint8(start) === LINE_MARKER[0] &&
+  view.getUint8(start + 1) === LINE_MARKER[1];
 
 /** Writes the head at this offset, and returns its end offset. Takes 27 bytes at most. */
 export function putLineHead(bytes: Uint8Array, start: number, head: LineHead): number {

@@ -91,7 +91,8 @@ export class MessageIndex {
     const page = this.#writable(id);
     const location = page?.locations[slotOf(id)] ?? 0;
     if (page === undefined || location === 0) return;
-    page.locations[slotOf(id)] = locationOf(slabOf(location), offsetOf(location)) + (state === 'waiting' ? WAITING : 0);
+    page.locations[slotOf(id)] =
+      locationOf(slabOf(location), offsetOf(location)) + (state === 'waiting' ? WAITING : 0);
   }
 
   /** Marks a stored message as waiting for its recipient. Returns its location, or 0 if it is not stored or is marked already. */
@@ -110,7 +111,8 @@ export class MessageIndex {
     this.#skippedPages = page === this.#lastSkippedPage + 1 ? this.#skippedPages + 1 : 0;
     this.#lastSkippedPage = page;
     // Cross a long gap, as in a cluster restored from a backup, in one step. By now, scanning all pages costs no more than the skips so far.
-    const next = this.#skippedPages > this.#pages.size ? Math.max(page + 1, this.#pageAfter(page) - 1) : page + 1;
+    const next =
+      this.#skippedPages > this.#pages.size ? Math.max(page + 1, this.#pageAfter(page) - 1) : page + 1;
     return messageId(next * PAGE + 1);
   }
 
@@ -132,7 +134,9 @@ export class MessageIndex {
     let newest: IndexPage | null = null;
     for (const page of this.#pages.values())
       if (page.live > 0 && page.firstId > (newest?.firstId ?? 0)) newest = page;
-    return newest === null ? 0 : messageId(newest.firstId + newest.locations.findLastIndex((location) => location !== 0));
+    return newest === null
+      ? 0
+      : messageId(newest.firstId + newest.locations.findLastIndex((location) => location !== 0));
   }
 
   /** Removes a message. `last` is the highest ID ever assigned. An empty page stays if new messages may still be added to it. */

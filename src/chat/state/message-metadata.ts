@@ -148,7 +148,8 @@ export class RestoredMetadata {
       yield;
     }
     if (this.#found === messageMetadata.size) return undefined;
-    return [...messageMetadata.values()].find(({ message }) => messages.lineHead(message) === undefined)?.message;
+    return [...messageMetadata.values()].find(({ message }) => messages.lineHead(message) === undefined)
+      ?.message;
   }
 }
 

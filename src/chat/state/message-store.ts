@@ -345,7 +345,9 @@ class RunReader {
     const slab = this.#slabs[aheadNumber];
     if (slab === undefined || slab.cold === null || this.#ahead.size >= SLABS_AHEAD) return;
     this.#ahead.set(aheadNumber, null);
-    slab.load((it) => (aheadNumber > this.#number ? this.#ahead.set(aheadNumber, it) : this.#ahead.delete(aheadNumber)));
+    slab.load((it) =>
+      aheadNumber > this.#number ? this.#ahead.set(aheadNumber, it) : this.#ahead.delete(aheadNumber),
+    );
   }
 
   /** Skips records of the given kind, and stops at the first that begins at or after `end`. */

@@ -30,7 +30,8 @@ type LoginCode = ValueOf<typeof loginCodeFields>;
 /** An optional login code. An absent one takes no bytes, which the reader detects by finding the code of a later field next. */
 const pass: Field<LoginCode | null> = {
   write: (writer, value) => value !== null && loginCodeFields.write(writer, value),
-  read: (reader) => ((reader.nextByte ?? FIRST_ADDED_CODE) < FIRST_ADDED_CODE ? loginCodeFields.read(reader) : null),
+  read: (reader) =>
+    (reader.nextByte ?? FIRST_ADDED_CODE) < FIRST_ADDED_CODE ? loginCodeFields.read(reader) : null,
   hash: (digest, value) => value !== null && loginCodeFields.hash(digest, value),
 };
 
@@ -313,8 +314,11 @@ class UnreadBySender {
   }
 }
 
-const counterIndex = (sender: AccountIndex, recipient: AccountIndex, conversation: ConversationIndex): number =>
-  2 * conversation + (sender > recipient ? 1 : 0);
+const counterIndex = (
+  sender: AccountIndex,
+  recipient: AccountIndex,
+  conversation: ConversationIndex,
+): number => 2 * conversation + (sender > recipient ? 1 : 0);
 
 const ID_SUFFIX = '123';
 /** The maximum size of the cache of lookups by name. */

@@ -76,7 +76,9 @@ export function unreceivedBy(state: ChatState, index: AccountIndex): readonly Me
   if (account === undefined) return [];
   const inMailbox = account.mailbox.after(0, Infinity);
   // Messages are rarely outside the mailbox here. It happens while another connection is reading it.
-  return account.outstanding === 0 ? inMailbox : [...inMailbox, ...outstandingOf(state, index)].sort((a, b) => a - b);
+  return account.outstanding === 0
+    ? inMailbox
+    : [...inMailbox, ...outstandingOf(state, index)].sort((a, b) => a - b);
 }
 
 function* outstandingOf(state: ChatState, index: AccountIndex): Generator<MessageId> {

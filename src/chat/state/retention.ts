@@ -100,8 +100,7 @@ function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops
   if (index === undefined || !conversations.history.isAboveAverage(index, exceeded)) return 0;
   let drops = 0;
   for (const id of conversations.lines.of(index).after(0, MAX_SCANNED)) {
-    if (id === latest || drops === maxDrops || !conversations.history.isAboveAverage(index, exceeded))
-      break;
+    if (id === latest || drops === maxDrops || !conversations.history.isAboveAverage(index, exceeded)) break;
     if (messages.isWaiting(id) || isPinned(state, index, id)) continue;
     dropLine(state, id);
     drops += 1;

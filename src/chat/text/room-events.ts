@@ -18,10 +18,14 @@ const SENTENCES = {
 } as const;
 
 type Sentences = typeof SENTENCES;
-type PlaceholdersIn<Text> = Text extends `${string}{${infer Placeholder}}${infer Rest}` ? Placeholder | PlaceholdersIn<Rest> : never;
+type PlaceholdersIn<Text> = Text extends `${string}{${infer Placeholder}}${infer Rest}`
+  ? Placeholder | PlaceholdersIn<Rest>
+  : never;
 
 export type RoomEvent = {
-  [Kind in keyof Sentences]: { readonly kind: Kind } & Readonly<Record<PlaceholdersIn<Sentences[Kind]>, string>>;
+  [Kind in keyof Sentences]: { readonly kind: Kind } & Readonly<
+    Record<PlaceholdersIn<Sentences[Kind]>, string>
+  >;
 }[keyof Sentences];
 
 export const roomEventText = (event: RoomEvent): string =>

@@ -132,7 +132,10 @@ const NAME = /^[A-Za-z0-9_.-]{1,32}$/;
 const RESERVED_NAMES: ReadonlySet<string> = new Set(['receiver']);
 
 /** Returns why a name is invalid, as a text for the user, or null. */
-export const nameFault = (name: string, refusal: 'bad-name' | 'bad-room-name' = 'bad-name'): string | null => {
+export const nameFault = (
+  name: string,
+  refusal: 'bad-name' | 'bad-room-name' = 'bad-name',
+): string | null => {
   if (name === '') return 'the name is missing, as in 1|name or 1|name|password';
   if (!NAME.test(name)) return refusalText(refusal, { subject: echo(name) });
   if (RESERVED_NAMES.has(name.toLowerCase())) return refusalText('name-reserved', { subject: name });
@@ -156,7 +159,9 @@ export function profileFault(what: ProfileText, text: string): string | null {
   if (text.includes('|')) return refusalText('profile-bar', { subject: what });
   if ((what === 'name' ? visibleText : safeLine)(text) !== text)
     return refusalText('profile-invisible', { subject: what });
-  return Array.from(text).length > maxLength ? refusalText('too-long', { subject: what, limit: maxLength }) : null;
+  return Array.from(text).length > maxLength
+    ? refusalText('too-long', { subject: what, limit: maxLength })
+    : null;
 }
 
 const NOT_ASCII = /[^\n\x20-\x7e]/gu;
@@ -188,7 +193,11 @@ const LETTERS: Readonly<Record<string, string>> = {
  * @param candidates the candidates, best first. The last one must be a valid name.
  * @param from the first number to append to a name that is taken.
  */
-export function accountName(candidates: readonly string[], isTaken: (name: string) => boolean, from = 2): string {
+export function accountName(
+  candidates: readonly string[],
+  isTaken: (name: string) => boolean,
+  from = 2,
+): string {
   const baseName = candidates.map(plainName).find((it) => nameFault(it) === null) ?? '';
   if (!isTaken(baseName)) return baseName;
   for (let number = from; ; number += 1) {

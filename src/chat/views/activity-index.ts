@@ -59,7 +59,10 @@ export class ActivityIndexer {
     }: { readonly upTo?: number; readonly isLate?: (() => boolean) | undefined } = {},
   ): Generator<Pause, ActivityIndex | null> {
     const { messages } = state;
-    if (this.#index === null || this.#index.indexedCount > 2 * Math.min(messages.live, this.#maxLines) + FEW_LINES)
+    if (
+      this.#index === null ||
+      this.#index.indexedCount > 2 * Math.min(messages.live, this.#maxLines) + FEW_LINES
+    )
       this.#index = new ActivityIndex(lastBefore(state, this.#maxLines));
     const index = this.#index;
     const isBehind = (): boolean => index.upTo < Math.min(upTo, messages.length);
@@ -99,10 +102,7 @@ function idsAfter({ messages }: ChatState, after: number): readonly MessageId[] 
 }
 
 /** Loads lines, and the messages that they reply to or edit, from the history file into the cache. */
-export function* loadWithParents(
-  { messages }: ChatState,
-  ids: readonly MessageId[],
-): Generator<Pause, void> {
+export function* loadWithParents({ messages }: ChatState, ids: readonly MessageId[]): Generator<Pause, void> {
   if (messages.cold.isEmpty) return;
   yield* messages.cold.load(ids);
   yield* messages.cold.load(ids.flatMap((id) => messages.lineHead(id)?.about || []));

@@ -69,7 +69,8 @@ export function* activityOf(
       lines.push(...found);
       scanned += reader.takeWork();
       if (lines.length >= MAX_LINES) return { lines, below: id };
-      if (scanned >= MAX_SCANNED || (scanned >= yieldAt && isLate?.() === true)) cursor = id - (id % CURSOR_STEP);
+      if (scanned >= MAX_SCANNED || (scanned >= yieldAt && isLate?.() === true))
+        cursor = id - (id % CURSOR_STEP);
       if (scanned < yieldAt) continue;
       yieldAt = scanned + LINES_PER_TURN;
       yield;

@@ -14,7 +14,8 @@ import { safeLine, encodeDeviceText } from '../text/visible-text.ts';
 /* Formats the results of views as lines of the pipe protocol. Programs get `|`-separated fields, and people get readable text, mostly in brackets. */
 const iso = (timeMs: number): string => new Date(timeMs).toISOString();
 /** Formats a text as one line for a person. */
-const singleLineText = (text: string): string => safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
+const singleLineText = (text: string): string =>
+  safeLine(text.replaceAll('\n', ' / ').replaceAll('\t', '  '));
 
 const isMessage = ({ kind }: Line): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
 
@@ -201,7 +202,10 @@ export const personLine = (
     mail === '' ? '' : `mail goes to ${mail}`,
     lapsesMs === 0 ? '' : `logged in until ${iso(lapsesMs)}`,
   ];
-  const words = [withDisplayName(name, displayName), ...details.filter((fact) => fact !== '').map(singleLineText)];
+  const words = [
+    withDisplayName(name, displayName),
+    ...details.filter((fact) => fact !== '').map(singleLineText),
+  ];
   return `[${words.join(', ')}]`;
 };
 

@@ -230,7 +230,8 @@ class Subscribers {
     const { subscriptionsOf, conversations, messages } = state;
     const cached = this.#cache.get(index);
     const lines = conversations.lines.of(index);
-    const newerLines = cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES) : null;
+    const newerLines =
+      cached?.version === subscriptionsOf.version ? lines.after(cached.upTo, MAX_LINES) : null;
     if (cached === undefined || newerLines === null || newerLines.length === MAX_LINES) {
       const accounts = subscriptionsOf.fields().filter((it) => places.has(it));
       this.#cache.set(index, { version: subscriptionsOf.version, accounts, upTo: lines.last ?? 0 });

@@ -99,7 +99,11 @@ export const listAnswer = <It>(
     : { lines: formatLazily(found, lineOf), words: counted(found.length, ...what) };
 
 /** Builds an answer that lists names, in one line for people and one per line for programs. */
-export const namesAnswer = (names: readonly string[], what: string, reader: QuestionContext['reader']): Answer =>
+export const namesAnswer = (
+  names: readonly string[],
+  what: string,
+  reader: QuestionContext['reader'],
+): Answer =>
   reader === 'person'
     ? { lines: [], words: `${what}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
     : { lines: names, words: counted(names.length, 'name') };

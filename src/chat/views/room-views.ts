@@ -262,7 +262,9 @@ function roleIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['role'
 function rankIn(room: Readonly<Room>, account: AccountIndex): RoomSummary['rank'] {
   const relation = room.places.get(account);
   if (relation?.kind === 'banned') return 'banned';
-  return relation?.kind === 'member' && relation.rank === 'operator' && room.owner !== account ? 'operator' : null;
+  return relation?.kind === 'member' && relation.rank === 'operator' && room.owner !== account
+    ? 'operator'
+    : null;
 }
 
 /** The most names listed for one emoji. A request for a single message lists them all. */
@@ -377,7 +379,9 @@ export function storedEmoji(
   message: MessageId,
   emoji: string,
 ): string {
-  const same = (state.messageMetadata.get(message)?.reactions ?? []).filter((it) => emojiOf(it.emoji) === emoji);
+  const same = (state.messageMetadata.get(message)?.reactions ?? []).filter(
+    (it) => emojiOf(it.emoji) === emoji,
+  );
   const own = same.find(({ by }) => account !== null && by.includes(account));
   return (own ?? same[0])?.emoji ?? emoji;
 }

@@ -216,7 +216,8 @@ export class LastEdits {
       }
     }
     if (cached.edits.size > lines.size)
-      for (const message of cached.edits.keys()) if (!state.messages.has(message)) cached.edits.delete(message);
+      for (const message of cached.edits.keys())
+        if (!state.messages.has(message)) cached.edits.delete(message);
     return cached;
   }
 

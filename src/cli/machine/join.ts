@@ -125,7 +125,8 @@ async function addMember(node: NodeConfig, old: string | undefined, options: Joi
   for (let attempt = 1, lastError = ''; ; attempt += 1) {
     const { answers, members, credentials } = await healthyCluster(options);
     if (members.some((member) => member.id === id)) return;
-    if (attempt > MAX_ATTEMPTS) throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME}`);
+    if (attempt > MAX_ATTEMPTS)
+      throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME}`);
     const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
     const reply = await sendAdminRequest(pickNodeAddress(answers, members) ?? '', request, credentials).catch(
       ({ message }: Error) => ({ code: 'unknown', message }),

@@ -67,7 +67,8 @@ function clusterOf(options: RestartOptions): RestartCluster {
   const credentials = operatorCredentials(options);
   return {
     // Ignore errors in the configuration here, because the node reports them as an alarm.
-    queryNodes: async () => (await queryCluster({ ...options, onFault: () => undefined }, credentials)).answers,
+    queryNodes: async () =>
+      (await queryCluster({ ...options, onFault: () => undefined }, credentials)).answers,
     tell: async (answers, request) => {
       const http = pickNodeAddress(answers, membersOf(answers));
       if (http === null) return { code: 'no-leader', message: 'No node responds.' };

@@ -199,7 +199,9 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     const id = createHash('sha256').update(`${this.#from} ${file.id}`).digest('hex').slice(0, 32);
     const untilMs = performance.now() + RETRY_FOR_MS;
     for (let readFailures = 0; readFailures < MAX_READ_FAILURES;) {
-      const { ticket } = (await this.#request('/import/ticket', { id, account })) as { readonly ticket: string };
+      const { ticket } = (await this.#request('/import/ticket', { id, account })) as {
+        readonly ticket: string;
+      };
       const body = await this.#open(file);
       if (body === null) return null;
       const path = `/files?ticket=${ticket}&name=${encodeURIComponent(file.name)}`;

@@ -175,7 +175,10 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       return;
     }
     printLines(...summaryOf(await runImport(job, found, cluster), gaps, cluster.accountsCreated));
-    const notes = [...lossSections(archive, found, plan), ...accessReport(archive, plan, differences, commands)];
+    const notes = [
+      ...lossSections(archive, found, plan),
+      ...accessReport(archive, plan, differences, commands),
+    ];
     if (notes.length > 0) printLines('', ...notes, '');
     printLines('The export may include private messages. Delete it when you no longer need it.');
   });
@@ -282,7 +285,8 @@ async function restrict({ archive, plan, options, commands }: Job, cluster: Impo
     const left = after.get(room.origin);
     const removed = outsiders.filter(({ name }) => left?.outsiders.some((it) => it.name === name) !== true);
     if (isOpen && left?.isOpen !== true) printLines(`${room.name} is by invitation now.`);
-    if (removed.length > 0) printLines(`Removed ${removed.map(({ name }) => name).join(', ')} from ${room.name}.`);
+    if (removed.length > 0)
+      printLines(`Removed ${removed.map(({ name }) => name).join(', ')} from ${room.name}.`);
     if (isWritable && left?.isWritable !== true) printLines(`Archived ${room.name}.`);
   }
   for (const { room, access, isOpen, isWritable, outsiders } of after.values()) {

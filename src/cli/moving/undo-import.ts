@@ -31,9 +31,7 @@ export async function undoImport(
     if (toRemove.length + toKeep.length === 0) throw nothingFrom(file, facts);
     const lines = toRemove.reduce((sum, room) => sum + room.lines, 0);
     const kept =
-      toKeep.length === 0
-        ? []
-        : [`${inWords(toKeep)}, because somebody has posted there since the import.`];
+      toKeep.length === 0 ? [] : [`${inWords(toKeep)}, because somebody has posted there since the import.`];
     if (options.yes === true) {
       const count = await removeAll(cluster, from, toRemove);
       printLines(`Removed ${counted(count, 'imported conversation')}.`, ...kept.map((it) => `Kept ${it}`));

@@ -45,10 +45,16 @@ export function explain(step: Step, noopIndex: number): Explained | null {
     (change === undefined ? null : explainRoleChange(step, change)) ??
     (input.kind === 'persisted' ? explainPersist(step, noopIndex) : null) ??
     (input.kind === 'receive' ? explainReceive(step, nameOf(input.from), input.message) : null);
-  return explained ?? (before.commit < noopIndex && after.commit >= noopIndex ? explainCommit(step, noopIndex) : null);
+  return (
+    explained ??
+    (before.commit < noopIndex && after.commit >= noopIndex ? explainCommit(step, noopIndex) : null)
+  );
 }
 
-function explainRoleChange({ node, input, before, after }: Step, { role, reason }: RoleChange): Explained | null {
+function explainRoleChange(
+  { node, input, before, after }: Step,
+  { role, reason }: RoleChange,
+): Explained | null {
   const votes = `${Math.floor(after.voters.length / 2) + 1} of ${after.voters.length}`;
   const old = nameOf(before.leader);
   if (role === 'leader')

@@ -164,7 +164,9 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   const oldServer = lastStepWithLeader?.after.leader ?? null;
   const oldLeader = oldServer === null ? null : nodeOf(oldServer);
   // The steps in which a node received a message from the old leader.
-  const contacts = earlier.filter((step) => !isHandOver && oldLeader !== null && acceptedLeaderIn(step) === oldLeader);
+  const contacts = earlier.filter(
+    (step) => !isHandOver && oldLeader !== null && acceptedLeaderIn(step) === oldLeader,
+  );
   const lastContacts = [...new Map(contacts.map((step) => [step.node, step])).values()].toSorted(
     (a, b) => msOf(a) - msOf(b),
   );
@@ -178,7 +180,8 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   let explainedSteps = all.slice(begin).flatMap((step, at): ExplainedStep[] => {
     const explained = step.after.term > term ? null : explain(step, noopIndex);
     // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first commit.
-    const isIdle = (explained?.phase === 'pre-vote' && begin + at > campaignIndex) || step.before.commit >= noopIndex;
+    const isIdle =
+      (explained?.phase === 'pre-vote' && begin + at > campaignIndex) || step.before.commit >= noopIndex;
     if (explained === null || isIdle) return [];
     return [{ step, explained: begin + at < electedIndex ? explained : { ...explained, phase: 'leading' } }];
   });
@@ -191,13 +194,17 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   }
 
   // Lay out the diagram.
-  const ids = nodesIn(stretches, all.slice(campaignIndex, campaignIndex + 1), [winner, ...(oldLeader === null ? [] : [oldLeader])]);
+  const ids = nodesIn(stretches, all.slice(campaignIndex, campaignIndex + 1), [
+    winner,
+    ...(oldLeader === null ? [] : [oldLeader]),
+  ]);
   const lanes = ids.map((id): Lane => {
     const role = all.slice(begin).find(({ node }) => node === id)?.before.role;
     return {
       id,
       role:
-        role ?? (id === winner ? 'unrecorded-winner' : id === oldLeader ? 'unrecorded-old-leader' : 'unrecorded'),
+        role ??
+        (id === winner ? 'unrecorded-winner' : id === oldLeader ? 'unrecorded-old-leader' : 'unrecorded'),
     };
   });
   const rowOf = new Map([

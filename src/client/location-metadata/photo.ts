@@ -43,8 +43,10 @@ export function removePhotoLocation(bytes: Uint8Array): boolean {
   const isPng = startsWith(bytes, 0, PNG);
   let found = isPng && blankEncodedTexts(bytes);
   const budget = { left: MAX_TOTAL_ENTRIES };
-  for (const at of offsetsOf(bytes, TIFF_LITTLE_ENDIAN)) found = cleanTables(bytes.subarray(at), true, budget) || found;
-  for (const at of offsetsOf(bytes, TIFF_BIG_ENDIAN)) found = cleanTables(bytes.subarray(at), false, budget) || found;
+  for (const at of offsetsOf(bytes, TIFF_LITTLE_ENDIAN))
+    found = cleanTables(bytes.subarray(at), true, budget) || found;
+  for (const at of offsetsOf(bytes, TIFF_BIG_ENDIAN))
+    found = cleanTables(bytes.subarray(at), false, budget) || found;
   for (const at of offsetsOf(bytes, IPTC)) found = cleanIptc(bytes, at + IPTC.length) || found;
   found = cleanXmp(bytes) || found;
   if (found && isPng) renewChecksums(bytes);

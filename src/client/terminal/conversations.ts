@@ -46,7 +46,10 @@ export class Conversations {
   }
 
   /** Returns whether an incoming line belongs to the current conversation. If not, a message counts as unread. */
-  recordIncoming({ id, conversation, kind, from }: ConversationLine, me: string | null): 'here' | 'elsewhere' {
+  recordIncoming(
+    { id, conversation, kind, from }: ConversationLine,
+    me: string | null,
+  ): 'here' | 'elsewhere' {
     if (isSameName(conversation, this.partner)) return 'here';
     const isText = ['text', 'notice'].includes(kind) && !isSameName(from, me) && !this.isMuted(conversation);
     const { count = 0 } = this.#unread.get(conversation) ?? {};
@@ -90,7 +93,8 @@ export class Conversations {
 
   /** Whether a line in a room mentions the user or replies to them. */
   addressesUser({ conversation, kind, from, about, text }: ConversationLine, me: string | null): boolean {
-    if (me === null || !conversation.startsWith('#') || !MESSAGE_KINDS.has(kind) || isSameName(from, me)) return false;
+    if (me === null || !conversation.startsWith('#') || !MESSAGE_KINDS.has(kind) || isSameName(from, me))
+      return false;
     const answered = this.#shown.get(about);
     return mentions(text, me) || (answered !== undefined && isSameName(answered.from, me));
   }
@@ -109,7 +113,8 @@ export class Conversations {
     const matching = messages.filter(({ from, time }) =>
       isTime ? presentWhen(time).endsWith(author ?? '') : author === null || isSameName(from, author),
     );
-    const others = by === 'others' && author === null ? matching.filter(({ from }) => !isSameName(from, me)) : [];
+    const others =
+      by === 'others' && author === null ? matching.filter(({ from }) => !isSameName(from, me)) : [];
     const ids = (others.length > 0 ? others : matching).map(({ id }) => id);
     return ids.length === 0 ? undefined : Math.max(...ids);
   }

@@ -75,7 +75,9 @@ export async function fileToSend(path: string): Promise<string | FileContent> {
     if (VIDEO.test(path)) {
       const video = await openAsBlob(path);
       const cleaned = await withoutVideoLocation(video);
-      return cleaned === video ? path : { name: basename(path), bytes: new Uint8Array(await cleaned.arrayBuffer()) };
+      return cleaned === video
+        ? path
+        : { name: basename(path), bytes: new Uint8Array(await cleaned.arrayBuffer()) };
     }
     if (!PHOTO.test(path)) return path;
     const bytes = await readFile(path);

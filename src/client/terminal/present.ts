@@ -26,7 +26,9 @@ export function presentReply(reply: ClientReply): string {
 
 /** Formats a short delivery status for a sent message. A refusal is shown in full. */
 export function presentDelivery(reply: ClientReply, partner: string): string {
-  const state = reply.lines.map((line) => DELIVERY_STATUS.exec(line)?.[2]).find((found) => found !== undefined);
+  const state = reply.lines
+    .map((line) => DELIVERY_STATUS.exec(line)?.[2])
+    .find((found) => found !== undefined);
   if (reply.code !== 'ok' || state === undefined) return presentReply(reply);
   // `pushed` only means that the recipient is online, not that the message has arrived.
   return state === 'kept' ? `${partner} is offline: saved in their mailbox` : `sent to ${partner}`;
@@ -38,7 +40,9 @@ export const wentToMailbox = (reply: ClientReply): boolean =>
 
 /** Returns the ID of the line that a command added to a conversation, or 0 if it added none. */
 export const sentId = (reply: ClientReply): number =>
-  Number(reply.lines.map((line) => DELIVERY_STATUS.exec(line)?.[1]).find((found) => found !== undefined) ?? 0);
+  Number(
+    reply.lines.map((line) => DELIVERY_STATUS.exec(line)?.[1]).find((found) => found !== undefined) ?? 0,
+  );
 
 /** Formats a message as the original protocol pushes it. */
 export function presentMessage({ from, text }: PushedMessage): string {
@@ -188,7 +192,8 @@ const EMPTY_RESULT_TEXTS: Readonly<Record<string, string>> = {
   hooks: 'This room has no webhooks. Type /hook NAME to create one.',
 };
 
-const presentNothing = ({ line }: ClientReply): string => EMPTY_RESULT_TEXTS[line.split('|', 1)[0] ?? ''] ?? '';
+const presentNothing = ({ line }: ClientReply): string =>
+  EMPTY_RESULT_TEXTS[line.split('|', 1)[0] ?? ''] ?? '';
 
 function presentLine(
   fields: string,

@@ -49,7 +49,9 @@ export interface KnownForm extends TerminalForm<TerminalAction | OwnAction> {
 
 /** All slash commands, in declaration order. Most are declared with the protocol command that they send, in its `terminal` field. */
 const FORMS: readonly KnownForm[] = [
-  ...PROTOCOL_REQUESTS.flatMap(({ since, spoken }) => formsOf(spoken.terminal).map((it) => ({ since, ...it }))),
+  ...PROTOCOL_REQUESTS.flatMap(({ since, spoken }) =>
+    formsOf(spoken.terminal).map((it) => ({ since, ...it })),
+  ),
   ...LOCAL_COMMANDS.map((it) => ({ ...it, since: 1 })),
 ].filter(({ since }) => since <= NEWEST);
 
@@ -66,8 +68,8 @@ export function formOf(verb: string, rest: string): KnownForm | undefined {
 }
 
 const OF_CONVERSATIONS: ReadonlySet<string> = new Set(
-  PROTOCOL_REQUESTS.filter(({ since, spoken }) => since > 1 && spoken.about === 'conversations').map(({ spoken }) =>
-    commandWordOf(spoken.line),
+  PROTOCOL_REQUESTS.filter(({ since, spoken }) => since > 1 && spoken.about === 'conversations').map(
+    ({ spoken }) => commandWordOf(spoken.line),
   ),
 );
 
@@ -111,7 +113,8 @@ export function helpFor(as: 'program' | 'device', wanted = ''): string {
   return [...FORMS.filter((it) => it.page === page).map(helpLine), ...others, '', HELP_FOOTER].join('\n');
 }
 
-const helpLine = ({ typed, help }: (typeof FORMS)[number]): string => `${typed.padEnd(COMMAND_COLUMN_WIDTH)}${help}`;
+const helpLine = ({ typed, help }: (typeof FORMS)[number]): string =>
+  `${typed.padEnd(COMMAND_COLUMN_WIDTH)}${help}`;
 
 /** Lists the commands of another help page, as in `/help rooms        /rooms /join`. */
 function pageSummary(page: HelpPage): readonly string[] {

@@ -187,7 +187,8 @@ export async function interactiveChat(
 
   function receiveLine(line: ConversationLine): void {
     const isOwn = isSameName(line.from, me());
-    if (line.kind === 'removal' && !isOwn && isSameName(line.text, conversations.partner)) conversations.partner = null;
+    if (line.kind === 'removal' && !isOwn && isSameName(line.text, conversations.partner))
+      conversations.partner = null;
     const where = conversations.recordIncoming(line, me());
     if (isOwn && typedUnanswered > 0) echoes.push(() => showLine(line, where));
     else showLine(line, where);
@@ -206,7 +207,12 @@ export async function interactiveChat(
     if (!isKnown) {
       const how = conversations.addressesUser(line, me()) ? highlighted : style;
       keyboard.print(
-        presentConversationLine(line, where === 'here' ? 'here' : 'anywhere', conversations.textOf(line.about), how),
+        presentConversationLine(
+          line,
+          where === 'here' ? 'here' : 'anywhere',
+          conversations.textOf(line.about),
+          how,
+        ),
       );
     }
     conversations.recordShown(line);

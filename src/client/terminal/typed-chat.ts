@@ -265,7 +265,9 @@ export class TypedChat {
 
   /** The first line after the account's read mark; 0 if no message is unread. */
   async #firstUnread(name: string): Promise<number> {
-    const chat = (await this.#chats()).find((it) => isSameName(it.name, name) || isSameName(`${it.name}123`, name));
+    const chat = (await this.#chats()).find(
+      (it) => isSameName(it.name, name) || isSameName(`${it.name}123`, name),
+    );
     if (chat === undefined || chat.unread === 0) return 0;
     if (chat.unreadFrom !== 0) return chat.unreadFrom;
     const reply = await this.#request(`history|${name}|after|${chat.readUpTo}|1`);
@@ -301,7 +303,10 @@ export class TypedChat {
   }
 
   /** Fetches the context for showing lines to a person, who may need their IDs to reply. Scripts get the lines without it. */
-  async #loadContext(reply: ClientReply | null, numbers: LineContext['numbers']): Promise<LineContext | undefined> {
+  async #loadContext(
+    reply: ClientReply | null,
+    numbers: LineContext['numbers'],
+  ): Promise<LineContext | undefined> {
     if (reply?.code !== 'ok' || this.#output.who !== 'person' || this.#client.as !== 'device')
       return undefined;
     const context = await fetchLineContext(reply, numbers, this.conversations, (line) => this.#request(line));

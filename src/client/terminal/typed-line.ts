@@ -79,7 +79,9 @@ function readSlash(typed: string, context: ParseContext): TypedLine {
   const [, verb = '', rest = ''] = /^(\/\S*)\s*(.*)$/s.exec(typed.trimEnd()) ?? [];
   const form = formOf(verb.toLowerCase(), rest);
   if (form === undefined)
-    return invalidLine(`Unknown command ${verb}. Type /help for a list, or // to start a message with a slash.`);
+    return invalidLine(
+      `Unknown command ${verb}. Type /help for a list, or // to start a message with a slash.`,
+    );
   const meaning = readForm(form, rest, { find: byNumber, ...context });
   return 'explain' in meaning ? invalidLine(meaning.explain) : readAction(form.does, meaning.parts, context);
 }

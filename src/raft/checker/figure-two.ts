@@ -82,7 +82,11 @@ export class TraceChecker {
     if (term === node.term && node.vote !== null && vote !== node.vote)
       reject(cause, 'it votes again in one term');
     const receivedTerm = cause.msg?.term ?? cause.ofTerm ?? 0;
-    if (term > node.term && term !== receivedTerm && !(campaigns && term === Math.max(node.term, receivedTerm) + 1))
+    if (
+      term > node.term &&
+      term !== receivedTerm &&
+      !(campaigns && term === Math.max(node.term, receivedTerm) + 1)
+    )
       reject(cause, `it goes from term ${node.term} to ${term}`);
     if (campaigns && vote !== node.nid) reject(cause, 'a candidate votes for itself');
     // Until its removal is committed, a node may be needed to commit it (dissertation §4.2.2).
@@ -178,7 +182,11 @@ function checkCampaign({ nid, voters, preVotes, term }: NodeModel, cause: TraceL
 }
 
 /** A snapshot replaces the whole log and its memberships (Figure 13, rules 7 and 8). */
-function installSnapshot(node: NodeModel, { index = 0, logTerm = 0 }: TraceLine, voters: readonly string[]): void {
+function installSnapshot(
+  node: NodeModel,
+  { index = 0, logTerm = 0 }: TraceLine,
+  voters: readonly string[],
+): void {
   node.truncate(0);
   node.log = TermLog.after(index, logTerm);
   node.confs = [{ index, voters }];

@@ -58,7 +58,11 @@ export class Tracer {
     return this.#step(nid, after, { ...causeOf(nid, input), ...voters }, events);
   }
 
-  #writes(effect: Extract<Effect, { kind: 'persist' }>, before: ObservedState, after: ObservedState): TraceEvent[] {
+  #writes(
+    effect: Extract<Effect, { kind: 'persist' }>,
+    before: ObservedState,
+    after: ObservedState,
+  ): TraceEvent[] {
     const { ticket, hardState, reset, truncateFrom, entries } = effect;
     const events: TraceEvent[] = [];
     if (reset !== null) events.push({ name: 'InstallSnapshot', index: reset.index, logTerm: reset.term });

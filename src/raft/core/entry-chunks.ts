@@ -140,6 +140,9 @@ export class EntryChunks {
 
   #chunkOf(index: number): Chunk {
     const first = this.#chunks[0]?.number ?? 0;
-    return this.#chunks[Math.floor((index - 1) / CHUNK) - first] ?? invariantViolated(`no chunk holds entry ${index}`);
+    return (
+      this.#chunks[Math.floor((index - 1) / CHUNK) - first] ??
+      invariantViolated(`no chunk holds entry ${index}`)
+    );
   }
 }

@@ -28,7 +28,12 @@ export class Gate {
         );
     // Keep one message per kind, peer and ticket, so that a stalled disk does not accumulate a response for every heartbeat.
     if (duplicateIndex === -1) this.#withheld.push({ ticket, to, message });
-    else this.#withheld[duplicateIndex] = { ticket, to, message: supersedingMessage(this.#withheld[duplicateIndex]?.message, message) };
+    else
+      this.#withheld[duplicateIndex] = {
+        ticket,
+        to,
+        message: supersedingMessage(this.#withheld[duplicateIndex]?.message, message),
+      };
   }
 
   /** Returns the withheld messages. They contain no entries, because a leader's term is durable and its messages never wait. */

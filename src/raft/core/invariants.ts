@@ -28,7 +28,9 @@ export function observe(state: RaftState): Observation {
 export function assertStep(before: Observation, state: RaftState): void {
   if (state.term < before.term) invariantViolated(`the term fell from ${before.term} to ${state.term}`);
   if (state.term === before.term && before.votedFor !== null && state.votedFor !== before.votedFor) {
-    invariantViolated(`the vote of term ${state.term} changed from ${before.votedFor} to ${state.votedFor} (§5.2)`);
+    invariantViolated(
+      `the vote of term ${state.term} changed from ${before.votedFor} to ${state.votedFor} (§5.2)`,
+    );
   }
   if (state.commitIndex < before.commitIndex) {
     invariantViolated(`the commit index fell from ${before.commitIndex} to ${state.commitIndex}`);
@@ -37,7 +39,9 @@ export function assertStep(before: Observation, state: RaftState): void {
     invariantViolated(`the commit index is ${state.commitIndex}, but the log ends at ${state.log.lastIndex}`);
   }
   if (state.durability.durableIndex > state.log.lastIndex) {
-    invariantViolated(`durable up to ${state.durability.durableIndex}, but the log ends at ${state.log.lastIndex}`);
+    invariantViolated(
+      `durable up to ${state.durability.durableIndex}, but the log ends at ${state.log.lastIndex}`,
+    );
   }
   if (state.log.lastTerm > state.term) {
     invariantViolated(`the log ends in term ${state.log.lastTerm}, beyond the current term ${state.term}`);
@@ -65,12 +69,17 @@ function assertSnapshot(before: Observation, state: RaftState): void {
 }
 
 function assertLeader(before: Observation, state: RaftState, role: Leader): void {
-  if (role.term !== state.term) invariantViolated(`a leader of term ${role.term} was left in term ${state.term}`);
+  if (role.term !== state.term)
+    invariantViolated(`a leader of term ${role.term} was left in term ${state.term}`);
   if (before.leads && before.term === state.term && state.log.lastIndex < before.lastIndex) {
-    invariantViolated(`a leader's log shrank from ${before.lastIndex} to ${state.log.lastIndex} (§5.3, append-only)`);
+    invariantViolated(
+      `a leader's log shrank from ${before.lastIndex} to ${state.log.lastIndex} (§5.3, append-only)`,
+    );
   }
   if (state.membershipCommitted && !state.membership.isVoter(state.id)) {
-    invariantViolated(`${state.id} leads on, though the membership without it is committed (dissertation §4.2.2)`);
+    invariantViolated(
+      `${state.id} leads on, though the membership without it is committed (dissertation §4.2.2)`,
+    );
   }
   for (const id of state.membership.others) {
     if (!role.peers.has(id)) invariantViolated(`the leader ${state.id} forgot the member ${id}`);

@@ -2,7 +2,14 @@ import { broadcastHeartbeats } from './heartbeat.ts';
 import { throwDifferentHistory } from './errors.ts';
 import { logIndex, type NodeId } from './ids.ts';
 import type { HeartbeatResponse } from './messages.ts';
-import { awaitsFirstResponse, hasInflight, newPeer, newOptimisticPeer, tickPeer, type Peer } from './progress.ts';
+import {
+  awaitsFirstResponse,
+  hasInflight,
+  newPeer,
+  newOptimisticPeer,
+  tickPeer,
+  type Peer,
+} from './progress.ts';
 import { ReadRounds } from './read-rounds.ts';
 import { beginWaitingRound, confirmReads } from './reads.ts';
 import {

@@ -129,7 +129,8 @@ export class Log implements LogView {
 
   /** Drops every entry from `from` on. What is committed is never dropped (§5.4). */
   truncateFrom(from: LogIndex, commitIndex: LogIndex): void {
-    if (from <= commitIndex) invariantViolated(`entry ${from} is to be dropped, but ${commitIndex} is committed`);
+    if (from <= commitIndex)
+      invariantViolated(`entry ${from} is to be dropped, but ${commitIndex} is committed`);
     this.#entries.dropAbove(from - 1);
   }
 

@@ -9,7 +9,9 @@ export function assertOptions(options: RaftOptions): void {
     invariantViolated(`heartbeatTicks must be a whole number of at least 1, not ${heartbeatTicks}`);
   }
   if (!Number.isSafeInteger(electionTicks) || electionTicks < 3 * heartbeatTicks) {
-    invariantViolated(`electionTicks must be at least 3 * heartbeatTicks = ${3 * heartbeatTicks}, not ${electionTicks}`);
+    invariantViolated(
+      `electionTicks must be at least 3 * heartbeatTicks = ${3 * heartbeatTicks}, not ${electionTicks}`,
+    );
   }
   if (hardState.standing === 'recovering')
     invariantViolated('this server may have lost data, and must rejoin under a new identity');
@@ -23,7 +25,8 @@ export function assertOptions(options: RaftOptions): void {
 /** Throws unless the log continues from the snapshot or overlaps it. `alignLogWithSnapshot` ensures that beforehand. */
 function assertSnapshotFits({ snapshot, base, log }: RaftOptions): void {
   const covered = snapshot?.index ?? NO_INDEX;
-  if (base.index > covered) invariantViolated(`the log begins after ${base.index}, beyond the snapshot at ${covered}`);
+  if (base.index > covered)
+    invariantViolated(`the log begins after ${base.index}, beyond the snapshot at ${covered}`);
   if (snapshot === null) return;
   const termThere = covered === base.index ? base.term : log[covered - base.index - 1]?.term;
   if (termThere !== snapshot.term) {

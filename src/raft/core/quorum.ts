@@ -7,6 +7,7 @@ export const majorityOf = (members: number): number => Math.floor(members / 2) +
 export function reachedByMajority<T extends number>(values: readonly T[]): T {
   const descending = values.toSorted((a, b) => b - a);
   return (
-    descending[majorityOf(values.length) - 1] ?? invariantViolated('cannot compute the majority of an empty membership')
+    descending[majorityOf(values.length) - 1] ??
+    invariantViolated('cannot compute the majority of an empty membership')
   );
 }

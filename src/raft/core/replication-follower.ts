@@ -65,17 +65,20 @@ export function followLeader(state: RaftState, from: NodeId): Follower {
 
 function followerOf(state: RaftState, from: NodeId): Follower {
   const { role } = state;
-  if (role.kind === 'leader') invariantViolated(`${from} leads term ${state.term}, and so does this node (§5.2)`);
+  if (role.kind === 'leader')
+    invariantViolated(`${from} leads term ${state.term}, and so does this node (§5.2)`);
   if (role.kind !== 'follower' || role.leader === null) {
     return becomeFollower(state, state.term, from, 'leader-found');
   }
-  if (role.leader !== from) invariantViolated(`${from} leads term ${state.term}, and so does ${role.leader} (§5.2)`);
+  if (role.leader !== from)
+    invariantViolated(`${from} leads term ${state.term}, and so does ${role.leader} (§5.2)`);
   return role;
 }
 
 /** Truncates the log at `conflict`, and appends the leader's entries from there. Matching and committed entries are never changed. */
 function overwriteFrom(state: RaftState, conflict: LogIndex, entries: readonly Entry[]): void {
-  if (conflict <= state.commitIndex && !state.membership.isVoter(state.id)) throwLeaderLacksCommitted(state, conflict);
+  if (conflict <= state.commitIndex && !state.membership.isVoter(state.id))
+    throwLeaderLacksCommitted(state, conflict);
   if (conflict <= state.log.lastIndex) state.truncateFrom(conflict);
   state.append(entries.filter((entry) => entry.index >= conflict));
 }

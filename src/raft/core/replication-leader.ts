@@ -101,7 +101,8 @@ export function hurry(state: RaftState, to: NodeId | null): void {
 
 /** Appends to the leader's own log, in the term that it was elected in. Cluster time never decreases. */
 export function appendToOwnLog(state: RaftState, role: Leader, proposals: readonly Proposal[]): void {
-  if (role.term !== state.term) invariantViolated(`a leader of term ${role.term} cannot append in term ${state.term}`);
+  if (role.term !== state.term)
+    invariantViolated(`a leader of term ${role.term} cannot append in term ${state.term}`);
   let index = state.log.lastIndex;
   let clusterTimeMs = state.log.lastClusterTimeMs;
   const entries = proposals.map(({ kind, payload, clusterTimeMs: wantedMs }) => {
@@ -193,7 +194,8 @@ function sendSnapshot(state: RaftState, role: Leader, peer: Peer): void {
   // A removed node need not catch up again.
   if (peer.leavingAt !== null) return;
   const meta =
-    state.snapshot ?? invariantViolated(`entries up to ${state.log.baseIndex} were dropped without a snapshot`);
+    state.snapshot ??
+    invariantViolated(`entries up to ${state.log.baseIndex} were dropped without a snapshot`);
   peer.progress = { kind: 'snapshot', sent: { index: meta.index, term: meta.term } };
   state.emit({ kind: 'send-snapshot', to: peer.id, term: role.term, meta });
 }

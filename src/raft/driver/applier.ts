@@ -312,7 +312,8 @@ export class ApplyTurn<Result> {
     if (to >= from) observer({ kind: 'applied', from, to });
     listener.caughtUp(to);
     // Schedule another turn if there are entries to apply, commands to submit or an incarnation to request.
-    if (to < core.commitIndex || !this.#ownSession.isIdle || this.#ownSession.incarnation === null) schedule();
+    if (to < core.commitIndex || !this.#ownSession.isIdle || this.#ownSession.incarnation === null)
+      schedule();
   }
 
   /** Installs a snapshot in one step (Figure 13, rule 8). Notifies the callers that wait for results of the skipped entries. */

@@ -55,7 +55,9 @@ export class Backlog {
   /** The most recent sessions that are known without scanning the log. */
   get sessions(): AppliedSessions {
     const { applier } = this.#parts;
-    return this.#evictedSessions !== null && this.#evictedSessions.appliedIndex > applier.appliedIndex ? this.#evictedSessions : applier;
+    return this.#evictedSessions !== null && this.#evictedSessions.appliedIndex > applier.appliedIndex
+      ? this.#evictedSessions
+      : applier;
   }
 
   /** Returns the index up to which commands may be evicted from memory. */
@@ -91,7 +93,9 @@ export class Backlog {
         `the unapplied entries after ${appliedIndex} cannot be read from the disk. No committed entry is lost. Check the disk, then restart this node`,
       );
     this.#readAhead();
-    const loaded = entries.map((entry) => (isStored(entry) ? (this.#readBack.get(entry.index) ?? entry) : entry));
+    const loaded = entries.map((entry) =>
+      isStored(entry) ? (this.#readBack.get(entry.index) ?? entry) : entry,
+    );
     const missing = loaded.findIndex(isStored);
     return missing === -1 ? loaded : loaded.slice(0, missing);
   }

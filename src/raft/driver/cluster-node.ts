@@ -284,7 +284,8 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   /** Runs an operator's request. `done` is called once, in a later turn, when the request is committed or refused, or when a long one has started. */
   administer(request: AdminWish, done: AdminDone): void {
-    if (this.#phase.kind === 'running') this.#phase.replica.enqueue({ kind: 'administer', wish: request, done });
+    if (this.#phase.kind === 'running')
+      this.#phase.replica.enqueue({ kind: 'administer', wish: request, done });
     else done({ kind: 'refused', why: 'this node does not belong to a cluster yet' });
   }
 
@@ -411,15 +412,21 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   #startAsFounder(firstEntry: Entry, clusterId: string, by: NodeId): void {
     const hardState: HardState = { term: firstEntry.term, votedFor: null, standing: 'voting' };
-    this.#persistAndStart(clusterId, { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [firstEntry] }, () =>
-      this.#parts.observer({ kind: 'cluster-founded', clusterId, by }),
+    this.#persistAndStart(
+      clusterId,
+      { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [firstEntry] },
+      () => this.#parts.observer({ kind: 'cluster-founded', clusterId, by }),
     );
   }
 
   /** Joins an existing cluster with an empty log, to copy everything from the leader. */
   #startAsMember(clusterId: string): void {
     const { hardState } = this.#parts.recovered;
-    this.#persistAndStart(clusterId, { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [] }, () => undefined);
+    this.#persistAndStart(
+      clusterId,
+      { hardState, base: { index: NO_INDEX, term: NO_TERM }, log: [] },
+      () => undefined,
+    );
   }
 
   /** Makes the start of this node's log durable, then starts the replica. */

@@ -49,7 +49,9 @@ export class CoreRunner<Result> {
       this.#send(to, message);
       parts.schedule();
     };
-    this.#diskBackedSends = new DiskBackedSends(parts.store, send, (upTo) => replica.snapshots.replaceUnreadableLog(upTo));
+    this.#diskBackedSends = new DiskBackedSends(parts.store, send, (upTo) =>
+      replica.snapshots.replaceUnreadableLog(upTo),
+    );
   }
 
   step(input: Input): void {

@@ -333,7 +333,9 @@ export class LeaderDuties<Result> {
     const isUnable = this.#isDiskFull || this.#ticksUnready >= settings.electionTicks;
     if (!isUnable || core.transferTarget !== null || this.#ticksUntilTransfer > 0) return;
     const voters = core.membership.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
-    const votersWithSpace = voters.filter((voter) => !peers.withFullDisk.has(voter) && !(voter === core.id && this.#isDiskFull));
+    const votersWithSpace = voters.filter(
+      (voter) => !peers.withFullDisk.has(voter) && !(voter === core.id && this.#isDiskFull),
+    );
     if (votersWithSpace.length < majorityOf(voters.length)) return;
     const ownIndex = voters.indexOf(core.id);
     const next = [...voters.slice(ownIndex + 1), ...voters.slice(0, ownIndex + 1)];

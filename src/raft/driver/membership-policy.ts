@@ -115,7 +115,11 @@ export class MembershipPolicy {
     if (this.#ticksUntilRetry > 0) return null;
     this.#proposed = null;
     return (
-      this.#demotion(input) ?? this.#requestedChange(input) ?? promoted ?? withoutReplaced(input.members) ?? moved
+      this.#demotion(input) ??
+      this.#requestedChange(input) ??
+      promoted ??
+      withoutReplaced(input.members) ??
+      moved
     );
   }
 
@@ -321,7 +325,9 @@ function addition(
     return { kind: 'refused', why: `${member.id} is already a member; choose another name for the new node` };
   }
   // A replacement may reuse the address of the member that it replaces.
-  const sameAddress = current.members.find(({ id, peer }) => id !== replaces && peer !== '' && peer === member.peer);
+  const sameAddress = current.members.find(
+    ({ id, peer }) => id !== replaces && peer !== '' && peer === member.peer,
+  );
   if (sameAddress !== undefined) {
     const why = `${sameAddress.id} already uses the peer address ${member.peer}; give ${member.id} another one`;
     return { kind: 'refused', why };

@@ -393,7 +393,10 @@ export function raiseRefusalReason(
 }
 
 /** Explains that the leader cannot raise the version because it runs an older release than other members. Returns null if it does not. */
-export function outdatedLeaderReason(highest: number, { self, membership, greetings }: Readers): string | null {
+export function outdatedLeaderReason(
+  highest: number,
+  { self, membership, greetings }: Readers,
+): string | null {
   const readBy = (id: NodeId): number => greetings.get(id)?.reads.highest ?? 0;
   const newer = membership.members.map(({ id }) => id).filter((id) => id !== self && readBy(id) > highest);
   if (newer.length === 0) return null;

@@ -289,7 +289,11 @@ export class MembershipNotifier<Result> {
    * This node's voting status, as input for `recoveringReason`. A joining node copies older memberships that lack it, but has a leader, so it does not
    * count as removed.
    */
-  get votingStatus(): { readonly standing: Standing; readonly isRemoved: boolean; readonly neverVotes: boolean } {
+  get votingStatus(): {
+    readonly standing: Standing;
+    readonly isRemoved: boolean;
+    readonly neverVotes: boolean;
+  } {
     const { core, id } = this.#parts;
     const own = this.#members.inForce?.members.find((member) => member.id === id);
     const isRemoved = this.isRemoved && (this.#wasMember || core.leader === null);

@@ -102,7 +102,8 @@ export class Replica<Result> {
     this.#core.recorder.beginTurn(this.time.begin());
     this.#processInbox();
     this.#advanceStop();
-    if (!this.snapshots.isLoading) this.ownSession.sendPending(this.#stopping === null ? 'staying' : 'leaving');
+    if (!this.snapshots.isLoading)
+      this.ownSession.sendPending(this.#stopping === null ? 'staying' : 'leaving');
     this.leadership.proposeAccepted();
     this.runner.hedge();
     this.runner.flush();
@@ -202,7 +203,8 @@ export class Replica<Result> {
         this.membershipNotifier.informPeer(input.peer);
         return;
       case 'administer':
-        if (input.wish.kind === 'take-snapshot') this.snapshots.requestSnapshot(input.done, input.wish.dropLogUpTo);
+        if (input.wish.kind === 'take-snapshot')
+          this.snapshots.requestSnapshot(input.done, input.wish.dropLogUpTo);
         else this.leadership.administer(input.wish, input.done);
         return;
       case 'snapshot-taken':

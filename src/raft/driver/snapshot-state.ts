@@ -133,7 +133,8 @@ function callMachine<T>(call: () => T): T {
   }
 }
 
-const nextPiece = ({ pieces }: SnapshotInProgress): Uint8Array | undefined => callMachine(() => pieces.next().value);
+const nextPiece = ({ pieces }: SnapshotInProgress): Uint8Array | undefined =>
+  callMachine(() => pieces.next().value);
 
 /** A fully loaded state that is not in use yet. `swap` switches the state machine to it. */
 export interface LoadedSnapshot {

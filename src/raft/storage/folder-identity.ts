@@ -84,7 +84,8 @@ function parse(path: string, text: string): Identity {
   const { check, ...fields } = (value ?? {}) as Readonly<Record<string, unknown>>;
   const { format, nodeId, folderId, pastFolderIds, clusterId, voters, doubt } = fields;
   const forgotCluster = fields['forgotCluster'] === true;
-  if (check !== checksumOf(fields)) throw new IdentityError(path, `it does not match its checksum. ${RESTORE_ADVICE}`);
+  if (check !== checksumOf(fields))
+    throw new IdentityError(path, `it does not match its checksum. ${RESTORE_ADVICE}`);
   if (typeof format === 'number' && format !== FORMAT) throw new LogFormatError(path, format, FORMAT);
   const names = typeof format === 'number' && typeof nodeId === 'string' && nodeId !== '';
   const ids = isId(folderId) && (clusterId === null || isId(clusterId));
@@ -319,7 +320,13 @@ export function moveAside(disk: Disk, number: number, reason: DoubtKind, name: s
  * Durably sets aside a copy of a file's first bytes. An existing copy from an earlier attempt is complete, and is kept even if parts of the file have
  * been zeroed since. Any other difference means new damage, and then both copies are kept.
  */
-export function copyAside(disk: Disk, number: number, reason: DoubtKind, name: string, bytes: Uint8Array): void {
+export function copyAside(
+  disk: Disk,
+  number: number,
+  reason: DoubtKind,
+  name: string,
+  bytes: Uint8Array,
+): void {
   const names = disk.list();
   let aside = asideName(number, reason, name);
   for (let copy = 2; names.includes(aside); copy += 1) {

@@ -231,7 +231,8 @@ export function readSegment(
 }
 
 type BatchReading =
-  { readonly kind: 'batch'; readonly batch: FoundBatch } | { readonly kind: 'none'; readonly stopReason: string };
+  | { readonly kind: 'batch'; readonly batch: FoundBatch }
+  | { readonly kind: 'none'; readonly stopReason: string };
 
 function readBatch(file: RecordFile, start: number, identity: Uint8Array, before: number): BatchReading {
   const records: LogRecord[] = [];
@@ -408,7 +409,8 @@ function scanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly Ent
   const entries: Entry[] = [];
   let end = 0;
   while (entries.length < wanted.length) {
-    if (end + RECORD_HEADER_BYTES > bytes.byteLength) return { entries, end, neededBytes: RECORD_HEADER_BYTES };
+    if (end + RECORD_HEADER_BYTES > bytes.byteLength)
+      return { entries, end, neededBytes: RECORD_HEADER_BYTES };
     const header = readRecordHeader(file, end, identity);
     if (header === null) return { entries, end, neededBytes: 'nothing' };
     const whole = recordBytes(header.length);

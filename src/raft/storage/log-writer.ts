@@ -59,7 +59,11 @@ const INTACT_HISTORY: LogHistory = { isInDoubt: false, termAbove: NO_TERM, done:
  * Opens a recovered log for appending. The returned state is durable, or follows from durable data. A log that does not match the snapshot is reset.
  * That reset, and any term that the log lacks, are written before all later appends.
  */
-export function startLog(options: LogOptions, found: FoundLog, history: LogHistory = INTACT_HISTORY): OpenedLog {
+export function startLog(
+  options: LogOptions,
+  found: FoundLog,
+  history: LogHistory = INTACT_HISTORY,
+): OpenedLog {
   const { snapshot, disk } = options;
   if (found.current !== null) {
     const { name, capacity } = found.current;

@@ -182,7 +182,8 @@ function examine(options: FolderOptions, identity: Identity, snapshots: FoundSna
   if (recovery.kind === 'broken') {
     const { problem, kept } = recovery;
     // A sole voter may continue after losing its log's tail. Any other problem needs nodes that can restore the data.
-    const isSoleVotersLostTail = problem instanceof LogSuspectError && kept !== null && isSoleVoter(identity, options);
+    const isSoleVotersLostTail =
+      problem instanceof LogSuspectError && kept !== null && isSoleVoter(identity, options);
     if (!canOthersRestore && !isSoleVotersLostTail) throw problem;
     return { kind: 'doubted', doubt: doubtOf(options, snapshots, problem, kept, canOthersRestore), kept };
   }
@@ -334,11 +335,17 @@ interface Aside {
 }
 
 /** The names under which `truncateLog` sets files aside. */
-function namesSetAsideByTruncation(disk: Disk, prefix: ValidPrefix | null, { number, why }: Aside): readonly string[] {
+function namesSetAsideByTruncation(
+  disk: Disk,
+  prefix: ValidPrefix | null,
+  { number, why }: Aside,
+): readonly string[] {
   const last = prefix?.segment.sequence ?? 0;
   const beyond = segmentsBeyond(disk, last).map((sequence) => segmentFileName(sequence));
   const cut =
-    prefix !== null && readLastSegment(disk, prefix).end > prefix.segment.position ? [prefix.segment.name] : [];
+    prefix !== null && readLastSegment(disk, prefix).end > prefix.segment.position
+      ? [prefix.segment.name]
+      : [];
   return [...cut, ...beyond].map((name) => asideName(number, why, name));
 }
 
@@ -363,7 +370,10 @@ function truncateLog(disk: Disk, prefix: ValidPrefix | null, { number, why }: As
 }
 
 /** Reads the prefix's last segment. `end` is the offset after its last nonzero byte, and at least the end of the prefix within the file. */
-function readLastSegment(disk: Disk, { segment }: ValidPrefix): { readonly file: Uint8Array; readonly end: number } {
+function readLastSegment(
+  disk: Disk,
+  { segment }: ValidPrefix,
+): { readonly file: Uint8Array; readonly end: number } {
   const file = disk.readFile(segment.name);
   return { file, end: endOfData(file, Math.min(segment.position, file.byteLength)) };
 }

@@ -360,7 +360,8 @@ class LogWalk {
     if (this.#current === null) this.#begin(header);
     if (header.previousBatch > this.#lastBatch) {
       const before = this.#current;
-      const at = before === null ? { file, offset: 0 } : this.#locate(before.segment.name, before.reading.end);
+      const at =
+        before === null ? { file, offset: 0 } : this.#locate(before.segment.name, before.reading.end);
       const why = before?.reading.stopReason ?? 'nothing precedes the first segment';
       throw new LogDamagedError(
         at,

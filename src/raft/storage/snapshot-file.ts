@@ -330,7 +330,9 @@ export class VerifiedFile implements SnapshotFile {
     // The last bytes store the checksum of the rest.
     const tailBytes = new Uint8Array(CHECKSUM_BYTES);
     viewOf(tailBytes).setUint32(0, this.stored.checksum, true);
-    const storedChecksumMatches = bytes.subarray(summed).every((byte, at) => byte === tailBytes[offset + summed + at - sumEnd]);
+    const storedChecksumMatches = bytes
+      .subarray(summed)
+      .every((byte, at) => byte === tailBytes[offset + summed + at - sumEnd]);
     return storedChecksumMatches && this.#checksum === this.stored.checksum;
   }
 

@@ -110,7 +110,9 @@ export class SimFile {
 
   /** Simulates a killed process. Completed writes survive, and `keep` selects the sectors of the others. */
   loseUnfinished(keep: KeepSector): void {
-    this.#unsynced = this.#unsynced.flatMap((write) => (write.completed ? [write] : this.#survivingParts(write, keep)));
+    this.#unsynced = this.#unsynced.flatMap((write) =>
+      write.completed ? [write] : this.#survivingParts(write, keep),
+    );
     this.#visible = this.#cleanContent();
     for (const { offset, bytes } of this.#unsynced) this.#visible = put(this.#visible, offset, bytes);
   }

@@ -147,7 +147,10 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
   /** Advances time until the promise settles or the condition holds. Throws after `withinMs` simulated milliseconds, by default a minute. */
   until<T>(promise: PromiseLike<T>, withinMs?: number): Promise<T>;
   until(condition: () => boolean, withinMs?: number): Promise<void>;
-  async until<T>(awaited: PromiseLike<T> | (() => boolean), withinMs = DEFAULT_TIMEOUT_MS): Promise<T | void> {
+  async until<T>(
+    awaited: PromiseLike<T> | (() => boolean),
+    withinMs = DEFAULT_TIMEOUT_MS,
+  ): Promise<T | void> {
     let isSettled = false;
     const settled = (): void => void (isSettled = true);
     if (typeof awaited !== 'function') awaited.then(settled, settled);

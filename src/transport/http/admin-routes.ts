@@ -208,7 +208,10 @@ const OLD_RULES: AdminReply = {
     'The cluster has no conversations yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
 };
 
-const refused = (refusal: string): AdminReply => ({ code: 'refused', message: `Nothing was done: ${refusal}.` });
+const refused = (refusal: string): AdminReply => ({
+  code: 'refused',
+  message: `Nothing was done: ${refusal}.`,
+});
 
 type Change = readonly [name: string, value: number];
 

@@ -32,7 +32,8 @@ export function addEventsRoute(
     if (request.headers.origin !== undefined && !reply.hasHeader('access-control-allow-origin'))
       return refuse(reply, 403, 'not-allowed', 'Only pages of the nodes of this cluster may read this.');
     const releaseSlot = takeSlot(stream, addresses.of(request.raw), () => reply.raw.destroy());
-    if (releaseSlot === null) return refuse(reply, 503, 'too-many', `${MAX_READERS} others read this already.`);
+    if (releaseSlot === null)
+      return refuse(reply, 503, 'too-many', `${MAX_READERS} others read this already.`);
     serve(reply, stream, releaseSlot);
     return reply;
   });

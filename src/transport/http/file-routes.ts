@@ -163,7 +163,8 @@ function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
 
 /** Evaluates `If-Match` and `If-None-Match` against the ETag (RFC 9110, section 13.2.2). */
 function statusByTag(headers: IncomingHttpHeaders, etag: string): 200 | 304 | 412 {
-  const matchesEtag = (header = '*'): boolean => header.split(',').some((tag) => ['*', etag].includes(tag.trim()));
+  const matchesEtag = (header = '*'): boolean =>
+    header.split(',').some((tag) => ['*', etag].includes(tag.trim()));
   if (!matchesEtag(headers['if-match'])) return 412;
   const { 'if-none-match': known } = headers;
   return known !== undefined && matchesEtag(known.replaceAll('W/', '')) ? 304 : 200;

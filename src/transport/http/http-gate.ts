@@ -46,7 +46,9 @@ export class HttpGate {
   /** Returns the status and message for refusing a WebSocket; null if it is accepted. */
   webSocketRefusal(request: IncomingMessage): readonly [number, string] | null {
     if (!this.hasAllowedHost(request)) return [421, 'This server does not answer under that host name.'];
-    return this.hasAllowedOrigin(request) ? null : [403, 'Only pages of the nodes of this cluster may connect.'];
+    return this.hasAllowedOrigin(request)
+      ? null
+      : [403, 'Only pages of the nodes of this cluster may connect.'];
   }
 
   #publicHosts(): readonly string[] {
@@ -214,7 +216,8 @@ export class ClientAddresses {
       hop === 0 || isLoopback(address) || this.#trustedProxies.has(address);
     const clientAddress = proxyAddr({ headers, socket: { remoteAddress: direct } } as never, trusts);
     // Accept the result, unless it is no IP address, or a local proxy did not forward the client's address.
-    if (isIP(clientAddress) !== 0 && !(forwarded === '' && isOwnMachine && this.#isProxied(sender))) return clientAddress;
+    if (isIP(clientAddress) !== 0 && !(forwarded === '' && isOwnMachine && this.#isProxied(sender)))
+      return clientAddress;
     this.#rules.onTrouble?.(
       direct,
       forwarded === ''

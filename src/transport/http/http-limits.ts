@@ -51,7 +51,10 @@ const hasBody = ({ headers }: IncomingMessage): boolean =>
   (headers['content-length'] ?? '0') !== '0' || headers['transfer-encoding'] !== undefined;
 
 /** Sends the payload, then keeps the connection open briefly. After an immediate close, many clients would report an error instead of the response. */
-async function* sendThenLinger(payload: string | Buffer, raw: IncomingMessage): AsyncGenerator<string | Buffer> {
+async function* sendThenLinger(
+  payload: string | Buffer,
+  raw: IncomingMessage,
+): AsyncGenerator<string | Buffer> {
   yield payload;
   await new Promise<void>((resolve) => {
     let bytes = 0;

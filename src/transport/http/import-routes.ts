@@ -95,7 +95,13 @@ const BatchBody = z.strictObject({
         text: z.string().max(8_192),
         reactions: z.array(z.strictObject({ emoji: z.string().min(1).max(32), by: accounts(1_000) })).max(20),
         file: z
-          .strictObject({ id: fileId, name: shortString, type: shortString, bytes: wholeNumber, checksum: shortString })
+          .strictObject({
+            id: fileId,
+            name: shortString,
+            type: shortString,
+            bytes: wholeNumber,
+            checksum: shortString,
+          })
           .nullable(),
         isPinned: z.boolean(),
       }),
@@ -147,7 +153,10 @@ const RevokeBody = z.strictObject({
   archives: z.boolean(),
 });
 
-const LinesQuery = z.strictObject({ origin: shortString.min(1), after: z.coerce.number().pipe(wholeNumber).default(0) });
+const LinesQuery = z.strictObject({
+  origin: shortString.min(1),
+  after: z.coerce.number().pipe(wholeNumber).default(0),
+});
 
 const TicketBody = z.strictObject({ id: fileId, account: wholeNumber.min(1) });
 

@@ -18,7 +18,8 @@ const BURST = 20;
 const PER_SECOND = 0.2;
 
 /** Shown when single sign-on is unavailable. */
-const FALLBACK_ADVICE = 'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
+const FALLBACK_ADVICE =
+  'People who are signed in stay signed in. To sign in now, ask an operator for a password.';
 
 /**
  * Adds the single sign-on routes. `GET /login?for=HASH` redirects to the provider. With `ask=who`, the provider shows its account chooser.
@@ -166,8 +167,12 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
 function pagesFor({ headers }: FastifyRequest) {
   const language = languageFor(headers['accept-language']);
   const words: MailWords = MAIL_WORDS[language];
-  const inPage = (reply: FastifyReply, status: number, sentence: string, noticeOptions: NoticeOptions = {}): FastifyReply =>
-    sendNotice(reply, status, sentence, { ...noticeOptions, language });
+  const inPage = (
+    reply: FastifyReply,
+    status: number,
+    sentence: string,
+    noticeOptions: NoticeOptions = {},
+  ): FastifyReply => sendNotice(reply, status, sentence, { ...noticeOptions, language });
   return { words, inPage, unknown: (reply: FastifyReply) => inPage(reply, 404, words.linkUnknown) };
 }
 

@@ -140,7 +140,16 @@ function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: 
 function addOrderRoute(
   app: FastifyInstance,
   requests: PeopleRequests,
-  { kind, method, path, parameters: given = {}, secret: secretKind, returnsCount: counts, toFields: from, formatReply: says }: OrderKind,
+  {
+    kind,
+    method,
+    path,
+    parameters: given = {},
+    secret: secretKind,
+    returnsCount: counts,
+    toFields: from,
+    formatReply: says,
+  }: OrderKind,
   source: PeopleSource,
 ): void {
   const schema = Object.keys(given).length === 0 ? EmptyBody : bodySchema(given);
@@ -161,7 +170,8 @@ function addOrderRoute(
           const [page, pages] = [source.page?.() ?? null, source.pages?.() ?? []];
           const outcomeDetails = { subject, count, secret, page, pages, webhooks };
           const key = kind === 'ban' || kind === 'delete' ? source.operatorKeyOf?.(subject) : undefined;
-          const message = says(outcomeDetails as never, withPath(body)) + (key === undefined ? '' : revokeKeyAdvice(key));
+          const message =
+            says(outcomeDetails as never, withPath(body)) + (key === undefined ? '' : revokeKeyAdvice(key));
           return done(
             `${message}${requests.emailInvitation(withPath(body), page === null ? message : invitationTo(`${page}/#invitation=${secret}`, withPath(body)))}`,
             {
@@ -204,7 +214,12 @@ const SECRET = z
   .string({ error: 'must be a string' })
   .max(1_000, { error: 'must be at most 1,000 characters long' });
 
-function parameterSchema({ type, max: most = 0, defaultValue: usual, words = [] }: Parameter<unknown>): z.ZodType {
+function parameterSchema({
+  type,
+  max: most = 0,
+  defaultValue: usual,
+  words = [],
+}: Parameter<unknown>): z.ZodType {
   switch (type) {
     case 'new-name':
       return z.string({ error: 'must be the name of an account' }).superRefine((name, context) => {
@@ -331,8 +346,10 @@ export class PeopleRequests {
   /** Submits an order, and returns its result or an error reply. */
   async order(by: string, order: Order): Promise<Ordered | AdminReply> {
     const { timeoutMs: withinMs = ADMIN_TIMEOUT_MS }: OrderKind = ORDERS[order.kind];
-    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(withinMs, ['in-doubt'], (answered) =>
-      this.#source.operate(by, order, (...answer) => answered(answer)),
+    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
+      withinMs,
+      ['in-doubt'],
+      (answered) => this.#source.operate(by, order, (...answer) => answered(answer)),
     );
     if (outcome === 'refused') return NO_MAJORITY;
     if (outcome === 'in-doubt' || result === undefined) return OUTCOME_UNKNOWN;

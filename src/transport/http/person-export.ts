@@ -50,7 +50,9 @@ export function* exportPage(
 ): Generator<Pause, ExportPage> {
   const { account } = person;
   const about =
-    after > 0 ? [] : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
+    after > 0
+      ? []
+      : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
   const { lines } = yield* conversations.loadLines(account, after, {
     max: LINES_PER_PAGE,
     of: 'all',
@@ -68,7 +70,10 @@ export function* exportPage(
 }
 
 /** Returns the records of the user's push subscriptions and webhooks. */
-const browserAndWebhookRecords = ({ browsers }: PersonSummary, webhooks: readonly WebhookSummary[]): readonly object[] => [
+const browserAndWebhookRecords = (
+  { browsers }: PersonSummary,
+  webhooks: readonly WebhookSummary[],
+): readonly object[] => [
   ...browsers.map(({ address, renewedMs }) => ({
     kind: 'browser',
     address,

@@ -55,7 +55,11 @@ export function slackText(message: Fields, maxCharacters: number, context?: Slac
 }
 
 /** The texts of several messages, which share one budget. */
-export function slackTexts(messages: readonly unknown[], maxCharacters: number, context?: SlackContext): string {
+export function slackTexts(
+  messages: readonly unknown[],
+  maxCharacters: number,
+  context?: SlackContext,
+): string {
   const reader = new SlackReader(maxCharacters, context);
   return reader.takeWithinLimit(reader.messages(messages)).join('\n');
 }

@@ -52,7 +52,8 @@ export class AbandonedGuests {
     let left = MAX_WITHOUT_PASSWORD;
     for (; this.#cursor < end && left > 0; this.#cursor += 1) {
       const name = names.at(this.#cursor);
-      const account = name === undefined || this.#offlineSince.has(name) ? null : this.#offlineAccountWithoutPassword(name);
+      const account =
+        name === undefined || this.#offlineSince.has(name) ? null : this.#offlineAccountWithoutPassword(name);
       if (name === undefined || account === null) continue;
       left -= 1;
       if (guestOf(this.#chat, name, account) !== null) this.#offlineSince.set(name, nowMs);

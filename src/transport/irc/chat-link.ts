@@ -85,7 +85,8 @@ export class ChatLink implements ChatListener {
     this.#next += 1;
     this.#waiting.set(tag, { onReply: callback, lines: [] });
     this.#pipe.write(`#${tag}|${command}\n`);
-    if (this.#role === 'client' && this.#next >= this.#acknowledgedBelow + ACKNOWLEDGE_EVERY) this.#acknowledgeResults();
+    if (this.#role === 'client' && this.#next >= this.#acknowledgedBelow + ACKNOWLEDGE_EVERY)
+      this.#acknowledgeResults();
   }
 
   /** Marks the connection as a client with numbered commands. `next` is its next command number. */

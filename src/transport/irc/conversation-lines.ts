@@ -118,7 +118,8 @@ const MAX_QUOTED = 40;
 function replyPrefix(session: IrcSession, { about, kind, from, conversation, text }: Line): string {
   // Clients that support redaction, or have sent a reply, also display replies.
   const displaysReplies = session.hasReplied || session.capabilities.has('draft/message-redaction');
-  if (about === 0 || kind === 'edit' || displaysReplies || session.isMe(from) || text.startsWith('/me ')) return '';
+  if (about === 0 || kind === 'edit' || displaysReplies || session.isMe(from) || text.startsWith('/me '))
+    return '';
   const before = session.views.line(session.account, about);
   if (before === null || before.conversation !== conversation || before.text === '') return '(in reply) ';
   return `(on "${quoted(before.text)}") `;
@@ -158,7 +159,8 @@ function textLines(
   const isLine = !dated.includes('\n') && Buffer.byteLength(dated) <= capacity.line;
   const bytes = isLine ? capacity.line : capacity.piece;
   const { capabilities, responses } = session;
-  const multiline = capabilities.has(MULTILINE) && capabilities.has('batch') ? toMultiline(dated, bytes) : null;
+  const multiline =
+    capabilities.has(MULTILINE) && capabilities.has('batch') ? toMultiline(dated, bytes) : null;
   if (multiline !== null) {
     const batch = responses.newBatch();
     return [

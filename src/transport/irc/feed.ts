@@ -287,15 +287,21 @@ export class Feed {
       for (const { id, conversation, kind, about } of lines)
         if (id <= upTo && kind === 'invitation') invitations.push(id);
         // A message in the range already has its edited text, so only edits of older messages are shown.
-        else if (id <= upTo && (isMessage(kind) || (kind === 'edit' && about <= start))) add(conversation, id);
+        else if (id <= upTo && (isMessage(kind) || (kind === 'edit' && about <= start)))
+          add(conversation, id);
       from = lines.length < PAGE ? upTo : (lines.at(-1)?.id ?? upTo);
     }
     // Send one batch per conversation. If there are too many messages, send only the latest ones and those in the mailbox.
-    const maxPerConversation = Math.max(MIN_PER_CONVERSATION, Math.floor(MAX_MISSED / Math.max(1, missed.size)));
+    const maxPerConversation = Math.max(
+      MIN_PER_CONVERSATION,
+      Math.floor(MAX_MISSED / Math.max(1, missed.size)),
+    );
     const isComplete = start === seen && count <= MAX_MISSED;
     for (const [conversation, ids] of missed) {
       const batch = capabilities.has('batch') ? responses.newBatch() : null;
-      const shown = ids.filter((id, at) => isComplete || at >= ids.length - maxPerConversation || unreceived.has(id));
+      const shown = ids.filter(
+        (id, at) => isComplete || at >= ids.length - maxPerConversation || unreceived.has(id),
+      );
       if (batch !== null)
         session.write({ command: 'BATCH', params: [`+${batch}`, 'chathistory', conversation] });
       for (const id of shown) {

@@ -22,7 +22,10 @@ const IrcEventSchema = z.discriminatedUnion('kind', [
 export type IrcEvent = Readonly<z.infer<typeof IrcEventSchema>>;
 
 /** Applies events from another node. Unknown events from newer releases are ignored. */
-export function applyIrcEvents({ guestList, localClients, readMarks, clock }: IrcContext, body: string): void {
+export function applyIrcEvents(
+  { guestList, localClients, readMarks, clock }: IrcContext,
+  body: string,
+): void {
   const atMs = clock.wallTimeMs();
   for (const ircEvent of parseIrcEvents(body))
     switch (ircEvent.kind) {

@@ -148,7 +148,8 @@ export class IrcServer {
     for (const session of sessions.toSorted((one, other) => one.openedAtMs - other.openedAtMs)) {
       if (session.state === 'ended') continue;
       const ageMs = this.#parts.context.clock.nowMs() - session.openedAtMs;
-      const waitMs = session.state === 'open' ? Math.max(CLOSE_INTERVAL_MS, MIN_CONNECTION_AGE_MS - ageMs) : 0;
+      const waitMs =
+        session.state === 'open' ? Math.max(CLOSE_INTERVAL_MS, MIN_CONNECTION_AGE_MS - ageMs) : 0;
       await new Promise((resolve) => setTimeout(resolve, waitMs));
       session.closeGracefully('this node is restarting, please reconnect');
     }

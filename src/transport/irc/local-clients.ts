@@ -14,7 +14,15 @@ export class LocalClients {
   }
 
   /** Notifies the room's members that have `invite-notify`. */
-  notifyInvited({ by, name, room }: { readonly by: string; readonly name: string; readonly room: string }): void {
+  notifyInvited({
+    by,
+    name,
+    room,
+  }: {
+    readonly by: string;
+    readonly name: string;
+    readonly room: string;
+  }): void {
     for (const session of this.#others('invite-notify', by))
       if (!isSameName(session.nick, name) && session.rooms.has(room))
         session.write({ source: session.maskOf(by), command: 'INVITE', params: [name, room] });

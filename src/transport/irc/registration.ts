@@ -5,7 +5,15 @@ import { isSameName } from './irc-context.ts';
 import type { Guest } from './guest-list.ts';
 import { firstCharacters, fromIrc } from './irc-line.ts';
 import { guestId } from './abandoned-guests.ts';
-import { NEW_NICK, NEW_NICK_HINT, changeNick, logIn, loginOf, loginErrorText, type Login } from './accounts.ts';
+import {
+  NEW_NICK,
+  NEW_NICK_HINT,
+  changeNick,
+  logIn,
+  loginOf,
+  loginErrorText,
+  type Login,
+} from './accounts.ts';
 import { askForPassword } from './commands/services.ts';
 import { REAL_NAME_CHARACTERS, greet, welcome } from './commands/server.ts';
 import type { IrcSession } from './session.ts';

@@ -339,14 +339,16 @@ export class Watch {
     const session = this.#session;
     if (session.state !== 'open' || session.isMe(name)) return;
     // A departed guest may have been reported as offline already.
-    if (this.has(name) && (now === 'online' || this.#online.has(name.toLowerCase()))) this.#sendPresence(name, now);
+    if (this.has(name) && (now === 'online' || this.#online.has(name.toLowerCase())))
+      this.#sendPresence(name, now);
     if (session.capabilities.has('away-notify') && this.sharesRoom(name)) this.#sendAway(name);
   }
 
   /** Reports deleted accounts, such as departed guests, as offline. The chat sends no presence notices for them. */
   tick(): void {
     for (const name of this.#online)
-      if (this.#session.context.chat.credentialById(`${name}123`) === undefined) this.#sendPresence(name, 'offline');
+      if (this.#session.context.chat.credentialById(`${name}123`) === undefined)
+        this.#sendPresence(name, 'offline');
   }
 
   /** Reports a guest who has left as offline. */

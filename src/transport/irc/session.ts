@@ -316,7 +316,11 @@ export class IrcSession {
   }
 
   /** Sends a chat command that adds a line to a conversation. The client gets that line in the reply, and not again from the feed. */
-  requestAndEcho(command: string, refused: (reply: ChatReply) => void, done: () => void = () => undefined): void {
+  requestAndEcho(
+    command: string,
+    refused: (reply: ChatReply) => void,
+    done: () => void = () => undefined,
+  ): void {
     this.feed.hold();
     this.request(command, (reply) => {
       if (reply.code === 'ok') {
@@ -415,7 +419,8 @@ export class IrcSession {
   shareReason(deed: string, text: string, then: () => void): void {
     const { guestList, clock } = this.context;
     const why = fromIrc(text) ?? '';
-    if (guestList.setReason(deed, why, clock.wallTimeMs())) this.notifyOtherNodes({ kind: 'why', deed, why }, then);
+    if (guestList.setReason(deed, why, clock.wallTimeMs()))
+      this.notifyOtherNodes({ kind: 'why', deed, why }, then);
     else then();
   }
 

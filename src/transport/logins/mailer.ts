@@ -156,7 +156,9 @@ async function compose(from: string, { to, subject, text, id, unsubscribeUrl }: 
     'Auto-Submitted': 'auto-generated',
     ...(unsubscribeUrl !== undefined && { 'List-Unsubscribe': `<${unsubscribeUrl}>` }),
     // One-click unsubscribe requires HTTPS (RFC 8058 §3.1).
-    ...(unsubscribeUrl?.startsWith('https:') === true && { 'List-Unsubscribe-Post': 'List-Unsubscribe=One-Click' }),
+    ...(unsubscribeUrl?.startsWith('https:') === true && {
+      'List-Unsubscribe-Post': 'List-Unsubscribe=One-Click',
+    }),
   };
   return new Composer({
     from: { name: 'Conclave', address: from },

@@ -255,7 +255,12 @@ function times(count: number): string {
   return `${count >= 100 ? '100 or more' : count} times`;
 }
 
-const reminderFor = (person: PersonSummary, { lines, count }: Missed, page: string, unsubscribeUrl: string): Email => ({
+const reminderFor = (
+  person: PersonSummary,
+  { lines, count }: Missed,
+  page: string,
+  unsubscribeUrl: string,
+): Email => ({
   to: person.mail,
   subject: count === 1 ? 'You have an unread message in the chat' : 'You have unread messages in the chat',
   text: `${shownName(person, person.name)}, while you were away:\n\n${lines.map((line) => `- ${line}`).join('\n')}\n\nRead them: ${page}\n\nYou won’t get another reminder until your next visit. Unsubscribe: ${unsubscribeUrl}`,

@@ -366,9 +366,14 @@ const callProvider =
           const pieces: Buffer[] = [];
           const respond = (): void => {
             const { statusCode: status = 0, headers: reported } = answer;
-            const headerList = Object.entries(reported).map(([name, value]): [string, string] => [name, String(value)]);
+            const headerList = Object.entries(reported).map(([name, value]): [string, string] => [
+              name,
+              String(value),
+            ]);
             try {
-              resolve(new Response(status === 204 ? null : Buffer.concat(pieces), { status, headers: headerList }));
+              resolve(
+                new Response(status === 204 ? null : Buffer.concat(pieces), { status, headers: headerList }),
+              );
             } catch (error) {
               // The status is invalid, or allows no body.
               fail(`responded with status ${status}`, error as Error);

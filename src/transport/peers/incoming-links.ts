@@ -142,7 +142,8 @@ export class IncomingLinks {
 
   #enter({ socket, credentialName: credential }: SecuredConnection, sequence: number, remote: string): void {
     const connection: IncomingConnection = new IncomingConnection(socket, this.#options, {
-      outdatedReason: (peer) => (this.#isAccepted(credential) ? this.#outdatedReason(peer, sequence) : CREDENTIALS_REVOKED),
+      outdatedReason: (peer) =>
+        this.#isAccepted(credential) ? this.#outdatedReason(peer, sequence) : CREDENTIALS_REVOKED,
       admitted: (greeting) => this.#admitted(greeting, { connection, sequence, credentialName: credential }),
       mainOf: ({ from }) => {
         this.#ungreeted.delete(connection);
@@ -414,7 +415,8 @@ function secureConnection(
   needsSecret: string,
   entered: (entry: SecuredConnection) => void,
 ): void {
-  if (credentials().every(({ kind }) => kind === 'plain')) return entered({ socket, credentialName: 'plain' });
+  if (credentials().every(({ kind }) => kind === 'plain'))
+    return entered({ socket, credentialName: 'plain' });
   socket.on('error', () => undefined);
   socket.once('data', (first: Buffer) => {
     socket.pause();

@@ -150,7 +150,8 @@ export class OutgoingConnection {
         if (this.#socket === socket) this.#failed(error);
       })
       .once('connect', () => {
-        if (this.#state === 'opening') this.#socket = this.#awaitHandshake(connectPsk(socket, credential.key));
+        if (this.#state === 'opening')
+          this.#socket = this.#awaitHandshake(connectPsk(socket, credential.key));
       });
   }
 

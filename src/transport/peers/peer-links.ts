@@ -81,7 +81,8 @@ export class PeerLinks implements PeerNetwork {
     if (this.#state !== 'open') return;
     const names = new Set((this.#options.credentials?.() ?? PLAIN).map(credentialName));
     this.#incoming.credentialsChanged();
-    for (const link of [...this.#members.values(), ...this.#unlisted.values()]) link.credentialsChanged(names);
+    for (const link of [...this.#members.values(), ...this.#unlisted.values()])
+      link.credentialsChanged(names);
   }
 
   /** Ends all connections and stops listening. The listener is not called any more. */
@@ -96,7 +97,12 @@ export class PeerLinks implements PeerNetwork {
     const { from, address } = greeting;
     this.#options.listener.accepted(from, greeting);
     const member = this.#members.get(from);
-    if (member === undefined && address !== null && this.#state === 'open' && this.#unlisted.size < MAX_UNLISTED)
+    if (
+      member === undefined &&
+      address !== null &&
+      this.#state === 'open' &&
+      this.#unlisted.size < MAX_UNLISTED
+    )
       this.#dial(this.#unlisted, from, [address]);
     (member ?? this.#unlisted.get(from))?.onIncomingOpened(address);
   }

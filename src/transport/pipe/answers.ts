@@ -117,7 +117,11 @@ export class Answers {
     const isPreparingQuestion =
       progress.kind === 'preparing' && request.kind === 'question' && request.question.kind !== 'upload';
     if (progress.kind !== 'listing' && !isPreparingQuestion) return 'not-here';
-    pending.answer(busyReply(isPreparingQuestion ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs)));
+    pending.answer(
+      busyReply(
+        isPreparingQuestion ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs),
+      ),
+    );
     return 'answered';
   }
 

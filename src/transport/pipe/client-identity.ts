@@ -110,7 +110,8 @@ export class Attachments {
     yield* reads.untilReadable(pending);
     passwords.reportUnknownId(connection, id);
     const key = passwords.appKeyFor(id, password);
-    const proof = key === null ? yield* passwords.prove(pending, id, password) : ({ kind: 'app', key } as const);
+    const proof =
+      key === null ? yield* passwords.prove(pending, id, password) : ({ kind: 'app', key } as const);
     const account = views.credentialById(id)?.account;
     if (account === undefined || (proof.kind === 'checked' && !proof.passwordMatches))
       return replyTo(request, { kind: 'not-recognized', id });

@@ -20,13 +20,18 @@ export class ConfusableNames {
     const names = this.#views.freezeNames();
     // The state was replaced by an older one.
     if (names.length < this.#indexedCount) this.#indexedCount = 0;
-    for (const end = this.#indexedCount + NAMES_PER_TURN; this.#indexedCount < names.length; this.#indexedCount += 1) {
+    for (
+      const end = this.#indexedCount + NAMES_PER_TURN;
+      this.#indexedCount < names.length;
+      this.#indexedCount += 1
+    ) {
       if (this.#indexedCount === end) return 'more';
       const existing = names.at(this.#indexedCount);
       if (existing === undefined) continue;
       const nameSkeleton = skeleton(existing);
       const before = this.#indexBySkeleton.get(nameSkeleton);
-      if (before === undefined || names.at(before) === undefined) this.#indexBySkeleton.set(nameSkeleton, this.#indexedCount);
+      if (before === undefined || names.at(before) === undefined)
+        this.#indexBySkeleton.set(nameSkeleton, this.#indexedCount);
     }
     return 'ready';
   }

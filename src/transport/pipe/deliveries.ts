@@ -41,7 +41,8 @@ export class Deliveries {
     const nowMs = clock.nowMs();
     const dueAtMs = this.#pendingReports.get(connection)?.dueAtMs ?? nowMs + options.deliveredAfterMs;
     // Messages that arrive in the second half of the delay wait for the next report.
-    if (dueAtMs - nowMs >= options.deliveredAfterMs / 2) this.#pendingReports.set(connection, { upTo, dueAtMs });
+    if (dueAtMs - nowMs >= options.deliveredAfterMs / 2)
+      this.#pendingReports.set(connection, { upTo, dueAtMs });
   }
 
   /**

@@ -58,7 +58,8 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
     // If a message already has this file, submit anyway. Only the cluster can detect whether this is a retry of that command.
     const sent = views.files()?.find(id) ?? null;
     if (sent === null && files === undefined) return NO_FILES;
-    const known = sent === null ? yield* awaitReplication(service, pending, id, account.index) : { ...sent, ...NO_SIZE };
+    const known =
+      sent === null ? yield* awaitReplication(service, pending, id, account.index) : { ...sent, ...NO_SIZE };
     if (known === null) return conversationReply(refused('no-upload', id));
     uploads.push(known);
   }
@@ -82,7 +83,9 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   }));
   const [first] = parts;
   if (request.kind === 'files') return yield* service.runner.submitAndWait(pending, { ...request, parts });
-  return first === undefined ? NO_FILES : yield* service.runner.submitAndWait(pending, { ...request, ...first });
+  return first === undefined
+    ? NO_FILES
+    : yield* service.runner.submitAndWait(pending, { ...request, ...first });
 }
 
 const storedOf = ({ id, name, type, bytes, checksum }: ReplicatedUpload): StoredFile => ({

@@ -42,10 +42,7 @@ export class PasswordJobs {
     task.pending.progress = { kind: 'hashing', job };
     this.#open.set(job, task);
     const passwordHash = task.credential?.passwordHash ?? null;
-    if (
-      passwordHash !== null &&
-      this.#service.context.output.isPasswordCached(task.password, passwordHash)
-    ) {
+    if (passwordHash !== null && this.#service.context.output.isPasswordCached(task.password, passwordHash)) {
       // A cached password takes no time, so it skips the queue.
       this.#start(job, task);
       return;

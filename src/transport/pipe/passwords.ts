@@ -120,7 +120,8 @@ export class PasswordRequests {
       });
     }
     // With a one-time password from an operator, the line also contains the new password.
-    const [given, chosen] = typed !== null && credential?.serves === 'once' ? splitAt(typed, '|') : [typed, ''];
+    const [given, chosen] =
+      typed !== null && credential?.serves === 'once' ? splitAt(typed, '|') : [typed, ''];
     const proof = yield* this.prove(pending, id, given);
     if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
       yield* deliveries.beforeTakeover(pending, credential.account);
@@ -189,9 +190,14 @@ export class PasswordRequests {
       if (found === 'wrong')
         return yield* runner.submitAndWait(pending, { kind: 'change-password', proof, passwordHash: '' });
     }
-    return yield* this.#submitNewPassword(pending, account?.name ?? '', typed.slice(cut + 1), (passwordHash) => {
-      return { kind: 'change-password', proof, passwordHash };
-    });
+    return yield* this.#submitNewPassword(
+      pending,
+      account?.name ?? '',
+      typed.slice(cut + 1),
+      (passwordHash) => {
+        return { kind: 'change-password', proof, passwordHash };
+      },
+    );
   }
 
   tick(nowMs: number): void {
@@ -227,7 +233,10 @@ export class PasswordRequests {
   closed({ blockingRequest, queue }: Connection): void {
     if (blockingRequest?.progress.kind !== 'hashing') return;
     const { clock, options } = this.#service.context;
-    queue.setDeadlineFrom(Math.min(blockingRequest.dueAtMs, clock.nowMs() + options.commandTimeoutMs), blockingRequest);
+    queue.setDeadlineFrom(
+      Math.min(blockingRequest.dueAtMs, clock.nowMs() + options.commandTimeoutMs),
+      blockingRequest,
+    );
     this.#jobs.requeue(blockingRequest.progress.job);
   }
 
@@ -306,7 +315,11 @@ interface NewAccount {
 function separatorOffsets(typed: string): readonly number[] {
   const cuts: number[] = [];
   let bar = typed.indexOf('|');
-  for (; bar !== -1 && bar + 1 < typed.length && cuts.length < MAX_SEPARATORS; bar = typed.indexOf('|', bar + 1))
+  for (
+    ;
+    bar !== -1 && bar + 1 < typed.length && cuts.length < MAX_SEPARATORS;
+    bar = typed.indexOf('|', bar + 1)
+  )
     cuts.push(bar);
   return cuts;
 }
@@ -340,7 +353,11 @@ type SsoLogin = Extract<TypedCommand, { readonly kind: 'vouch' }>;
 type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
 
 /** Handles single sign-on. This node verifies the ticket from the provider's callback, which the rules cannot do. */
-export function* ssoLogin({ context, runner }: PipeService, pending: PendingRequest, request: SsoLogin): Steps {
+export function* ssoLogin(
+  { context, runner }: PipeService,
+  pending: PendingRequest,
+  request: SsoLogin,
+): Steps {
   const user = context.sso?.verifyTicket(request.ticket, request.code) ?? null;
   if (user !== null) return yield* runner.submitAndWait(pending, { kind: 'vouch', ...user });
   // This may be the retry of a command that succeeded while the ticket was valid.
@@ -351,7 +368,11 @@ export function* ssoLogin({ context, runner }: PipeService, pending: PendingRequ
 }
 
 /** Handles `mail`, which sets an account's email address or, without a login, sends a password reset link. */
-export function* mail({ context, runner }: PipeService, pending: PendingRequest, request: MailRequest): Steps {
+export function* mail(
+  { context, runner }: PipeService,
+  pending: PendingRequest,
+  request: MailRequest,
+): Steps {
   const { typed } = request;
   if (typed === '') return yield* runner.submitAndWait(pending, { kind: 'mail' });
   const { number, addressKey: place, listener } = pending.connection;

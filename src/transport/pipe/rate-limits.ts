@@ -21,7 +21,8 @@ export function rateLimitKey(address: string): string {
 }
 
 /** Whether the address is loopback, which the operator and local programs use. */
-export const isOwnMachine = (addressKey: string): boolean => addressKey === '127.0.0.1' || addressKey === '::1';
+export const isOwnMachine = (addressKey: string): boolean =>
+  addressKey === '127.0.0.1' || addressKey === '::1';
 
 /** A rate limit with a sustained rate (`perSecond`) and a burst (`atOnce`). Changes take effect immediately, also for clients that are being throttled. */
 export interface RateLimit {
@@ -186,7 +187,10 @@ export class Problems {
 
   has(problem: Problem, nowMs: number): boolean {
     this.#advanceWindow(nowMs);
-    return (this.#previousWindow.get(problem) ?? 0) + (this.#currentWindow.get(problem) ?? 0) >= WARNING_THRESHOLDS[problem];
+    return (
+      (this.#previousWindow.get(problem) ?? 0) + (this.#currentWindow.get(problem) ?? 0) >=
+      WARNING_THRESHOLDS[problem]
+    );
   }
 
   #advanceWindow(nowMs: number): void {

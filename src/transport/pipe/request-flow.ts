@@ -63,7 +63,8 @@ export class RequestFlow {
   /** Processes lines that had to wait for others, as many as fit into one turn of the event loop. */
   processWaitingLines(): void {
     this.#scheduler.begin();
-    for (let next = this.#scheduler.next(); next !== undefined; next = this.#scheduler.next()) this.advance(next);
+    for (let next = this.#scheduler.next(); next !== undefined; next = this.#scheduler.next())
+      this.advance(next);
   }
 
   /** Handles bytes from the connection's socket. */
@@ -99,7 +100,9 @@ export class RequestFlow {
     ) {
       const { bufferedBytes } = connection.outbox;
       this.#service.pushes.checkNow(connection);
-      this.#scheduler.spend(END_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / LAST_BYTES_PER_LINE);
+      this.#scheduler.spend(
+        END_WEIGHT + (connection.outbox.bufferedBytes - bufferedBytes) / LAST_BYTES_PER_LINE,
+      );
       this.#service.signOff.begin(connection, '');
     }
     this.#applyBackpressure(connection);
@@ -186,7 +189,9 @@ export class RequestFlow {
       const { reply } = pending.progress;
       const asked = noticeNameOf(connection, pending);
       const text =
-        asked !== null && pending.tag === null ? formatAsNotice(asked, reply) : formatReply(pending.tag, reply);
+        asked !== null && pending.tag === null
+          ? formatAsNotice(asked, reply)
+          : formatReply(pending.tag, reply);
       const nodes = asked === 'hello' ? knownNodes.noticeFor(connection.listener, reply.code) : null;
       // A refused client disconnects after this reply, so it needs the other nodes' addresses first.
       if (nodes !== null && reply.code !== 'ok') writes.write(connection, nodes);

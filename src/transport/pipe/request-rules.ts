@@ -44,7 +44,8 @@ export const validate = (
 ): Reply | null => {
   const { request, tag } = pending;
   if (request.kind === 'invalid') {
-    if (needsNewerRules(version, pending.command)) return invalidReply(noCommand(typedWord(pending.command)).why);
+    if (needsNewerRules(version, pending.command))
+      return invalidReply(noCommand(typedWord(pending.command)).why);
     const { why, newer: later } = request;
     return invalidReply(later !== undefined && later.since > version ? later.until : why);
   }

@@ -166,7 +166,11 @@ export class RequestRunner {
         this.#runHandler(pending, subscribe(this.#service, pending, request));
         return;
       case 'enter':
-        this.submit(connection, pending, { kind: 'enter', id: request.id, key: loginCodeKeyOf(request.code) });
+        this.submit(connection, pending, {
+          kind: 'enter',
+          id: request.id,
+          key: loginCodeKeyOf(request.code),
+        });
         return;
       case 'list':
         this.#service.answers.list(connection, pending, request.pattern);
@@ -219,7 +223,11 @@ export class RequestRunner {
         return;
       default:
         if (isAboutConversations(request)) this.#startRoomFeed(connection);
-        this.submit(connection, pending, downgraded(rules, connection.isDevice ? withPlainText(request) : request));
+        this.submit(
+          connection,
+          pending,
+          downgraded(rules, connection.isDevice ? withPlainText(request) : request),
+        );
     }
   }
 
@@ -272,7 +280,8 @@ export class RequestRunner {
 
   /** Drops the pending password job of a connection that has ended. */
   forget({ blockingRequest }: Connection): void {
-    if (blockingRequest?.progress.kind === 'hashing') this.#service.passwords.drop(blockingRequest.progress.job);
+    if (blockingRequest?.progress.kind === 'hashing')
+      this.#service.passwords.drop(blockingRequest.progress.job);
   }
 
   /** Submits a command for the request, under the client's command number. */
@@ -290,7 +299,10 @@ export class RequestRunner {
   ): void {
     if (endsLogin(pending.request)) this.#service.deliveries.submitNow(connection);
     this.#service.nodeCommands.reportClock();
-    const answer = this.#service.submissions.submit({ connection: connection.number, request, body }, pending);
+    const answer = this.#service.submissions.submit(
+      { connection: connection.number, request, body },
+      pending,
+    );
     if (answer.kind === 'refused') {
       // If most disks are full, every node is read-only, so trying another one would not help.
       const refused = answer.reason === 'no-room' ? busyReply : nothingDone;
@@ -442,7 +454,8 @@ export class RequestRunner {
     const isOpen =
       (reply.code === 'unavailable' || reply.code === 'busy') && this.#inDoubt.has(connection, pending);
     pending.answer(isOpen ? inDoubtReply(SENT_BEFORE) : reply);
-    if (pending.request.kind === 'hello') connection.role = roleAfterHello(connection.role, pending.request, reply);
+    if (pending.request.kind === 'hello')
+      connection.role = roleAfterHello(connection.role, pending.request, reply);
   }
 }
 

@@ -26,7 +26,8 @@ export class SignOff {
   proceed(connection: Connection): void {
     const { phase, outbox, needsLogout } = connection;
     if (phase.kind === 'draining') {
-      const isTaken = outbox.isAbandoned || (outbox.bufferedBytes === 0 && !connection.hasUnconfirmedMessages);
+      const isTaken =
+        outbox.isAbandoned || (outbox.bufferedBytes === 0 && !connection.hasUnconfirmedMessages);
       if (needsLogout && !isTaken && !this.#isDue(phase.dueAtMs)) return;
       if (!needsLogout) {
         this.#finish(connection, phase.farewell);
@@ -140,7 +141,8 @@ export class Deadlines {
       if (pending.dueAtMs > nowMs) return;
       // A partly written reply continues, and `bye` is always answered.
       if (pending.progress.kind === 'streaming' || pending.request.kind === 'bye') continue;
-      if (this.#service.answers.expire(pending) === 'not-here') this.#service.runner.expire(connection, pending);
+      if (this.#service.answers.expire(pending) === 'not-here')
+        this.#service.runner.expire(connection, pending);
     }
   }
 }

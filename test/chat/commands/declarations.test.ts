@@ -37,23 +37,29 @@ describe('what a command declares', () => {
     expect(new Set(codes).size).toBe(codes.length);
   });
 
-  it.each(PROTOCOL_REQUESTS.filter(({ since }) => since <= NEWEST))('$kind is on the protocol page', ({ spoken }) => {
-    const named = new RegExp(`\`${commandWordOf(spoken.line)}(?:\\||\`)`);
-    // The page itself would bury the message.
-    expect(
-      named.test(PROTOCOL.replaceAll('\\|', '|')),
-      `docs/protocol.md says what ${spoken.line} does`,
-    ).toBe(true);
-  });
+  it.each(PROTOCOL_REQUESTS.filter(({ since }) => since <= NEWEST))(
+    '$kind is on the protocol page',
+    ({ spoken }) => {
+      const named = new RegExp(`\`${commandWordOf(spoken.line)}(?:\\||\`)`);
+      // The page itself would bury the message.
+      expect(
+        named.test(PROTOCOL.replaceAll('\\|', '|')),
+        `docs/protocol.md says what ${spoken.line} does`,
+      ).toBe(true);
+    },
+  );
 
-  it.each(PROTOCOL_REQUESTS)('$kind is explained by help, or named where another command is', ({ spoken }) => {
-    const { help, line } = spoken;
-    if (help === null || typeof help === 'string') return;
-    const other = PROTOCOL_REQUESTS.find((it) => it.spoken.line === help.besides);
-    expect(other?.spoken.help, `the help of ${help.besides}`).toMatch(
-      new RegExp(`\\b${commandWordOf(line)}(?:\\||\\b)`),
-    );
-  });
+  it.each(PROTOCOL_REQUESTS)(
+    '$kind is explained by help, or named where another command is',
+    ({ spoken }) => {
+      const { help, line } = spoken;
+      if (help === null || typeof help === 'string') return;
+      const other = PROTOCOL_REQUESTS.find((it) => it.spoken.line === help.besides);
+      expect(other?.spoken.help, `the help of ${help.besides}`).toMatch(
+        new RegExp(`\\b${commandWordOf(line)}(?:\\||\\b)`),
+      );
+    },
+  );
 
   it.each([1, 2, 3, 4, 5, 6])(
     'the help of version %i has what is typed in one column, and what it does in another',

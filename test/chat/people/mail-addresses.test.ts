@@ -54,7 +54,10 @@ describe('a mail address', () => {
     expect(order({ kind: 'address', name: 'nobody', mail: '' })).toMatchObject({ why: 'no-person' });
     order({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
     expect(personOf('ann')).toMatchObject({ mail: 'ann@example.com', isMailGiven: true });
-    expect(chat.machine.people()?.auditLog.at(-1)).toMatchObject({ what: 'address', note: 'ann@example.com' });
+    expect(chat.machine.people()?.auditLog.at(-1)).toMatchObject({
+      what: 'address',
+      note: 'ann@example.com',
+    });
   });
 });
 

@@ -39,7 +39,9 @@ describe('what a question looks at', () => {
             direction === 'after'
               ? ids.filter((id) => id > from)
               : ids.filter((id) => id < from).toReversed();
-          const found: MessageId[] = [...mergeConversationIds(stateOf(conversations), indexes, from, direction)];
+          const found: MessageId[] = [
+            ...mergeConversationIds(stateOf(conversations), indexes, from, direction),
+          ];
           expect(found).toEqual(wanted);
         },
       ),

@@ -45,7 +45,9 @@ class Talk extends PeopleByName {
   }
 
   search(name: string, typed: string, conversation: string | null = null): readonly Line[] {
-    const { result } = atOnce(this.views.buildSearchQuery(this.account(name), searchTerms(typed), conversation));
+    const { result } = atOnce(
+      this.views.buildSearchQuery(this.account(name), searchTerms(typed), conversation),
+    );
     if (typeof result === 'string') throw new Error(result);
     const step = this.views.search(this.account(name), { ...result, below: Infinity }, 100_000);
     if (typeof step === 'string') throw new Error(step);

@@ -82,7 +82,9 @@ describe('a command that a node carries out', () => {
     await expect(sendAdminRequest(other, request)).rejects.toThrow('(status 404)');
     const gone = await answering(200, {});
     servers.pop()?.close();
-    await expect(sendAdminRequest(gone, request)).rejects.toThrow(`${gone} refuses connections; nothing was done.`);
+    await expect(sendAdminRequest(gone, request)).rejects.toThrow(
+      `${gone} refuses connections; nothing was done.`,
+    );
   });
 
   it('may still be done if the node breaks off when it has read it', async () => {

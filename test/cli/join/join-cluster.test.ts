@@ -43,7 +43,12 @@ afterEach(() => {
 describe('a node that joins', () => {
   it('is not taken in if it could not be started here', async () => {
     const mayStart = (): Promise<void> => Promise.reject(new Error('the port is in use'));
-    const local = { dataDir: '/nowhere', configured: undefined, reads: { lowest: 1, highest: 1 }, checkCanStart: mayStart };
+    const local = {
+      dataDir: '/nowhere',
+      configured: undefined,
+      reads: { lowest: 1, highest: 1 },
+      checkCanStart: mayStart,
+    };
     await expect(joinCluster(nodeId('n4'), { join: at }, local)).rejects.toThrow('the port is in use');
     expect(asked).toEqual(['GET /status', 'GET /settings']);
   });
@@ -51,7 +56,13 @@ describe('a node that joins', () => {
   it('is not taken in by a cluster whose chat it could not hold, and is told what to do', async () => {
     const mayStart = (): Promise<void> => Promise.resolve();
     const reads = { lowest: 1, highest: 5 };
-    const local = { dataDir, configured: undefined, reads, checkCanStart: mayStart, heapBytes: 1_000 * 2 ** 20 };
+    const local = {
+      dataDir,
+      configured: undefined,
+      reads,
+      checkCanStart: mayStart,
+      heapBytes: 1_000 * 2 ** 20,
+    };
     const room = { usedBytes: 0, limitBytes: 900 * 2 ** 20 };
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
     const join = () => joinCluster(nodeId('n4'), { join: at, ...addresses }, local);
@@ -73,7 +84,12 @@ describe('a node that joins', () => {
     async (options, verb) => {
       const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
       const mayStart = (): Promise<void> => Promise.resolve();
-      const local = { dataDir, configured: undefined, reads: { lowest: 1, highest: 1 }, checkCanStart: mayStart };
+      const local = {
+        dataDir,
+        configured: undefined,
+        reads: { lowest: 1, highest: 1 },
+        checkCanStart: mayStart,
+      };
       const { sentences } = await joinCluster(nodeId('n4'), { join: at, ...addresses, ...options }, local);
       expect(sentences[0]).toBe(
         `Nodes can be added only from the leader's machine (n2). Run this there, in the node's folder: npx --no conclave members ${verb} --peer 192.0.2.14:7001 --client 192.0.2.14:6666 --http 192.0.2.14:8001 --ask 127.0.0.1:8002`,
@@ -106,7 +122,12 @@ describe('a node that joins', () => {
     expect(() => loadJoined(dataDir, nodeId('n4'))).toThrow('start this node with --join ADDRESS again');
     const addresses = { peer: '192.0.2.14:7001', client: '192.0.2.14:6666', http: '192.0.2.14:8001' };
     const mayStart = (): Promise<void> => Promise.resolve();
-    const local = { dataDir, configured: undefined, reads: { lowest: 1, highest: 1 }, checkCanStart: mayStart };
+    const local = {
+      dataDir,
+      configured: undefined,
+      reads: { lowest: 1, highest: 1 },
+      checkCanStart: mayStart,
+    };
     const { sentences, config } = await joinCluster(nodeId('n4'), { join: at, ...addresses }, local);
     expect(sentences[0]).toBe(`${file} was unreadable and has been rewritten.`);
     expect(loadJoined(dataDir, nodeId('n4'))).toEqual(config);

@@ -66,7 +66,10 @@ describe('asking a node', () => {
 
   it('lets nothing of an answer reach a terminal but as text: it may be forged', async () => {
     const alarms = ['\u001b]0;title\u0007\u009b2J\u202e', 'two\nlines'];
-    const answer = await queryNode(nodeId('n1'), await answering(200, JSON.stringify(statusWith({ alarms }))));
+    const answer = await queryNode(
+      nodeId('n1'),
+      await answering(200, JSON.stringify(statusWith({ alarms }))),
+    );
     expect(answer).toMatchObject({
       status: { alarms: ['\\u{1b}]0;title\\u{7}\\u{9b}2J\\u{202e}', 'two\nlines'] },
     });
@@ -88,7 +91,9 @@ describe('asking a node', () => {
     });
     await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve));
     const at = `127.0.0.1:${(server.address() as { port: number }).port}`;
-    await expect(requestHttp(at, '/status', { timeoutMs: 60_000, maxBytes: 1e6 })).rejects.toThrow('too large');
+    await expect(requestHttp(at, '/status', { timeoutMs: 60_000, maxBytes: 1e6 })).rejects.toThrow(
+      'too large',
+    );
     expect(sent).toBeLessThan(100e6);
   });
 

@@ -16,7 +16,9 @@ describe('what status says of the secret of a cluster', () => {
 
   it('is how to get one if nodes on several machines have none', () => {
     const members = [{ ...memberOf(1), peer: '192.0.2.11:7001' }];
-    expect(compareSecrets([statusWith({ keys: null, members })]).hints.join()).toContain('conclave secret new');
+    expect(compareSecrets([statusWith({ keys: null, members })]).hints.join()).toContain(
+      'conclave secret new',
+    );
     expect(compareSecrets([statusWith({ members })]).hints).toEqual([]);
   });
 

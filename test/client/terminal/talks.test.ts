@@ -50,7 +50,8 @@ describe('a message that was shown', () => {
   });
 
   it('stands out if it calls or answers the person', () => {
-    const said = (part: Partial<ConversationLine>) => talks.addressesUser({ ...line(9, '#tea'), ...part }, 'me');
+    const said = (part: Partial<ConversationLine>) =>
+      talks.addressesUser({ ...line(9, '#tea'), ...part }, 'me');
     expect([said({ text: 'hi @Me' }), said({ text: '@all: tea' }), said({ about: 3 })]).toEqual([
       true,
       true,

@@ -49,8 +49,8 @@ export const commitBugs: readonly Mutant[] = [
     breaks:
       'Heartbeats do not tell how far the log is committed: a quiet follower never learns of the last entries.',
     file: 'src/raft/core/replication-follower.ts',
-    find: "  if (matchesLeader) state.commitTo(commitIndex);\n",
-    replace: "  if (matchesLeader && commitIndex < 0) state.commitTo(commitIndex);\n",
+    find: '  if (matchesLeader) state.commitTo(commitIndex);\n',
+    replace: '  if (matchesLeader && commitIndex < 0) state.commitTo(commitIndex);\n',
   },
   {
     name: 'heartbeat-commits-what-was-not-compared',
@@ -58,8 +58,8 @@ export const commitBugs: readonly Mutant[] = [
     breaks:
       'A heartbeat commits whatever stands at its index: on a disk that went back in time that may be an entry that was cut away.',
     file: 'src/raft/core/replication-follower.ts',
-    find: "  if (matchesLeader) state.commitTo(commitIndex);\n",
-    replace: "  if (matchesLeader || commitIndex > 0) state.commitTo(commitIndex);\n",
+    find: '  if (matchesLeader) state.commitTo(commitIndex);\n',
+    replace: '  if (matchesLeader || commitIndex > 0) state.commitTo(commitIndex);\n',
     heldBy: 'test/raft/core/forgotten-disk.test.ts',
   },
   {

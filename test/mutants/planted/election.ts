@@ -138,7 +138,7 @@ export const electionBugs: readonly Mutant[] = [
     origin: knownFrom('Figure 2, rules for all servers'),
     breaks: 'A leader does not step down when an answer tells it of a later term: two leaders linger.',
     file: 'src/raft/core/receive.ts',
-    find: "if (message.term > state.term) adoptHigherTerm(state, from, message);",
+    find: 'if (message.term > state.term) adoptHigherTerm(state, from, message);',
     replace:
       "if (message.term > state.term && 'conflictTerm' in message) return;\n  if (message.term > state.term && message.kind === 'heartbeat-response') return;\n  if (message.term > state.term) adoptHigherTerm(state, from, message);",
   },

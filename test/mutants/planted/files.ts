@@ -20,8 +20,8 @@ export const fileBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that did not take a copy counts as one that has it.',
     file: KEEPER,
-    find: "replicate.failed.set(to, {",
-    replace: "replicate.stored.add(to);\n    this.#settleIfOnMajority(id);\n    replicate.failed.set(to, {",
+    find: 'replicate.failed.set(to, {',
+    replace: 'replicate.stored.add(to);\n    this.#settleIfOnMajority(id);\n    replicate.failed.set(to, {',
     heldBy: WORLD,
   },
   {

@@ -25,7 +25,7 @@ export const hintBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that suspects its leader campaigns without asking first whether it could win.',
     file: 'src/raft/core/pre-vote.ts',
-    find: "  if (mayCampaign(state) && isDiskResponsive(state)) startPreVote(state);",
+    find: '  if (mayCampaign(state) && isDiskResponsive(state)) startPreVote(state);',
     replace: "  if (mayCampaign(state) && isDiskResponsive(state)) campaign(state, 'timeout');",
   },
   {

@@ -27,7 +27,7 @@ export const historyBugs: readonly Mutant[] = [
     breaks: 'Messages leave the memory although the disk did not take them.',
     file: FILE,
     find: '      this.#writes.add(extent);\n      return;\n    }\n    const first',
-    replace: "      this.#dropBytes(extent);\n      return;\n    }\n    const firstPage",
+    replace: '      this.#dropBytes(extent);\n      return;\n    }\n    const firstPage',
   },
   {
     name: 'history-in-use-is-released',
@@ -50,8 +50,8 @@ export const historyBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'After space in the file is reused, reads return the messages that were there before.',
     file: FILE,
-    find: "page++) this.#cache.delete(extent.firstPage + page);",
-    replace: "page++) this.#cache.has(extent.firstPage + page);",
+    find: 'page++) this.#cache.delete(extent.firstPage + page);',
+    replace: 'page++) this.#cache.has(extent.firstPage + page);',
     heldBy: 'test/files/history-file.test.ts',
   },
   {
@@ -59,8 +59,8 @@ export const historyBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A search skips every line whose slab has no search texts yet.',
     file: 'src/chat/state/cold-messages.ts',
-    find: "?.has(offsetOf(location)) !== false",
-    replace: "?.has(offsetOf(location)) === true",
+    find: '?.has(offsetOf(location)) !== false',
+    replace: '?.has(offsetOf(location)) === true',
     heldBy: COLD_TEST,
   },
   {

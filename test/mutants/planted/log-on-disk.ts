@@ -50,7 +50,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Recovery takes the first term and vote that were ever written.',
     file: 'src/raft/storage/log-reader.ts',
-    find: "this.#hardState = checkHardStateChange(this.#hardState ?? NO_HARD_STATE, record.hardState);",
+    find: 'this.#hardState = checkHardStateChange(this.#hardState ?? NO_HARD_STATE, record.hardState);',
     replace: 'this.#hardState ??= record.hardState;',
   },
   {
@@ -113,7 +113,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
       'A batch that the disk had no room for is not written again: nothing is ever acknowledged after it.',
     file: 'src/raft/storage/log-writer.ts',
     find: '      again?.();\n',
-    replace: "      if (lack !== lack) retry?.();\n",
+    replace: '      if (lack !== lack) retry?.();\n',
     heldBy: 'test/raft/storage/log-writing.test.ts',
   },
   {
@@ -129,8 +129,8 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: shippedBy('etcd', '#10166, #21178'),
     breaks: 'A node whose log was removed starts as if it were new, and votes.',
     file: 'src/raft/storage/open-folder.ts',
-    find: "if (!belongsToCluster || recovery.found.end.batch > 0)",
-    replace: "if (!belongsToCluster || recovery.found.end.batch >= 0)",
+    find: 'if (!belongsToCluster || recovery.found.end.batch > 0)',
+    replace: 'if (!belongsToCluster || recovery.found.end.batch >= 0)',
   },
   {
     name: 'folder-of-another-node',

@@ -113,8 +113,8 @@ export const membershipBugs: readonly Mutant[] = [
     origin: shippedBy('Kafka', 'KAFKA-16531'),
     breaks: 'A leader that is being removed counts itself in check-quorum, and leads on without a majority.',
     file: 'src/raft/core/leader.ts',
-    find: "return countResponsive(state, role, voters) >=",
-    replace: "return countResponsive(state, role, [...new Set([...voters, state.id])]) >=",
+    find: 'return countResponsive(state, role, voters) >=',
+    replace: 'return countResponsive(state, role, [...new Set([...voters, state.id])]) >=',
     heldBy: 'test/raft/core/removal.test.ts',
   },
   {

@@ -13,7 +13,7 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Where only operators write, everybody may answer them.',
     file: 'src/chat/commands/reply.ts',
-    find: "  const refusal = refusePosting(conversation, by);\n  if (refusal !== null) return refusal;\n",
+    find: '  const refusal = refusePosting(conversation, by);\n  if (refusal !== null) return refusal;\n',
     replace: '',
     heldBy: WRITERS,
   },
@@ -23,7 +23,8 @@ export const orderBugs: readonly Mutant[] = [
     breaks: 'Who was made an operator by mistake may go on speaking as a member.',
     file: 'src/chat/commands/rank.ts',
     find: "  const speaks = wanted === 'speaker' && membership.rank !== 'operator';",
-    replace: "  const speaks = membership.speaks || (wanted === 'speaker' && membership.rank !== 'operator');",
+    replace:
+      "  const speaks = membership.speaks || (wanted === 'speaker' && membership.rank !== 'operator');",
     heldBy: WRITERS,
   },
   {
@@ -31,8 +32,8 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Another device repeats what was read long ago, and the mark that went back is gone.',
     file: 'src/chat/state/change-conversations.ts',
-    find: "  const isAdvancing = before.readUpTo < upTo;",
-    replace: "  const isAdvancing = before.readUpTo <= upTo;",
+    find: '  const isAdvancing = before.readUpTo < upTo;',
+    replace: '  const isAdvancing = before.readUpTo <= upTo;',
     heldBy: MARKS,
   },
   {
@@ -86,8 +87,8 @@ export const orderBugs: readonly Mutant[] = [
     breaks:
       'Where an import brings more files than there is space for, those go that people sent here before.',
     file: 'src/chat/commands/import-batch.ts',
-    find: "const isKept = isNew && file.bytes <= spaceForFiles;",
-    replace: "const isKept = isNew;",
+    find: 'const isKept = isNew && file.bytes <= spaceForFiles;',
+    replace: 'const isKept = isNew;',
     heldBy: BESIDE,
   },
   {
@@ -95,7 +96,7 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Who takes an import back removes what people have written there since.',
     file: 'src/chat/commands/undo-import.ts',
-    find: " || hasLocalPosts(state, index)) continue;",
+    find: ' || hasLocalPosts(state, index)) continue;',
     replace: ') continue;',
     heldBy: BESIDE,
   },
@@ -113,7 +114,7 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A node that names messages by an old copy of the chat removes what others wrote.',
     file: 'src/chat/commands/purge-messages.ts',
-    find: "if (head === undefined || !isAuthoredBy(head, by.index)) continue;",
+    find: 'if (head === undefined || !isAuthoredBy(head, by.index)) continue;',
     replace: 'if (head === undefined) continue;',
     heldBy: UNSAYING,
   },

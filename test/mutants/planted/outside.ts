@@ -32,7 +32,7 @@ export const outsideBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What was half imported cannot be taken back: its room stays, and nobody is in it.',
     file: 'src/chat/state/change-imported.ts',
-    find: "  if (accounts.length === 0) endConversation(state, index);\n",
+    find: '  if (accounts.length === 0) endConversation(state, index);\n',
     replace: '',
   },
   {

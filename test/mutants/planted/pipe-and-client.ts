@@ -7,15 +7,15 @@ export const pipeBugs: readonly Mutant[] = [
     origin: shippedBy('hashicorp/raft', '#561; openraft #963'),
     breaks: 'When time is up, what may still happen is called not done.',
     file: 'src/transport/pipe/request-runner.ts',
-    find: "this.#inDoubt.begin(connection, pending);\n      this.#settle(connection, pending, inDoubtReply(why));",
-    replace: "this.#settle(connection, pending, nothingDone(why));",
+    find: 'this.#inDoubt.begin(connection, pending);\n      this.#settle(connection, pending, inDoubtReply(why));',
+    replace: 'this.#settle(connection, pending, nothingDone(why));',
   },
   {
     name: 'pushes-held-back-for-ever',
     origin: plantedByUs,
     breaks: 'Messages that had to wait for room are forgotten when there is room again.',
     file: 'src/transport/pipe/pushes.ts',
-    find: "    if (this.#heldBack.has(connection)) this.markStale(connection);",
+    find: '    if (this.#heldBack.has(connection)) this.markStale(connection);',
     replace: '    if (this.#heldBack.has(connection)) this.#heldBack.delete(connection);',
   },
   {

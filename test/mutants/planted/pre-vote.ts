@@ -75,8 +75,8 @@ export const preVoteBugs: readonly Mutant[] = [
     origin: shippedBy('hashicorp/raft', '#503, #612, #666'),
     breaks: 'A leader whose disk hangs keeps the others quiet with its heartbeats, for ever.',
     file: 'src/raft/core/leader.ts',
-    find: "  if (isDiskStalled(state)) {",
-    replace: "  if (isDiskStalled(state) && state.membership.others.length === 0) {",
+    find: '  if (isDiskStalled(state)) {',
+    replace: '  if (isDiskStalled(state) && state.membership.others.length === 0) {',
   },
   {
     name: 'pre-vote-of-earlier-term-ignored',

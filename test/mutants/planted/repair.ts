@@ -16,8 +16,8 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       'A node that is told by its leader that its disk has lost entries stops without a note, and votes when that leader is gone.',
     file: 'src/raft/driver/cluster-node.ts',
-    find: "if (error instanceof DiskForgotError) recordDataLoss(error, this.#parts.noteForgotten);",
-    replace: "if (error instanceof DiskForgotError) recordDataLoss(error, undefined);",
+    find: 'if (error instanceof DiskForgotError) recordDataLoss(error, this.#parts.noteForgotten);',
+    replace: 'if (error instanceof DiskForgotError) recordDataLoss(error, undefined);',
     heldBy: 'test/raft/driver/forgotten-disk.test.ts',
   },
   {
@@ -64,7 +64,7 @@ export const repairBugs: readonly Mutant[] = [
       'The doubt is forgotten before the log says that its node recovers: a crash in between, and it votes.',
     file: 'src/raft/storage/open-folder.ts',
     find: '  const { recovered, store } = startLog(',
-    replace: "  if (doubt !== null) persist({ doubt: null });\n  const { recovered, store } = startLog(",
+    replace: '  if (doubt !== null) persist({ doubt: null });\n  const { recovered, store } = startLog(',
     heldBy: 'test/raft/storage/folder-doubt.test.ts',
   },
   {
@@ -108,8 +108,8 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       'A bit that has flipped in the note of whose folder this is changes its cluster, and keeps its node out for ever.',
     file: 'src/raft/storage/folder-identity.ts',
-    find: "if (check !== checksumOf(fields))",
-    replace: "if (typeof check !== typeof checksumOf(fields))",
+    find: 'if (check !== checksumOf(fields))',
+    replace: 'if (typeof check !== typeof checksumOf(fields))',
     heldBy: 'test/raft/storage/identity.test.ts',
   },
   {
@@ -117,8 +117,8 @@ export const repairBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A segment whose newest mark cannot be read is held against the one before.',
     file: 'src/raft/storage/recover-log.ts',
-    find: "    if ((mark?.batch ?? 0) < mustBeMarked) {",
-    replace: "    if ((mark?.batch ?? 0) < 0 * mustBeMarked) {",
+    find: '    if ((mark?.batch ?? 0) < mustBeMarked) {',
+    replace: '    if ((mark?.batch ?? 0) < 0 * mustBeMarked) {',
   },
   {
     name: 'damage-taken-for-torn-tail',
@@ -126,7 +126,7 @@ export const repairBugs: readonly Mutant[] = [
     breaks:
       'A damaged record in the middle passes for a torn end: a cluster of one forgets all behind it, and goes on.',
     file: 'src/raft/storage/recover-log.ts',
-    find: "    if (reading.laterRecord !== null) {",
-    replace: "    if (reading.laterRecord !== null && reading.laterRecord.offset < 0) {",
+    find: '    if (reading.laterRecord !== null) {',
+    replace: '    if (reading.laterRecord !== null && reading.laterRecord.offset < 0) {',
   },
 ];

@@ -97,7 +97,7 @@ export const replicationBugs: readonly Mutant[] = [
     origin: knownFrom('etcd, test heartbeat_resp_recovers_from_probing'),
     breaks: 'A probe that was lost is never sent again: its follower gets nothing any more.',
     file: 'src/raft/core/leader.ts',
-    find: "if (awaitsFirstResponse(peer)) probeAgain(state, role, peer);\n  else replicateTo",
+    find: 'if (awaitsFirstResponse(peer)) probeAgain(state, role, peer);\n  else replicateTo',
     replace: "if (peer.progress.kind === 'replicate') replicateTo",
   },
   {
@@ -105,8 +105,8 @@ export const replicationBugs: readonly Mutant[] = [
     origin: knownFrom('etcd, test replicate_pause'),
     breaks: 'What was lost on its way is never asked for: the window stays full.',
     file: 'src/raft/core/leader.ts',
-    find: "    if (progress.ticksWithoutAck >= ackTimeoutTicks) probeAgain(state, role, peer);\n",
-    replace: "    if (progress.ticksWithoutAck >= ackTimeoutTicks * 1e9) probeAgain(state, role, peer);\n",
+    find: '    if (progress.ticksWithoutAck >= ackTimeoutTicks) probeAgain(state, role, peer);\n',
+    replace: '    if (progress.ticksWithoutAck >= ackTimeoutTicks * 1e9) probeAgain(state, role, peer);\n',
   },
   {
     name: 'uncommitted-unbounded',
@@ -151,8 +151,8 @@ export const replicationBugs: readonly Mutant[] = [
     breaks:
       'A leader puts entries off for a follower without which there is no majority, because its own disk is slow.',
     file: 'src/raft/core/commit.ts',
-    find: "    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority,\n",
-    replace: "    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority && position < 2,\n",
+    find: '    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority,\n',
+    replace: '    (_, position) => (durable[position] ?? NO_INDEX) >= durableOnMajority && position < 2,\n',
     heldBy: 'test/raft/core/put-off.test.ts',
   },
   {
@@ -225,7 +225,7 @@ export const replicationBugs: readonly Mutant[] = [
     breaks: 'A follower forgets who the members are when the memory of old commands is used again.',
     file: 'src/raft/codec/entries-and-messages.ts',
     find: "const canStayInPlace = entry.kind === 'commands' || memory === receivedEntries;",
-    replace: "const canStayInPlace = entry.index > 0;",
+    replace: 'const canStayInPlace = entry.index > 0;',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
   {
@@ -233,7 +233,7 @@ export const replicationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A frame that takes longer than an election timeout causes an election.',
     file: 'src/raft/driver/replica.ts',
-    find: "        this.leadership.recordContact(input.from);\n        this.runner.step(input);\n",
+    find: '        this.leadership.recordContact(input.from);\n        this.runner.step(input);\n',
     replace: '',
     heldBy: 'test/raft/driver/long-frames.test.ts',
   },

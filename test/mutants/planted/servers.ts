@@ -25,8 +25,8 @@ export const serverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What is for a server that is gone is told to the one that has its name now.',
     file: 'src/raft/driver/node-core.ts',
-    find: "return connected === null || connected === server;",
-    replace: "return connected === null || connected !== node;",
+    find: 'return connected === null || connected === server;',
+    replace: 'return connected === null || connected !== node;',
     heldBy: 'test/raft/driver/node-core.test.ts',
   },
   {
@@ -51,8 +51,8 @@ export const serverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Two processes under one name take each other’s place in the cluster for ever.',
     file: 'src/raft/driver/cluster-node.ts',
-    find: "member === undefined || this.#peers.outgoingFolder(from) !== member",
-    replace: "member === undefined || this.#peers.outgoingFolder(from) === member",
+    find: 'member === undefined || this.#peers.outgoingFolder(from) !== member',
+    replace: 'member === undefined || this.#peers.outgoingFolder(from) === member',
     heldBy: 'test/raft/driver/duplicate-node.test.ts',
   },
   {
@@ -71,8 +71,8 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'A snapshot that becomes durable after its sender was emptied counts as one of the new folder: its receiver stops.',
     file: 'src/raft/driver/node-core.ts',
-    find: "from: isFromThatLeader ? leader : this.#incomingServer(input.from)",
-    replace: "from: isFromThatLeader ? this.#incomingServer(input.from) : input.from",
+    find: 'from: isFromThatLeader ? leader : this.#incomingServer(input.from)',
+    replace: 'from: isFromThatLeader ? this.#incomingServer(input.from) : input.from',
     heldBy: 'test/raft/driver/emptied-sender.test.ts',
   },
   {
@@ -81,7 +81,8 @@ export const serverBugs: readonly Mutant[] = [
     breaks: 'A disk forgets its vote, two nodes lead one term, and their logs differ for ever.',
     file: 'src/raft/driver/node-core.ts',
     find: "if (named.kind === 'receive' && !this.#leaders.accepts(named.from, named.message, this.#termView))\n      return [];",
-    replace: "if (named.kind !== 'receive' && named.kind === 'tick') this.#leaders.leaderOf(this.#termView.term);",
+    replace:
+      "if (named.kind !== 'receive' && named.kind === 'tick') this.#leaders.leaderOf(this.#termView.term);",
     heldBy: 'test/raft/driver/one-term-led-twice.test.ts',
   },
   {
@@ -109,8 +110,8 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'A volume is missing at one start, and its vote is gone at once: when it is back and another node has died, nobody can lead.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "voters.length % 2 === 0 ? [] : withNewFolder",
-    replace: "voters.length > 0 ? [] : withNewFolder",
+    find: 'voters.length % 2 === 0 ? [] : withNewFolder',
+    replace: 'voters.length > 0 ? [] : withNewFolder',
     heldBy: 'test/raft/driver/unmounted-volume.test.ts',
   },
   {
@@ -118,8 +119,8 @@ export const serverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'An even number of voters waits for a folder that is gone: one node less can be lost meanwhile.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "voters.length % 2 === 0 ? [] : withNewFolder",
-    replace: "voters.length === 0 ? [] : withNewFolder",
+    find: 'voters.length % 2 === 0 ? [] : withNewFolder',
+    replace: 'voters.length === 0 ? [] : withNewFolder',
     heldBy: 'test/raft/driver/unmounted-volume.test.ts',
   },
   {

@@ -63,8 +63,8 @@ export const sessionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What was lost on the way to the leader is not sent again.',
     file: 'src/raft/driver/submitter.ts',
-    find: "  resendAll(): void {\n    this.#sentSeq = this.#appliedSeq;\n",
-    replace: "  resendAll(): void {\n",
+    find: '  resendAll(): void {\n    this.#sentSeq = this.#appliedSeq;\n',
+    replace: '  resendAll(): void {\n',
   },
   {
     name: 'intake-forgets-unapplied',
@@ -79,9 +79,9 @@ export const sessionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A leader that is far behind takes no command until it has applied all that has left its memory.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: "    this.#logEnd ??= new LogEndSessions(backlog.sessions);\n    const sessions = this.#logEnd.scan(core.log, backlog.sessions, program.batches);\n",
+    find: '    this.#logEnd ??= new LogEndSessions(backlog.sessions);\n    const sessions = this.#logEnd.scan(core.log, backlog.sessions, program.batches);\n',
     replace:
-      "    const { applier } = this.#parts;\n    this.#logEnd ??= new LogEndSessions(applier);\n    const sessions = this.#logEnd.scan(core.log, applier, program.batches);\n",
+      '    const { applier } = this.#parts;\n    this.#logEnd ??= new LogEndSessions(applier);\n    const sessions = this.#logEnd.scan(core.log, applier, program.batches);\n',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },
   {
@@ -90,7 +90,7 @@ export const sessionBugs: readonly Mutant[] = [
     breaks:
       'A leader that must apply a long log before it knows whose commands come next keeps the others waiting.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: "this.#isLoading || (intake === null && this.#logEnd?.isBlocked === true);",
+    find: 'this.#isLoading || (intake === null && this.#logEnd?.isBlocked === true);',
     replace: 'this.#isLoading;',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },
@@ -108,7 +108,7 @@ export const sessionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'After a quiet time and a change of leader, messages are dated in the past.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: "    this.#clock.observe(this.#parts.core.log.lastClusterTimeMs, this.#parts.nowMs());\n",
+    find: '    this.#clock.observe(this.#parts.core.log.lastClusterTimeMs, this.#parts.nowMs());\n',
     replace: '',
     heldBy: 'test/raft/driver/cluster-clock.test.ts',
   },

@@ -78,8 +78,8 @@ export const snapshotFileBugs: readonly Mutant[] = [
     breaks:
       'A log that does not go with its snapshot is reset in memory only: what is appended then does not follow on the disk.',
     file: 'src/raft/storage/log-writer.ts',
-    find: "  if (reset !== null || isBehind || history.isInDoubt)\n",
-    replace: "  if (isBehind || history.isInDoubt)\n",
+    find: '  if (reset !== null || isBehind || history.isInDoubt)\n',
+    replace: '  if (isBehind || history.isInDoubt)\n',
   },
   {
     name: 'conflicting-tail-kept-at-start',

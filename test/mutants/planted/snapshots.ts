@@ -186,15 +186,15 @@ export const snapshotBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A command of its own that a snapshot shows as applied is called not done.',
     file: 'src/raft/driver/sessions.ts',
-    find: "for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.lost(id);",
-    replace: "for (const id of this.#submitter.onSnapshotInstalled(lastSeq)) this.#listener.voided(id);",
+    find: 'for (const id of this.#submitter.skipTo(lastSeq)) this.#listener.lost(id);',
+    replace: 'for (const id of this.#submitter.onSnapshotInstalled(lastSeq)) this.#listener.voided(id);',
   },
   {
     name: 'restored-connections-not-looked-at',
     origin: plantedByUs,
     breaks: 'What came to a connection while its node was away is never pushed.',
     file: 'src/chat/snapshot/restored-accounts.ts',
-    find: "    this.#state.markConnectionDirty(ref);\n",
+    find: '    this.#state.markConnectionDirty(ref);\n',
     replace: '',
   },
   {

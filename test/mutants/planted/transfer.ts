@@ -23,7 +23,7 @@ export const transferBugs: readonly Mutant[] = [
     origin: knownFrom('etcd, test LeaderTransferToSlowFollower'),
     breaks: 'The successor is told to campaign before it has everything: it cannot win.',
     file: 'src/raft/core/transfer.ts',
-    find: "  if (!hasWholeLog(transfer.target)) return;\n",
+    find: '  if (!hasWholeLog(transfer.target)) return;\n',
     replace: '',
   },
   {
@@ -31,7 +31,7 @@ export const transferBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Another that has everything later is told to campaign too: the two split the votes.',
     file: 'src/raft/core/transfer.ts',
-    find: "  if (transfer.wished === null && !hasWholeLog(transfer.target))\n",
+    find: '  if (transfer.wished === null && !hasWholeLog(transfer.target))\n',
     replace: '  if (transfer.wished === null)\n',
     heldBy: 'test/raft/core/transfer.test.ts',
   },

@@ -215,7 +215,12 @@ export class FileWorld {
           return {
             node: id,
             appliedIndex: applied,
-            files: { count, bytes: 0, ...keeper.countMissing(this.#nowMs), isCatchingUp: applied < heardFrom },
+            files: {
+              count,
+              bytes: 0,
+              ...keeper.countMissing(this.#nowMs),
+              isCatchingUp: applied < heardFrom,
+            },
           };
         }),
     );

@@ -1,5 +1,11 @@
 import type { ArchivePerson, ArchiveRoom } from '../../../src/archives/archive.ts';
-import { hasNoLocalPosts, appendLateAfter, originOf, planFor, type Planned } from '../../../src/archives/plan.ts';
+import {
+  hasNoLocalPosts,
+  appendLateAfter,
+  originOf,
+  planFor,
+  type Planned,
+} from '../../../src/archives/plan.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';

@@ -37,7 +37,8 @@ it("a node's own HTTPS name is allowed next to a publicUrl", () => {
     () => [{ id: 'n1', url: 'https://chat.example.com', isPublic: true }],
     () => ['https://oslo.example.com:8443'],
   );
-  const isAllowed = (host: string): boolean => gate.hasAllowedHost({ headers: { host }, socket: {} } as never);
+  const isAllowed = (host: string): boolean =>
+    gate.hasAllowedHost({ headers: { host }, socket: {} } as never);
   expect(['chat.example.com', 'oslo.example.com:8443', 'other.example.com'].map(isAllowed)).toEqual([
     true,
     true,

@@ -23,7 +23,8 @@ beforeEach(() => {
   isOff = false;
   const letterService = {
     confirm: (...all: Parameters<AccountMail['confirm']>) => accountMail.confirm(...all),
-    requestPasswordReset: (...all: Parameters<AccountMail['requestPasswordReset']>) => accountMail.requestPasswordReset(...all),
+    requestPasswordReset: (...all: Parameters<AccountMail['requestPasswordReset']>) =>
+      accountMail.requestPasswordReset(...all),
     verifyResetTicket: (ticket: string) => accountMail.verifyResetTicket(ticket),
   };
   chat = new PipeHarness({ freeGuesses: Infinity }, {}, NEXT_RULES, undefined, undefined, {

@@ -89,7 +89,10 @@ test.each([
 
 test('one-click unsubscribe is offered only over HTTPS', async () => {
   const server = await serverWith();
-  await new Mailer(server.ca).send(without(server), { ...letter, unsubscribeUrl: 'http://chat.example.com/mail/end' });
+  await new Mailer(server.ca).send(without(server), {
+    ...letter,
+    unsubscribeUrl: 'http://chat.example.com/mail/end',
+  });
   expect([...(server.mails[0]?.headers.keys() ?? [])].filter((it) => it.startsWith('list-'))).toEqual([
     'list-unsubscribe',
   ]);

@@ -73,7 +73,9 @@ test.each([
   request();
   expect(await senders()).toEqual([sender]);
   expect(letters[0]?.subject).toBe('Dein Chat-Passwort zurücksetzen');
-  expect(nodes.get('n1')?.verifyResetTicket(/%7C(\S+)/.exec(letters[0]?.text ?? '')?.[1] ?? '')).toMatchObject({
+  expect(
+    nodes.get('n1')?.verifyResetTicket(/%7C(\S+)/.exec(letters[0]?.text ?? '')?.[1] ?? ''),
+  ).toMatchObject({
     account: 1,
   });
 });

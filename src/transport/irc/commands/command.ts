@@ -49,7 +49,10 @@ export function matcherOf(mask: string): (text: string) => boolean {
         maskIndex += 1;
         star = maskIndex;
         starEnd = textIndex;
-      } else if (maskIndex < wanted.length && (wanted[maskIndex] === '?' || wanted[maskIndex] === given[textIndex])) {
+      } else if (
+        maskIndex < wanted.length &&
+        (wanted[maskIndex] === '?' || wanted[maskIndex] === given[textIndex])
+      ) {
         maskIndex += 1;
         textIndex += 1;
       } else if (star !== -1) {

@@ -15,10 +15,22 @@ import type { MessageId } from '../../../chat/ids.ts';
 
 /** Commands for messages and reactions. */
 export const messageCommands: Commands = {
-  PRIVMSG: { when: 'open', params: 0, run: (session, params, tags) => handleMessage(session, 'PRIVMSG', params, tags) },
-  NOTICE: { when: 'open', params: 0, run: (session, params, tags) => handleMessage(session, 'NOTICE', params, tags) },
+  PRIVMSG: {
+    when: 'open',
+    params: 0,
+    run: (session, params, tags) => handleMessage(session, 'PRIVMSG', params, tags),
+  },
+  NOTICE: {
+    when: 'open',
+    params: 0,
+    run: (session, params, tags) => handleMessage(session, 'NOTICE', params, tags),
+  },
   /** An old command for messages to services. */
-  SQUERY: { when: 'open', params: 0, run: (session, params, tags) => handleMessage(session, 'PRIVMSG', params, tags) },
+  SQUERY: {
+    when: 'open',
+    params: 0,
+    run: (session, params, tags) => handleMessage(session, 'PRIVMSG', params, tags),
+  },
   TAGMSG: { when: 'open', params: 1, run: react },
   REDACT: { when: 'open', params: 2, run: redact },
 };
@@ -155,7 +167,8 @@ function react(session: IrcSession, [target = '']: readonly string[], tags: Tags
   const addedEmoji = tags.get('+draft/react');
   const removedEmoji = tags.get('+draft/unreact');
   if (about === null || (addedEmoji === undefined && removedEmoji === undefined)) return;
-  const chatCommand = addedEmoji === undefined ? `unreact|${about}|${removedEmoji}` : `react|${about}|${addedEmoji}`;
+  const chatCommand =
+    addedEmoji === undefined ? `unreact|${about}|${removedEmoji}` : `react|${about}|${addedEmoji}`;
   session.request(chatCommand, (reply) => {
     if (reply.code !== 'ok') session.fail('TAGMSG', 'INVALID_REACTION', target, errorText(reply));
   });
@@ -368,7 +381,11 @@ function* inBatch<Item>(
 }
 
 /** Returns the time of the last line that history shows, or 0 if there is none. */
-function* lastMessageTime(session: IrcSession, name: string, last: MessageId): Generator<Pause, number, undefined> {
+function* lastMessageTime(
+  session: IrcSession,
+  name: string,
+  last: MessageId,
+): Generator<Pause, number, undefined> {
   const { account } = session;
   const isWanted = historyFilter(session);
   const line = yield* read(session, (views) => views.line(account, last));

@@ -61,7 +61,8 @@ export const loginCommands: Commands = {
   QUIT: {
     when: 'always',
     params: 0,
-    run: (session, [why = '']) => session.closeGracefully(`quit${why === '' ? '' : `: ${why}`}`, `Quit: ${why}`),
+    run: (session, [why = '']) =>
+      session.closeGracefully(`quit${why === '' ? '' : `: ${why}`}`, `Quit: ${why}`),
   },
 };
 

@@ -124,7 +124,10 @@ const updateNode = (view: ClusterView, id: string, changed: (node: NodeView) => 
 });
 
 /** Inserts an event in time order. Duplicates are skipped, because a reopened stream repeats earlier events. */
-function withEvent(view: ClusterView, { node: id, seq, atMs, what }: NodeEventMessage): readonly ClusterEvent[] {
+function withEvent(
+  view: ClusterView,
+  { node: id, seq, atMs, what }: NodeEventMessage,
+): readonly ClusterEvent[] {
   const node = view.nodes.find((candidate) => candidate.id === id);
   const pid = node?.about?.pid ?? 0;
   const key = `${id} ${pid} ${seq}`;

@@ -46,7 +46,12 @@ it('an outage that nobody watched lasts from the death of the leader, though who
   const diedAtMs = FAILOVER.findLast(({ kind, node }) => kind === 'happened' && node === 'n1')!.atMs + 4_000;
   const before = FAILOVER.filter(({ kind, atMs }) => kind === 'about' || atMs < diedAtMs);
   const about = FAILOVER.find(({ kind, node }) => kind === 'about' && node === 'n2');
-  const happened = (node: string, seq: number, afterMs: number, what: Partial<NodeEventDetails>): PageMessage => ({
+  const happened = (
+    node: string,
+    seq: number,
+    afterMs: number,
+    what: Partial<NodeEventDetails>,
+  ): PageMessage => ({
     kind: 'happened',
     node,
     seq,
