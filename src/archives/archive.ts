@@ -150,7 +150,7 @@ export function linesOfMessage({
   return lines.map((line, at) => (at === 0 ? line : { ...line, reactions: [], isPinned: false }));
 }
 
-/** Adds the lines of a message, the first as a reply to line `answers`. @returns the number of the first line; -1 if there are none. */
+/** Adds the lines of a message, the first as a reply to line `replyTo`. @returns the number of the first line; -1 if there are none. */
 export function addMessage(
   into: LineSink,
   room: number,

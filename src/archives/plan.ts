@@ -56,7 +56,7 @@ export interface Plan extends Names {
   readonly takesUpdates?: boolean;
   /** Existing accounts that have the name of a person in the export, and may or may not belong to that person. */
   readonly doubtful: readonly string[];
-  /** The accounts in `doubtful` that were imported before, with another email address. */
+  /** The accounts in `ambiguous` that were imported before, with another email address. */
   readonly readdressed: readonly { readonly name: string; readonly here: string; readonly there: string }[];
   /** Existing rooms that have the name of a room in the export. */
   readonly met: readonly KnownRoom[];

@@ -13,7 +13,7 @@ export const isAbortSignal = (value: unknown): value is AbortSignalLike =>
   'addEventListener' in value &&
   typeof value.addEventListener === 'function';
 
-/** Calls `act` once when the signal is aborted. Returns a function that removes the listener. Does nothing without a signal. */
+/** Calls `callback` once when the signal is aborted. Returns a function that removes the listener. Does nothing without a signal. */
 export function whenAborted(signal: AbortSignalLike | undefined, callback: () => void): () => void {
   if (signal === undefined) return () => undefined;
   const stop = (): void => signal.removeEventListener('abort', onAbort);

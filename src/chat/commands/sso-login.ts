@@ -58,8 +58,8 @@ export const ssoLogin = command('vouch', {
   },
 
   line: 'vouch|ticket|code',
-  read(expireSsoLogins) {
-    const [ticket, code] = firstField(expireSsoLogins);
+  read(rest) {
+    const [ticket, code] = firstField(rest);
     return ticket === '' || code === null
       ? fault('vouch takes what the page got from /login, and the code that it had made before')
       : { ticket, code };

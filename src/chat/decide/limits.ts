@@ -49,7 +49,7 @@ const byteLimitRefusal = ({ limits }: ChatState): Decision<never> =>
   changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
 
 /**
- * Factors for the quota that one account may take of a shared resource (see `share`). The quota falls with the square of what is left, so something
+ * Factors for the quota that one account may take of a shared resource (see `quota`). The quota falls with the square of what is left, so something
  * always remains for others. After a hundred accounts have taken all they can, about one hundredth is left. One account alone may fill half of a
  * mailbox and a sixth of the message store, and own a sixth of all rooms.
  */
@@ -92,7 +92,7 @@ function checkMailQuota(state: ChatState, sender: AccountIndex, to: AccountIndex
     : null;
 }
 
-/** Returns a refusal if the account may not own another room, or null. `also` is the number of rooms that the same command already creates. */
+/** Returns a refusal if the account may not own another room, or null. `pendingRooms` is the number of rooms that the same command already creates. */
 export function checkRoomQuota(
   state: ChatState,
   by: AccountIndex,

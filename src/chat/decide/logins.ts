@@ -269,7 +269,7 @@ function evictAccountClients(state: ChatState, from: Origin, account: AccountInd
   return [...evictUnboundClients(state, evicted.length, client.key), ...expired];
 }
 
-/** The changes that make space for this many clients without an account. `leaving` is a client that is about to log in, and so no longer counts. */
+/** The changes that make space for this many clients without an account. `loggingIn` is a client that is about to log in, and so no longer counts. */
 export function evictUnboundClients(
   state: ChatState,
   count: number,

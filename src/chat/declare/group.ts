@@ -46,7 +46,7 @@ export const addedWithDefault = <Value>(
 ): AddedField<Value> => ({ ...field, unset });
 
 /**
- * Declares an optional property that older data does not have. It follows the rules of `later`, with undefined as the unset value. Use it for values
+ * Declares an optional property that older data does not have. It follows the rules of `addedWithDefault`, with undefined as the unset value. Use it for values
  * that are written as object literals, such as commands and room memberships.
  */
 export const added = <Value>(
@@ -57,7 +57,7 @@ export const added = <Value>(
 });
 
 /**
- * The code of a group's first `later` field. Data from version 0.3.0 can have a login code (`pass`) at the same offset, so this must differ from its
+ * The code of a group's first `addedWithDefault` field. Data from version 0.3.0 can have a login code (`pass`) at the same offset, so this must differ from its
  * first byte.
  */
 export const FIRST_ADDED_CODE = 2;
@@ -72,7 +72,7 @@ export function codecOf<F extends Codecs>(label: string, fields: F): Codec<Value
   };
 }
 
-/** Combines several fields into one. `hashed` overrides the order in which they are hashed, to keep the hash of a released version. */
+/** Combines several fields into one. `hashOrder` overrides the order in which they are hashed, to keep the hash of a released version. */
 export function group<F extends Fields>(
   label: string,
   fields: F,
@@ -93,7 +93,7 @@ function inOrder(fields: Fields, names: readonly string[] = Object.keys(fields))
   return Object.fromEntries(Object.entries(fields).sort(([a], [b]) => names.indexOf(a) - names.indexOf(b)));
 }
 
-/** Lists the fields of a group, each with its code. Only fields that are declared with `later` or `added` have a code; the others get 0. */
+/** Lists the fields of a group, each with its code. Only fields that are declared with `addedWithDefault` or `added` have a code; the others get 0. */
 function withCodes(fields: Codecs): readonly (readonly [name: string, field: AnyCodec, code: number])[] {
   const entries = Object.entries(fields);
   const first = entries.findIndex(([, field]) => isAdded(field));
@@ -124,7 +124,7 @@ function statementsOf(fields: Codecs, method: 'write' | 'hash', source: Function
   return lines.join('\n');
 }
 
-/** Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), … })`. Any remaining bytes are read as `later` fields. */
+/** Compiles `(reader) => ({ name0: read0(reader), name1: read1(reader), … })`. Any remaining bytes are read as `addedWithDefault` fields. */
 function readerOf(label: string, fields: Codecs): unknown {
   const source = new FunctionBuilder();
   const addedByCode = new Map<number, readonly [name: string, field: AnyCodec & AddedField<unknown>]>();
@@ -153,7 +153,7 @@ function readerOf(label: string, fields: Codecs): unknown {
 type OneOf<Kinds> = { [Kind in keyof Kinds]: { readonly kind: Kind } & ValuesOf<Kinds[Kind]> }[keyof Kinds];
 
 /**
- * A tagged union, written as the index of its kind followed by that kind's fields. Append new kinds at the end. `hashed` overrides the order in which
+ * A tagged union, written as the index of its kind followed by that kind's fields. Append new kinds at the end. `hashOrder` overrides the order in which
  * a kind's fields are hashed, to keep the hash of a released version.
  */
 export function oneOf<const Kinds extends Readonly<Record<string, Fields>>>(

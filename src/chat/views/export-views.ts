@@ -300,7 +300,7 @@ export class ExportViews {
     const isRoom = it.kind === 'room';
     const { importedMs, lastMs } =
       it.origin === ''
-        ? { broughtMs: 0, lastMs: this.#state.conversations.lines.latestMs(it.index) }
+        ? { importedMs: 0, lastMs: this.#state.conversations.lines.latestMs(it.index) }
         : importedEnd(this.#state, it.index);
     const lateMs = Math.max(it.lateMs, importedMs);
     const isKnown = this.takesUpdates && it.origin !== '' && (lateMs > 0 || it.shownFrom === 0);

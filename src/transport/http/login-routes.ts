@@ -110,7 +110,7 @@ export interface MailSource {
   /** Returns the action of a link, or null if its ticket (the token in the link) is invalid or expired. `end` means unsubscribe. */
   readonly resolveLink: (what: 'confirm' | 'end', ticket: string, words: MailWords) => LinkAction | null;
   /** Submits a command to the cluster. */
-  readonly tell: (body: OutsideCommand, done: TaskDone) => void;
+  readonly submitLinkCommand: (body: OutsideCommand, done: TaskDone) => void;
 }
 
 const MAIL_WITHIN_MS = 5_000;
@@ -151,7 +151,7 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
         const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
           MAIL_WITHIN_MS,
           ['in-doubt'],
-          (answered) => source.tell(action.body, (...answer) => answered(answer)),
+          (answered) => source.submitLinkCommand(action.body, (...answer) => answered(answer)),
         );
         if (result?.kind === 'refused') return pages.unknown(reply);
         return outcome === 'done'

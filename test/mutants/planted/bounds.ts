@@ -42,8 +42,8 @@ export const boundsBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.4.1'),
     breaks: 'Entries for which a full disk has no room stay in memory, until there is none of that either.',
     file: 'src/raft/driver/replica.ts',
-    find: '!this.#hasTaken(message)) this.#parts.memory?.undoLast();',
-    replace: 'message === received && this.#hasTaken(message)) return;',
+    find: '!this.#hasAppended(message)) this.#parts.memory?.undoLast();',
+    replace: 'message === received && this.#hasAppended(message)) return;',
     heldBy: 'test/raft/driver/bounds.test.ts',
   },
   {
@@ -51,9 +51,9 @@ export const boundsBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.4.1'),
     breaks: 'No command leaves the memory of a leader while it reads others from its disk for a follower.',
     file: 'src/raft/driver/core-runner.ts',
-    find: '    if (this.#freeing !== null) return;\n',
+    find: '    if (this.#pendingFree !== null) return;\n',
     replace:
-      '    if (this.#freeing !== null || core.peers.some(({ matchIndex }) => matchIndex < core.commitIndex)) return;\n',
+      '    if (this.#pendingFree !== null || core.peers.some(({ matchIndex }) => matchIndex < core.commitIndex)) return;\n',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },
   {
@@ -89,8 +89,8 @@ export const boundsBugs: readonly Mutant[] = [
     breaks:
       'A leader that is far behind takes one snapshot after the other, and none reaches what its disk does not give back.',
     file: 'src/raft/driver/snapshots.ts',
-    find: '(this.#lacksEntry && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||',
-    replace: 'this.#lacksEntry ||',
+    find: '(this.#hasUncoveredLogDamage && applier.appliedIndex >= (this.#unreadableLogAt ?? 0)) ||',
+    replace: 'this.#hasUncoveredLogDamage ||',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },
   {
@@ -126,7 +126,7 @@ export const boundsBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Batches count as on their way when they have been applied: what comes then waits for ever.',
     file: 'src/raft/driver/submitter.ts',
-    find: '    this.#open.shift();\n',
+    find: '    this.#inFlight.shift();\n',
     replace: '',
   },
   {
@@ -143,7 +143,7 @@ export const boundsBugs: readonly Mutant[] = [
     origin: shippedBy('dqlite', '#589'),
     breaks: 'A node with a full disk takes commands: what is kept for votes and no-ops is used up.',
     file: 'src/raft/driver/peers.ts',
-    find: "    if (this.#takenBytes + bytes > this.#parts.store.roomBytes) return 'no-room';\n",
+    find: "    if (this.#reservedBytes + bytes > this.#parts.store.roomBytes) return 'no-room';\n",
     replace: '',
   },
   {
@@ -151,9 +151,9 @@ export const boundsBugs: readonly Mutant[] = [
     origin: shippedBy('dqlite', '#589'),
     breaks: 'A node whose disk was full once says so for ever.',
     file: 'src/raft/driver/peers.ts',
-    find: "this.#ticksShort = store.lacks === 'nothing' ? 0 : this.#ticksShort + 1;",
+    find: "this.#ticksFull = store.lacks === 'nothing' ? 0 : this.#ticksFull + 1;",
     replace:
-      "this.#ticksShort += store.lacks === 'nothing' && this.#ticksShort < settings.electionTicks ? 0 : 1;",
+      "this.#ticksFull += store.lacks === 'nothing' && this.#ticksFull < settings.electionTicks ? 0 : 1;",
   },
   {
     name: 'nothing-kept-for-votes',

@@ -43,6 +43,6 @@ export const hintBugs: readonly Mutant[] = [
     file: 'src/raft/driver/cluster-node.ts',
     find: '    this.#peers.disconnected(peer);\n',
     replace:
-      "    this.#peers.disconnected(peer);\n    this.#give({ kind: 'leader-suspected', leader: peer });\n",
+      "    this.#peers.disconnected(peer);\n    this.#enqueue({ kind: 'leader-suspected', leader: peer });\n",
   },
 ];

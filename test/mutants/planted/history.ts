@@ -68,7 +68,7 @@ export const historyBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A reply or a snapshot reads a slab whose memory now holds other messages.',
     file: 'src/chat/state/message-slab.ts',
-    find: 'this.#isLent ? undefined : () => onFree(bytes)',
+    find: 'this.#isShared ? undefined : () => onFree(bytes)',
     replace: '() => onFree(bytes)',
     heldBy: COLD_TEST,
   },

@@ -9,8 +9,8 @@ export const ircBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A client confirms some lines, and those that were sent since count as received, too.',
     file: 'src/transport/irc/receipts.ts',
-    find: 'const confirmed = this.#asking;',
-    replace: 'const confirmed = this.#shownUpTo;',
+    find: 'const confirmed = this.#pingedUpTo;',
+    replace: 'const confirmed = this.#sentUpTo;',
     heldBy: LINES,
   },
   {
@@ -29,7 +29,7 @@ export const ircBugs: readonly Mutant[] = [
     breaks:
       'A client that comes back is shown what it has read, because the place that it takes now was not used for long.',
     file: 'src/transport/irc/feed.ts',
-    find: 'const seen = Math.max(after, this.#shownUpTo);',
+    find: 'const seen = Math.max(after, this.#sentUpTo);',
     replace: 'const seen = after;',
     heldBy: LINES,
   },

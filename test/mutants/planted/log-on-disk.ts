@@ -229,7 +229,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Entries that were read from the disk for one server are sent to the next of that name.',
     file: 'src/raft/driver/core-runner.ts',
-    find: '    this.#stored.forget(peer);\n',
+    find: '    this.#diskBackedSends.forget(peer);\n',
     replace: '',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
   },

@@ -15,8 +15,8 @@ export const pipeBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Messages that had to wait for room are forgotten when there is room again.',
     file: 'src/transport/pipe/pushes.ts',
-    find: '    if (this.#heldBack.has(connection)) this.markStale(connection);',
-    replace: '    if (this.#heldBack.has(connection)) this.#heldBack.delete(connection);',
+    find: '    if (this.#paused.has(connection)) this.markStale(connection);',
+    replace: '    if (this.#paused.has(connection)) this.#paused.delete(connection);',
   },
   {
     name: 'own-silence-ends-a-line',

@@ -129,7 +129,7 @@ export const serverBugs: readonly Mutant[] = [
     breaks:
       'A learner that copies more slowly than the leader writes votes hours later, though no majority would grow.',
     file: 'src/raft/driver/membership-policy.ts',
-    find: "(isEven && (status === 'lagging' || (replaces === null && this.#catchingUp.hasWaitedOneTimeout(id))))",
+    find: "(isEven && (status === 'lagging' || (replaces === null && this.#catchUp.hasWaitedOneTimeout(id))))",
     replace: "(isEven && status === 'lagging' && id !== replaces)",
     heldBy: 'test/raft/driver/unmounted-volume.test.ts',
   },

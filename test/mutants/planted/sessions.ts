@@ -47,7 +47,7 @@ export const sessionBugs: readonly Mutant[] = [
     origin: shippedBy('hashicorp/raft', '#561'),
     breaks: "What an earlier process of the node had sent answers the new one's clients.",
     file: 'src/raft/driver/sessions.ts',
-    find: 'if (node !== this.#id || incarnation !== this.#own.current) return;',
+    find: 'if (node !== this.#id || incarnation !== this.#ownIncarnation.current) return;',
     replace: 'if (node !== this.#id || incarnation < 0) return;',
   },
   {
@@ -71,7 +71,7 @@ export const sessionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: "A new leader's intake begins with what is applied, not with what is in its log.",
     file: 'src/raft/driver/leader-intake.ts',
-    find: 'for (let index = this.#reached + 1; index <= end; index += 1) {',
+    find: 'for (let index = this.#scannedIndex + 1; index <= end; index += 1) {',
     replace: 'for (let index = end + 1; index <= end; index += 1) {',
   },
   {
@@ -99,7 +99,7 @@ export const sessionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A new leader passes over commands that have left its memory: they would be taken a second time.',
     file: 'src/raft/driver/leader-intake.ts',
-    find: '        this.#isHeldUp = true;\n        return null;\n',
+    find: '        this.#isBlocked = true;\n        return null;\n',
     replace: '        continue;\n',
     heldBy: 'test/raft/driver/log-end-sessions.test.ts',
   },

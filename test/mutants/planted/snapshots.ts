@@ -114,9 +114,9 @@ export const snapshotBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A follower accepts what a snapshot covers before its log on the disk begins there.',
     file: 'src/raft/core/durability.ts',
-    find: '    this.#lower(NO_INDEX);\n    staged.write.upTo = base.index;\n',
+    find: '    this.#capDurableAt(NO_INDEX);\n    staged.write.upTo = base.index;\n',
     replace:
-      '    this.#lower(NO_INDEX);\n    this.#durableIndex = base.index;\n    staged.write.upTo = base.index;\n',
+      '    this.#capDurableAt(NO_INDEX);\n    this.#durableIndex = base.index;\n    staged.write.upTo = base.index;\n',
   },
   {
     name: 'compact-past-the-snapshot',

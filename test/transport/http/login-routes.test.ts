@@ -51,7 +51,7 @@ function node(provider: Partial<Provider> = {}, ended: TaskOutcome = 'done') {
               body: { kind: 'mailed', account: 7 as never, upTo: 0 },
             }
           : null,
-      tell: (body, done) => {
+      submitLinkCommand: (body, done) => {
         told.push(body.kind);
         done(ended);
       },

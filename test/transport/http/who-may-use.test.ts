@@ -117,7 +117,7 @@ const options: HttpServerOptions = {
     client: new ProviderClient(),
     nowMs: () => Date.now(),
   }),
-  mail: { resolveLink: () => null, tell: (_body, done) => done('refused') },
+  mail: { resolveLink: () => null, submitLinkCommand: (_body, done) => done('refused') },
   maxConnections: 64,
 };
 
