@@ -9,11 +9,11 @@ import { Copies, type FileStoreOptions } from './copies.ts';
 import { FileFolderError, UploadError, type NamedFile, type Upload } from './upload.ts';
 import {
   FileKeeper,
-  RECENT_MS,
   SENT_WITHIN_MS,
   UNNAMED_FOR_MS,
   type FileTask,
   type MissingCounts,
+  recentUntil,
 } from './file-keeper.ts';
 import type { HeldFile, IncomingFile } from './file-folder.ts';
 import { Scrubber } from './scrubber.ts';
@@ -41,11 +41,6 @@ const MAX_ARRIVALS = 64;
 const MAX_ARRIVALS_OF_ACCOUNT = MAX_ARRIVALS / 2;
 /** The limit for all incoming files together. A higher rate would slow the chat. */
 const BYTES_PER_SECOND = 5_000_000;
-
-/** Until when a file counts as recent; null if it does not. A node that was cut off learns of files long after they were sent. */
-function recentUntil(sentMs: number, nowMs: number): number | null {
-  return Math.abs(nowMs - sentMs) < RECENT_MS ? nowMs + RECENT_MS : null;
-}
 
 /**
  * Stores the files of one node. It receives uploads, replicates them, fetches missing files, and removes those whose message is gone.

@@ -7,7 +7,8 @@ import { createCommandClient, type ClientOptions } from '../create-client.ts';
 import { readChange, logoutReasonText } from '../notices.ts';
 import { isConversationLine, type ConversationLine, type PushedMessage } from '../server-line.ts';
 import { WELCOME, completions } from './slash-commands.ts';
-import { TypedChat, type ChatOutput, type LineOutcome } from './typed-chat.ts';
+import { TypedChat, type LineOutcome } from './typed-chat.ts';
+import type { ChatOutput } from './chat-output.ts';
 import { Keyboard } from './keyboard.ts';
 import { DisplayNames } from './display-names.ts';
 import {

@@ -10,7 +10,8 @@ import type { ChatListener, OpenChat } from './chat-link.ts';
 import type { IrcContext } from './irc-context.ts';
 import { POLL_EVERY_MS, AbandonedGuests } from './abandoned-guests.ts';
 import { LOGIN_TIMEOUT_MS } from './registration.ts';
-import { IrcSession, type SessionOutput } from './session.ts';
+import { IrcSession } from './session.ts';
+import type { SessionOutput } from './session-output.ts';
 
 const TICK_EVERY_MS = 100;
 /** The most output bytes buffered for one client. Above that, its session is paused. */

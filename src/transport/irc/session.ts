@@ -4,7 +4,7 @@ import { TokenBucket } from '../pipe/rate-limits.ts';
 import { recordQuit } from './accounts.ts';
 import { Reactions } from './conversation-lines.ts';
 import { Capabilities, MultilineInput, Responses } from './ircv3.ts';
-import { ChatLinks, parseFields, handlePush, type ChatReply, type OpenChat } from './chat-link.ts';
+import { ChatLinks, parseFields, handlePush, type ChatReply } from './chat-link.ts';
 import { dispatch } from './commands/index.ts';
 import { Feed } from './feed.ts';
 import { HOST, isSameName, type IrcContext } from './irc-context.ts';
@@ -21,6 +21,7 @@ import {
 import { Jobs, type Steps } from './commands/command.ts';
 import { Registration } from './registration.ts';
 import { RoomList, Watch } from './room-list.ts';
+import type { SessionOutput } from './session-output.ts';
 
 /** Floods are throttled instead of disconnected, because a reconnecting client sends several commands for each room. */
 const RATE_LIMIT = { perSecond: 10, atOnce: 60 };
@@ -37,21 +38,6 @@ const MAX_POSTPONED = 30;
 const CLOSE_TIMEOUT_MS = 1_000;
 /** A client that is idle for this long gets a `PING`. After twice this time, it is disconnected. */
 const SILENT_AFTER_MS = 120_000;
-
-/** The output of a session. */
-export interface SessionOutput {
-  toClient(text: string): void;
-  /** Opens a connection to the pipe service for this client. */
-  readonly openChat: OpenChat;
-  /** Closes the client's connection once it has read the pending output. */
-  end(): void;
-  /** Signals that the session has work again. */
-  wake?(): void;
-  /** Whether the client reads more slowly than lines arrive. */
-  readonly isFull: boolean;
-  /** Whether accounts without a password may be created here. */
-  readonly guests: 'welcome' | 'refused';
-}
 
 /** The logged-in user. */
 export interface Person {

@@ -51,6 +51,7 @@ import {
   noAnswerIn,
   refusedBecause,
 } from './failure-reasons.ts';
+import { InDoubt } from './in-doubt.ts';
 
 /** Results after which the cluster stores something about the connection. */
 const BINDING_RESULTS: ReadonlySet<ChatResult['kind']> = new Set([
@@ -480,33 +481,3 @@ const numberOf = (connection: Connection, pending: PendingRequest): ClientReques
     ? null
     : { number, fingerprint: fingerprintOf(connection.role.clientId, pending.command) };
 };
-
-/**
- * Numbered commands that may still be executed, although no client waits for them. If a client repeats such a number and it cannot be executed now, the
- * answer must not be that nothing was done.
- */
-class InDoubt {
-  readonly #open = new Map<string, PendingRequest>();
-  readonly #keys = new WeakMap<PendingRequest, string>();
-
-  begin(connection: Connection, pending: PendingRequest): void {
-    const key = keyOf(connection, pending);
-    if (key === null) return;
-    this.#keys.set(pending, key);
-    this.#open.set(key, pending);
-  }
-
-  /** Removes a command whose outcome is now known. */
-  end(pending: PendingRequest): void {
-    const key = this.#keys.get(pending);
-    if (key !== undefined && this.#open.get(key) === pending) this.#open.delete(key);
-  }
-
-  has(connection: Connection, pending: PendingRequest): boolean {
-    const key = this.#open.size === 0 ? null : keyOf(connection, pending);
-    return key !== null && this.#open.has(key);
-  }
-}
-
-const keyOf = ({ role }: Connection, { tag }: PendingRequest): string | null =>
-  role.kind === 'client' && tag !== null ? `${role.clientId} ${tag}` : null;

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ClientError } from '../../../src/client/requests.ts';
 import type { ClientReply } from '../../../src/client/client-types.ts';
-import { TypedChat, type ChatOutput, type LineOutcome } from '../../../src/client/terminal/typed-chat.ts';
+import { TypedChat, type LineOutcome } from '../../../src/client/terminal/typed-chat.ts';
+import type { ChatOutput } from '../../../src/client/terminal/chat-output.ts';
 
 interface Talk {
   readonly conversation: TypedChat;

@@ -1,0 +1,17 @@
+import type { LineStyle } from './present.ts';
+
+/** Where output goes: a terminal, or the two outputs of a script. */
+export interface ChatOutput {
+  /** A person must confirm what cannot be undone, because they may have mistyped. A script is never asked. */
+  readonly who: 'person' | 'script';
+  /** Replies and messages. */
+  print(text: string): void;
+  /** Extra information, shown dimmed. */
+  printHint(text: string): void;
+  /** Reports why a line could not be run. */
+  printError(text: string): void;
+  /** Asks for a password without echo; null if the user cancels. */
+  askPassword(question: string): Promise<string | null>;
+  /** Returns the style for lines by these authors. Without this method, lines are shown plain. */
+  styleFor?(authors: readonly string[]): Promise<LineStyle>;
+}

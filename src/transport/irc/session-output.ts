@@ -1,0 +1,16 @@
+import type { OpenChat } from './chat-link.ts';
+
+/** The output of a session. */
+export interface SessionOutput {
+  toClient(text: string): void;
+  /** Opens a connection to the pipe service for this client. */
+  readonly openChat: OpenChat;
+  /** Closes the client's connection once it has read the pending output. */
+  end(): void;
+  /** Signals that the session has work again. */
+  wake?(): void;
+  /** Whether the client reads more slowly than lines arrive. */
+  readonly isFull: boolean;
+  /** Whether accounts without a password may be created here. */
+  readonly guests: 'welcome' | 'refused';
+}
