@@ -1,3 +1,352 @@
+import type { NodeId } from '../base/ordered-log.ts';
+
+/** A task for `FileStore`, which reports the outcome of each `copy` and `fetch` once. */
+export type FileTask =
+  /** Send the file to a node that lacks it, from the disk or as it arrives. The outcome is `onCopied` or `onCopyFailed`. */
+  | { readonly kind: 'copy'; readonly id: string; readonly to: NodeId }
+  /** Fetch the file from another node. The outcome is `onFetched` or `onFetchFailed`. */
+  | { readonly kind: 'fetch'; readonly id: string; readonly from: NodeId }
+  | { readonly kind: 'remove'; readonly id: string }
+  /** Ends a `spread` call, once. The outcome is `safe` if a majority has the file on disk, and `failed` after a timeout or a failed upload. */
+  | { readonly kind: 'settled'; readonly id: string; readonly outcome: 'safe' | 'failed' };
+
+export interface FileMember {
+  readonly id: NodeId;
+  readonly role: 'voter' | 'learner';
+}
+
+/** The progress of copying one file to a majority. */
+interface Replication {
+  /** Nodes that have the file on disk. */
+  readonly stored: Set<NodeId>;
+  readonly copying: Set<NodeId>;
+  /** Nodes that were unreachable or refused the file. */
+  readonly failed: Map<NodeId, Retry>;
+  /** The deadline. Null while the file is still arriving, because an upload may be slow. */
+  dueAtMs: number | null;
+}
+
+interface Retry {
+  /** Failed attempts so far. */
+  tries: number;
+  notBeforeMs: number;
+}
+
+/** A missing file. The other nodes are asked for it in rounds. */
+interface MissingFile extends Retry {
+  /** How many nodes reported in this round that they lack it. */
+  absent: number;
+}
+
+/** Counts of the files that this node lacks. */
+export interface MissingCounts {
+  /** Files that messages refer to, and that are not on this disk. */
+  readonly missing: number;
+  /** Missing files that were sent over a minute ago, and that another node may have. */
+  readonly overdue: number;
+  /** Missing files that every other node lacks too. */
+  readonly lost: number;
+  /** Files that were sent within the last minute, missing or not. */
+  readonly recent: number;
+}
+
+/** How long the other nodes may take once this one has the whole file. */
+const REPLICATION_TIMEOUT_MS = 30_000;
+const COPY_AGAIN_MS = 250;
+const FETCHES_AT_ONCE = 2;
+/** The pause after a full disk. Without it, the node would try thousands of missing files in a loop. */
+const DISK_FULL_PAUSE_MS = 2_000;
+/** For this long after its message was sent, a file may still be in transit to the last nodes. */
+export const RECENT_MS = 60_000;
+/** The longest pause between two rounds of fetching a missing file. */
+const LONGEST_WAIT_MS = 60_000;
+/** How long a file without a message is kept, because its message may still come. */
+export const UNNAMED_FOR_MS = 24 * 3_600_000;
+/** How long an upload can be attached to a message. Later, a node may have removed it. */
+export const SENT_WITHIN_MS = UNNAMED_FOR_MS / 2;
+
+/**
+ * Decides which files this node copies, fetches and removes. File contents are not in the Raft log: an upload is first copied to a majority, and a
+ * message in the log then refers to it by ID.
+ *
+ * A file is *named* if such a message exists, and *held* if it is complete on this node's disk. This class does no I/O. It receives events and emits
+ * `FileTask`s.
+ */
+export class FileKeeper {
+  readonly #self: NodeId;
+  readonly #emitTask: (task: FileTask) => void;
+  #members: readonly FileMember[] = [];
+  /** The complete files on this disk, and when each arrived. */
+  readonly #held = new Map<string, number>();
+  /** The files that messages refer to, as of the last applied entry. */
+  #named = new Set<string>();
+  /** Files that are being received, and the number of senders of each. */
+  readonly #arriving = new Map<string, number>();
+  readonly #replications = new Map<string, Replication>();
+  readonly #missing = new Map<string, MissingFile>();
+  /** Missing files that no other node had in the last round. */
+  readonly #lost = new Set<string>();
+  /** Recently sent files, and until when each counts as recent. */
+  readonly #recent = new Map<string, number>();
+  readonly #fetching = new Set<string>();
+  /** Missing files that a download is waiting for. */
+  readonly #urgent = new Set<string>();
+  /** Fetching is paused until this time. */
+  #pausedUntilMs = 0;
+
+  constructor(self: NodeId, emitTask: (task: FileTask) => void) {
+    this.#self = self;
+    this.#emitTask = emitTask;
+  }
+
+  /** Counts the missing files. */
+  countMissing(nowMs: number): MissingCounts {
+    for (const [id, untilMs] of this.#recent) if (nowMs >= untilMs) this.#recent.delete(id);
+    const missing = this.#missing.size;
+    // In a cluster of one node, a missing file is lost.
+    const lost = this.#others.length === 0 ? missing : this.#lost.size;
+    let arriving = 0;
+    for (const id of this.#recent.keys()) if (this.#missing.has(id) && !this.#lost.has(id)) arriving += 1;
+    return { missing, lost, overdue: Math.max(0, missing - lost - arriving), recent: this.#recent.size };
+  }
+
+  has(id: string): boolean {
+    return this.#held.has(id);
+  }
+
+  isNamed(id: string): boolean {
+    return this.#named.has(id);
+  }
+
+  /** Sets the current members of the cluster. */
+  setMembers(members: readonly FileMember[]): void {
+    const isNew =
+      members.length !== this.#members.length || members.some(({ id }, at) => id !== this.#members[at]?.id);
+    this.#members = members;
+    if (isNew) this.#lost.clear();
+    for (const id of this.#replications.keys()) this.#settleIfOnMajority(id);
+  }
+
+  // ---- the disk ----
+
+  /** The IDs of the files on this disk. */
+  get held(): IterableIterator<string> {
+    return this.#held.keys();
+  }
+
+  /** A client or another node has begun to send the file. Ends with `endArrival`. */
+  beginArrival(id: string): void {
+    this.#arriving.set(id, (this.#arriving.get(id) ?? 0) + 1);
+  }
+
+  /** One sender has finished or failed. */
+  endArrival(id: string): void {
+    const others = (this.#arriving.get(id) ?? 0) - 1;
+    if (others > 0) this.#arriving.set(id, others);
+    else this.#arriving.delete(id);
+  }
+
+  /** A client's upload was interrupted, or could not be stored. */
+  uploadFailed(id: string): void {
+    if (this.#replications.has(id)) this.#settle(id, 'failed');
+  }
+
+  /** The file is complete and durable on this disk. */
+  addHeld(id: string, sinceMs: number, nowMs: number): void {
+    this.#held.set(id, sinceMs);
+    this.#forgetMissing(id);
+    const replication = this.#replications.get(id);
+    if (replication === undefined) return;
+    replication.dueAtMs ??= nowMs + REPLICATION_TIMEOUT_MS;
+    replication.stored.add(this.#self);
+    this.#settleIfOnMajority(id);
+  }
+
+  /** The file has disappeared from this disk. */
+  removeHeld(id: string): void {
+    this.#held.delete(id);
+    if (this.#named.has(id)) this.#markMissing(id);
+  }
+
+  // ---- the log ----
+
+  /** Replaces the set of files that messages refer to. */
+  setNamed(ids: Iterable<string>): void {
+    this.#named = new Set(ids);
+    for (const id of this.#missing.keys()) if (!this.#named.has(id)) this.#forgetMissing(id);
+    for (const id of this.#named) this.#markMissing(id);
+  }
+
+  /** A message refers to the file. @param recentUntilMs set if it was sent recently. */
+  addNamed(id: string, recentUntilMs: number | null = null): void {
+    this.#named.add(id);
+    if (recentUntilMs !== null) this.#recent.set(id, recentUntilMs);
+    this.#markMissing(id);
+  }
+
+  /** The file's message was deleted, or the file was evicted to free space. */
+  removeNamed(id: string): void {
+    this.#named.delete(id);
+    this.#recent.delete(id);
+    this.#forgetMissing(id);
+    if (this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
+  }
+
+  // ---- copies ----
+
+  /** Starts copying a file to a majority. It must be on this disk, or arriving. */
+  replicate(id: string, nowMs: number): void {
+    if (this.#replications.has(id)) return;
+    const isHere = this.#held.has(id);
+    this.#replications.set(id, {
+      stored: new Set(isHere ? [this.#self] : []),
+      copying: new Set(),
+      failed: new Map(),
+      dueAtMs: isHere ? nowMs + REPLICATION_TIMEOUT_MS : null,
+    });
+    this.#settleIfOnMajority(id);
+    this.#copy(id, nowMs);
+  }
+
+  onCopied(id: string, to: NodeId): void {
+    const replication = this.#replications.get(id);
+    replication?.copying.delete(to);
+    replication?.stored.add(to);
+    this.#settleIfOnMajority(id);
+  }
+
+  onCopyFailed(id: string, to: NodeId, nowMs: number): void {
+    const replication = this.#replications.get(id);
+    if (replication === undefined) return;
+    replication.copying.delete(to);
+    const tries = (replication.failed.get(to)?.tries ?? 0) + 1;
+    replication.failed.set(to, { tries, notBeforeMs: nowMs + COPY_AGAIN_MS * 2 ** Math.min(tries, 4) });
+  }
+
+  // ---- what is missing ----
+
+  /** Gives a missing file priority, because a download waits for it. */
+  prioritize(id: string, nowMs: number): void {
+    const missingFile = this.#missing.get(id);
+    if (missingFile === undefined) return;
+    this.#urgent.add(id);
+    missingFile.notBeforeMs = nowMs;
+    this.#fetch(nowMs);
+  }
+
+  /** A fetch has succeeded. Call `addHeld` first. */
+  onFetched(id: string, nowMs: number): void {
+    this.#fetching.delete(id);
+    // The message was deleted during the fetch.
+    if (!this.#named.has(id) && this.#held.delete(id)) this.#emitTask({ kind: 'remove', id });
+    this.#fetch(nowMs);
+  }
+
+  /** A fetch has failed. @param reason `absent`: the other node lacks the file. `no-room`: this node cannot store files. */
+  onFetchFailed(id: string, reason: 'absent' | 'failed' | 'no-room', nowMs: number): void {
+    this.#fetching.delete(id);
+    if (reason === 'no-room') {
+      this.#pausedUntilMs = nowMs + DISK_FULL_PAUSE_MS;
+      return;
+    }
+    const missingFile = this.#missing.get(id);
+    if (missingFile === undefined) return;
+    missingFile.tries += 1;
+    if (reason === 'absent') missingFile.absent += 1;
+    const others = Math.max(1, this.#others.length);
+    // Each round asks every other node. The pause between rounds doubles.
+    const rounds = Math.floor(missingFile.tries / others);
+    if (missingFile.tries % others === 0) {
+      if (missingFile.absent >= others) this.#lost.add(id);
+      else this.#lost.delete(id);
+      missingFile.absent = 0;
+      missingFile.notBeforeMs = nowMs + Math.min(LONGEST_WAIT_MS, 250 * 2 ** Math.min(rounds, 10));
+      this.#urgent.delete(id);
+      // Moves the file to the end, so that those which can be fetched now come first.
+      this.#missing.delete(id);
+      this.#missing.set(id, missingFile);
+    }
+    this.#fetch(nowMs);
+  }
+
+  /** @param isCurrent whether this node has caught up with the log. Until then, its set of named files is incomplete. */
+  tick(nowMs: number, isCurrent: boolean): void {
+    for (const [id, replication] of this.#replications) {
+      if (replication.dueAtMs !== null && nowMs >= replication.dueAtMs) this.#settle(id, 'failed');
+      else this.#copy(id, nowMs);
+    }
+    if (isCurrent) this.#fetch(nowMs);
+  }
+
+  /** Removes files that have had no message for a day. Call it periodically. */
+  sweep(nowMs: number): void {
+    for (const [id, sinceMs] of this.#held) {
+      if (this.#named.has(id) || this.#replications.has(id) || nowMs - sinceMs < UNNAMED_FOR_MS) continue;
+      this.#held.delete(id);
+      this.#emitTask({ kind: 'remove', id });
+    }
+  }
+
+  get #others(): readonly FileMember[] {
+    return this.#members.filter(({ id }) => id !== this.#self);
+  }
+
+  /** Records the file as missing, unless it is on this disk. */
+  #markMissing(id: string): void {
+    if (!this.#held.has(id) && !this.#missing.has(id))
+      this.#missing.set(id, { tries: 0, notBeforeMs: 0, absent: 0 });
+  }
+
+  #forgetMissing(id: string): void {
+    this.#missing.delete(id);
+    this.#lost.delete(id);
+    this.#urgent.delete(id);
+  }
+
+  #copy(id: string, nowMs: number): void {
+    const replication = this.#replications.get(id);
+    if (replication === undefined) return;
+    for (const { id: to, role } of this.#others) {
+      // Learners fetch the file once a message refers to it.
+      if (role !== 'voter' || replication.stored.has(to) || replication.copying.has(to)) continue;
+      if (nowMs < (replication.failed.get(to)?.notBeforeMs ?? 0)) continue;
+      replication.copying.add(to);
+      this.#emitTask({ kind: 'copy', id, to });
+    }
+  }
+
+  #settleIfOnMajority(id: string): void {
+    const replication = this.#replications.get(id);
+    if (replication === undefined) return;
+    const voters = this.#members.filter(({ role }) => role === 'voter');
+    const stored = voters.filter((voter) => replication.stored.has(voter.id)).length;
+    if (stored * 2 > voters.length) this.#settle(id, 'safe');
+  }
+
+  #settle(id: string, outcome: 'safe' | 'failed'): void {
+    this.#replications.delete(id);
+    this.#emitTask({ kind: 'settled', id, outcome });
+  }
+
+  /** Starts fetches up to the concurrency limit, urgent files first. Each retry of a file goes to the next node. */
+  #fetch(nowMs: number): void {
+    const others = this.#others;
+    if (others.length === 0 || nowMs < this.#pausedUntilMs) return;
+    for (const ids of [this.#urgent, this.#missing.keys()]) {
+      for (const id of ids) {
+        if (this.#fetching.size >= FETCHES_AT_ONCE) return;
+        const missingFile = this.#missing.get(id);
+        if (missingFile === undefined || this.#fetching.has(id) || this.#arriving.has(id)) continue;
+        if (nowMs < missingFile.notBeforeMs) continue;
+        const from = others[missingFile.tries % others.length];
+        if (from === undefined) continue;
+        this.#fetching.add(id);
+        this.#emitTask({ kind: 'fetch', id, from: from.id });
+      }
+    }
+  }
+}
+
 /** Until when a file counts as recent; null if it does not. A node that was cut off learns of files long after they were sent. */
 export function recentUntil(sentMs: number, nowMs: number): number | null {
   return Math.abs(nowMs - sentMs) < RECENT_MS ? nowMs + RECENT_MS : null;
