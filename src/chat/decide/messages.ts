@@ -139,14 +139,16 @@ const TOTAL_BLOCKS_FACTOR = 10;
 function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
   const { forgottenTo } = state.conversations;
   let pinned: readonly MessageId[] | undefined;
-  const hiding = blocks.filter(({ after, upTo }) => {
-    if (upTo === null || upTo <= after) return false;
+  const needed = blocks.filter(({ after, upTo }) => {
+    if (upTo === null) return true;
+    if (upTo <= after) return false;
     if (upTo > forgottenTo) return true;
     pinned ??= pinsBeforeHistory(state);
     return (pinned[indexAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
   });
-  const kept = new Set(hiding.slice(-limit));
-  return blocks.filter((it) => it.upTo === null || kept.has(it));
+  if (needed.length <= limit) return needed;
+  const kept = new Set(needed.filter(({ upTo }) => upTo !== null).slice(-limit));
+  return needed.filter((it) => it.upTo === null || kept.has(it));
 }
 
 /** Returns the pinned messages that are older than the remaining history, in ascending order. */

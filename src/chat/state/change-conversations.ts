@@ -8,6 +8,7 @@ import {
   firstReadable,
   isBeingImported,
   marksIn,
+  otherSide,
   relationFact,
   type Block,
   type Marks,
@@ -152,10 +153,16 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
 /** Replaces the account's list of blocks against other accounts. */
 export function setBlocks(state: ChatState, account: AccountIndex, blocks: readonly Block[]): void {
   const { conversations, hash } = state;
-  // An account can have thousands of blocks, so those that stay are not hashed again.
-  const gone = new Set(blocksOf(state, account));
-  for (const block of blocks) if (!gone.delete(block)) hash.add(blockFact(account, block));
-  for (const block of gone) hash.remove(blockFact(account, block));
+  // An account can have thousands of blocks, so those that stay are not hashed again. Both lists are in the order in which the blocks began.
+  let at = 0;
+  for (const old of blocksOf(state, account)) {
+    const next = blocks[at];
+    if (next !== old) hash.remove(blockFact(account, old));
+    if (next?.whom !== old.whom || next.after !== old.after) continue;
+    if (next !== old) hash.add(blockFact(account, next));
+    at += 1;
+  }
+  for (const block of blocks.slice(at)) hash.add(blockFact(account, block));
   if (blocks.length === 0) conversations.blocks.delete(account);
   else conversations.blocks.set(account, { account, blocks });
 }
@@ -166,9 +173,9 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
     const conversation = state.conversations.table.get(index);
     if (conversation?.kind !== 'pair') continue;
     dropLevel(state, index, account);
-    const others = [conversation.first, conversation.second].filter((it) => it.account !== account);
-    if (others.every((it) => state.accounts.get(it.account) === undefined)) endConversation(state, index);
-    else for (const other of others) state.pendingChanges.listChanged(other.account);
+    const other = otherSide(conversation, account).account;
+    if (other === account || state.accounts.get(other) === undefined) endConversation(state, index);
+    else state.pendingChanges.listChanged(other);
   }
 }
 
@@ -205,7 +212,7 @@ export function addClearingLine(state: ChatState, index: ConversationIndex, text
     addLine(state, index, line);
     for (const { account } of [it.first, it.second]) markDevicesDirty(state, account);
   }
-  const accounts = it.kind === 'room' ? presence.inRoom(index) : [it.first.account, it.second.account];
+  const accounts = it.kind === 'room' ? presence.inRoom(state, index) : [it.first.account, it.second.account];
   for (const account of accounts) pendingChanges.listChanged(account);
 }
 
@@ -231,7 +238,8 @@ export function setRelation(
   if (before === undefined && place !== null) state.conversations.addForAccount(account, index);
   if (before !== undefined && place === null) state.conversations.removeForAccount(account, index);
   if (place?.kind !== 'member') dropLevel(state, index, account);
-  if (!isMember && state.presence.inRoom(index).has(account)) markReaderDirty(state, account);
+  if (!isMember && before?.kind === 'member' && state.presence.online.has(account))
+    markReaderDirty(state, account);
   state.presence.roomChanged(state, index, account);
   state.pendingChanges.marks(account, index);
   if (room.members === 0) closeRoom(state, index);
@@ -257,7 +265,7 @@ export function setRoom(state: ChatState, index: ConversationIndex, to: RoomSett
   conversations.unindex(before);
   alterConversation(state, index, (it) => Object.assign(it, to));
   conversations.index(conversations.table.get(index) ?? before);
-  for (const account of presence.inRoom(index)) pendingChanges.listChanged(account);
+  for (const account of presence.inRoom(state, index)) pendingChanges.listChanged(account);
 }
 
 /** Stores in each membership how far back the member can read now, so that a change of the room's history visibility does not reduce that. */

@@ -104,8 +104,9 @@ export class ConversationTables implements ConversationScalars {
   #talkCount = 0;
   /** How many group conversations each account has created. */
   readonly #talksBegun = new Map<AccountIndex | 0, number>();
-  /** How many rooms, and how many group conversations, each account is a member of. */
-  readonly #memberships = { rooms: new Map<AccountIndex, number>(), talks: new Map<AccountIndex, number>() };
+  /** The rooms that each account is a member of, and the number of its group conversations. */
+  readonly #joinedRooms = new Map<AccountIndex, ConversationIndex[]>();
+  readonly #joinedTalks = new Map<AccountIndex, number>();
   readonly #ofAccount = new Map<AccountIndex, ConversationIndex[]>();
   /** Each conversation's position in `#ofAccount`. Built for a long list on its first removal, since leaving all would otherwise take quadratic time. */
   readonly #positions = new Map<AccountIndex, Map<ConversationIndex, number>>();
@@ -150,13 +151,23 @@ export class ConversationTables implements ConversationScalars {
 
   /** The number of rooms, or of group conversations, that the account is a member of. */
   membershipsOf(account: AccountIndex, of: 'rooms' | 'talks'): number {
-    return this.#memberships[of].get(account) ?? 0;
+    return of === 'rooms' ? this.joinedRooms(account).length : (this.#joinedTalks.get(account) ?? 0);
+  }
+
+  /** The rooms that the account is a member of, without group conversations. In no particular order. */
+  joinedRooms(account: AccountIndex): readonly ConversationIndex[] {
+    return this.#joinedRooms.get(account) ?? NONE;
   }
 
   /** Updates the member counts after the account has joined (1) or left (-1) the room. */
   countMember(room: Room, account: AccountIndex, by: 1 | -1): void {
     room.members += by;
-    addTo(room.talk === null ? this.#memberships.rooms : this.#memberships.talks, account, by);
+    if (room.talk !== null) return addTo(this.#joinedTalks, account, by);
+    const joined = this.#joinedRooms.get(account);
+    if (joined === undefined) this.#joinedRooms.set(account, [room.index]);
+    else if (by === 1) joined.push(room.index);
+    else if (joined.length === 1) this.#joinedRooms.delete(account);
+    else joined.splice(joined.indexOf(room.index), 1);
   }
 
   /** The conversation of these two accounts, in any order. The last result is cached, because a decision and its changes both look it up. */

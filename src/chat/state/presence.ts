@@ -89,9 +89,10 @@ function* outstandingOf(state: ChatState, index: AccountIndex): Generator<Messag
     for (const it of held.values()) if (it.account === index) yield* it.messages;
 }
 
-const NOBODY: ReadonlySet<AccountIndex> = new Set();
-
-/** Tracks who is online, and in which rooms, so that a line in a room costs nothing for offline members. Derived from logins and connections. */
+/**
+ * Tracks who is online, and in which rooms, so that a line in a room costs nothing for offline members. Derived from logins and connections. Group
+ * conversations are not tracked, because they have few members, and a login would have to update thousands of them.
+ */
 export class Presence {
   readonly #online = new Set<AccountIndex>();
   readonly #inRoom = new Map<ConversationIndex, Set<AccountIndex>>();
@@ -102,9 +103,11 @@ export class Presence {
     return this.#online;
   }
 
-  /** The members of a room who are online. */
-  inRoom(room: ConversationIndex): ReadonlySet<AccountIndex> {
-    return this.#inRoom.get(room) ?? NOBODY;
+  /** The members of a room or group conversation who are online. */
+  inRoom({ conversations }: ChatState, room: ConversationIndex): Iterable<AccountIndex> {
+    const record = conversations.table.get(room);
+    if (record?.kind !== 'room' || record.talk === null) return this.#inRoom.get(room) ?? [];
+    return [...record.places.keys()].filter((it) => this.#online.has(it) && memberOf(record, it) !== null);
   }
 
   /** Marks the account for the next `flush`, because its logins may have changed. */
@@ -119,11 +122,11 @@ export class Presence {
     this.#dirty.clear();
   }
 
-  /** Updates the room's set of online members after the account has joined or left, or has gone online or offline. */
+  /** Updates the room's set of online members after the account has joined or left. */
   roomChanged(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
     const record = state.conversations.table.get(room);
-    const isMember = record?.kind === 'room' && memberOf(record, account) !== null;
-    if (isMember && this.#online.has(account)) this.#enter(room, account);
+    if (record?.kind !== 'room' || record.talk !== null) return;
+    if (memberOf(record, account) !== null && this.#online.has(account)) this.#enter(room, account);
     else this.#leave(room, account);
   }
 
@@ -133,7 +136,9 @@ export class Presence {
     if (isOnline) this.#online.add(account);
     else this.#online.delete(account);
     state.pendingChanges.presence(account);
-    for (const room of state.conversations.of(account)) this.roomChanged(state, room, account);
+    for (const room of state.conversations.joinedRooms(account))
+      if (isOnline) this.#enter(room, account);
+      else this.#leave(room, account);
   }
 
   #enter(room: ConversationIndex, account: AccountIndex): void {
@@ -178,7 +183,7 @@ export function markReadersDirty(state: ChatState): void {
   if (state.roomsWithNewLines.size === 0) return;
   const readers = new Set<AccountIndex>();
   for (const room of state.roomsWithNewLines)
-    for (const account of state.presence.inRoom(room)) readers.add(account);
+    for (const account of state.presence.inRoom(state, room)) readers.add(account);
   state.roomsWithNewLines.clear();
   for (const account of readers) markReaderDirty(state, account);
 }

@@ -187,14 +187,18 @@ export function* mergeConversationIds(
   direction: 'after' | 'before',
   spans?: Spans,
 ): Generator<MessageId> {
-  const lists = indexes.map((index) => {
+  const sign = direction === 'after' ? 1 : -1;
+  const sources: Source[] = [];
+  // Only the first ID of each list is read now, because a caller needs few of an account's thousands of lists.
+  for (const index of indexes) {
     const span = spans?.get(index);
     const lines = state.conversations.lines.of(index);
-    return span === undefined
-      ? idsFrom(lines, from, direction)
-      : idsWithin(lines, span, Math.min(from, span.below));
-  });
-  yield* mergeSorted(lists, direction);
+    const first = lines[direction](Math.min(from, span?.below ?? from), 1)[0];
+    if (first === undefined || first < (span?.first ?? 0)) continue;
+    const rest = span === undefined ? idsFrom(lines, first, direction) : idsWithin(lines, span, first);
+    sources.push({ next: sign * first, rest });
+  }
+  yield* mergeSources(sources, sign);
 }
 
 /** Merges sorted lists of IDs, which are all ascending or all descending. */
@@ -208,8 +212,15 @@ export function* mergeSorted(
     const first = rest.next();
     if (first.done === false) sources.push({ next: sign * first.value, rest });
   }
-  // A sorted array is a min-heap, so each ID takes few steps, however many conversations there are.
-  sources.sort((a, b) => a.next - b.next);
+  yield* mergeSources(sources, sign);
+}
+
+function* mergeSources(sources: Source[], sign: 1 | -1): Generator<MessageId> {
+  // With a min-heap, each ID takes few steps, however many conversations there are.
+  for (let at = sources.length >> 1; at >= 0; at -= 1) {
+    const source = sources[at];
+    if (source !== undefined) siftDown(sources, source, at);
+  }
   for (let source = sources[0]; source !== undefined; source = sources[0]) {
     yield messageId(sign * source.next);
     const next = source.rest.next();
@@ -246,9 +257,9 @@ interface Source {
   readonly rest: Iterator<MessageId>;
 }
 
-/** Replaces the top of the heap with `source`, and sifts it down. */
-function siftDown(heap: Source[], source: Source): void {
-  let at = 0;
+/** Puts `source` at this position of the heap, and sifts it down. */
+function siftDown(heap: Source[], source: Source, start = 0): void {
+  let at = start;
   for (;;) {
     const left = heap[2 * at + 1];
     const right = heap[2 * at + 2];

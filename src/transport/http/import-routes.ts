@@ -1,5 +1,4 @@
 import { Readable } from 'node:stream';
-import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { importBatch } from '../../chat/commands/import-batch.ts';
@@ -21,6 +20,7 @@ import {
   send,
   type AdminSource,
 } from './admin-answers.ts';
+import { streamJsonList } from './json-stream.ts';
 import { admits } from './admin-guard.ts';
 
 type ImportCommand = Extract<
@@ -275,34 +275,12 @@ export function addImportRoutes(
   });
 }
 
-/** The users or rooms per chunk. A large chat has many, so the response yields to the event loop between chunks. */
-const ITEMS_PER_CHUNK = 250;
-/** The size limit of a chunk, which rooms with many members reach first. */
-const MAX_CHUNK_CHARACTERS = 65_536;
-
 /** Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing users and rooms. */
 async function* streamImportContext(chat: ExportViews, page: string | null): AsyncGenerator<string> {
   yield JSON.stringify({ ...chat.importLimits(), page }).slice(0, -1);
   yield* streamJsonList('people', chat.knownPeople());
   yield* streamJsonList('rooms', chat.knownRooms());
   yield '}';
-}
-
-async function* streamJsonList(name: string, all: Iterable<object | undefined>): AsyncGenerator<string> {
-  let chunk = `,"${name}":[`;
-  let [visited, comma] = [0, ''];
-  for (const one of all) {
-    visited += 1;
-    if (one !== undefined) {
-      chunk += comma + JSON.stringify(one);
-      comma = ',';
-    }
-    if (visited % ITEMS_PER_CHUNK !== 0 && chunk.length < MAX_CHUNK_CHARACTERS) continue;
-    yield chunk;
-    chunk = '';
-    await setImmediate();
-  }
-  yield `${chunk}]`;
 }
 
 function answerOf(result: ChatResult): ImportAnswer {

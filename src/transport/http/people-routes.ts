@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { runView } from '../../base/run-view.ts';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
@@ -26,7 +27,7 @@ import { timeOf as timeIn } from '../../chat/text/search-terms.ts';
 import { nameFault } from '../../chat/text/visible-text.ts';
 import { hookKeyOf, invitationKeyOf } from '../pipe/client-identity.ts';
 import { addressesIn } from '../../chat/state/login-and-mail.ts';
-import { ExportPages, exportPage, toApiUser, type ExportPage } from './person-export.ts';
+import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from './person-export.ts';
 import { ADDRESS_LIST } from './address-list.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import { shownAuditEntry } from './audit-notes.ts';
@@ -113,7 +114,11 @@ export function addPeopleRoutes(
       reply,
       ExportBody,
       () => ({ kind: 'export', name }),
-      ({ subject }, { after }) => servePage(subject, after),
+      async ({ subject }, { after }) => {
+        const page = await servePage(subject, after);
+        void reply.type('application/json; charset=utf-8');
+        return Readable.from(streamPage(page));
+      },
     );
   });
 
@@ -299,7 +304,7 @@ export class PeopleRequests {
     reply: FastifyReply,
     schema: z.ZodType<Body>,
     orderOf: (body: Body) => Order | Promise<Order>,
-    respondWith: (ordered: Ordered, body: Body) => PeopleDone | Promise<PeopleDone>,
+    respondWith: (ordered: Ordered, body: Body) => PeopleDone | Promise<PeopleDone | Readable>,
   ): Promise<FastifyReply> {
     const views = this.#views(reply);
     if (views === null) return reply;

@@ -4,6 +4,7 @@ import type { Pause } from '../../base/cold-store.ts';
 import { RecentMap } from '../../base/memory.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';
 import type { PersonSummary, WebhookSummary } from '../../chat/views/people-views.ts';
+import { streamJsonList } from './json-stream.ts';
 
 /** The number of exports tracked. If more run at once, one may be recorded in the audit journal more than once. */
 const MAX_TRACKED = 100;
@@ -53,6 +54,7 @@ export function* exportPage(
     after > 0
       ? []
       : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
+  yield;
   const { lines } = yield* conversations.loadLines(account, after, {
     max: LINES_PER_PAGE,
     of: 'all',
@@ -67,6 +69,13 @@ export function* exportPage(
   const last = lines.length < LINES_PER_PAGE ? undefined : lines.at(-1);
   yield;
   return { records: [...about, ...messages], next: last?.id ?? null };
+}
+
+/** Streams a page as JSON, because the first page may list thousands of conversations. */
+export async function* streamPage({ records, ...rest }: ExportPage): AsyncGenerator<string> {
+  yield JSON.stringify(rest).slice(0, -1);
+  yield* streamJsonList('records', records);
+  yield '}';
 }
 
 /** Returns the records of the user's push subscriptions and webhooks. */
@@ -92,7 +101,9 @@ function* accountRecords(
   conversations: ConversationViews,
 ): Generator<Pause, readonly object[]> {
   const rooms: object[] = [];
-  for (const [at, name] of conversations.roomNamesOf(person.account).toSorted().entries()) {
+  const names = conversations.roomNamesOf(person.account);
+  yield;
+  for (const [at, name] of names.toSorted().entries()) {
     if (at % ROOMS_PER_TURN === 0) yield;
     const room = conversations.room(person.account, name);
     if (room?.role === 'owner' || room?.role === 'member') rooms.push({ kind: 'room', ...room });

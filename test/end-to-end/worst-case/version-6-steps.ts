@@ -114,6 +114,7 @@ export const VERSION_6_STEPS: Readonly<Record<string, Step>> = {
       archives: true,
     });
   }),
+  'the first page of an export': order('export', 2)[1],
   'DELETE /people/:name/picture': request((attempt) =>
     attempt.http('DELETE', `/people/${victim(attempt.number % 5, attempt)}/picture`),
   ),

@@ -1,0 +1,27 @@
+import { setImmediate } from 'node:timers/promises';
+
+/** The items per chunk. A list may have many, so the response yields to the event loop between chunks. */
+const ITEMS_PER_CHUNK = 250;
+/** The size limit of a chunk, which rooms with many members reach first. */
+const MAX_CHUNK_CHARACTERS = 65_536;
+
+/** Streams a list as a further field of a JSON object. Skips undefined items. */
+export async function* streamJsonList(
+  name: string,
+  all: Iterable<object | undefined>,
+): AsyncGenerator<string> {
+  let chunk = `,"${name}":[`;
+  let [visited, comma] = [0, ''];
+  for (const one of all) {
+    visited += 1;
+    if (one !== undefined) {
+      chunk += comma + JSON.stringify(one);
+      comma = ',';
+    }
+    if (visited % ITEMS_PER_CHUNK !== 0 && chunk.length < MAX_CHUNK_CHARACTERS) continue;
+    yield chunk;
+    chunk = '';
+    await setImmediate();
+  }
+  yield `${chunk}]`;
+}
