@@ -28,6 +28,8 @@ export function checkConversations(machine: ChatMachine, pinned: readonly number
       expect(conversation.talk, 'only those for whom it was begun are in a talk').toEqual(
         expect.arrayContaining(there),
       );
+    // From version 6 of the rules on, a deleted account keeps places until its departure has ended.
+    if (machine.conversations()?.hasDepartures === true) continue;
     for (const [account] of conversation.places)
       expect(state.accounts.get(account), 'nobody who is gone has a place').toBeDefined();
   }
