@@ -117,19 +117,19 @@ interface MailSettingsProps {
 /** The form for the user's email address. An address takes effect once the user opens the link sent to it. */
 function MailSettings({ own, session }: MailSettingsProps): JSX.Element {
   const [typed, setTyped] = useState<string | null>(null);
-  const [said, setSaid] = useState<StatusMessage | null>(null);
+  const [status, setStatus] = useState<StatusMessage | null>(null);
   useEffect(() => {
     // Reloads on focus, because the confirmation link opens in another tab.
-    const look = (): void => void session.lists.load();
-    addEventListener('focus', look);
-    return () => removeEventListener('focus', look);
+    const reload = (): void => void session.lists.load();
+    addEventListener('focus', reload);
+    return () => removeEventListener('focus', reload);
   }, [session]);
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     const mail = (typed ?? own.mail).trim();
     const outcome = await session.command(`mail|${mail}`);
-    if (outcome.kind === 'refused') return setSaid({ kind: 'refused', text: outcome.why });
-    setSaid({ kind: 'done', text: mail === '' ? say('mailGone') : say('mailLinkSent', { mail }) });
+    if (outcome.kind === 'refused') return setStatus({ kind: 'refused', text: outcome.why });
+    setStatus({ kind: 'done', text: mail === '' ? say('mailGone') : say('mailLinkSent', { mail }) });
     await session.lists.load();
   };
   return (
@@ -144,8 +144,8 @@ function MailSettings({ own, session }: MailSettingsProps): JSX.Element {
           value={typed ?? own.mail}
           onInput={setTyped}
         />
-        <p class={said?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-          {said?.text}
+        <p class={status?.kind === 'refused' ? 'problem' : 'soft'} role="status">
+          {status?.text}
         </p>
         <Button type="submit">{say('save')}</Button>
       </form>
@@ -174,7 +174,7 @@ function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
     await load();
     return outcome;
   };
-  const end = async (name: string): Promise<void> => {
+  const revoke = async (name: string): Promise<void> => {
     await session.command(`unapp|${name}`);
     await load();
   };
@@ -196,7 +196,7 @@ function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
               <span class="grows">{name}</span>
               <span class="soft">{say('appSince', { day: shortDay(created) })}</span>
               <span class="answers">
-                <AskFirst question={say('appEndAsk', { name })} yes={say('end')} onYes={() => void end(name)}>
+                <AskFirst question={say('appEndAsk', { name })} yes={say('end')} onYes={() => void revoke(name)}>
                   {say('end')}
                   <span class="for-readers"> {name}</span>
                 </AskFirst>
@@ -212,19 +212,19 @@ function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
 const REMINDS_BEFORE_MS = 7 * 86_400_000;
 
 /** Whether the single sign-on should be renewed: in its last week, or in the last quarter of its lifetime if that is shorter. */
-function isDue({ company, lapses }: OwnAccount): boolean {
+function isRenewalDue({ company, lapses }: OwnAccount): boolean {
   const untilMs = Date.parse(lapses);
   return Date.now() > untilMs - Math.min(REMINDS_BEFORE_MS, (untilMs - Date.parse(company)) / 4);
 }
 
 /** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
 export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Element | null {
-  const [told, setTold] = useState<StatusMessage | null>(null);
+  const [result, setResult] = useState<StatusMessage | null>(null);
   const company = ssoProviderName();
   useEffect(() => {
     if (company === null || !hasSsoTicket()) return;
     void completeSsoLogin(session).then((outcome) =>
-      setTold(
+      setResult(
         outcome.kind === 'refused'
           ? { kind: 'refused', text: outcome.why }
           : { kind: 'done', text: say('signedInWith', { name: company }) },
@@ -235,18 +235,18 @@ export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Ele
   return (
     <>
       <div role="status">
-        {told !== null && (
-          <button class={`notice closes ${told.kind}`} type="button" onClick={() => setTold(null)}>
-            {told.text}
+        {result !== null && (
+          <button class={`notice closes ${result.kind}`} type="button" onClick={() => setResult(null)}>
+            {result.text}
             <Icon name="close" />
             <span class="for-readers">{say('close')}</span>
           </button>
         )}
       </div>
-      {isDue(state.own) && (
+      {isRenewalDue(state.own) && (
         <CompanyButton
           company={company}
-          says={say('signInAgain', { name: company, day: beforeWhen(state.own.lapses) })}
+          says={say('signInAgain', { name: company, day: deadlineText(state.own.lapses) })}
         />
       )}
     </>
@@ -254,7 +254,7 @@ export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Ele
 }
 
 /** Formats a deadline: `14:30` for today, `Friday` within the next six days, and `Friday, 25 December` after that. */
-export function beforeWhen(time: string, now = new Date()): string {
+export function deadlineText(time: string, now = new Date()): string {
   const days = -daysAgo(time, now);
   const parts: Intl.DateTimeFormatOptions =
     days < 1
