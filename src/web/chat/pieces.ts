@@ -22,7 +22,7 @@ export { PersonDialog, RoomDialog } from './view/conversation-dialogs.tsx';
 export { NewRoomDialog } from './view/room-naming.tsx';
 export { NewMessageDialog } from './finding/new-message.tsx';
 export { SearchDialog } from './finding/search-dialog.tsx';
-export { CompanyReminder } from './account/account-settings.tsx';
+export { SsoReminder } from './account/account-settings.tsx';
 export { SettingsDialog } from './view/settings-dialog.tsx';
 export { ThreadView } from './view/thread-view.tsx';
 export { MentionedOutsiders } from './view/mentioned.tsx';

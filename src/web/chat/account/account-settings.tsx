@@ -30,7 +30,7 @@ export function LoginSettings({ state, session }: LoginSettingsProps): JSX.Eleme
   const company = hasVersion5 ? ssoProviderName() : null;
   return (
     <>
-      {company !== null && <CompanySettings company={company} lapses={own.lapses} />}
+      {company !== null && <SsoSettings company={company} lapses={own.lapses} />}
       {own.password === 'own' && (
         <details>
           <summary>{say('changeYourPassword')}</summary>
@@ -45,7 +45,7 @@ export function LoginSettings({ state, session }: LoginSettingsProps): JSX.Eleme
   );
 }
 
-interface CompanySettingsProps {
+interface SsoSettingsProps {
   /** The display name of the single sign-on provider. */
   readonly company: string;
   /** When the single sign-on expires, as an ISO-8601 time; empty if the user has not used it yet. */
@@ -53,7 +53,7 @@ interface CompanySettingsProps {
 }
 
 /** The user's single sign-on settings. */
-function CompanySettings({ company, lapses }: CompanySettingsProps): JSX.Element {
+function SsoSettings({ company, lapses }: SsoSettingsProps): JSX.Element {
   const day = new Date(lapses || 0).toLocaleDateString(locale, { day: 'numeric', month: 'long' });
   return (
     <details>
@@ -218,7 +218,7 @@ function isRenewalDue({ company, lapses }: OwnAccount): boolean {
 }
 
 /** Reminds a signed-in user to renew the single sign-on before it expires, and shows the outcome. */
-export function CompanyReminder({ state, session }: LoginSettingsProps): JSX.Element | null {
+export function SsoReminder({ state, session }: LoginSettingsProps): JSX.Element | null {
   const [result, setResult] = useState<StatusMessage | null>(null);
   const company = ssoProviderName();
   useEffect(() => {

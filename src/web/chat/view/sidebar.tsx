@@ -20,7 +20,7 @@ import { memo } from './memo.ts';
 import { locale, say } from '../words/say.ts';
 
 const ActivityEntry = laterInPlace((all) => all.ActivityEntry, 'silently');
-const CompanyReminder = laterInPlace((all) => all.CompanyReminder, 'silently');
+const CompanyReminder = laterInPlace((all) => all.SsoReminder, 'silently');
 const Directory = later((all) => all.Directory);
 const NewMessageDialog = later((all) => all.NewMessageDialog);
 const NewRoomDialog = later((all) => all.NewRoomDialog);
