@@ -16,7 +16,7 @@ import { useEffect } from 'preact/hooks';
 import { Button } from '../shared/controls.tsx';
 import { useStore } from './session/store.ts';
 import { Inside, ConnectionBanner, preloadOnInput } from './later.tsx';
-import { forgottenLink } from './account/arrival.ts';
+import { resetLink } from './account/arrival.ts';
 import { SignIn } from './account/sign-in.tsx';
 
 document.documentElement.lang = language;
@@ -42,7 +42,7 @@ async function registerServiceWorker(): Promise<void> {
 /** The whole page. */
 function App({ tab }: { readonly tab: Tab }): JSX.Element {
   const state = useStore(tab.session.state);
-  const link = useStore(forgottenLink);
+  const link = useStore(resetLink);
   const isOutside = state.account === null;
   useEffect(() => {
     if (isOutside) preloadOnInput();

@@ -8,7 +8,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { Field, hasKeyboard } from '../view/first-elements.tsx';
-import { pageSetting, forgottenLink, hasSsoTicket } from './arrival.ts';
+import { pageSetting, resetLink, hasSsoTicket } from './arrival.ts';
 import { CompanyButton, ssoProviderName, completeSsoLogin } from './company.tsx';
 import { useIsLong } from '../later.tsx';
 import { useStore } from '../session/store.ts';
@@ -42,7 +42,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   const [registration, setRegistration] = useState(registrationHere);
   const [invitation, setInvitation] = useState(invitationHere);
   const isKnown = lastName !== null || registration === 'closed';
-  const linked = useStore(forgottenLink);
+  const linked = useStore(resetLink);
   /** The account that is already signed in here, if any. */
   const present = session.state.value.account;
   const company = ssoProviderName();
@@ -99,7 +99,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
     setIsBusy(false);
     switch (outcome.kind) {
       case 'done':
-        forgottenLink.change(() => null);
+        resetLink.change(() => null);
         return forgetInvitation();
       case 'welcomed':
         forgetInvitation();
@@ -157,7 +157,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
           </Button>
         )}
         {present !== null && (
-          <Button onClick={() => forgottenLink.change(() => null)}>
+          <Button onClick={() => resetLink.change(() => null)}>
             {say('continueAs', { name: present.name })}
           </Button>
         )}
