@@ -11,7 +11,7 @@ import { daysAgo, shortDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
 import { locale } from '../words/say.ts';
 import { pageSetting, hasSsoTicket } from './arrival.ts';
-import { CompanyButton, ssoProviderName, completeSsoLogin } from './company.tsx';
+import { SsoButton, ssoProviderName, completeSsoLogin } from './company.tsx';
 
 /** A success or error message for the user. */
 interface StatusMessage {
@@ -64,7 +64,7 @@ function SsoSettings({ company, lapses }: SsoSettingsProps): JSX.Element {
             ? say('companyOffer', { name: company })
             : say('companyAbout', { name: company, day })}
         </p>
-        <CompanyButton company={company} look="plain" />
+        <SsoButton company={company} look="plain" />
       </div>
     </details>
   );
@@ -244,7 +244,7 @@ export function SsoReminder({ state, session }: LoginSettingsProps): JSX.Element
         )}
       </div>
       {isRenewalDue(state.own) && (
-        <CompanyButton
+        <SsoButton
           company={company}
           says={say('signInAgain', { name: company, day: deadlineText(state.own.lapses) })}
         />

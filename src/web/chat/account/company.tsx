@@ -8,22 +8,22 @@ import { say } from '../words/say.ts';
 import { pageSetting, takeSsoTicket } from './arrival.ts';
 
 /** Storage key for a random code that ties a single sign-on to this tab. The ticket that the browser returns with is only valid with this code. */
-const CODE = 'conclave.company-code';
+const CODE_KEY = 'conclave.company-code';
 
 /** Storage key that is set from a sign-out until the next single sign-on. Without it, the provider would sign the last user in again without a prompt. */
-const ASK = 'conclave.ask-who';
+const PROMPT_KEY = 'conclave.ask-who';
 
 /** Sets whether the next single sign-on makes the provider prompt for an account. */
 export function forceSsoPrompt(isWanted: boolean): void {
   const storage = browserStorage('localStorage');
-  if (isWanted) storage.setItem(ASK, 'yes');
-  else storage.removeItem(ASK);
+  if (isWanted) storage.setItem(PROMPT_KEY, 'yes');
+  else storage.removeItem(PROMPT_KEY);
 }
 
 /** The display name of the single sign-on provider; null if there is none. */
 export const ssoProviderName = (): string | null => pageSetting('company');
 
-interface CompanyButtonProps {
+interface SsoButtonProps {
   /** The display name of the single sign-on provider. */
   readonly company: string;
   readonly look?: 'plain' | 'primary';
@@ -32,7 +32,7 @@ interface CompanyButtonProps {
 }
 
 /** Starts single sign-on. The provider redirects the browser back to this page. */
-export function CompanyButton({ company, look = 'primary', says }: CompanyButtonProps): JSX.Element {
+export function SsoButton({ company: provider, look = 'primary', says }: SsoButtonProps): JSX.Element {
   const [isLeaving, setIsLeaving] = useState(false);
   // The browser may restore the page from its back/forward cache with the old state.
   useEffect(() => {
@@ -40,32 +40,32 @@ export function CompanyButton({ company, look = 'primary', says }: CompanyButton
     addEventListener('pageshow', back);
     return () => removeEventListener('pageshow', back);
   }, []);
-  if (!isSecureContext) return <p class="soft">{say('companyInsecure', { name: company })}</p>;
+  if (!isSecureContext) return <p class="soft">{say('companyInsecure', { name: provider })}</p>;
   const leave = (): void => {
     setIsLeaving(true);
-    void leaveForCompany();
+    void redirectToProvider();
   };
   return (
     <Button look={look} disabled={isLeaving} onClick={leave}>
-      {says ?? say('signInWith', { name: company })}
+      {says ?? say('signInWith', { name: provider })}
     </Button>
   );
 }
 
 /** Redirects to the login route with the SHA-256 hash of a new code, in base64url. The code itself stays in this tab. */
-async function leaveForCompany(): Promise<void> {
+async function redirectToProvider(): Promise<void> {
   const code = newSecretCode();
-  sessionStorage.setItem(CODE, code);
+  sessionStorage.setItem(CODE_KEY, code);
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
   const text = btoa(String.fromCharCode(...hash));
-  const ask = browserStorage('localStorage').getItem(ASK) === null ? '' : '&ask=who';
-  location.assign(`/login?for=${text.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${ask}`);
+  const promptParameter = browserStorage('localStorage').getItem(PROMPT_KEY) === null ? '' : '&ask=who';
+  location.assign(`/login?for=${text.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${promptParameter}`);
 }
 
 /** Completes single sign-on with the ticket that the browser returned with. */
 export async function completeSsoLogin(session: ChatSession): Promise<SignInOutcome> {
-  const code = sessionStorage.getItem(CODE) ?? 'none';
-  sessionStorage.removeItem(CODE);
+  const code = sessionStorage.getItem(CODE_KEY) ?? 'none';
+  sessionStorage.removeItem(CODE_KEY);
   const outcome = await session.enter(`vouch|${takeSsoTicket() ?? 'none'}|${code}`);
   if (outcome.kind !== 'refused') forceSsoPrompt(false);
   return outcome;

@@ -9,7 +9,7 @@ import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { Field, hasKeyboard } from '../view/first-elements.tsx';
 import { pageSetting, resetLink, hasSsoTicket } from './arrival.ts';
-import { CompanyButton, ssoProviderName, completeSsoLogin } from './company.tsx';
+import { SsoButton, ssoProviderName, completeSsoLogin } from './company.tsx';
 import { useIsLong } from '../later.tsx';
 import { useStore } from '../session/store.ts';
 import { say, sayWith } from '../words/say.ts';
@@ -162,7 +162,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
           </Button>
         )}
         {company !== null && mode !== 'linked' && (
-          <CompanyButton company={company} look={mode === 'forgotten' ? 'plain' : 'primary'} />
+          <SsoButton company={company} look={mode === 'forgotten' ? 'plain' : 'primary'} />
         )}
         <div class="choice" role="group" aria-label={say('newHere')}>
           <button type="button" aria-pressed={mode === 'create'} onClick={() => change('create')}>
