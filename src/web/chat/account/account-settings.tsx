@@ -246,7 +246,7 @@ export function SsoReminder({ state, session }: LoginSettingsProps): JSX.Element
       {isRenewalDue(state.own) && (
         <SsoButton
           company={company}
-          says={say('signInAgain', { name: company, day: deadlineText(state.own.lapses) })}
+          label={say('signInAgain', { name: company, day: deadlineText(state.own.lapses) })}
         />
       )}
     </>

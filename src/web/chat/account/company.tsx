@@ -28,11 +28,11 @@ interface SsoButtonProps {
   readonly company: string;
   readonly look?: 'plain' | 'primary';
   /** Replaces the default label. */
-  readonly says?: string;
+  readonly label?: string;
 }
 
 /** Starts single sign-on. The provider redirects the browser back to this page. */
-export function SsoButton({ company: provider, look = 'primary', says }: SsoButtonProps): JSX.Element {
+export function SsoButton({ company: provider, look = 'primary', label }: SsoButtonProps): JSX.Element {
   const [isLeaving, setIsLeaving] = useState(false);
   // The browser may restore the page from its back/forward cache with the old state.
   useEffect(() => {
@@ -47,7 +47,7 @@ export function SsoButton({ company: provider, look = 'primary', says }: SsoButt
   };
   return (
     <Button look={look} disabled={isLeaving} onClick={leave}>
-      {says ?? say('signInWith', { name: provider })}
+      {label ?? say('signInWith', { name: provider })}
     </Button>
   );
 }
