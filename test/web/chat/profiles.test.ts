@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { readPerson } from '../../../src/client/people.ts';
-import { timeOfEnd } from '../../../src/web/chat/account/schedules.tsx';
+import { expiryTime } from '../../../src/web/chat/account/schedules.tsx';
 import { emptyState } from '../../../src/web/chat/model/chat-state.ts';
 import { dragged, largestCrop, moved, sideOf } from '../../../src/web/chat/model/crop.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../../../src/web/chat/model/schedules.ts';
@@ -11,7 +11,7 @@ it.each([
   ['afterThisWeek', 21, new Date(2026, 11, 28)],
   ['afterThisWeek', 27, new Date(2026, 11, 28)],
 ] as const)('a status that ends %s, set at noon on December %i, ends at %s', (end, day, time) => {
-  expect(timeOfEnd(end, '', new Date(2026, 11, day, 12))).toBe(time.toISOString());
+  expect(expiryTime(end, '', new Date(2026, 11, day, 12))).toBe(time.toISOString());
 });
 
 it('statuses are removed in the order of their ends, and others stay', () => {

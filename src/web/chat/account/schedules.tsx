@@ -9,7 +9,7 @@ import { say } from '../words/all.ts';
 import { locale } from '../words/say.ts';
 
 /** Formats the time at which something expires. The date is omitted if it is today. */
-export const endText = (time: string): string =>
+export const expiryText = (time: string): string =>
   new Date(time).toLocaleString(locale, {
     hour: 'numeric',
     minute: '2-digit',
@@ -18,7 +18,7 @@ export const endText = (time: string): string =>
 
 /** Formats a person's status, with its expiry time if it has one. */
 export const statusText = ({ status, statusUntil }: Person): string =>
-  statusUntil === undefined ? status : say('statusUntil', { status, time: endText(statusUntil) });
+  statusUntil === undefined ? status : say('statusUntil', { status, time: expiryText(statusUntil) });
 
 const MINUTE_MS = 60_000;
 
@@ -39,7 +39,7 @@ const STATUS_ENDS = {
 export type StatusEnd = keyof typeof STATUS_ENDS | 'never' | 'same';
 
 /** Returns the chosen expiry as an ISO-8601 time; empty for never. */
-export const timeOfEnd = (end: StatusEnd, current: string, now = new Date()): string =>
+export const expiryTime = (end: StatusEnd, current: string, now = new Date()): string =>
   end === 'same' ? current : end === 'never' ? '' : STATUS_ENDS[end](now).toISOString();
 
 interface StatusEndChoiceProps {
@@ -57,7 +57,7 @@ export const StatusEndChoice = ({ chosen, current, onChoose }: StatusEndChoicePr
       value={chosen === 'same' && current === '' ? 'never' : chosen}
       onChange={({ currentTarget }) => onChoose(currentTarget.value as StatusEnd)}
     >
-      {current !== '' && <option value="same">{endText(current)}</option>}
+      {current !== '' && <option value="same">{expiryText(current)}</option>}
       {(['never', ...(Object.keys(STATUS_ENDS) as (keyof typeof STATUS_ENDS)[])] as const).map((end) => (
         <option key={end} value={end}>
           {say(end)}

@@ -17,8 +17,8 @@ import { PictureSettings } from '../account/picture-settings.tsx';
 import {
   QuietHoursSettings,
   StatusEndChoice,
-  endText,
-  timeOfEnd,
+  expiryText,
+  expiryTime,
   type StatusEnd,
 } from '../account/schedules.tsx';
 
@@ -119,7 +119,7 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
       if (outcome.kind === 'refused') return setSaid({ kind: 'refused', text: outcome.why });
       forget();
     }
-    const next = status === '' ? '' : timeOfEnd(end, until);
+    const next = status === '' ? '' : expiryTime(end, until);
     // Changing the status clears its expiry time. A command is needed only if the chosen time differs from what is stored now.
     if (next !== (status === known.status ? until : '')) {
       const outcome = await session.command(`profile|until|${next}`);
@@ -290,7 +290,7 @@ function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
       <h3>{say('quiet')}</h3>
       {isQuiet(state) ? (
         <>
-          <p role="status">{say('quietUntil', { time: endText(state.quietUntil) })}</p>
+          <p role="status">{say('quietUntil', { time: expiryText(state.quietUntil) })}</p>
           <Button onClick={() => void until(null)}>{say('quietEnd')}</Button>
         </>
       ) : (
