@@ -39,12 +39,12 @@ const BUTTONS = {
 /** The card for signing in, or creating an account. */
 export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   const { session, lastName, neighbour } = tab;
-  const [registration, setRegistration] = useState(registrationHere);
-  const [invitation, setInvitation] = useState(invitationHere);
+  const [registration, setRegistration] = useState(registrationFromPage);
+  const [invitation, setInvitation] = useState(invitationFromUrl);
   const isKnown = lastName !== null || registration === 'closed';
   const linked = useStore(resetLink);
   /** The account that is already signed in here, if any. */
-  const present = session.state.value.account;
+  const currentAccount = session.state.value.account;
   const company = ssoProviderName();
   const [mode, setMode] = useState<Mode>(
     linked !== null ? 'linked' : isKnown && invitation === '' ? 'sign-in' : 'create',
@@ -55,7 +55,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   /** The account name that the cluster last rejected as taken. */
   const [taken, setTaken] = useState<string | null>(null);
   const [password, setPassword] = useState('');
-  const [own, setOwn] = useState('');
+  const [newPassword, setNewPassword] = useState('');
   const [isBusy, setIsBusy] = useState(false);
   const isSlow = useIsLong(isBusy);
   /** Whether the browser has just returned from the single sign-on provider. */
@@ -69,27 +69,27 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   // Focuses the first empty field or primary button, except on a phone, where the keyboard would cover half of the card. A layout effect runs before
   // the next key press, so the focus cannot move while the user types a name.
   useLayoutEffect(() => {
-    const stops = [...(card.current?.querySelectorAll<HTMLElement>('input, .primary') ?? [])];
-    const next = stops.find((stop) => !(stop instanceof HTMLInputElement) || stop.value === '');
+    const focusable = [...(card.current?.querySelectorAll<HTMLElement>('input, .primary') ?? [])];
+    const next = focusable.find((stop) => !(stop instanceof HTMLInputElement) || stop.value === '');
     if (hasKeyboard()) next?.focus();
   }, [mode === 'create' || mode === 'sign-in' ? '' : mode, isFollowing]);
   useEffect(() => {
-    if (registration !== 'open') void registrationNow().then(setRegistration);
+    if (registration !== 'open') void fetchRegistration().then(setRegistration);
   }, []);
-  const called = ownName(name);
+  const parsedName = ownName(name);
   const needsAccount =
-    mode === 'create' && name.trim() !== '' && (called.account === '' || called.account === taken);
-  const newName = needsAccount ? { ...called, account: account.trim() } : called;
+    mode === 'create' && name.trim() !== '' && (parsedName.account === '' || parsedName.account === taken);
+  const newName = needsAccount ? { ...parsedName, account: account.trim() } : parsedName;
   const asksInvitation = registration === 'invited' || invitation !== '';
 
-  const ask = (): Promise<SignInOutcome> => {
+  const sendRequest = (): Promise<SignInOutcome> => {
     if (mode === 'create') return session.createAccount(newName, password, invitation.trim());
-    if (mode === 'linked' && linked !== null) return session.signIn(linked.name, `${linked.ticket}|${own}`);
-    return session.signIn(called.account, mode === 'choose' ? `${password}|${own}` : password);
+    if (mode === 'linked' && linked !== null) return session.signIn(linked.name, `${linked.ticket}|${newPassword}`);
+    return session.signIn(parsedName.account, mode === 'choose' ? `${password}|${newPassword}` : password);
   };
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (mode === 'linked' || nameFault(newName.account) === null) void attempt(ask);
+    if (mode === 'linked' || nameFault(newName.account) === null) void attempt(sendRequest);
     else setProblem(say('nameRule'));
   };
   const attempt = async (credential: () => Promise<SignInOutcome>): Promise<void> => {
@@ -112,7 +112,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
         setRegistration('invited');
         return setProblem(say('invitationNeeded'));
       case 'taken':
-        setTaken(called.account);
+        setTaken(parsedName.account);
         setAccount(nextAccount(newName.account));
         return setProblem(say('isYours', { name: newName.account }));
       case 'needs-own-password':
@@ -126,7 +126,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
     else if (neighbour !== null && isFollowing)
       void attempt(() => tab.follow(neighbour)).then(() => setIsFollowing(false));
   }, []);
-  const change = (next: Mode): void => {
+  const switchMode = (next: Mode): void => {
     setMode(next);
     setProblem('');
   };
@@ -156,24 +156,24 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
             {say('continueAs', { name: neighbour.account.name })}
           </Button>
         )}
-        {present !== null && (
+        {currentAccount !== null && (
           <Button onClick={() => resetLink.change(() => null)}>
-            {say('continueAs', { name: present.name })}
+            {say('continueAs', { name: currentAccount.name })}
           </Button>
         )}
         {company !== null && mode !== 'linked' && (
           <SsoButton company={company} look={mode === 'forgotten' ? 'plain' : 'primary'} />
         )}
         <div class="choice" role="group" aria-label={say('newHere')}>
-          <button type="button" aria-pressed={mode === 'create'} onClick={() => change('create')}>
+          <button type="button" aria-pressed={mode === 'create'} onClick={() => switchMode('create')}>
             {say('newAccount')}
           </button>
-          <button type="button" aria-pressed={mode !== 'create'} onClick={() => change('sign-in')}>
+          <button type="button" aria-pressed={mode !== 'create'} onClick={() => switchMode('sign-in')}>
             {say('signIn')}
           </button>
         </div>
         {mode === 'forgotten' ? (
-          <Forgotten session={session} />
+          <ResetRequestForm session={session} />
         ) : mode === 'create' && registration === 'closed' ? (
           <p role="status">{say('operatorsCreate')}</p>
         ) : (
@@ -213,11 +213,11 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
                 onInput={setAccount}
               />
             )}
-            {mode === 'create' && !needsAccount && called.displayName !== '' && (
+            {mode === 'create' && !needsAccount && parsedName.displayName !== '' && (
               <p class="soft" role="status">
                 {sayWith('accountWillBe', {
-                  account: <strong>{called.account}</strong>,
-                  name: called.displayName,
+                  account: <strong>{parsedName.account}</strong>,
+                  name: parsedName.displayName,
                 })}
               </p>
             )}
@@ -230,8 +230,8 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
                   type="password"
                   autocomplete="new-password"
                   required
-                  value={own}
-                  onInput={setOwn}
+                  value={newPassword}
+                  onInput={setNewPassword}
                 />
               </>
             ) : (
@@ -247,7 +247,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
               {problem}
             </p>
             {mode === 'sign-in' && pageSetting('mail') !== null && (
-              <button class="as-link" type="button" onClick={() => change('forgotten')}>
+              <button class="as-link" type="button" onClick={() => switchMode('forgotten')}>
                 {say('forgotPassword')}
               </button>
             )}
@@ -272,23 +272,23 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
 }
 
 /** Requests a password reset link. The response does not reveal whether the address is known. */
-function Forgotten({ session }: { readonly session: ChatSession }): JSX.Element {
+function ResetRequestForm({ session }: { readonly session: ChatSession }): JSX.Element {
   const [mail, setMail] = useState('');
   const [isBusy, setIsBusy] = useState(false);
-  const [said, setSaid] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(null);
-  const ask = async (event: Event): Promise<void> => {
+  const [status, setStatus] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(null);
+  const sendRequest = async (event: Event): Promise<void> => {
     event.preventDefault();
     setIsBusy(true);
     const { code, text } = await session.ask(`mail|${mail.trim()}`);
     setIsBusy(false);
-    setSaid(
+    setStatus(
       code === 'ok'
         ? { kind: 'done', text: say('linkSent', { mail: mail.trim() }) }
         : { kind: 'refused', text: code === 'busy' ? say('tooManyLinks') : refusalSentence(text) },
     );
   };
   return (
-    <form class="fields" onSubmit={(event) => void ask(event)}>
+    <form class="fields" onSubmit={(event) => void sendRequest(event)}>
       <p class="soft">{say('forgottenAbout')}</p>
       <Field
         label={say('mailAddress')}
@@ -298,8 +298,8 @@ function Forgotten({ session }: { readonly session: ChatSession }): JSX.Element 
         value={mail}
         onInput={setMail}
       />
-      <p class={said?.kind === 'done' ? '' : 'problem'} role="status">
-        {said?.text}
+      <p class={status?.kind === 'done' ? '' : 'problem'} role="status">
+        {status?.text}
       </p>
       <Button look="primary" type="submit" disabled={isBusy}>
         {say(isBusy ? 'oneMoment' : 'sendLink')}
@@ -320,19 +320,19 @@ export type Registration = 'open' | 'invited' | 'closed';
 
 const TIMEOUT_MS = 5_000;
 
-function registrationHere(): Registration {
-  const said = pageSetting('registration');
-  return said === 'invited' || said === 'closed' ? said : 'open';
+function registrationFromPage(): Registration {
+  const status = pageSetting('registration');
+  return status === 'invited' || status === 'closed' ? status : 'open';
 }
 
 /** Fetches the current registration mode, because the browser may be showing a cached page. */
-async function registrationNow(): Promise<Registration> {
+async function fetchRegistration(): Promise<Registration> {
   try {
     const page = await (await fetch('/', { signal: AbortSignal.timeout(TIMEOUT_MS) })).text();
     return (/"conclave-registration" content="(invited|closed|open)"/.exec(page)?.[1] ??
-      registrationHere()) as Registration;
+      registrationFromPage()) as Registration;
   } catch {
-    return registrationHere();
+    return registrationFromPage();
   }
 }
 
@@ -340,7 +340,7 @@ async function registrationNow(): Promise<Registration> {
 const INVITATION = /^#invitation=([\w-]+)$/;
 
 /** The invitation in the page's address; empty if there is none. */
-const invitationHere = (): string => INVITATION.exec(location.hash)?.[1] ?? '';
+const invitationFromUrl = (): string => INVITATION.exec(location.hash)?.[1] ?? '';
 
 /** Removes a used invitation from the page's address. */
 function forgetInvitation(): void {
