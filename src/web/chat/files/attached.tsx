@@ -6,14 +6,14 @@ import type { SentFile } from '../../../client/messages.ts';
 import { say } from '../words/all.ts';
 
 interface AttachedProps {
-  readonly talk: string;
+  readonly conversation: string;
   readonly files: readonly Attachment[];
   /** null until the user has chosen a first file. */
   readonly attachments: Attachments | null;
 }
 
 /** The list above the composer of files that are about to be sent. */
-export function Attached({ talk: conversation, files, attachments }: AttachedProps): JSX.Element | null {
+export function Attached({ conversation, files, attachments }: AttachedProps): JSX.Element | null {
   const shown = useRef<HTMLLIElement>(null);
   const current = currentFile(files);
   // On a phone, the list has room for fewer than three files.
@@ -34,7 +34,7 @@ export function Attached({ talk: conversation, files, attachments }: AttachedPro
             <span class="name" dir="auto" title={file.name}>
               {file.name}
             </span>
-            <AttachmentState talk={conversation} file={file} attachments={attachments} />
+            <AttachmentState conversation={conversation} file={file} attachments={attachments} />
             {file.caption !== '' && (
               <small class="words" dir="auto">
                 {file.caption}
@@ -72,14 +72,14 @@ export const currentFile = <File extends Pick<Attachment, 'state'>>(
 const isSent = ({ state }: Attachment): boolean => ['waiting', 'on-its-way', 'uploaded'].includes(state.kind);
 
 interface AttachmentStateProps {
-  readonly talk: string;
+  readonly conversation: string;
   readonly file: Attachment;
   readonly attachments: Attachments;
 }
 
 /** Shows a file's size, upload progress or error. */
 function AttachmentState(props: AttachmentStateProps): JSX.Element {
-  const { talk: conversation, file, attachments } = props;
+  const { conversation, file, attachments } = props;
   const { state } = file;
   switch (state.kind) {
     case 'being-prepared':
@@ -123,7 +123,7 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
 }
 
 /** The button that switches between a photo's original and its smaller version. */
-function Versions({ talk: conversation, file, attachments }: AttachmentStateProps): JSX.Element | null {
+function Versions({ conversation, file, attachments }: AttachmentStateProps): JSX.Element | null {
   const { smaller, original, sends } = file;
   if (smaller === null) return null;
   return (

@@ -62,7 +62,7 @@ export function useFiles(
       canAnswer: state.value.hasVersion5,
       attached:
         files.length === 0 ? null : (
-          <Attached talk={conversation} files={files} attachments={pending.attachments} />
+          <Attached conversation={conversation} files={files} attachments={pending.attachments} />
         ),
       onFiles,
     },
