@@ -45,12 +45,12 @@ export function Attached({ conversation, files, attachments }: AttachedProps): J
             <button
               type="button"
               class="round"
-              title={say(isSent(file) ? 'cancel' : 'remove')}
+              title={say(isSending(file) ? 'cancel' : 'remove')}
               onClick={() => attachments.remove(conversation, file)}
             >
               <span aria-hidden="true">×</span>
               <span class="for-readers">
-                {say(isSent(file) ? 'cancel' : 'remove')} {file.name}
+                {say(isSending(file) ? 'cancel' : 'remove')} {file.name}
               </span>
             </button>
           )}
@@ -69,7 +69,7 @@ export const currentFile = <File extends Pick<Attachment, 'state'>>(
   files.find(({ state }) => state.kind === 'on-its-way' || state.kind === 'waiting') ??
   files.at(-1);
 
-const isSent = ({ state }: Attachment): boolean => ['waiting', 'on-its-way', 'uploaded'].includes(state.kind);
+const isSending = ({ state }: Attachment): boolean => ['waiting', 'on-its-way', 'uploaded'].includes(state.kind);
 
 interface AttachmentStateProps {
   readonly conversation: string;
@@ -101,7 +101,7 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
         <small class="problem" role="alert">
           {say(state.isFinal ? 'cannotBeSent' : 'notSent', { why: state.why })}{' '}
           {state.isFinal ? (
-            <Versions {...props} />
+            <VersionToggle {...props} />
           ) : (
             <button type="button" onClick={() => attachments.again(conversation, file)}>
               {say('tryAgain')}
@@ -114,7 +114,7 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
         <small>
           {sizeText(contentOf(file).size)}
           {isHardToShow(file) && <span>{say('hardToShow')}</span>}
-          <Versions {...props} />
+          <VersionToggle {...props} />
         </small>
       );
     default:
@@ -123,7 +123,7 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
 }
 
 /** The button that switches between a photo's original and its smaller version. */
-function Versions({ conversation, file, attachments }: AttachmentStateProps): JSX.Element | null {
+function VersionToggle({ conversation, file, attachments }: AttachmentStateProps): JSX.Element | null {
   const { smaller, original, sends } = file;
   if (smaller === null) return null;
   return (
@@ -137,7 +137,7 @@ function Versions({ conversation, file, attachments }: AttachmentStateProps): JS
   );
 }
 
-interface LargePictureProps {
+interface LightboxProps {
   readonly shown: SentFile;
   readonly pictures: readonly SentFile[];
   readonly onTurn: (file: SentFile) => void;
@@ -145,10 +145,10 @@ interface LargePictureProps {
 }
 
 /** A full-size picture above the page. The arrow keys show the previous and next one. */
-export function LargePicture({ shown, pictures, onTurn, onClose }: LargePictureProps): JSX.Element {
+export function Lightbox({ shown, pictures, onTurn, onClose }: LightboxProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
-  const place = pictures.findIndex(({ id }) => id === shown.id);
-  const [before, after] = [pictures[place - 1], pictures[place + 1]];
+  const index = pictures.findIndex(({ id }) => id === shown.id);
+  const [before, after] = [pictures[index - 1], pictures[index + 1]];
   const { address, status, onError } = useSource(shown);
   useEffect(() => dialog.current?.showModal(), []);
   const turn = (to: SentFile | undefined): void => {

@@ -67,7 +67,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
   };
 }
 
-const LargePicture = later((all) => all.LargePicture);
+const LargePicture = later((all) => all.Lightbox);
 
 interface GalleryProps {
   /** The loaded lines. The user can step through their pictures. */
