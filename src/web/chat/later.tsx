@@ -11,7 +11,7 @@ import type { Trouble } from './session/notices.ts';
 import { loadWords, say } from './words/say.ts';
 import { keyOf } from './model/conversation.ts';
 import { Store } from './session/store.ts';
-import type { Attachments, FileSession, Waiting } from './files/attachments.ts';
+import type { Attachments, FileSession, FilesByConversation } from './files/attachments.ts';
 import type { Attachment } from './files/files.tsx';
 
 /** The exports of the lazily loaded bundle. */
@@ -289,7 +289,7 @@ const MISSING = { unreachable: 'filesUnreachable', outdated: 'filesOutdated' } a
 
 /** Holds the pending files of all conversations. The code that prepares and sends them is loaded lazily. */
 export class PendingFiles {
-  readonly waiting = new Store<Waiting>(new Map());
+  readonly waiting = new Store<FilesByConversation>(new Map());
   /** null until the user has chosen a first file. */
   attachments: Attachments | null = null;
   readonly #session: FileSession;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { Attachment, ReplyTarget } from '../../../src/web/chat/files/files.tsx';
-import { Attachments, type Waiting } from '../../../src/web/chat/files/attachments.ts';
+import { Attachments, type FilesByConversation } from '../../../src/web/chat/files/attachments.ts';
 import { outgoingOf, refusedBy, sendLine } from '../../../src/web/chat/model/outgoing.ts';
 import { refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { Drafts, MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
@@ -26,7 +26,7 @@ class Desk {
   mostBytes = 100;
   refusal = '';
   hasVersion6 = false;
-  readonly waiting = new Store<Waiting>(new Map());
+  readonly waiting = new Store<FilesByConversation>(new Map());
   readonly files = new Attachments(
     this.waiting,
     {
@@ -92,7 +92,7 @@ describe('the files of one message', () => {
 
   it('are posted in order after the last upload, also if that is a retry', async () => {
     const desk = await afterFailedUpload();
-    desk.files.again('ben', desk.attached[1] as Attachment);
+    desk.files.retry('ben', desk.attached[1] as Attachment);
     await until('it is on its way again', async () => desk.uploads.length === 4);
     desk.uploads[3]?.done('two');
     await desk.until([]);
@@ -107,7 +107,7 @@ describe('the files of one message', () => {
 
   it('are not posted for the next account that signs in', async () => {
     const desk = await afterFailedUpload();
-    desk.files.forget();
+    desk.files.clear();
     expect([desk.posted, desk.states]).toEqual([[], []]);
   });
 });
@@ -145,7 +145,7 @@ describe('several files under version 6', () => {
     await desk.until(['a failed look', 'b failed']);
     expect(desk.afterReload).toBe('look');
     desk.refusal = '';
-    desk.files.again('ben', desk.attached[1] as Attachment);
+    desk.files.retry('ben', desk.attached[1] as Attachment);
     await upload(desk, ['c', 'd'], 2);
     await desk.until([]);
     expect([desk.posted.at(-1), desk.afterReload]).toEqual(['files|ben|c,d|look', '']);
@@ -222,7 +222,7 @@ describe('words that go with files', () => {
     await desk.until(['one failed look']);
     expect(desk.afterReload).toBe('look');
     const [one] = desk.attached;
-    if (one !== undefined) desk.files.again('ben', one);
+    if (one !== undefined) desk.files.retry('ben', one);
     await until('it is on its way again', async () => desk.uploads.length === 2);
     desk.refusal = '[ben has blocked you]';
     desk.uploads[1]?.done('id');

@@ -103,7 +103,7 @@ function AttachmentState(props: AttachmentStateProps): JSX.Element {
           {state.isFinal ? (
             <VersionToggle {...props} />
           ) : (
-            <button type="button" onClick={() => attachments.again(conversation, file)}>
+            <button type="button" onClick={() => attachments.retry(conversation, file)}>
               {say('tryAgain')}
             </button>
           )}

@@ -22,7 +22,7 @@ export interface FileSession {
 }
 
 /** The unsent files of each conversation, by `keyOf` its name, in the order in which they were added. */
-export type Waiting = ReadonlyMap<string, readonly Attachment[]>;
+export type FilesByConversation = ReadonlyMap<string, readonly Attachment[]>;
 
 /** The most files in one command. Further ones start another message. */
 const MAX_FILES = 10;
@@ -33,23 +33,23 @@ const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif)$/;
  * If the file is removed, the caption returns to the composer.
  */
 export class Attachments {
-  readonly #waiting: Store<Waiting>;
+  readonly #waiting: Store<FilesByConversation>;
   readonly #session: FileSession;
   readonly #tools: { readonly prepare: typeof prepare; readonly upload: typeof upload };
   /** The uploads in progress. This map and the next three are indexed by `Attachment.key`. */
   readonly #running = new Map<number, AbortController>();
   readonly #prepared = new Map<number, Promise<void>>();
   /** The captions that are saved with the drafts until their files are posted. */
-  readonly #held = new Map<number, Held>();
+  readonly #heldCaptions = new Map<number, Held>();
   /** For each file that is being sent: the keys of all files of its message. */
-  readonly #messages = new Map<number, readonly number[]>();
+  readonly #messageKeys = new Map<number, readonly number[]>();
   /** For each conversation, a promise that resolves when its queued uploads have finished. */
-  readonly #sent = new Map<string, Promise<void>>();
-  #last = 0;
+  readonly #uploadQueues = new Map<string, Promise<void>>();
+  #lastKey = 0;
   /** Resolves when all files that were added are ready. */
   #allPrepared: Promise<void> = Promise.resolve();
 
-  constructor(waiting: Store<Waiting>, session: FileSession, tools = { prepare, upload }) {
+  constructor(waiting: Store<FilesByConversation>, session: FileSession, tools = { prepare, upload }) {
     this.#waiting = waiting;
     this.#session = session;
     this.#tools = tools;
@@ -58,9 +58,9 @@ export class Attachments {
   /** Adds files to the message that is being written. */
   add(conversation: string, files: Iterable<File>): void {
     for (const file of files) {
-      this.#last += 1;
+      this.#lastKey += 1;
       const attachment: Attachment = {
-        key: this.#last,
+        key: this.#lastKey,
         name: file.name,
         original: file,
         smaller: null,
@@ -71,14 +71,14 @@ export class Attachments {
         state: { kind: 'being-prepared' },
       };
       this.#set(conversation, (all) => [...all, attachment]);
-      this.#prepareInTurn(conversation, attachment.key, file);
+      this.#queuePrepare(conversation, attachment.key, file);
     }
   }
 
   remove(conversation: string, { key }: Attachment): void {
     this.#running.get(key)?.abort();
     this.#returnCaption(conversation, key);
-    const keys = this.#messages.get(key) ?? [];
+    const keys = this.#messageKeys.get(key) ?? [];
     this.#drop(key);
     // The other files of its message may have been waiting only for this one.
     this.#postIfUploaded(keys);
@@ -95,49 +95,49 @@ export class Attachments {
    * @param answers the message that the files reply to.
    */
   send(conversation: string, text: string, answers: ReplyTarget | null = null): void {
-    const keys = this.#of(conversation)
+    const keys = this.#filesIn(conversation)
       .filter(isAttached)
       .map(({ key }) => key);
-    for (const [place, key] of keys.entries()) {
-      this.#messages.set(key, keys);
-      const caption = place === 0 ? text : '';
+    for (const [index, key] of keys.entries()) {
+      this.#messageKeys.set(key, keys);
+      const caption = index === 0 ? text : '';
       this.#change(key, { caption, answers, state: { kind: 'waiting' } });
       this.#holdCaption(conversation, key, caption);
-      this.#sendInTurn(conversation, key);
+      this.#queueUpload(conversation, key);
     }
   }
 
   /** Retries the failed files of a file's message. */
-  again(conversation: string, file: Attachment): void {
-    for (const key of this.#messages.get(file.key) ?? [file.key]) {
+  retry(conversation: string, file: Attachment): void {
+    for (const key of this.#messageKeys.get(file.key) ?? [file.key]) {
       const state = this.#find(key)[1]?.state;
       if (state?.kind !== 'failed' || state.isFinal) continue;
       this.#change(key, { state: { kind: 'waiting' } });
-      this.#sendInTurn(conversation, key);
+      this.#queueUpload(conversation, key);
     }
   }
 
   /** Removes all files when another account signs in. */
-  forget(): void {
-    this.#messages.clear();
+  clear(): void {
+    this.#messageKeys.clear();
     for (const [conversation, all] of this.#waiting.value)
       for (const file of all) this.remove(conversation, file);
   }
 
   /** Moves the files of a room that was renamed. */
   move(from: string, to: string): void {
-    const files = this.#of(from);
+    const files = this.#filesIn(from);
     if (files.length === 0) return;
     this.#set(to, (all) => [...all, ...files]);
     this.#set(from, () => []);
   }
 
   /** Queues a file's upload behind the conversation's earlier uploads. */
-  #sendInTurn(conversation: string, key: number): void {
-    const before = this.#sent.get(keyOf(conversation)) ?? Promise.resolve();
-    this.#sent.set(
+  #queueUpload(conversation: string, key: number): void {
+    const before = this.#uploadQueues.get(keyOf(conversation)) ?? Promise.resolve();
+    this.#uploadQueues.set(
       keyOf(conversation),
-      before.then(() => this.#upload(key)).then(() => this.#postIfUploaded(this.#messages.get(key) ?? [])),
+      before.then(() => this.#upload(key)).then(() => this.#postIfUploaded(this.#messageKeys.get(key) ?? [])),
     );
   }
 
@@ -148,21 +148,21 @@ export class Attachments {
     const content = contentOf(file);
     const running = new AbortController();
     this.#running.set(key, running);
-    const tell = (state: Attachment['state']): void => this.#change(key, { state });
-    tell({ kind: 'on-its-way', part: 0 });
+    const setState = (state: Attachment['state']): void => this.#change(key, { state });
+    setState({ kind: 'on-its-way', part: 0 });
     try {
       const id = await this.#tools.upload(
         content,
         nameOf(file.name, content),
         await ticketFor(this.#session, content.size),
         {
-          onPart: (part) => tell({ kind: 'on-its-way', part }),
+          onPart: (part) => setState({ kind: 'on-its-way', part }),
           signal: running.signal,
         },
       );
-      if (!running.signal.aborted) tell({ kind: 'uploaded', id });
+      if (!running.signal.aborted) setState({ kind: 'uploaded', id });
     } catch (error) {
-      if (!running.signal.aborted) tell({ kind: 'failed', why: (error as Error).message, isFinal: false });
+      if (!running.signal.aborted) setState({ kind: 'failed', why: (error as Error).message, isFinal: false });
     } finally {
       this.#running.delete(key);
     }
@@ -175,8 +175,8 @@ export class Attachments {
     if (!files.every((file) => file.state.kind === 'uploaded' || isLost(file))) return;
     // All commands are queued at once, so that the user's next message follows them, and they survive a reload.
     const uploaded = files.filter((file) => !isLost(file));
-    const most = this.#session.hasVersion6?.() === true ? MAX_FILES : 1;
-    for (let at = 0; at < uploaded.length; at += most) void this.#post(uploaded.slice(at, at + most));
+    const maxFiles = this.#session.hasVersion6?.() === true ? MAX_FILES : 1;
+    for (let at = 0; at < uploaded.length; at += maxFiles) void this.#post(uploaded.slice(at, at + maxFiles));
   }
 
   /** Posts uploaded files with one command. Only the first can have a caption. */
@@ -189,7 +189,7 @@ export class Attachments {
     for (const one of keys) {
       this.#change(one, { state: { kind: 'being-saved' } });
       // If the command is refused, only its files are retried.
-      this.#messages.set(one, keys);
+      this.#messageKeys.set(one, keys);
     }
     const where = commandFor(conversation, answers, ids.length);
     const reply = this.#session.ask(`${where}|${ids.join()}|${escapeText(caption)}`, answers);
@@ -201,12 +201,12 @@ export class Attachments {
       return;
     }
     this.#holdCaption(conversation, key, caption);
-    const why = this.#session.explain(text);
-    for (const one of keys) this.#change(one, { state: { kind: 'failed', why, isFinal: false } });
+    const reason = this.#session.explain(text);
+    for (const one of keys) this.#change(one, { state: { kind: 'failed', why: reason, isFinal: false } });
   }
 
   /** Prepares files one at a time, because scaling a large photo takes 50 MB of memory. */
-  #prepareInTurn(conversation: string, key: number, file: File): void {
+  #queuePrepare(conversation: string, key: number, file: File): void {
     this.#allPrepared = this.#allPrepared.then(() => this.#prepare(key, file));
     this.#prepared.set(key, this.#allPrepared);
     void this.#allPrepared.then(() => this.#checkSize(conversation, key));
@@ -229,7 +229,7 @@ export class Attachments {
 
   /** Checks the file's size with the cluster, so that a file that is too large is rejected before the message is sent. */
   async #checkSize(conversation: string, key: number): Promise<void> {
-    const file = this.#of(conversation).find((it) => it.key === key);
+    const file = this.#filesIn(conversation).find((it) => it.key === key);
     if (file?.state.kind !== 'ready') return;
     const { code, text } = await this.#session.ask(`upload|${contentOf(file).size}`);
     const now = this.#find(key)[1];
@@ -238,23 +238,23 @@ export class Attachments {
   }
 
   /** Marks a file as permanently failed, and returns its caption to the composer. */
-  #refuse(key: number, why: string): void {
+  #refuse(key: number, reason: string): void {
     this.#returnCaption(this.#find(key)[0], key);
-    this.#change(key, { caption: '', state: { kind: 'failed', why, isFinal: true } });
+    this.#change(key, { caption: '', state: { kind: 'failed', why: reason, isFinal: true } });
   }
 
   #holdCaption(conversation: string, key: number, caption: string): void {
-    if (caption !== '') this.#held.set(key, this.#session.drafts().hold(conversation, caption));
+    if (caption !== '') this.#heldCaptions.set(key, this.#session.drafts().hold(conversation, caption));
   }
 
   #release(key: number): void {
-    this.#held.get(key)?.release();
-    this.#held.delete(key);
+    this.#heldCaptions.get(key)?.release();
+    this.#heldCaptions.delete(key);
   }
 
   #returnCaption(conversation: string, key: number): void {
-    this.#held.get(key)?.giveBack(conversation);
-    this.#held.delete(key);
+    this.#heldCaptions.get(key)?.giveBack(conversation);
+    this.#heldCaptions.delete(key);
   }
 
   #drop(key: number): void {
@@ -262,11 +262,11 @@ export class Attachments {
     if (file === undefined) return;
     if (file.preview !== null) URL.revokeObjectURL(file.preview);
     this.#prepared.delete(key);
-    this.#messages.delete(key);
+    this.#messageKeys.delete(key);
     this.#set(conversation, (all) => all.filter((it) => it.key !== key));
   }
 
-  #of(conversation: string): readonly Attachment[] {
+  #filesIn(conversation: string): readonly Attachment[] {
     return this.#waiting.value.get(keyOf(conversation)) ?? [];
   }
 
@@ -286,7 +286,7 @@ export class Attachments {
   }
 
   #set(conversation: string, next: (all: readonly Attachment[]) => readonly Attachment[]): void {
-    this.#waiting.change((before) => new Map(before).set(keyOf(conversation), next(this.#of(conversation))));
+    this.#waiting.change((before) => new Map(before).set(keyOf(conversation), next(this.#filesIn(conversation))));
   }
 }
 
@@ -305,7 +305,7 @@ const nameOf = (name: string, { type }: Blob): string =>
 const PHOTOS = new Set(['image/jpeg', 'image/webp', 'image/heic', 'image/heif']);
 const PICTURES = /^image\//;
 const HEIC = /^image\/hei[cf]$/;
-const FILMS = /^video\/(mp4|quicktime|3gpp|x-m4v)$/;
+const VIDEOS = /^video\/(mp4|quicktime|3gpp|x-m4v)$/;
 /** The longest side of a scaled photo, in pixels. It is enough for a large screen. */
 const LONGEST_SIDE = 2_560;
 const LARGE_BYTES = 1_500_000;
@@ -320,11 +320,11 @@ export interface Prepared {
 export async function prepare(file: File): Promise<Prepared> {
   // Some systems report no MIME type for HEIC.
   const type = file.type === '' && /\.hei[cf]$/i.test(file.name) ? 'image/heic' : file.type;
-  if (FILMS.test(type)) return { original: await withoutVideoLocation(file), smaller: null };
+  if (VIDEOS.test(type)) return { original: await withoutVideoLocation(file), smaller: null };
   if (!PICTURES.test(type) || type === 'image/svg+xml') return { original: file, smaller: null };
   const bytes = new Uint8Array(await file.arrayBuffer());
   const original = removePhotoLocation(bytes) || file.type !== type ? new Blob([bytes], { type }) : file;
-  return { original, smaller: PHOTOS.has(type) && !isAnimated(bytes) ? await smallerOne(original) : null };
+  return { original, smaller: PHOTOS.has(type) && !isAnimated(bytes) ? await scaleDown(original) : null };
 }
 
 /** Whether this is an animated WebP, according to its first chunk. A canvas would keep only one frame. */
@@ -332,7 +332,7 @@ const isAnimated = (bytes: Uint8Array): boolean =>
   String.fromCharCode(...bytes.subarray(8, 16)) === 'WEBPVP8X' && ((bytes[20] ?? 0) & 2) !== 0;
 
 /** Returns a scaled-down JPEG; null if the photo is small already, cannot be decoded, or would shrink by less than 20%. */
-async function smallerOne(photo: Blob): Promise<Blob | null> {
+async function scaleDown(photo: Blob): Promise<Blob | null> {
   let picture: ImageBitmap;
   try {
     picture = await createImageBitmap(photo, { imageOrientation: 'from-image' });
@@ -367,7 +367,7 @@ export class UploadFailure extends Error {
   }
 }
 
-interface Answer {
+interface UploadResponse {
   readonly id?: string;
   readonly code?: string;
 }
@@ -409,12 +409,12 @@ async function upload(
   content: Blob,
   name: string,
   ticket: string,
-  { onPart, signal }: { readonly onPart: (part: number) => void; readonly signal: AbortSignal },
+  { onPart: onProgress, signal }: { readonly onPart: (part: number) => void; readonly signal: AbortSignal },
 ): Promise<string> {
   let failure = new UploadFailure(say('noServerNow'), false);
   for (const { url } of webNodes()) {
     try {
-      return await send(content, `${url}/files?${new URLSearchParams({ ticket, name })}`, onPart, signal);
+      return await send(content, `${url}/files?${new URLSearchParams({ ticket, name })}`, onProgress, signal);
     } catch (error) {
       if (!(error instanceof UploadFailure) || error.isFinal || signal.aborted) throw error;
       failure = error;
@@ -427,22 +427,22 @@ async function upload(
 function send(
   content: Blob,
   url: string,
-  onPart: (part: number) => void,
+  onProgress: (part: number) => void,
   signal: AbortSignal,
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
-    const fail = (why: string, isFinal: boolean): void => reject(new UploadFailure(why, isFinal));
+    const fail = (reason: string, isFinal: boolean): void => reject(new UploadFailure(reason, isFinal));
     request.open('POST', url);
     request.responseType = 'json';
     request.setRequestHeader('content-type', 'application/octet-stream');
     request.upload.addEventListener('progress', ({ loaded, total }) =>
-      onPart(total === 0 ? 1 : loaded / total),
+      onProgress(total === 0 ? 1 : loaded / total),
     );
     request.addEventListener('error', () => fail(say('connectionBroke'), false));
     request.addEventListener('abort', () => fail(say('cancelled'), true));
     request.addEventListener('load', () => {
-      const { id, code = '' } = (request.response ?? {}) as Answer;
+      const { id, code = '' } = (request.response ?? {}) as UploadResponse;
       if (request.status === 200 && id !== undefined) resolve(id);
       // Another node may not be full, or may have a majority.
       else fail(say(UPLOAD_REFUSALS.get(code) ?? 'serverRefused'), request.status < 500);

@@ -246,7 +246,7 @@ export class ChatSession {
 
   #signedIn(reply: ClientReply, account: Account | null): Outcome {
     if (reply.code !== 'ok' || account === null) return { kind: 'refused', why: refusalSentence(reply.text) };
-    if (this.#lastName !== account.name) this.files.attachments?.forget();
+    if (this.#lastName !== account.name) this.files.attachments?.clear();
     this.#lastName = account.name;
     const refused = this.#events.draftsOf(account.name).refused();
     this.people.expire();
