@@ -14,9 +14,9 @@ const Attached = laterInPlace((all) => all.Attached);
 /** The composer's interface to attached files. */
 export interface FileField {
   /** Whether files are attached to the message that is being written. */
-  readonly isReady: boolean;
+  readonly hasFiles: boolean;
   /** Whether a file can be sent as a reply. */
-  readonly canAnswer: boolean;
+  readonly canReply: boolean;
   readonly attached: JSX.Element | null;
   readonly onFiles: (files: readonly File[]) => void;
 }
@@ -32,11 +32,11 @@ interface UsedFiles {
   };
 }
 
-/** Handles the attachments of a conversation or thread. @param isOn whether files can be sent there. */
+/** Handles the attachments of a conversation or thread. @param isEnabled whether files can be sent there. */
 export function useFiles(
   conversation: string,
   { files: pending, state }: Pick<ChatSession, 'files' | 'state'>,
-  isOn: boolean,
+  isEnabled: boolean,
   onProblem: (why: string) => void,
 ): UsedFiles {
   useStore(pending.waiting);
@@ -44,7 +44,7 @@ export function useFiles(
   /** How many nested elements the pointer has entered. */
   const depth = useRef(0);
   const [isDropping, setIsDropping] = useState(false);
-  if (!isOn) return { field: null, isDropping: false, dropping: {} };
+  if (!isEnabled) return { field: null, isDropping: false, dropping: {} };
   const files = pending.of(conversation);
   const onFiles = (added: readonly File[]): void => {
     void pending.add(conversation, added).then((why) => onProblem(why ?? ''));
@@ -58,8 +58,8 @@ export function useFiles(
   };
   return {
     field: {
-      isReady: files.some(isAttached),
-      canAnswer: state.value.hasVersion5,
+      hasFiles: files.some(isAttached),
+      canReply: state.value.hasVersion5,
       attached:
         files.length === 0 ? null : (
           <Attached conversation={conversation} files={files} attachments={pending.attachments} />
@@ -83,14 +83,14 @@ const hasFiles = ({ dataTransfer }: DragEvent): boolean => dataTransfer?.types.i
 
 /** Keeps a file that is dropped outside the conversation from replacing the page. Returns a function that removes the listeners. */
 function blockStrayDrops(): () => void {
-  const keep = (event: DragEvent): void => {
+  const preventFileDrop = (event: DragEvent): void => {
     if (hasFiles(event)) event.preventDefault();
   };
-  addEventListener('dragover', keep);
-  addEventListener('drop', keep);
+  addEventListener('dragover', preventFileDrop);
+  addEventListener('drop', preventFileDrop);
   return () => {
-    removeEventListener('dragover', keep);
-    removeEventListener('drop', keep);
+    removeEventListener('dragover', preventFileDrop);
+    removeEventListener('drop', preventFileDrop);
   };
 }
 
@@ -132,9 +132,9 @@ export const withItsFile = (before: ConversationLine | null, text: string): stri
  */
 export function pasteFiles(event: ClipboardEvent, onFiles: (files: readonly File[]) => void): void {
   const { files = [], types = [] } = event.clipboardData ?? {};
-  const hasWords = event.clipboardData?.getData('text/plain').trim() !== '';
-  const isOfOffice = hasWords && (types.includes('text/html') || types.includes('text/rtf'));
-  if (files.length === 0 || isOfOffice) return;
+  const hasText = event.clipboardData?.getData('text/plain').trim() !== '';
+  const isRichText = hasText && (types.includes('text/html') || types.includes('text/rtf'));
+  if (files.length === 0 || isRichText) return;
   event.preventDefault();
   onFiles([...files]);
 }

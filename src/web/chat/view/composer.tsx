@@ -79,7 +79,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const [isStuck, setIsStuck] = useState(false);
   const keys = useRef<PressKey | null>(null);
   const isWhole = editing === null || editing.text !== text;
-  const hasFiles = editing === null && files?.isReady === true;
+  const hasFiles = editing === null && files?.hasFiles === true;
   const left = MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
   const isSendable = (text.trim() !== '' || hasFiles) && left >= 0 && isWhole;
 
@@ -182,7 +182,7 @@ export function Composer(props: ComposerProps): JSX.Element {
           </button>
         </div>
       )}
-      {answering !== null && hasFiles && !files.canAnswer && (
+      {answering !== null && hasFiles && !files.canReply && (
         <p class="hint" role="status">
           {say(text.trim() === '' ? 'fileNoReply' : 'wordsReply')}
         </p>

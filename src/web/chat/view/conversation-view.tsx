@@ -146,7 +146,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     history.leave(name);
     subject.answer(null);
     subject.stop('done');
-    const hasFiles = files.field?.isReady === true;
+    const hasFiles = files.field?.hasFiles === true;
     const answered = answering === null ? null : { id: answering.id, to: talk.name };
     if (hasFiles && (answered === null || state.hasVersion5))
       return session.files.attachments?.send(talk.name, text, answered);

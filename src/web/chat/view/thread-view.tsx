@@ -92,7 +92,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const send = (text: string): void => {
     const about = answering?.id ?? first;
     const target = { to: conversation.name, ...(mayStay && !isToRoom && ({ isComment: true } as const)) };
-    if (files.field?.isReady === true) session.files.attachments?.send(place, text, { ...target, id: about });
+    if (files.field?.hasFiles === true) session.files.attachments?.send(place, text, { ...target, id: about });
     else session.send({ ...target, text, about });
     subject.answer(null);
     setIsToRoom(false);
