@@ -21,11 +21,11 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
   const { address, status, onError } = useSource(file);
   const gallery = useContext(GalleryContext);
   /** The playback position, to resume a video after its node fails. */
-  const place = useRef(0);
+  const playbackTime = useRef(0);
   if (file.isGone) return <FileLine file={file} address="" />;
   if (status !== 'shown') return <FileLine file={file} address={address} status={status} />;
   if (isPicture(file)) {
-    const { width, height } = fitted(file);
+    const { width, height } = displaySize(file);
     return (
       <button
         type="button"
@@ -59,10 +59,10 @@ export function FileView({ file }: { readonly file: SentFile }): JSX.Element {
         preload="metadata"
         crossOrigin="anonymous"
         onTimeUpdate={({ currentTarget }) => {
-          place.current = currentTarget.currentTime;
+          playbackTime.current = currentTarget.currentTime;
         }}
         onLoadedMetadata={({ currentTarget }) => {
-          if (place.current > 0) currentTarget.currentTime = place.current;
+          if (playbackTime.current > 0) currentTarget.currentTime = playbackTime.current;
         }}
         onError={onError}
       />
@@ -100,10 +100,10 @@ interface FileLineProps {
 
 function FileLine({ file, address, status = 'shown' }: FileLineProps): JSX.Element {
   const { name, bytes, isGone } = file;
-  const ending = /\.(\w{1,5})$/.exec(name)?.[1] ?? say('file');
-  const words = (
+  const extension = /\.(\w{1,5})$/.exec(name)?.[1] ?? say('file');
+  const content = (
     <>
-      <span class="ending">{ending}</span>
+      <span class="ending">{extension}</span>
       <span class="name" dir="auto">
         {name}
       </span>
@@ -114,10 +114,10 @@ function FileLine({ file, address, status = 'shown' }: FileLineProps): JSX.Eleme
     </>
   );
   return isGone ? (
-    <p class="file gone">{words}</p>
+    <p class="file gone">{content}</p>
   ) : (
     <a class="file" href={address} target="_blank" rel="noopener" download={name}>
-      {words}
+      {content}
     </a>
   );
 }
@@ -139,7 +139,7 @@ export function sizeText(bytes: number): string {
 }
 
 /** Returns a picture's display size. It is set before loading, so that the layout does not shift. */
-function fitted({ width, height }: SentFile): { readonly width: number; readonly height: number } {
+function displaySize({ width, height }: SentFile): { readonly width: number; readonly height: number } {
   const [wide, high] = [width ?? MAX_WIDTH, height ?? MAX_HEIGHT];
   const scale = Math.min(1, MAX_WIDTH / wide, MAX_HEIGHT / high);
   return { width: Math.max(48, Math.round(wide * scale)), height: Math.max(32, Math.round(high * scale)) };
@@ -169,9 +169,9 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
   }, [file.id]);
   useEffect(() => {
     if (status !== 'unreachable') return undefined;
-    const again = (): void => setStatus('shown');
-    const timer = setTimeout(again, RETRY_AFTER_MS);
-    const stopListening = opened.listen(again);
+    const retry = (): void => setStatus('shown');
+    const timer = setTimeout(retry, RETRY_AFTER_MS);
+    const stopListening = opened.listen(retry);
     return () => {
       clearTimeout(timer);
       stopListening();
@@ -180,10 +180,10 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
   const onError = async (): Promise<void> => {
     const next = tries + 1;
     if (next % addresses.length !== 0) return setTries(next);
-    const isThere = await isAnyThere(addresses);
+    const isServed = await isServedByAny(addresses);
     setTries(next);
     // The nodes may have only just come back, so each is tried a second time.
-    if (!isThere) setStatus('unreachable');
+    if (!isServed) setStatus('unreachable');
     else if (next >= 2 * addresses.length) setStatus('unknown');
   };
   return {
@@ -194,7 +194,7 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
 }
 
 /** Whether any node serves the file. If so, the failure means that the browser cannot decode it. */
-async function isAnyThere(addresses: readonly string[]): Promise<boolean> {
+async function isServedByAny(addresses: readonly string[]): Promise<boolean> {
   for (const address of addresses) {
     try {
       const { ok } = await fetch(address, { method: 'HEAD', signal: AbortSignal.timeout(TIMEOUT_MS) });
