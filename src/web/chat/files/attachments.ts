@@ -11,8 +11,8 @@ import { say } from '../words/all.ts';
 
 /** The part of the session that sending files needs. */
 export interface FileSession {
-  /** Sends a request to the cluster. @param answers the message that the file replies to. */
-  readonly ask: (line: string, answers?: ReplyTarget | null) => Promise<ClientReply>;
+  /** Sends a request to the cluster. @param replyTo the message that the file replies to. */
+  readonly ask: (line: string, replyTo?: ReplyTarget | null) => Promise<ClientReply>;
   /** Turns a node's refusal into a sentence for the user. */
   readonly explain: (text: string) => string;
   /** Whether the cluster stores several files as one message. */
@@ -66,7 +66,7 @@ export class Attachments {
         smaller: null,
         sends: 'smaller',
         caption: '',
-        answers: null,
+        replyTo: null,
         preview: null,
         state: { kind: 'being-prepared' },
       };
@@ -92,16 +92,16 @@ export class Attachments {
 
   /**
    * Uploads the attached files, and then posts them together. The text becomes the first one's caption. Later input starts a new message.
-   * @param answers the message that the files reply to.
+   * @param replyTo the message that the files reply to.
    */
-  send(conversation: string, text: string, answers: ReplyTarget | null = null): void {
+  send(conversation: string, text: string, replyTo: ReplyTarget | null = null): void {
     const keys = this.#filesIn(conversation)
       .filter(isAttached)
       .map(({ key }) => key);
     for (const [index, key] of keys.entries()) {
       this.#messageKeys.set(key, keys);
       const caption = index === 0 ? text : '';
-      this.#change(key, { caption, answers, state: { kind: 'waiting' } });
+      this.#change(key, { caption, replyTo, state: { kind: 'waiting' } });
       this.#holdCaption(conversation, key, caption);
       this.#queueUpload(conversation, key);
     }
@@ -182,7 +182,7 @@ export class Attachments {
   /** Posts uploaded files with one command. Only the first can have a caption. */
   async #post(files: readonly Attachment[]): Promise<void> {
     if (files[0] === undefined) return;
-    const { key, answers, caption } = files[0];
+    const { key, replyTo, caption } = files[0];
     const [conversation] = this.#find(key);
     const keys = files.map((file) => file.key);
     const ids = files.flatMap(({ state }) => (state.kind === 'uploaded' ? state.id : []));
@@ -191,8 +191,8 @@ export class Attachments {
       // If the command is refused, only its files are retried.
       this.#messageKeys.set(one, keys);
     }
-    const where = commandFor(conversation, answers, ids.length);
-    const reply = this.#session.ask(`${where}|${ids.join()}|${escapeText(caption)}`, answers);
+    const where = commandFor(conversation, replyTo, ids.length);
+    const reply = this.#session.ask(`${where}|${ids.join()}|${escapeText(caption)}`, replyTo);
     // From here on, the client library stores the caption.
     this.#release(key);
     const { code, text } = await reply;
@@ -291,10 +291,10 @@ export class Attachments {
 }
 
 /** The command and the target for posting files. `file` and `answer` also work before version 6 of the rules. */
-function commandFor(conversation: string, answers: ReplyTarget | null, count: number): string {
-  if (answers === null) return `${count > 1 ? 'files' : 'file'}|${conversation}`;
-  if (answers.isComment === true) return `files|comment=${answers.id}`;
-  return count > 1 ? `files|reply=${answers.id}` : `answer|${answers.id}`;
+function commandFor(conversation: string, replyTo: ReplyTarget | null, count: number): string {
+  if (replyTo === null) return `${count > 1 ? 'files' : 'file'}|${conversation}`;
+  if (replyTo.isComment === true) return `files|comment=${replyTo.id}`;
+  return count > 1 ? `files|reply=${replyTo.id}` : `answer|${replyTo.id}`;
 }
 
 /** Smaller versions of photos are always JPEG. */

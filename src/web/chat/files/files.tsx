@@ -231,7 +231,7 @@ export interface Attachment {
   /** The caption, set once the file is being sent. */
   readonly caption: string;
   /** The message that it replies to, if any. */
-  readonly answers: ReplyTarget | null;
+  readonly replyTo: ReplyTarget | null;
   /** The URL of a preview image; null for other files. */
   readonly preview: string | null;
   readonly state:

@@ -92,7 +92,7 @@ export class ChatSession {
   readonly annotations: AnnotationLoader;
   readonly people: ProfileLoader;
   readonly files = new PendingFiles({
-    ask: (line, answers) => this.#askForFile(line, answers ?? null),
+    ask: (line, replyTo) => this.#askForFile(line, replyTo ?? null),
     explain: (text) => this.explain(text),
     hasVersion6: () => this.state.value.hasVersion6,
     drafts: () => this.#events.draftsOf(this.state.value.account?.name ?? ''),
@@ -460,8 +460,8 @@ export class ChatSession {
     });
   }
 
-  async #askForFile(line: string, answers: ReplyTarget | null): Promise<ClientReply> {
-    if (answers !== null) this.#places = { ...this.#places, [answers.id]: answers.to };
+  async #askForFile(line: string, replyTo: ReplyTarget | null): Promise<ClientReply> {
+    if (replyTo !== null) this.#places = { ...this.#places, [replyTo.id]: replyTo.to };
     this.#fileLines.add(line);
     const reply = await this.ask(line);
     this.#fileLines.delete(line);
