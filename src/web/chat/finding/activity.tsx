@@ -142,21 +142,21 @@ function useThreads(
   session: ChatSession,
   isShown: boolean,
 ): EntryPage & { readonly loadOlder: () => Promise<void> } {
-  const [known, setKnown] = useState<EntryPage>({ lines: [], downTo: 0 });
-  const isFollowing = isShown || known.lines.length === 0;
+  const [threadPage, setThreadPage] = useState<EntryPage>({ lines: [], downTo: 0 });
+  const isFollowing = isShown || threadPage.lines.length === 0;
   useEffect(() => {
-    let isWanted = isFollowing;
-    if (isWanted) void session.activity.threads().then((found) => isWanted && found && setKnown(found));
+    let isCurrent = isFollowing;
+    if (isCurrent) void session.activity.threads().then((found) => isCurrent && found && setThreadPage(found));
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
   }, [session, isShown, link.kind, activity?.lines[0]?.id]);
   const loadOlder = async (): Promise<void> => {
-    const older = await session.activity.threads(known.downTo);
+    const older = await session.activity.threads(threadPage.downTo);
     if (older !== null)
-      setKnown((now) => (now === known ? { ...older, lines: [...now.lines, ...older.lines] } : now));
+      setThreadPage((now) => (now === threadPage ? { ...older, lines: [...now.lines, ...older.lines] } : now));
   };
-  return { ...known, loadOlder };
+  return { ...threadPage, loadOlder };
 }
 
 interface ActivityRowProps extends ActivityViewProps {
@@ -171,11 +171,11 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   const me = state.account?.name ?? '';
   const shown = (name: string): string => shownName(state.people, name);
   const isMe = (name: string): boolean => keyOf(name) === keyOf(me);
-  const isHere = (line: Entry): boolean => (kind === 'mention' ? line.id === id : line.thread === thread);
+  const isInRow = (line: Entry): boolean => (kind === 'mention' ? line.id === id : line.thread === thread);
   const { activity } = state;
   const isNew =
-    activity !== null && entriesOf(state).some((line) => isHere(line) && isNewTo(activity.done, line));
-  const said = (line: ConversationLine): string =>
+    activity !== null && entriesOf(state).some((line) => isInRow(line) && isNewTo(activity.done, line));
+  const withAuthor = (line: ConversationLine): string =>
     say(isMe(line.from) ? 'youSaid' : 'someoneSaid', {
       name: shown(line.from),
       text: spokenText(line.text, shown),
@@ -189,7 +189,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   );
   const room = conversationName(state, conversation);
   const open = (event: MouseEvent): void => {
-    session.activity.see(isHere);
+    session.activity.see(isInRow);
     // The link to a comment opens its thread, even if the first message is hidden from the user.
     if (thread === 0 || newest.isComment === true || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
@@ -208,7 +208,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
         </span>
         {thread > 0 && (
           <span class="quote" dir="auto">
-            {quote && (quote.kind === 'deleted' ? say('deletedMessage') : said(quote))}
+            {quote && (quote.kind === 'deleted' ? say('deletedMessage') : withAuthor(quote))}
           </span>
         )}
         {lines.length > MAX_REPLIES && (
@@ -216,7 +216,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
         )}
         {lines.slice(-MAX_REPLIES).map((line) => (
           <span key={line.id} class="preview" dir="auto">
-            {hasOneAuthor ? spokenText(line.text, shown) : said(line)}
+            {hasOneAuthor ? spokenText(line.text, shown) : withAuthor(line)}
           </span>
         ))}
       </span>
