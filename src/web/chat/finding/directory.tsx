@@ -266,10 +266,10 @@ const MAX_SUGGESTIONS = 6;
 /** For new users without conversations: people who are online, and open rooms. */
 export function Suggestions({
   state,
-  talks: conversations,
+  conversations,
 }: {
   readonly state: ChatState;
-  readonly talks: readonly Conversation[];
+  readonly conversations: readonly Conversation[];
 }): JSX.Element {
   const known = new Set([...conversations.map(({ name }) => keyOf(name)), keyOf(state.account?.name ?? '')]);
   const rooms = [...state.rooms.values()]

@@ -195,7 +195,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               />
             )}
             {state.isLoaded && conversations.length < 4 && (
-              <Suggestions state={state} talks={conversations} />
+              <Suggestions state={state} conversations={conversations} />
             )}
             {!state.isLoaded && conversations.length === 0 && <p class="soft hint">{say('loadingTalks')}</p>}
           </div>
