@@ -24,7 +24,7 @@ import { Button } from '../../shared/controls.tsx';
 import { say } from '../words/all.ts';
 import { sayWith } from '../words/say.ts';
 
-const ASK_AFTER_MS = 200;
+const DEBOUNCE_MS = 200;
 const MAX_SHOWN = 200;
 
 interface DirectoryProps {
@@ -36,16 +36,16 @@ interface DirectoryProps {
 
 /** The dialog that lists all people, including those who are offline, or all visible rooms. It filters by any part of a name. */
 export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.Element {
-  const [sought, setSought] = useState('');
+  const [query, setQuery] = useState('');
   useEffect(() => void session.lists.load(), [session]);
   useEffect(() => {
     // Asks the cluster, because the page may not have loaded all profiles.
-    if (of === 'rooms' || sought.trim() === '') return undefined;
-    const timer = setTimeout(() => void session.people.find(sought.trim()), ASK_AFTER_MS);
+    if (of === 'rooms' || query.trim() === '') return undefined;
+    const timer = setTimeout(() => void session.people.find(query.trim()), DEBOUNCE_MS);
     return () => clearTimeout(timer);
-  }, [of, sought, session]);
+  }, [of, query, session]);
   const label = say(of === 'people' ? 'findPeople' : 'findRooms');
-  const entries = of === 'people' ? peopleOf(state, sought, onClose) : roomsOf(state, sought, onClose);
+  const entries = of === 'people' ? peopleOf(state, query, onClose) : roomsOf(state, query, onClose);
   return (
     <Dialog title={say(of)} onClose={onClose}>
       <label class="field">
@@ -53,8 +53,8 @@ export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.
         <input
           type="search"
           autocapitalize="none"
-          value={sought}
-          onInput={({ currentTarget }) => setSought(currentTarget.value)}
+          value={query}
+          onInput={({ currentTarget }) => setQuery(currentTarget.value)}
         />
       </label>
       <ul class="directory">{entries}</ul>
@@ -68,7 +68,7 @@ export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.
   );
 }
 
-function peopleOf(state: ChatState, sought: string, onOpen: () => void): readonly JSX.Element[] {
+function peopleOf(state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] {
   const known = new Map([...state.online].map(([key, name]) => [key, { name, displayName: '' }]));
   for (const [key, person] of state.people) known.set(key, person);
   known.delete(keyOf(state.account?.name ?? ''));
@@ -76,7 +76,7 @@ function peopleOf(state: ChatState, sought: string, onOpen: () => void): readonl
   const all = [...known.values()].sort(
     (a, b) => isOnline(a) - isOnline(b) || nameOf(a).localeCompare(nameOf(b)),
   );
-  return findNames(all, sought.trim(), MAX_SHOWN).map(({ name }) => (
+  return findNames(all, query.trim(), MAX_SHOWN).map(({ name }) => (
     <li key={name}>
       <PersonEntry
         name={name}
@@ -91,7 +91,7 @@ function peopleOf(state: ChatState, sought: string, onOpen: () => void): readonl
 const nameOf = ({ name, displayName }: { readonly name: string; readonly displayName: string }): string =>
   displayName === '' ? name : displayName;
 
-function roomsOf(state: ChatState, sought: string, onOpen: () => void): readonly JSX.Element[] {
+function roomsOf(state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] {
   // Lists invitations first and archived rooms last. Joined rooms come late, because the sidebar already lists them.
   const rank = ({ writes, role }: Room): number =>
     writes === 'nobody' ? 3 : role === 'invited' ? 0 : role === 'none' ? 1 : 2;
@@ -104,7 +104,7 @@ function roomsOf(state: ChatState, sought: string, onOpen: () => void): readonly
       name: room.name,
       displayName: `${room.displayName ?? ''} ${room.topic}`.trim(),
     })),
-    sought.trim(),
+    query.trim(),
     MAX_SHOWN,
   ).map(({ room }) => (
     <li key={room.name}>
@@ -114,18 +114,18 @@ function roomsOf(state: ChatState, sought: string, onOpen: () => void): readonly
 }
 
 /** The shortest query for which people are searched. One letter would match too many. */
-const LEAST_LETTERS = 2;
+const MIN_QUERY_LENGTH = 2;
 
 /** Sorts prefix matches first, because Enter opens the first result. A person comes before the group conversations that include them. */
 export function bestFirst(
   state: Pick<ChatState, 'people' | 'rooms'>,
   names: readonly string[],
-  sought: string,
+  query: string,
 ): readonly string[] {
-  const wanted = folded(sought.replace(/^[#@]/, ''));
+  const wanted = folded(query.replace(/^[#@]/, ''));
   const rank = (name: string): number => {
-    const words = [name, conversationName(state, name)].flatMap((called) =>
-      folded(called).split(/[\s_.#-]+/),
+    const words = [name, conversationName(state, name)].flatMap((label) =>
+      folded(label).split(/[\s_.#-]+/),
     );
     return (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (othersIn(state, name) === null ? 0 : 1);
   };
@@ -135,11 +135,11 @@ export function bestFirst(
 /** Returns the conversations and visible rooms whose names contain the query, the best match first. @param people accounts that are known to match. */
 export function conversationsMatching(
   state: ChatState,
-  sought: string,
+  query: string,
   people: readonly string[],
 ): readonly string[] {
   const matches = (name: string): boolean =>
-    [name, conversationName(state, name)].some((called) => folded(called).includes(folded(sought)));
+    [name, conversationName(state, name)].some((label) => folded(label).includes(folded(query)));
   const names = new Map(
     [...listedConversations(state), ...state.rooms.values()]
       .map(({ name }) => name)
@@ -148,11 +148,11 @@ export function conversationsMatching(
       .filter((name) => keyOf(name) !== keyOf(state.account?.name ?? ''))
       .map((name) => [keyOf(name), name]),
   );
-  return bestFirst(state, [...names.values()], sought);
+  return bestFirst(state, [...names.values()], query);
 }
 
 interface SearchResultsProps {
-  readonly sought: string;
+  readonly query: string;
   readonly state: ChatState;
   readonly session: ChatSession;
   /** True while the user views a result. The list stays mounted, so that the user can return to it. */
@@ -163,29 +163,29 @@ interface SearchResultsProps {
 
 /** Lists the people, rooms and messages that match a query. */
 export function SearchResults(props: SearchResultsProps): JSX.Element {
-  const { sought, state, session, isHidden, onOpen, onOpenMessage } = props;
+  const { query, state, session, isHidden, onOpen, onOpenMessage } = props;
   const [people, setPeople] = useState<readonly string[]>([]);
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
   useEffect(() => {
-    let isWanted = true;
-    const ask = async (): Promise<void> => {
-      const names = sought.length >= LEAST_LETTERS ? await session.peopleWith(sought) : [];
+    let isCurrent = true;
+    const runSearch = async (): Promise<void> => {
+      const names = query.length >= MIN_QUERY_LENGTH ? await session.peopleWith(query) : [];
       const found = names.map(({ name }) => name);
-      if (isWanted) setPeople(found);
-      if (isWanted) await search(session, sought);
+      if (isCurrent) setPeople(found);
+      if (isCurrent) await search(session, query);
     };
-    const timer = setTimeout(() => void ask(), ASK_AFTER_MS);
+    const timer = setTimeout(() => void runSearch(), DEBOUNCE_MS);
     return () => {
-      isWanted = false;
+      isCurrent = false;
       clearTimeout(timer);
     };
-  }, [sought, session]);
+  }, [query, session]);
   useEffect(() => () => void search(session, ''), [session]);
 
   return (
     <div class="list" role="region" aria-label={say('searchResults')} hidden={isHidden}>
       <ul>
-        {conversationsMatching(state, sought, people).map((name) => (
+        {conversationsMatching(state, query, people).map((name) => (
           <li key={name}>
             <PersonEntry name={name} state={state} onOpen={onOpen} />
           </li>
@@ -193,7 +193,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
       </ul>
       <h2>{say('messages')}</h2>
       {lines === null && <p class="soft hint">{say('searching')}</p>}
-      {lines?.length === 0 && <p class="soft hint">{say('nothingFound', { words: sought })}</p>}
+      {lines?.length === 0 && <p class="soft hint">{say('nothingFound', { words: query })}</p>}
       <ul>
         {(lines ?? []).map(({ id, conversation, from, text, time }) => (
           <li key={id}>
@@ -204,9 +204,9 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
                   {sayWith('someoneSaid', {
                     name: shownName(state.people, from),
                     text: (
-                      <Found
+                      <HighlightedText
                         text={spokenText(text, (name) => shownName(state.people, name))}
-                        sought={sought}
+                        query={query}
                       />
                     ),
                   })}
@@ -220,31 +220,31 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
         ))}
       </ul>
       {lines !== null && state.foundDownTo > 0 && (
-        <Button onClick={() => void search(session, sought, state.foundDownTo)}>{say('searchOn')}</Button>
+        <Button onClick={() => void search(session, query, state.foundDownTo)}>{say('searchOn')}</Button>
       )}
     </div>
   );
 }
 
 /** Search filters, which are not highlighted in the results. */
-const NO_WORD = /^(?:from|in|after|before|has):/;
+const FILTER = /^(?:from|in|after|before|has):/;
 /** A quoted phrase, or a word. `folded` has replaced all kinds of quotation marks. */
 const TERM = /"([^"]+)"|\S+/g;
 const SPECIAL = /[\\^$.*+?()[\]{}|]/g;
 /** If the first match lies beyond this offset, the text starts shortly before it, because only a few lines are shown. */
-const FAR = 60;
+const MAX_MATCH_OFFSET = 60;
 
 /** A text with the search terms highlighted. */
-function Found({ text, sought }: { readonly text: string; readonly sought: string }): JSX.Element {
-  const words = Array.from(folded(sought).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word).filter(
-    (word) => word !== '' && !NO_WORD.test(word),
+function HighlightedText({ text, query }: { readonly text: string; readonly query: string }): JSX.Element {
+  const words = Array.from(folded(query).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word).filter(
+    (word) => word !== '' && !FILTER.test(word),
   );
   const plain = folded(text);
   // If folding changed the length, the offsets of matches do not apply to the original text.
   if (words.length === 0 || plain.length !== text.length) return <>{text}</>;
   const pattern = new RegExp(`(${words.map((word) => word.replaceAll(SPECIAL, '\\$&')).join('|')})`);
   const first = plain.search(pattern);
-  const from = first > FAR ? text.lastIndexOf(' ', first - FAR / 2) + 1 : 0;
+  const from = first > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', first - MAX_MATCH_OFFSET / 2) + 1 : 0;
   let at = from;
   return (
     <>
@@ -252,10 +252,10 @@ function Found({ text, sought }: { readonly text: string; readonly sought: strin
       {plain
         .slice(from)
         .split(pattern)
-        .map((part, place) => {
+        .map((part, index) => {
           const shown = text.slice(at, at + part.length);
           at += part.length;
-          return place % 2 === 1 ? <mark key={place}>{shown}</mark> : shown;
+          return index % 2 === 1 ? <mark key={index}>{shown}</mark> : shown;
         })}
     </>
   );

@@ -202,7 +202,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
         )}
         {sought.trim() !== '' && (
           <SearchResults
-            sought={sought.trim()}
+            query={sought.trim()}
             state={state}
             session={session}
             isHidden={isSearchAside}
