@@ -21,12 +21,12 @@ export function ReadOnlyNotice({
   return (
     <div class="silence soft">
       <p role="status">{say(room.writes === 'nobody' ? 'archivedHere' : 'fewWriteHere')}</p>
-      {draft !== '' && <Typed text={draft} />}
+      {draft !== '' && <ReadOnlyDraft text={draft} />}
     </div>
   );
 }
 
-const Typed = ({ text }: { readonly text: string }): JSX.Element => (
+const ReadOnlyDraft = ({ text }: { readonly text: string }): JSX.Element => (
   <label class="field">
     {say('typedHere')}
     <textarea readOnly rows={3} value={text} />
@@ -49,13 +49,13 @@ interface JoinRoomProps {
 /** The view of a room that the user is not in, reached through a link or an invitation. If the room is unknown, the user can create it. */
 export function JoinRoom(props: JoinRoomProps): JSX.Element {
   const { name, state, session, refusals, draft, problem, onEnter } = props;
-  const [hasLooked, setHasLooked] = useState(false);
+  const [isListLoaded, setIsListLoaded] = useState(false);
   // Reloads the list of rooms, because this room may be newer.
-  useEffect(() => void session.lists.load().then(() => setHasLooked(true)), [session, name]);
+  useEffect(() => void session.lists.load().then(() => setIsListLoaded(true)), [session, name]);
   const room = state.rooms.get(keyOf(name));
   const title = conversationName(state, name);
   const mayJoin = room?.rank !== 'banned' && (room?.entry === 'open' || room?.role === 'invited');
-  const mayCreate = hasLooked && room === undefined && problem === '' && nameFault(name.slice(1)) === null;
+  const mayCreate = isListLoaded && room === undefined && problem === '' && nameFault(name.slice(1)) === null;
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (mayJoin) element.current?.querySelector('button')?.focus();
@@ -74,7 +74,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
             : say(room.role === 'invited' ? 'invitedTo' : 'notInYet', { room: title })
           : room?.rank === 'banned'
             ? say('bannedFrom', { room: title })
-            : say(hasLooked ? 'noSuchRoom' : 'lookingFor', { room: title })}
+            : say(isListLoaded ? 'noSuchRoom' : 'lookingFor', { room: title })}
       </p>
       {mayJoin && room.topic !== '' && <p dir="auto">{room.topic}</p>}
       <div class="buttons">
@@ -92,7 +92,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
       <ol class="lines">
         <RefusedMessages refusals={refusals} />
       </ol>
-      {draft !== '' && <Typed text={draft} />}
+      {draft !== '' && <ReadOnlyDraft text={draft} />}
     </div>
   );
 }
