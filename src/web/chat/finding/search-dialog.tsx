@@ -15,30 +15,30 @@ interface SearchDialogProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   /** The text of the search field. */
-  readonly sought: string;
+  readonly query: string;
   readonly onSearch: (typed: string) => void;
   readonly onClose: () => void;
 }
 
 /** A form for the search filters, such as `from:ann`. It fills the search field, which shows users the syntax. */
-export function SearchDialog({ state, session, sought, onSearch, onClose }: SearchDialogProps): JSX.Element {
-  const begun = parseSearch(sought);
-  const [wanted, setWanted] = useState<SearchFields>({
-    ...begun,
-    from: begun.from && displayName(state.people, begun.from),
+export function SearchDialog({ state, session, query: searchText, onSearch, onClose }: SearchDialogProps): JSX.Element {
+  const initial = parseSearch(searchText);
+  const [fields, setFields] = useState<SearchFields>({
+    ...initial,
+    from: initial.from && displayName(state.people, initial.from),
   });
   const [problem, setProblem] = useState('');
   const id = useId();
   const set = (change: Partial<SearchFields>): void => {
-    setWanted({ ...wanted, ...change });
+    setFields({ ...fields, ...change });
     setProblem('');
   };
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const typed = wanted.from.trim();
-    const meant = typed === '' ? null : await resolvePerson(session, typed);
-    if (meant?.kind === 'unclear') return setProblem(meant.why);
-    const search = formatSearch({ ...wanted, from: meant?.name ?? '' });
+    const typed = fields.from.trim();
+    const author = typed === '' ? null : await resolvePerson(session, typed);
+    if (author?.kind === 'unclear') return setProblem(author.why);
+    const search = formatSearch({ ...fields, from: author?.name ?? '' });
     if (search === '') return setProblem(say('fillInOne'));
     onSearch(search);
     onClose();
@@ -52,7 +52,7 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
           <input
             type="search"
             dir="auto"
-            value={wanted.words}
+            value={fields.words}
             onInput={({ currentTarget }) => set({ words: currentTarget.value })}
           />
         </label>
@@ -64,7 +64,7 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
             autocomplete="off"
             autocapitalize="none"
             spellcheck={false}
-            value={wanted.from}
+            value={fields.from}
             onInput={({ currentTarget }) => set({ from: currentTarget.value })}
           />
         </label>
@@ -78,7 +78,7 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
         <label class="field">
           {say('inTalk')}
           <select
-            value={keyOf(wanted.within)}
+            value={keyOf(fields.within)}
             onChange={({ currentTarget }) => set({ within: currentTarget.value })}
           >
             <option value="">{say('allOfThem')}</option>
@@ -94,7 +94,7 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
             {say('fromDay')}
             <input
               type="date"
-              value={wanted.after}
+              value={fields.after}
               onInput={({ currentTarget }) => set({ after: currentTarget.value })}
             />
           </label>
@@ -102,7 +102,7 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
             {say('beforeDay')}
             <input
               type="date"
-              value={wanted.before}
+              value={fields.before}
               onInput={({ currentTarget }) => set({ before: currentTarget.value })}
             />
           </label>
@@ -110,7 +110,7 @@ export function SearchDialog({ state, session, sought, onSearch, onClose }: Sear
         <label class="check">
           <input
             type="checkbox"
-            checked={wanted.hasFile}
+            checked={fields.hasFile}
             onChange={({ currentTarget }) => set({ hasFile: currentTarget.checked })}
           />{' '}
           {say('onlyFiles')}
@@ -139,7 +139,7 @@ interface SearchFields {
   readonly hasFile: boolean;
 }
 
-const TERM = /^(from|in|after|before|has):(.+)$/i;
+const FILTER = /^(from|in|after|before|has):(.+)$/i;
 const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
 
 /** Formats a search for the search field: `tea from:ann in:#lobby after:2026-03-01`. */
@@ -159,23 +159,23 @@ export const formatSearch = ({ words, from, within, after, before, hasFile }: Se
 export function parseSearch(typed: string): SearchFields {
   const found = { words: [] as string[], from: '', in: '', after: '', before: '', has: '' };
   for (const word of typed.split(/\s+/)) {
-    const [, name = '', value = ''] = TERM.exec(word) ?? [];
+    const [, name = '', value = ''] = FILTER.exec(word) ?? [];
     const key = name.toLowerCase() as 'from' | 'in' | 'after' | 'before' | 'has';
-    const isTerm =
+    const isFilter =
       name !== '' &&
       found[key] === '' &&
       (key === 'has' ? value === 'file' : !['after', 'before'].includes(key) || DAY.test(value));
-    if (isTerm) found[key] = value;
+    if (isFilter) found[key] = value;
     else found.words.push(word);
   }
   const { words, from, in: within, after, before, has } = found;
   return { words: words.join(' ').trim(), from, within, after, before, hasFile: has !== '' };
 }
 
-type Known = Pick<ChatState, 'talks' | 'people' | 'account' | 'rooms'>;
+type SearchState = Pick<ChatState, 'talks' | 'people' | 'account' | 'rooms'>;
 
 /** Resolves `me`, `@ann`, or a part of a name that only one person has, to an account name. Anything else stays as typed. */
-function accountMeant(typed: string, { people, account }: Known): string {
+function resolveAccount(typed: string, { people, account }: SearchState): string {
   const name = typed.replace(/^@/, '');
   if (keyOf(typed) === 'me' && account !== null) return account.name;
   const [only, other] =
@@ -184,17 +184,17 @@ function accountMeant(typed: string, { people, account }: Known): string {
 }
 
 /** Builds the arguments of the `search` request. Days begin in the user's time zone, and only existing conversations can be searched. */
-export function queryOf(typed: string, state: Known): string {
+export function queryOf(typed: string, state: SearchState): string {
   const { talks: conversations } = state;
   let within = '';
   const terms = typed
     .replaceAll('|', ' ')
     .split(/\s+/)
     .flatMap((term) => {
-      const [, name = '', value = ''] = TERM.exec(term) ?? [];
+      const [, name = '', value = ''] = FILTER.exec(term) ?? [];
       const conversation =
         name.toLowerCase() === 'in'
-          ? [value, roomCalled(state, value) ?? `#${value}`, accountMeant(value, state)]
+          ? [value, roomCalled(state, value) ?? `#${value}`, resolveAccount(value, state)]
               .map((it) => conversations.get(keyOf(it)))
               .find(Boolean)
           : undefined;
@@ -202,7 +202,7 @@ export function queryOf(typed: string, state: Known): string {
         within = conversation.name;
         return [];
       }
-      if (name.toLowerCase() === 'from') return `from:${accountMeant(value, state)}`;
+      if (name.toLowerCase() === 'from') return `from:${resolveAccount(value, state)}`;
       const day = /^(after|before)$/i.test(name) ? DAY.exec(value) : null;
       return day === null
         ? term

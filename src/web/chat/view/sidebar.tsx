@@ -212,7 +212,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
         )}
       </nav>
       {dialog === 'search' && (
-        <SearchDialog state={state} session={session} sought={sought} onSearch={seek} onClose={close} />
+        <SearchDialog state={state} session={session} query={sought} onSearch={seek} onClose={close} />
       )}
       {dialog === 'switcher' && (
         <Switcher
