@@ -11,12 +11,12 @@ import { say } from '../words/all.ts';
 import { conversationsMatching } from './directory.tsx';
 
 const MAX_SHOWN = 8;
-const ASK_AFTER_MS = 200;
+const DEBOUNCE_MS = 200;
 
 const isApple = (): boolean => /Mac|iPhone|iPad/.test(navigator.userAgent);
 
 /** Rewrites key names as they are labelled on the user's keyboard. */
-const keys = (text: string): string =>
+const keyLabel = (text: string): string =>
   text
     .replaceAll('Ctrl', isApple() ? '⌘' : say('ctrlKey'))
     .replaceAll('Alt', isApple() ? '⌥' : 'Alt')
@@ -50,7 +50,7 @@ export function SwitcherButton({ isShown, onOpen }: SwitcherButtonProps): JSX.El
       title={say('goTo')}
       onClick={() => onOpen('switcher')}
     >
-      {keys('Ctrl+K')}
+      {keyLabel('Ctrl+K')}
     </button>
   );
 }
@@ -82,7 +82,7 @@ interface SwitcherProps {
 export function Switcher(props: SwitcherProps): JSX.Element {
   const { state, session, visited, open, onSearch, onShortcuts, onClose } = props;
   const [typed, setTyped] = useState('');
-  const [marked, setMarked] = useState(0);
+  const [selected, setSelected] = useState(0);
   const id = useId();
   const list = useRef<HTMLUListElement>(null);
   const field = useRef<HTMLInputElement>(null);
@@ -90,41 +90,41 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   useEffect(() => field.current?.focus(), []);
   // The list is computed once, so that a new message cannot reorder it just before the user presses Enter.
   const [recent] = useState(() => recentConversations(state, visited, open));
-  const sought = typed.trim();
+  const query = typed.trim();
   useEffect(() => {
     // Asks the cluster, because the page may not have loaded all profiles.
-    if (sought === '') return undefined;
-    const timer = setTimeout(() => void session.peopleWith(sought), ASK_AFTER_MS);
+    if (query === '') return undefined;
+    const timer = setTimeout(() => void session.peopleWith(query), DEBOUNCE_MS);
     return () => clearTimeout(timer);
-  }, [sought, session]);
-  useEffect(() => list.current?.children[marked]?.scrollIntoView({ block: 'nearest' }), [marked]);
-  const people = findNames([...state.people.values()], sought.replace(/^@/, ''), MAX_SHOWN).map(
+  }, [query, session]);
+  useEffect(() => list.current?.children[selected]?.scrollIntoView({ block: 'nearest' }), [selected]);
+  const people = findNames([...state.people.values()], query.replace(/^@/, ''), MAX_SHOWN).map(
     (it) => it.name,
   );
-  const names = (sought === '' ? recent : conversationsMatching(state, sought, people)).slice(0, MAX_SHOWN);
-  const options = names.length + (sought === '' ? 0 : 1);
-  const choose = (place: number): void => {
-    const name = names[place];
+  const names = (query === '' ? recent : conversationsMatching(state, query, people)).slice(0, MAX_SHOWN);
+  const options = names.length + (query === '' ? 0 : 1);
+  const choose = (index: number): void => {
+    const name = names[index];
     // The page behind an open dialog cannot take the focus.
     list.current?.closest('dialog')?.close();
     onClose();
     if (name !== undefined) openConversation(name);
-    else if (sought !== '') onSearch(sought);
+    else if (query !== '') onSearch(query);
   };
   const press = (event: KeyboardEvent): void => {
     if (isImeKey(event) || options === 0) return;
-    if (event.key === 'Enter') choose(marked);
-    else if (event.key === 'ArrowDown') setMarked((marked + 1) % options);
-    else if (event.key === 'ArrowUp') setMarked((marked + options - 1) % options);
+    if (event.key === 'Enter') choose(selected);
+    else if (event.key === 'ArrowDown') setSelected((selected + 1) % options);
+    else if (event.key === 'ArrowUp') setSelected((selected + options - 1) % options);
     else return;
     event.preventDefault();
   };
-  const option = (place: number) =>
+  const option = (index: number) =>
     ({
-      id: `${id}-${place}`,
+      id: `${id}-${index}`,
       role: 'option',
-      'aria-selected': place === marked,
-      onClick: () => choose(place),
+      'aria-selected': index === selected,
+      onClick: () => choose(index),
     }) as const;
   return (
     <Dialog title={say('goTo')} onClose={onClose}>
@@ -140,31 +140,31 @@ export function Switcher(props: SwitcherProps): JSX.Element {
           placeholder={say('roomOrPerson')}
           aria-expanded
           aria-controls={id}
-          aria-activedescendant={`${id}-${marked}`}
+          aria-activedescendant={`${id}-${selected}`}
           value={typed}
           onInput={({ currentTarget }) => {
             setTyped(currentTarget.value);
-            setMarked(0);
+            setSelected(0);
           }}
           onKeyDown={press}
         />
       </label>
       <ul ref={list} id={id} class="meant destinations" role="listbox" aria-label={say('talks')}>
-        {names.map((name, place) => {
+        {names.map((name, index) => {
           const conversation = state.talks.get(keyOf(name));
           const shown = conversationName(state, name);
           return (
-            <li key={name} {...option(place)}>
+            <li key={name} {...option(index)}>
               <Avatar name={name} shown={shown} letters={lettersOf(state, name)} />
               <span class="name">{shown}</span>
               {conversation !== undefined && <Count talk={conversation} />}
             </li>
           );
         })}
-        {sought !== '' && (
+        {query !== '' && (
           <li {...option(names.length)}>
             <Icon name="search" />
-            <span class="name">{say('searchFor', { words: sought })}</span>
+            <span class="name">{say('searchFor', { words: query })}</span>
           </li>
         )}
       </ul>
@@ -197,7 +197,7 @@ export const ShortcutList = ({ onClose }: { readonly onClose: () => void }): JSX
           <dt>{say(action)}</dt>
           <dd>
             {all.map((one) => (
-              <kbd key={one}>{keys(one)}</kbd>
+              <kbd key={one}>{keyLabel(one)}</kbd>
             ))}
           </dd>
         </div>
