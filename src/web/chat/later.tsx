@@ -163,10 +163,10 @@ function LoadFailure({ why, load }: { readonly why: Missing; readonly load: () =
 }
 
 /** Wraps a dialog from the lazy bundle. Shows a placeholder dialog until it is loaded. */
-export function later<Props extends { readonly onClose: () => void }>(
+export function lazyDialog<Props extends { readonly onClose: () => void }>(
   choose: (all: Pieces) => (props: Props) => JSX.Element | null,
 ): (props: Props) => JSX.Element {
-  return function Later(props: Props): JSX.Element {
+  return function LazyDialog(props: Props): JSX.Element {
     const [found, load] = usePart(pieces);
     if (found !== null && typeof found !== 'string') {
       const Part = choose(found);
@@ -181,11 +181,11 @@ export function later<Props extends { readonly onClose: () => void }>(
 }
 
 /** Wraps an inline component from the lazy bundle. With `silently`, a failed load shows nothing, because the page works without it. */
-export function laterInPlace<Props extends object>(
+export function lazyComponent<Props extends object>(
   choose: (all: Pieces) => (props: Props) => JSX.Element | null,
   missed: 'silently' | 'aloud' = 'aloud',
 ): (props: Props) => JSX.Element | null {
-  return function LaterInPlace(props: Props): JSX.Element | null {
+  return function LazyComponent(props: Props): JSX.Element | null {
     const [found, load] = usePart(pieces);
     if (found === null) return null;
     if (typeof found === 'string')

@@ -4,12 +4,12 @@ import { fileIn, textWithFile } from '../../../chat/text/file-address.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Icon, hasKeyboard } from '../view/elements.tsx';
 import { useStore } from '../session/store.ts';
-import { laterInPlace } from '../later.tsx';
+import { lazyComponent } from '../later.tsx';
 import { isAttached } from './files.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { say } from '../words/say.ts';
 
-const Attached = laterInPlace((all) => all.Attached);
+const Attached = lazyComponent((all) => all.Attached);
 
 /** The composer's interface to attached files. */
 export interface FileField {

@@ -6,7 +6,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { FileButton, pasteFiles, withItsFile, withoutFile, type FileField } from '../files/file-field.tsx';
 import type { Mentionable } from '../model/names.ts';
 import type { Drafts, Edit, RecentEmoji } from '../session/device-storage.ts';
-import { knownPieces, later, laterInPlace } from '../later.tsx';
+import { knownPieces, lazyDialog, lazyComponent } from '../later.tsx';
 import type { PressKey } from './completion.tsx';
 import { Icon, hasKeyboard, isImeKey, isHardwareKey } from './elements.tsx';
 import { useStore } from '../session/store.ts';
@@ -15,11 +15,11 @@ import { linesOf, type Conversation } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { say } from '../words/say.ts';
 
-const AskFirst = laterInPlace((all) => all.AskFirst, 'silently');
-const Completion = laterInPlace((all) => all.Completion, 'silently');
-const MentionedOutsiders = laterInPlace((all) => all.MentionedOutsiders, 'silently');
-const SlashCommands = laterInPlace((all) => all.SlashCommands, 'silently');
-const EmojiPicker = later((all) => all.EmojiPicker);
+const AskFirst = lazyComponent((all) => all.AskFirst, 'silently');
+const Completion = lazyComponent((all) => all.Completion, 'silently');
+const MentionedOutsiders = lazyComponent((all) => all.MentionedOutsiders, 'silently');
+const SlashCommands = lazyComponent((all) => all.SlashCommands, 'silently');
+const EmojiPicker = lazyDialog((all) => all.EmojiPicker);
 
 /** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
 const OVERHEAD_BYTES = 96;

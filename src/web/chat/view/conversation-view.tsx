@@ -26,7 +26,7 @@ import type { Seen } from '../model/reading.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { Composer, useSubject, useSubjectProps } from './composer.tsx';
-import { later, laterInPlace, loadPieces } from '../later.tsx';
+import { lazyDialog, lazyComponent, loadPieces } from '../later.tsx';
 import { RepliesContext, MessageActionsContext } from './message.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
 import { Messages, useReadPosition } from './messages.tsx';
@@ -37,11 +37,11 @@ import { Lock } from './sidebar.tsx';
 import { say, sayWith } from '../words/say.ts';
 
 // These components are in the lazy bundle, which is loaded separately (see `later.tsx`).
-const JoinRoom = laterInPlace((all) => all.JoinRoom);
-const PersonDialog = later((all) => all.PersonDialog);
-const RoomDialog = later((all) => all.RoomDialog);
-const ReadOnlyNotice = laterInPlace((all) => all.ReadOnlyNotice);
-const ThreadView = laterInPlace((all) => all.ThreadView);
+const JoinRoom = lazyComponent((all) => all.JoinRoom);
+const PersonDialog = lazyDialog((all) => all.PersonDialog);
+const RoomDialog = lazyDialog((all) => all.RoomDialog);
+const ReadOnlyNotice = lazyComponent((all) => all.ReadOnlyNotice);
+const ThreadView = lazyComponent((all) => all.ThreadView);
 
 interface ConversationViewProps {
   readonly name: string;
@@ -425,7 +425,7 @@ function useIsNobody({ name, last }: Conversation, session: ChatSession): boolea
   return isNobody;
 }
 
-const PinnedList = later((all) => all.PinnedList);
+const PinnedList = lazyDialog((all) => all.PinnedList);
 
 export interface PinnedProps {
   readonly pins: readonly ConversationLine[];

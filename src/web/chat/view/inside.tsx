@@ -15,7 +15,7 @@ import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useStore } from '../session/store.ts';
-import { ConnectionBanner, later, laterInPlace } from '../later.tsx';
+import { ConnectionBanner, lazyDialog, lazyComponent } from '../later.tsx';
 import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
 import { IsBotContext, PortraitContext } from './elements.tsx';
 import { Portrait } from './portrait.tsx';
@@ -23,8 +23,8 @@ import { Sidebar } from './sidebar.tsx';
 import { ConversationView } from './conversation-view.tsx';
 import { say } from '../words/say.ts';
 
-const ActivityView = laterInPlace((all) => all.ActivityView);
-const SettingsDialog = later((all) => all.SettingsDialog);
+const ActivityView = lazyComponent((all) => all.ActivityView);
+const SettingsDialog = lazyDialog((all) => all.SettingsDialog);
 
 export interface InsideProps {
   readonly tab: Tab;

@@ -3,14 +3,14 @@ import { useCallback, useMemo, useState } from 'preact/hooks';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { GalleryContext, isPicture } from '../files/files.tsx';
-import { later } from '../later.tsx';
+import { lazyDialog } from '../later.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { isBy, keyOf, type Conversation } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/device-storage.ts';
 import type { MessageActions } from './message.tsx';
 
-const OpenSheet = later((all) => all.OpenSheet);
+const OpenSheet = lazyDialog((all) => all.OpenSheet);
 
 export interface MessageSheetsProps {
   readonly talk: Conversation;
@@ -67,7 +67,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
   };
 }
 
-const LargePicture = later((all) => all.Lightbox);
+const LargePicture = lazyDialog((all) => all.Lightbox);
 
 interface GalleryProps {
   /** The loaded lines. The user can step through their pictures. */

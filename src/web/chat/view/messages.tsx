@@ -6,7 +6,7 @@ import type { Outgoing } from '../model/outgoing.ts';
 import { lastId, type Page } from '../model/history.ts';
 import { NOTHING_SEEN, hasUnreadBefore, readTo, textsAfter, type Seen } from '../model/reading.ts';
 import { lineBefore, sharesQuote } from '../model/rows.ts';
-import { knownPieces, laterInPlace } from '../later.tsx';
+import { knownPieces, lazyComponent } from '../later.tsx';
 import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
 import { Icon, hasKeyboard } from './elements.tsx';
 import { RepliesContext, MessagePage, type Watch } from './message.tsx';
@@ -17,7 +17,7 @@ import { NamesContext, isTogether, spokenText } from './text.tsx';
 import type { HistoryLoader } from '../session/loaders.ts';
 import { say } from '../words/say.ts';
 
-const RefusedMessages = laterInPlace((all) => all.RefusedMessages);
+const RefusedMessages = lazyComponent((all) => all.RefusedMessages);
 
 /** Pages within this margin of the viewport are rendered. The others are empty placeholders. */
 const NEAR = '1200px 0px';

@@ -11,7 +11,7 @@ import { notifiedCount } from '../model/history.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon, hasKeyboard, isImeKey, type IconName } from './elements.tsx';
-import { later, laterInPlace } from '../later.tsx';
+import { lazyDialog, lazyComponent } from '../later.tsx';
 import { lettersOf, shownName, conversationName } from '../model/names.ts';
 import { previewOf, lastMessageTime, shortTime, withNames } from './text.tsx';
 import { browserStorage, type Drafts } from '../session/device-storage.ts';
@@ -19,17 +19,17 @@ import { QuietSign } from './quiet-sign.tsx';
 import { memo } from './memo.ts';
 import { locale, say } from '../words/say.ts';
 
-const ActivityEntry = laterInPlace((all) => all.ActivityEntry, 'silently');
-const CompanyReminder = laterInPlace((all) => all.SsoReminder, 'silently');
-const Directory = later((all) => all.Directory);
-const NewMessageDialog = later((all) => all.NewMessageDialog);
-const NewRoomDialog = later((all) => all.NewRoomDialog);
-const SearchDialog = later((all) => all.SearchDialog);
-const ShortcutList = later((all) => all.ShortcutList);
-const Switcher = later((all) => all.Switcher);
-const SwitcherButton = laterInPlace((all) => all.SwitcherButton, 'silently');
-const SearchResults = laterInPlace((all) => all.SearchResults);
-const Suggestions = laterInPlace((all) => all.Suggestions);
+const ActivityEntry = lazyComponent((all) => all.ActivityEntry, 'silently');
+const CompanyReminder = lazyComponent((all) => all.SsoReminder, 'silently');
+const Directory = lazyDialog((all) => all.Directory);
+const NewMessageDialog = lazyDialog((all) => all.NewMessageDialog);
+const NewRoomDialog = lazyDialog((all) => all.NewRoomDialog);
+const SearchDialog = lazyDialog((all) => all.SearchDialog);
+const ShortcutList = lazyDialog((all) => all.ShortcutList);
+const Switcher = lazyDialog((all) => all.Switcher);
+const SwitcherButton = lazyComponent((all) => all.SwitcherButton, 'silently');
+const SearchResults = lazyComponent((all) => all.SearchResults);
+const Suggestions = lazyComponent((all) => all.Suggestions);
 
 const BY_NAME = new Intl.Collator(locale);
 
