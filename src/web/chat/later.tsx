@@ -98,7 +98,7 @@ const pieces = lazyBundle<Pieces>('pieces', async () => {
   const [all] = await Promise.all([import('./pieces.ts'), loadWords('rest')]);
   return all;
 });
-export const knownPieces = pieces.known;
+export const loadedPieces = pieces.known;
 export const loadPieces = pieces.load;
 
 /** The bundle of the signed-in view. */
@@ -116,11 +116,11 @@ export function preloadOnInput(): () => void {
   return load;
 }
 
-let early: Promise<Pieces | null> | null = null;
+let preloading: Promise<Pieces | null> | null = null;
 
 /** Preloads the lazy bundle with retries, because this page's server may be down when it is needed. Resolves with null if the page is outdated. */
-export function loadPiecesEarly(): Promise<Pieces | null> {
-  early ??= (async () => {
+export function preloadPieces(): Promise<Pieces | null> {
+  preloading ??= (async () => {
     for (;;) {
       const found = await loadPieces();
       if (typeof found !== 'string') return found;
@@ -130,7 +130,7 @@ export function loadPiecesEarly(): Promise<Pieces | null> {
       });
     }
   })();
-  return early;
+  return preloading;
 }
 
 /** Loads a bundle. The result is its exports, the reason for a failure, or null while it is loading. */

@@ -17,7 +17,7 @@ import {
   type BrowserStorage,
 } from './device-storage.ts';
 import type { Notifier, PushNotices } from './notifications.ts';
-import { loadPiecesEarly } from '../later.tsx';
+import { preloadPieces } from '../later.tsx';
 import { connectWeb, randomName, webClientOptions } from './connection.ts';
 import { Store } from './store.ts';
 import { ClientShell } from '../../../client/client-shell.ts';
@@ -258,7 +258,7 @@ export class Tab {
 
   /** Loads the notification code, and with it all other lazily loaded code. The first view has been rendered by now. */
   async #loadNotifiers(): Promise<Notifiers | null> {
-    const pieces = await loadPiecesEarly();
+    const pieces = await preloadPieces();
     if (pieces === null) return null;
     const { BrowserNotices, Notifier, PushNotices, listenForShortcuts } = pieces;
     if (this.alarms.value !== null) return this.alarms.value;

@@ -6,7 +6,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { FileButton, pasteFiles, withItsFile, withoutFile, type FileField } from '../files/file-field.tsx';
 import type { Mentionable } from '../model/names.ts';
 import type { Drafts, Edit, RecentEmoji } from '../session/device-storage.ts';
-import { knownPieces, lazyDialog, lazyComponent } from '../later.tsx';
+import { loadedPieces, lazyDialog, lazyComponent } from '../later.tsx';
 import type { PressKey } from './completion.tsx';
 import { Icon, hasKeyboard, isImeKey, isHardwareKey } from './elements.tsx';
 import { useStore } from '../session/store.ts';
@@ -108,7 +108,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   };
   const look = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
   const post = (typed: string): void => {
-    const written = knownPieces()?.withKnownEmoji(typed) ?? typed;
+    const written = loadedPieces()?.withKnownEmoji(typed) ?? typed;
     if (editing !== null) return onChange(editing, written);
     // Send it first, then clear the field.
     onSend(written);
@@ -131,7 +131,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     if (!hasModifier && keys.current?.(event) === true) event.preventDefault();
     else if (sign !== undefined) {
       event.preventDefault();
-      knownPieces()?.surround(event.currentTarget, sign);
+      loadedPieces()?.surround(event.currentTarget, sign);
     } else if (event.key === 'Enter' && (hasModifier || (!event.shiftKey && isHardwareKey(event)))) {
       event.preventDefault();
       submit();
@@ -155,7 +155,7 @@ export function Composer(props: ComposerProps): JSX.Element {
       {room !== null && sent !== null && <MentionedOutsiders room={room} sent={sent} session={session} />}
       <SlashCommands
         // The key remounts it once its code has loaded after a failed attempt.
-        key={knownPieces() === null}
+        key={loadedPieces() === null}
         submit={submitText}
         text={text}
         isEdit={editing !== null}
@@ -235,21 +235,21 @@ export function Composer(props: ComposerProps): JSX.Element {
             onInput={({ currentTarget }) => {
               type(currentTarget.value);
               look(currentTarget);
-              knownPieces()?.writeEmoji(currentTarget);
+              loadedPieces()?.writeEmoji(currentTarget);
             }}
             onKeyUp={({ currentTarget }) => look(currentTarget)}
             onClick={({ currentTarget }) => look(currentTarget)}
             onKeyDown={press}
             onPaste={(event) => {
               if (files !== null && editing === null) pasteFiles(event, files.onFiles);
-              if (!event.defaultPrevented) knownPieces()?.pasteLink(event);
+              if (!event.defaultPrevented) loadedPieces()?.pasteLink(event);
             }}
           />
           <EmojiButton
             recentEmoji={recentEmoji}
             onPick={(emoji) => {
               const at = field.current;
-              if (at !== null) knownPieces()?.typeInto(at, at.selectionStart, at.selectionEnd, emoji);
+              if (at !== null) loadedPieces()?.typeInto(at, at.selectionStart, at.selectionEnd, emoji);
             }}
           />
         </div>
@@ -262,7 +262,7 @@ export function Composer(props: ComposerProps): JSX.Element {
       {left < COUNTED_BYTES && (
         <p class={left < 0 ? 'room problem' : 'room'} role="status">
           {left < 0 ? say('tooLong', { n: -left }) : say('bytesLeft', { n: left })}{' '}
-          {left < 0 && editing === null && files !== null && knownPieces() !== null && (
+          {left < 0 && editing === null && files !== null && loadedPieces() !== null && (
             <button
               class="as-link"
               type="button"
@@ -451,7 +451,7 @@ export function useSubjectProps(
     onDelete: (line) => {
       subject.stop('done');
       // The lazy bundle is loaded, because the delete button is part of it.
-      void knownPieces()?.deleteMessage(session, line).then(tell);
+      void loadedPieces()?.deleteMessage(session, line).then(tell);
     },
     onStopEditing: () => subject.stop('unfinished'),
     onGoOn: subject.hasStopped ? subject.goOn : null,

@@ -6,7 +6,7 @@ import type { Outgoing } from '../model/outgoing.ts';
 import { lastId, type Page } from '../model/history.ts';
 import { NOTHING_SEEN, hasUnreadBefore, readTo, textsAfter, type Seen } from '../model/reading.ts';
 import { lineBefore, sharesQuote } from '../model/rows.ts';
-import { knownPieces, lazyComponent } from '../later.tsx';
+import { loadedPieces, lazyComponent } from '../later.tsx';
 import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
 import { Icon, hasKeyboard } from './elements.tsx';
 import { RepliesContext, MessagePage, type Watch } from './message.tsx';
@@ -215,12 +215,12 @@ export function Messages(props: MessagesProps): JSX.Element {
         onPointerDown={move}
         onKeyDown={(event) => {
           move();
-          knownPieces()?.moveAmongMessages(event, openMenu);
+          loadedPieces()?.moveAmongMessages(event, openMenu);
         }}
-        onCopy={(event) => knownPieces()?.copyMessages(event, shownName(me))}
+        onCopy={(event) => loadedPieces()?.copyMessages(event, shownName(me))}
         onContextMenu={(event) => {
           // A long press on a touch screen opens the message's menu. With a mouse, the browser's own menu opens.
-          const row = hasKeyboard() ? null : knownPieces()?.rowOf(event.target);
+          const row = hasKeyboard() ? null : loadedPieces()?.rowOf(event.target);
           if (!row || !getSelection()?.isCollapsed) return;
           event.preventDefault();
           openMenu(row);
