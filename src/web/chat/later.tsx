@@ -18,7 +18,7 @@ import type { Attachment } from './files/files.tsx';
 type Pieces = typeof all;
 
 /** Why a bundle cannot be loaded. `outdated` means that the servers have a newer page, and no longer serve this one's files. */
-type Missing = 'unreachable' | 'outdated';
+type LoadError = 'unreachable' | 'outdated';
 
 const TIMEOUT_MS = 5_000;
 const RETRY_AFTER_MS = 5_000;
@@ -26,24 +26,24 @@ const RETRY_AFTER_MS = 5_000;
 /** A lazily loaded bundle, which is a script and a style sheet. */
 interface Part<Exports> {
   /** Returns the exports; null if they are not loaded yet. */
-  readonly known: () => Exports | null;
+  readonly cached: () => Exports | null;
   /** Loads the bundle from this page's server, because the browser runs no scripts from other nodes. */
-  readonly load: () => Promise<Exports | Missing>;
+  readonly load: () => Promise<Exports | LoadError>;
 }
 
 /**
  * Creates the loader of a bundle.
  * @param name the name under which `bin/build/web.js` writes the bundle's URLs into the page's head.
- * @param first imports the bundle on the first attempt.
+ * @param importBundle imports the bundle on the first attempt.
  */
-function lazyBundle<Exports>(name: string, first: () => Promise<Exports>): Part<Exports> {
+function lazyBundle<Exports>(name: string, importBundle: () => Promise<Exports>): Part<Exports> {
   const [script = '', style = ''] =
     globalThis.document
       ?.querySelector(`meta[name="conclave-${name}"]`)
       ?.getAttribute('content')
       ?.split(' ') ?? [];
   let loaded: Exports | null = null;
-  let loading: Promise<Exports | Missing> | null = null;
+  let loading: Promise<Exports | LoadError> | null = null;
   let tries = 0;
   const complete = async (found: Promise<Exports>): Promise<Exports> => {
     const exports = await found;
@@ -51,10 +51,10 @@ function lazyBundle<Exports>(name: string, first: () => Promise<Exports>): Part<
     loaded = exports;
     return exports;
   };
-  const load = async (): Promise<Exports | Missing> => {
+  const load = async (): Promise<Exports | LoadError> => {
     if (loaded !== null) return loaded;
     try {
-      return await complete(first());
+      return await complete(importBundle());
     } catch {
       // Some browsers cache a failed import permanently, so the retry uses a different URL.
       tries += 1;
@@ -68,7 +68,7 @@ function lazyBundle<Exports>(name: string, first: () => Promise<Exports>): Part<
     }
   };
   return {
-    known: () => loaded,
+    cached: () => loaded,
     load: () => {
       loading ??= load().finally(() => {
         loading = null;
@@ -98,7 +98,7 @@ const pieces = lazyBundle<Pieces>('pieces', async () => {
   const [all] = await Promise.all([import('./pieces.ts'), loadWords('rest')]);
   return all;
 });
-export const loadedPieces = pieces.known;
+export const loadedPieces = pieces.cached;
 export const loadPieces = pieces.load;
 
 /** The bundle of the signed-in view. */
@@ -109,7 +109,7 @@ const INPUT_EVENTS = ['pointermove', 'pointerdown', 'keydown', 'input'];
 /** Preloads the signed-in view at the user's first input on the sign-in page. */
 export function preloadOnInput(): () => void {
   const load = (): void => {
-    for (const sign of INPUT_EVENTS) removeEventListener(sign, load);
+    for (const eventName of INPUT_EVENTS) removeEventListener(eventName, load);
     void inside.load();
   };
   for (const sign of INPUT_EVENTS) addEventListener(sign, load, { passive: true });
@@ -134,8 +134,8 @@ export function preloadPieces(): Promise<Pieces | null> {
 }
 
 /** Loads a bundle. The result is its exports, the reason for a failure, or null while it is loading. */
-function usePart<Exports>(part: Part<Exports>): readonly [found: Exports | Missing | null, load: () => void] {
-  const [found, setFound] = useState<Exports | Missing | null>(part.known);
+function useBundle<Exports>(part: Part<Exports>): readonly [found: Exports | LoadError | null, load: () => void] {
+  const [found, setFound] = useState<Exports | LoadError | null>(part.cached);
   const load = (): void => {
     setFound(null);
     void part.load().then((now) => setFound(() => now));
@@ -147,7 +147,7 @@ function usePart<Exports>(part: Part<Exports>): readonly [found: Exports | Missi
 }
 
 /** Explains why a bundle failed to load, with a button to retry or reload. */
-function LoadFailure({ why, load }: { readonly why: Missing; readonly load: () => void }): JSX.Element {
+function LoadFailure({ why, load }: { readonly why: LoadError; readonly load: () => void }): JSX.Element {
   return why === 'outdated' ? (
     <p class="hint">
       {say('newerPage')}{' '}
@@ -167,7 +167,7 @@ export function lazyDialog<Props extends { readonly onClose: () => void }>(
   choose: (all: Pieces) => (props: Props) => JSX.Element | null,
 ): (props: Props) => JSX.Element {
   return function LazyDialog(props: Props): JSX.Element {
-    const [found, load] = usePart(pieces);
+    const [found, load] = useBundle(pieces);
     if (found !== null && typeof found !== 'string') {
       const Part = choose(found);
       return <Part {...props} />;
@@ -186,7 +186,7 @@ export function lazyComponent<Props extends object>(
   missed: 'silently' | 'aloud' = 'aloud',
 ): (props: Props) => JSX.Element | null {
   return function LazyComponent(props: Props): JSX.Element | null {
-    const [found, load] = usePart(pieces);
+    const [found, load] = useBundle(pieces);
     if (found === null) return null;
     if (typeof found === 'string')
       return missed === 'silently' ? null : <LoadFailure why={found} load={load} />;
@@ -197,7 +197,7 @@ export function lazyComponent<Props extends object>(
 
 /** Loads and renders the signed-in view. */
 export function Inside(props: InsideProps): JSX.Element {
-  const [found, load] = usePart(inside);
+  const [found, load] = useBundle(inside);
   if (found !== null && typeof found !== 'string') return <found.Inside {...props} />;
   return (
     <main class="sign-in">
@@ -239,15 +239,15 @@ export function ConnectionBanner({
 }
 
 /** Whether a condition has been true for `LONG_MS`. */
-export function useIsLong(isSo: boolean): boolean {
+export function useIsLong(condition: boolean): boolean {
   const [isLong, setIsLong] = useState(false);
   useEffect(() => {
     setIsLong(false);
-    if (!isSo) return undefined;
+    if (!condition) return undefined;
     const timer = setTimeout(() => setIsLong(true), LONG_MS);
     return () => clearTimeout(timer);
-  }, [isSo]);
-  return isSo && isLong;
+  }, [condition]);
+  return condition && isLong;
 }
 
 function linkText(link: Link, waiting: number, isLong: boolean): string | null {
