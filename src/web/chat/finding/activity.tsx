@@ -4,7 +4,7 @@ import { mentions } from '../../../chat/text/links.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
 import { groupsOf, type Group } from '../model/activity-groups.ts';
-import { entriesOf, isNewTo, newActivity, type Entry } from '../model/activity.ts';
+import { entriesOf, isUnreadEntry, newActivity, type Entry } from '../model/activity.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { shownName, conversationName } from '../model/names.ts';
 import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
@@ -174,7 +174,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   const isInRow = (line: Entry): boolean => (kind === 'mention' ? line.id === id : line.thread === thread);
   const { activity } = state;
   const isNew =
-    activity !== null && entriesOf(state).some((line) => isInRow(line) && isNewTo(activity.done, line));
+    activity !== null && entriesOf(state).some((line) => isInRow(line) && isUnreadEntry(activity.done, line));
   const withAuthor = (line: ConversationLine): string =>
     say(isMe(line.from) ? 'youSaid' : 'someoneSaid', {
       name: shown(line.from),

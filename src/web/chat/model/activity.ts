@@ -36,7 +36,7 @@ export interface Done {
   readonly also: readonly number[];
 }
 
-export const isNewTo = ({ upTo, also }: Done, { id }: ConversationLine): boolean =>
+export const isUnreadEntry = ({ upTo, also }: Done, { id }: ConversationLine): boolean =>
   id > upTo && !also.includes(id);
 
 /** Merges two sets of marks, such as those of two devices. */
@@ -56,7 +56,7 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
   entriesOf(state).filter(
     (line) =>
       state.activity !== null &&
-      isNewTo(state.activity.done, line) &&
+      isUnreadEntry(state.activity.done, line) &&
       state.talks.get(keyOf(line.conversation))?.notify !== 'none',
   );
 
@@ -69,8 +69,8 @@ export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id:
   const now = { ...done, also: [...done.also, id].slice(-MAX_ALSO) };
   // `upTo` must not skip entries that are not loaded yet.
   if (downTo > done.upTo) return now;
-  const left = lines.findLast((line) => isNewTo(now, line));
-  const upTo = Math.max(done.upTo, left === undefined ? (lines[0]?.id ?? 0) : left.id - 1);
+  const oldestUnread = lines.findLast((line) => isUnreadEntry(now, line));
+  const upTo = Math.max(done.upTo, oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1);
   return { upTo, also: now.also.filter((one) => one > upTo) };
 }
 
@@ -103,7 +103,7 @@ export function withChange(activity: Activity, line: ConversationLine): Activity
 }
 
 /** Whether a new line may add or remove an entry, so that Activity must be reloaded. `isPushed` is true if the node pushes new entries. */
-export function mayConcern(state: ChatState, line: ConversationLine, isPushed: boolean): boolean {
+export function mayAffectActivity(state: ChatState, line: ConversationLine, isPushed: boolean): boolean {
   // Entries name their room, which may have been renamed.
   if (line.kind === 'room') return true;
   if (keyOf(line.from) === keyOf(state.account?.name ?? '')) return line.kind === 'left';
@@ -121,15 +121,15 @@ export function withMentionCounts(state: ChatState): ChatState {
   const shown = new Set(entriesOf(state));
   const conversations = new Map(state.talks);
   for (const key of new Set(lines.map(({ conversation }) => keyOf(conversation)))) {
-    const talk = conversations.get(key);
-    if (talk === undefined) continue;
+    const target = conversations.get(key);
+    if (target === undefined) continue;
     const unread = lines.filter(
-      (line) => keyOf(line.conversation) === key && line.id > talk.readUpTo && line.isComment !== true,
+      (line) => keyOf(line.conversation) === key && line.id > target.readUpTo && line.isComment !== true,
     );
-    const calls = unread.filter((line) => shown.has(line)).length;
-    const mentions = Math.min(calls, talk.unread);
-    const isTooHigh = calls < unread.length && downTo <= talk.readUpTo + 1;
-    if (talk.mentions < mentions || isTooHigh) conversations.set(key, { ...talk, mentions });
+    const shownCount = unread.filter((line) => shown.has(line)).length;
+    const mentions = Math.min(shownCount, target.unread);
+    const isTooHigh = shownCount < unread.length && downTo <= target.readUpTo + 1;
+    if (target.mentions < mentions || isTooHigh) conversations.set(key, { ...target, mentions });
   }
   return { ...state, talks: conversations };
 }

@@ -4,8 +4,8 @@ import {
   mergeDone,
   initialDone,
   entriesOf,
-  isNewTo,
-  mayConcern,
+  isUnreadEntry,
+  mayAffectActivity,
   readEntry,
   withMentionCounts,
   withChange,
@@ -91,7 +91,7 @@ export class ActivityLoader {
   heard(line: ConversationLine): void {
     if (this.#state.value.activity === null || !isRoom(line.conversation)) return;
     if (!isText(line)) this.#change((activity) => withChange(activity, line));
-    if (mayConcern(this.#state.value, line, this.#isPushed)) void this.load();
+    if (mayAffectActivity(this.#state.value, line, this.#isPushed)) void this.load();
   }
 
   /** Handles an `!activity` notice. Its text is a new entry, or empty if the list must be reloaded. */
@@ -112,7 +112,7 @@ export class ActivityLoader {
   /** Marks the matching entries as read, because they are on screen in their room or thread. */
   see(isSeen: (line: Entry) => boolean): void {
     const { activity } = this.#state.value;
-    const seen = activity?.lines.filter((line) => isNewTo(activity.done, line) && isSeen(line)) ?? [];
+    const seen = activity?.lines.filter((line) => isUnreadEntry(activity.done, line) && isSeen(line)) ?? [];
     if (seen.length === 0) return;
     const lines = entriesOf(this.#state.value);
     this.#updateMarks(({ downTo, done }) => ({

@@ -1,7 +1,7 @@
 import { clearingIn, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isSilenced } from '../model/schedules.ts';
-import { isNewTo } from '../model/activity.ts';
+import { isUnreadEntry } from '../model/activity.ts';
 import {
   isForMe,
   isInMutedThread,
@@ -216,7 +216,7 @@ export function isDue({ account, talks: conversations, isLoaded, activity }: Cha
   // A reply may have been read in its thread, and a comment is not unread in its room.
   const reply = activity?.lines.find(({ id, thread }) => id === note.id && thread > 0);
   if (activity !== null && reply !== undefined) {
-    if (!isNewTo(activity.done, reply)) return false;
+    if (!isUnreadEntry(activity.done, reply)) return false;
     if (reply.isComment === true) return conversation !== undefined;
   }
   return conversation !== undefined && conversation.unread > 0 && conversation.readUpTo < note.id;
