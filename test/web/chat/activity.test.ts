@@ -3,7 +3,7 @@ import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import { groupsOf } from '../../../src/web/chat/model/activity-groups.ts';
 import {
-  initialDone,
+  initialReadEntries,
   newActivity,
   withMentionCounts,
   withOpened,
@@ -62,9 +62,9 @@ it('a message is new until it is opened or all are done, whatever was read in it
 });
 
 it('a browser that has not shown it before begins with what is unread in the rooms', () => {
-  expect(initialDone(state, activity.lines)).toEqual({ upTo: 9, also: [] });
+  expect(initialReadEntries(state, activity.lines)).toEqual({ upTo: 9, also: [] });
   const read = withConversation(state, '#g', (talk) => ({ ...talk, readUpTo: 30 }));
-  expect(initialDone(read, activity.lines)).toEqual({ upTo: 19, also: [30] });
+  expect(initialReadEntries(read, activity.lines)).toEqual({ upTo: 19, also: [30] });
 });
 
 it('replies in the threads of the user count in rooms that notify of mentions only', () => {

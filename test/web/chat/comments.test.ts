@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
-import { initialDone } from '../../../src/web/chat/model/activity.ts';
+import { initialReadEntries } from '../../../src/web/chat/model/activity.ts';
 import {
   emptyState,
   withConversation,
@@ -74,7 +74,7 @@ describe('a comment', () => {
   });
 
   it('stays new in Activity although the room is read', () => {
-    expect(initialDone(after(), [comment(9, 5)])).toEqual({ upTo: 8, also: [] });
+    expect(initialReadEntries(after(), [comment(9, 5)])).toEqual({ upTo: 8, also: [] });
   });
 
   it('is counted below its first message, even alone, and below a deleted comment', () => {

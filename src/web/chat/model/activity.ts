@@ -23,24 +23,24 @@ export interface Activity {
   readonly lines: readonly Entry[];
   /** Older entries may exist below this message ID; 0 if there are none. */
   readonly downTo: number;
-  readonly done: Done;
+  readonly done: ReadEntries;
   /** The first messages of muted threads, the latest last. */
   readonly muted: readonly number[];
 }
 
 /** Which Activity entries the user has read. This is independent of the rooms' read marks. */
-export interface Done {
+export interface ReadEntries {
   /** All entries up to this message ID are read. */
   readonly upTo: number;
   /** The IDs of entries above `upTo` that were read individually. */
   readonly also: readonly number[];
 }
 
-export const isUnreadEntry = ({ upTo, also }: Done, { id }: ConversationLine): boolean =>
+export const isUnreadEntry = ({ upTo, also }: ReadEntries, { id }: ConversationLine): boolean =>
   id > upTo && !also.includes(id);
 
 /** Merges two sets of marks, such as those of two devices. */
-export function mergeDone(one: Done, other: Done): Done {
+export function mergeReadEntries(one: ReadEntries, other: ReadEntries): ReadEntries {
   const upTo = Math.max(one.upTo, other.upTo);
   return { upTo, also: [...new Set([...one.also, ...other.also])].filter((id) => id > upTo) };
 }
@@ -64,7 +64,7 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
 const MAX_ALSO = 1_000;
 
 /** Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest unread entry. */
-export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): Done {
+export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
   if (id <= done.upTo || done.also.includes(id)) return done;
   const now = { ...done, also: [...done.also, id].slice(-MAX_ALSO) };
   // `upTo` must not skip entries that are not loaded yet.
@@ -75,11 +75,11 @@ export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id:
 }
 
 /** Derives the initial marks from the rooms' read marks, for a browser that has not shown Activity yet. */
-export function initialDone(
+export function initialReadEntries(
   { talks: conversations }: ChatState,
   lines: readonly ConversationLine[],
   downTo = 0,
-): Done {
+): ReadEntries {
   const isRead = ({ id, conversation, isComment }: ConversationLine): boolean =>
     isComment !== true && id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
   const oldest = lines.findLast((line) => !isRead(line));

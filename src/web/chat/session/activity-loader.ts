@@ -1,8 +1,8 @@
 import type { ClientReply } from '../../../client/client-types.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import {
-  mergeDone,
-  initialDone,
+  mergeReadEntries,
+  initialReadEntries,
   entriesOf,
   isUnreadEntry,
   mayAffectActivity,
@@ -138,7 +138,7 @@ export class ActivityLoader {
   /** Marks all entries as read. */
   finish(): void {
     this.#updateMarks(({ lines, done }) => ({
-      done: mergeDone(done, { upTo: lines[0]?.id ?? 0, also: [] }),
+      done: mergeReadEntries(done, { upTo: lines[0]?.id ?? 0, also: [] }),
     }));
   }
 
@@ -163,7 +163,7 @@ export class ActivityLoader {
       const lines = merged(found, [...newer, ...older]);
       const downTo = older.length > 0 ? (known?.downTo ?? 0) : foundDownTo;
       const { done, muted } = known ?? this.#marks.load(this.#account);
-      const activity = { lines, downTo, done: done ?? initialDone(state, lines, downTo), muted };
+      const activity = { lines, downTo, done: done ?? initialReadEntries(state, lines, downTo), muted };
       return withMentionCounts({ ...state, activity });
     });
     // Saves the initial marks. Otherwise a reload would derive them from the rooms' read marks again.
@@ -185,7 +185,7 @@ export class ActivityLoader {
     const wasMuted = this.#state.value.activity?.muted ?? [];
     this.#change((activity) => ({
       ...activity,
-      done: mergeDone(activity.done, done ?? activity.done),
+      done: mergeReadEntries(activity.done, done ?? activity.done),
       muted,
     }));
     this.#state.change(withMentionCounts);

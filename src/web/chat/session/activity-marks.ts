@@ -1,4 +1,4 @@
-import { mergeDone, type Activity } from '../model/activity.ts';
+import { mergeReadEntries, type Activity } from '../model/activity.ts';
 import { keyOf } from '../model/conversation.ts';
 import type { BrowserStorage } from './device-storage.ts';
 
@@ -39,7 +39,7 @@ export class MarkStorage {
     const [own, shared] = [this.#stored(account), this.#shared];
     const done = shared === null || shared.done.upTo + shared.done.also.length === 0 ? null : shared.done;
     return {
-      done: own === null ? done : mergeDone(own.done, done ?? own.done),
+      done: own === null ? done : mergeReadEntries(own.done, done ?? own.done),
       muted: [...new Set([...(shared?.muted ?? []), ...(own?.muted ?? [])])],
     };
   }
