@@ -52,7 +52,7 @@ it('loads reactions, pins and quotes of what is shown once, and again after a co
   annotations.load('#g');
   annotations.load('#g');
   await expect.poll(() => state.value.quoted.size).toBe(2);
-  const talk = state.value.talks.get('#g');
+  const talk = state.value.conversations.get('#g');
   expect([...(talk?.reactions ?? [])].map(([id, all]) => [id, all.map(({ emoji }) => emoji)])).toEqual([
     [7, ['👍']],
     [9, ['🎉', '👍']],
@@ -84,9 +84,9 @@ it('counts messages that call the account, until they are read', () => {
     line(5, { about: 1 }),
     line(6, { text: '@anna' }),
   ].reduce((state, one) => withNewLine(state, one, 'elsewhere'), mine);
-  expect(heard.talks.get('#g')).toMatchObject({ unread: 5, mentions: 3 });
+  expect(heard.conversations.get('#g')).toMatchObject({ unread: 5, mentions: 3 });
   const answered = withNewLine(heard, line(7, { from: 'ann' }), 'seen');
-  expect(answered.talks.get('#g')).toMatchObject({ unread: 0, mentions: 0 });
+  expect(answered.conversations.get('#g')).toMatchObject({ unread: 0, mentions: 0 });
 });
 
 it('reads what nodes tell of reactions, pins and people', () => {

@@ -44,7 +44,7 @@ function after(...lines: readonly ConversationLine[]): ChatState {
   );
   return lines.reduce((state, one) => withNewLine(state, one, 'elsewhere'), start);
 }
-const roomIn = ({ talks }: ChatState): Conversation => talks.get('#g') as Conversation;
+const roomIn = ({ conversations: talks }: ChatState): Conversation => talks.get('#g') as Conversation;
 
 /** A node that replies at once. `lines` returns null for a refusal. */
 function node(lines: (request: string) => readonly string[] | null, text = '') {

@@ -22,7 +22,7 @@ const state: ChatState = {
       readRoom(`${name}|display=${encodeURIComponent(shown)}|`),
     ]),
   ),
-  talks: new Map(Object.keys(ROOMS).map((name) => [name, newConversation(name)])),
+  conversations: new Map(Object.keys(ROOMS).map((name) => [name, newConversation(name)])),
 };
 
 it.each([

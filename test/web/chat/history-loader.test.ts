@@ -38,7 +38,7 @@ class Page {
   );
 
   get talk(): Conversation {
-    return this.state.value.talks.get('#g') ?? newConversation('');
+    return this.state.value.conversations.get('#g') ?? newConversation('');
   }
 
   hear(id: number): void {
@@ -88,13 +88,13 @@ it('an answer brings back neither a room that was left meanwhile nor what anothe
   page.state.change((state) => withDone(state, 'leave|#g'));
   await page.answer('ok', 'end', 4, 5);
   await loaded;
-  expect(page.state.value.talks.size).toBe(0);
+  expect(page.state.value.conversations.size).toBe(0);
 
   const again = page.loader.loadOlder('#g');
   page.state.change(() => ({ ...emptyState, account: { name: 'ben', id: 'ben123' } }));
   await page.answer('ok', 'end', 4, 5);
   await again;
-  expect(page.state.value.talks.size).toBe(0);
+  expect(page.state.value.conversations.size).toBe(0);
 });
 
 it('a message that was looked for does not open once the reader has turned back to the newest ones', async () => {

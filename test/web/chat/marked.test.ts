@@ -21,7 +21,7 @@ const line = (id: number, from: string): ConversationLine => ({
   text: `line ${id}`,
 });
 const chat = (facts: string): Chat => readChat(`#g|last=14;at=2026-12-21T02:00:00.000Z;received=0;${facts}`);
-const talkIn = ({ talks }: ChatState): Conversation | undefined => talks.get('#g');
+const talkIn = ({ conversations: talks }: ChatState): Conversation | undefined => talks.get('#g');
 
 it('what was marked as unread counts again, also before what one said oneself, until the conversation is opened', () => {
   const lines = [line(11, 'ben'), line(12, 'ben'), line(13, 'ann'), line(14, 'ben')];

@@ -167,7 +167,7 @@ it('tells only of what one wants to hear of there', async () => {
   const ann = await desk();
   const hears = async (level: string): Promise<readonly string[]> => {
     ann.state.change((state) => withDone(state, `notify|#den|${level}`));
-    const first = 10 * (ann.state.value.talks.get('#den')?.last ?? 0) + 1;
+    const first = 10 * (ann.state.value.conversations.get('#den')?.last ?? 0) + 1;
     await ann.hear(line(first), line(first + 1, { text: 'and @ann' }));
     const said = await ann.says();
     await ann.notifier.forget('ann');

@@ -35,7 +35,7 @@ function room(change: (talk: Conversation) => Conversation = (talk) => talk, lin
   return {
     marks,
     sent,
-    talk: () => state.value.talks.get('#g') as Conversation,
+    talk: () => state.value.conversations.get('#g') as Conversation,
     see: (from: number, last: number) => marks.see('#g', { first: from, from, last, isAtEnd: last === 30 }),
   };
 }

@@ -57,8 +57,8 @@ it('a room that is renamed keeps what is known of it, whoever renames it', () =>
     'seen',
   );
   for (const renamed of [byOthers, withDone(known, 'room|#den|name|#hall')]) {
-    expect(renamed.talks.has('#den')).toBe(false);
-    expect(renamed.talks.get('#hall')?.pages[0]?.lines[0]?.id).toBe(1);
+    expect(renamed.conversations.has('#den')).toBe(false);
+    expect(renamed.conversations.get('#hall')?.pages[0]?.lines[0]?.id).toBe(1);
     expect(renamed.rooms.get('#hall')).toMatchObject({ name: '#hall', past: 'shown' });
     expect(renamed.renamed.get('#den')).toBe('#hall');
   }

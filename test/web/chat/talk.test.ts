@@ -87,7 +87,7 @@ describe('a conversation', () => {
     });
     const text = 'removed what eve wrote from 2 to 4';
     const after = withNewLine(before, line(6, { from: 'an operator', kind: 'clearing', text }), 'seen');
-    const talk = after.talks.get('ben')!;
+    const talk = after.conversations.get('ben')!;
     expect(ids(talk)).toEqual([3, 5, 6]);
     expect(after.found?.map(({ id }) => id)).toEqual([3, 5]);
     expect([...after.quoted].map(([id, quote]) => [id, quote?.id ?? null])).toEqual([
@@ -114,14 +114,14 @@ describe('a conversation', () => {
 
   it('counts what others said elsewhere, until it is read on some device', () => {
     const heard = [1, 2, 3].reduce((known, id) => withNewLine(known, line(id), 'elsewhere'), state);
-    const talk = heard.talks.get('ben') ?? newConversation('');
+    const talk = heard.conversations.get('ben') ?? newConversation('');
     expect(talk.unread).toBe(3);
     expect(withRead(talk, 2, 'ann').unread).toBe(1);
     expect(withRead(talk, 3, 'ann').unread).toBe(0);
     // The notice is repeated whenever the other mark moves.
     expect(withRead(talk, 0, 'ann')).toBe(talk);
     const answered = withNewLine(heard, line(4, { from: 'ann' }), 'elsewhere');
-    expect(answered.talks.get('ben')?.unread).toBe(0);
+    expect(answered.conversations.get('ben')?.unread).toBe(0);
   });
 });
 
@@ -171,7 +171,7 @@ describe('a message that waits for its confirmation', () => {
 
   it('is not shown beside the line that it has become', () => {
     const pushed = withNewLine(waiting, line(8, { from: 'ann', text: 'ok' }), 'seen');
-    expect(waitingFor(pushed, pushed.talks.get('ben') ?? newConversation('ben'))).toEqual([
+    expect(waitingFor(pushed, pushed.conversations.get('ben') ?? newConversation('ben'))).toEqual([
       { to: 'BEN', text: 'ok', about: 0 },
     ]);
   });
@@ -182,14 +182,14 @@ describe('a message that waits for its confirmation', () => {
   });
 
   it('keeps its conversation in the list', () => {
-    expect([...withChats(waiting, [], waiting).talks.keys()]).toEqual(['ben']);
+    expect([...withChats(waiting, [], waiting).conversations.keys()]).toEqual(['ben']);
   });
 });
 
 /** What `ann` has heard, told to her while she looks elsewhere. */
 const hear = (known: ChatState, ...heard: readonly ConversationLine[]): ChatState =>
   heard.reduce((before, one) => withNewLine(before, one, 'elsewhere'), known);
-const talkOf = ({ talks }: ChatState, name: string): Conversation => talks.get(name) ?? newConversation(name);
+const talkOf = ({ conversations: talks }: ChatState, name: string): Conversation => talks.get(name) ?? newConversation(name);
 
 describe('what outlives a message nowhere', () => {
   const deletion = line(9, { kind: 'deletion', about: 2, text: '' });
@@ -199,7 +199,7 @@ describe('what outlives a message nowhere', () => {
     const edited = hear(heard, line(3, { kind: 'edit', about: 2, text: 'never mind' }));
     expect(previewOf(talkOf(edited, 'ben'))).toBe('never mind');
     expect(previewOf(talkOf(hear(heard, deletion), 'ben'))).toBe('This message was deleted.');
-    expect(JSON.stringify([...hear(heard, deletion).talks])).not.toContain('hunter2');
+    expect(JSON.stringify([...hear(heard, deletion).conversations])).not.toContain('hunter2');
   });
 
   it('the time beside it is its own, and not that of an invitation behind it', () => {

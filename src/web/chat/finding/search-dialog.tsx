@@ -172,7 +172,7 @@ export function parseSearch(typed: string): SearchFields {
   return { words: words.join(' ').trim(), from, within, after, before, hasFile: has !== '' };
 }
 
-type SearchState = Pick<ChatState, 'talks' | 'people' | 'account' | 'rooms'>;
+type SearchState = Pick<ChatState, 'conversations' | 'people' | 'account' | 'rooms'>;
 
 /** Resolves `me`, `@ann`, or a part of a name that only one person has, to an account name. Anything else stays as typed. */
 function resolveAccount(typed: string, { people, account }: SearchState): string {
@@ -185,7 +185,7 @@ function resolveAccount(typed: string, { people, account }: SearchState): string
 
 /** Builds the arguments of the `search` request. Days begin in the user's time zone, and only existing conversations can be searched. */
 export function queryOf(typed: string, state: SearchState): string {
-  const { talks: conversations } = state;
+  const { conversations } = state;
   let within = '';
   const terms = typed
     .replaceAll('|', ' ')

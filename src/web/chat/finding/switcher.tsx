@@ -151,7 +151,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
       </label>
       <ul ref={list} id={id} class="meant destinations" role="listbox" aria-label={say('talks')}>
         {names.map((name, index) => {
-          const conversation = state.talks.get(keyOf(name));
+          const conversation = state.conversations.get(keyOf(name));
           const shown = conversationName(state, name);
           return (
             <li key={name} {...option(index)}>

@@ -57,7 +57,7 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
     (line) =>
       state.activity !== null &&
       isUnreadEntry(state.activity.done, line) &&
-      state.talks.get(keyOf(line.conversation))?.notify !== 'none',
+      state.conversations.get(keyOf(line.conversation))?.notify !== 'none',
   );
 
 /** Maximum number of individually opened messages that are remembered. */
@@ -76,7 +76,7 @@ export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id:
 
 /** Derives the initial marks from the rooms' read marks, for a browser that has not shown Activity yet. */
 export function initialReadEntries(
-  { talks: conversations }: ChatState,
+  { conversations }: ChatState,
   lines: readonly ConversationLine[],
   downTo = 0,
 ): ReadEntries {
@@ -119,7 +119,7 @@ export function mayAffectActivity(state: ChatState, line: ConversationLine, isPu
 export function withMentionCounts(state: ChatState): ChatState {
   const { lines = [], downTo = 0 } = state.activity ?? {};
   const shown = new Set(entriesOf(state));
-  const conversations = new Map(state.talks);
+  const conversations = new Map(state.conversations);
   for (const key of new Set(lines.map(({ conversation }) => keyOf(conversation)))) {
     const target = conversations.get(key);
     if (target === undefined) continue;
@@ -131,5 +131,5 @@ export function withMentionCounts(state: ChatState): ChatState {
     const isTooHigh = shownCount < unread.length && downTo <= target.readUpTo + 1;
     if (target.mentions < mentions || isTooHigh) conversations.set(key, { ...target, mentions });
   }
-  return { ...state, talks: conversations };
+  return { ...state, conversations };
 }

@@ -48,7 +48,7 @@ export interface ChatState {
   /** The account that is signed in; null if there is none. */
   readonly account: Account | null;
   /** All conversations, by `keyOf` their names. `keyOf` converts a name to lower case. */
-  readonly talks: ReadonlyMap<string, Conversation>;
+  readonly conversations: ReadonlyMap<string, Conversation>;
   readonly rooms: ReadonlyMap<string, Room>;
   /** The names of the people who are online, by their `keyOf`. */
   readonly online: ReadonlyMap<string, string>;
@@ -108,7 +108,7 @@ export const emptyState: ChatState = {
   link: { kind: 'connecting' },
   queue: null,
   account: null,
-  talks: new Map(),
+  conversations: new Map(),
   rooms: new Map(),
   online: new Map(),
   blocked: new Map(),
@@ -137,8 +137,8 @@ export function withConversation(
   name: string,
   change: (conversation: Conversation) => Conversation,
 ): ChatState {
-  const talk = state.talks.get(keyOf(name)) ?? newConversation(name);
-  return { ...state, talks: new Map(state.talks).set(keyOf(name), change(talk)) };
+  const talk = state.conversations.get(keyOf(name)) ?? newConversation(name);
+  return { ...state, conversations: new Map(state.conversations).set(keyOf(name), change(talk)) };
 }
 
 /** Applies a line that has just arrived. `where` is `seen` if the user is looking at its conversation. */
@@ -187,14 +187,14 @@ function unreadAfter(
 export function withChats(state: ChatState, chats: readonly Chat[], asked: ChatState): ChatState {
   const me = state.account?.name ?? '';
   const conversations = new Map(
-    chats.map((chat) => [keyOf(chat.name), withChat(state.talks.get(keyOf(chat.name)), chat, me)]),
+    chats.map((chat) => [keyOf(chat.name), withChat(state.conversations.get(keyOf(chat.name)), chat, me)]),
   );
-  for (const [key, conversation] of state.talks)
-    if (!conversations.has(key) && conversation.last > (asked.talks.get(key)?.last ?? 0))
+  for (const [key, conversation] of state.conversations)
+    if (!conversations.has(key) && conversation.last > (asked.conversations.get(key)?.last ?? 0))
       conversations.set(key, conversation);
   for (const { to } of [...state.outgoing, ...state.refused])
     if (!conversations.has(keyOf(to))) conversations.set(keyOf(to), newConversation(to));
-  return withMentionCounts({ ...state, talks: conversations, isLoaded: true });
+  return withMentionCounts({ ...state, conversations, isLoaded: true });
 }
 
 /** Merges the cluster's summary of a conversation into the local copy. Messages and read marks that arrived since the request take precedence. */
@@ -239,7 +239,7 @@ export interface UnreadTotals {
 }
 
 export function unreadTotals(state: ChatState): UnreadTotals {
-  const heard = [...state.talks.values()].filter(({ notify }) => notify !== 'none');
+  const heard = [...state.conversations.values()].filter(({ notify }) => notify !== 'none');
   const calls = heard.reduce((sum, conversation) => sum + notifiedCount(conversation), 0);
   // The rooms' unread counts do not include thread-only replies.
   const comments = newActivity(state).filter(({ isComment }) => isComment).length;
@@ -278,29 +278,29 @@ function withMembership(state: ChatState, name: string, role: 'member' | 'none')
   const mayWrite = role === 'member' && room?.writes === 'all';
   const rooms = room ? new Map(state.rooms).set(key, { ...room, role, rank: role, mayWrite }) : state.rooms;
   if (role === 'member') return { ...state, rooms };
-  const conversations = new Map(state.talks);
+  const conversations = new Map(state.conversations);
   conversations.delete(key);
   const found = state.found && state.found.filter(({ conversation }) => keyOf(conversation) !== key);
-  return { ...state, rooms, talks: conversations, found };
+  return { ...state, rooms, conversations, found };
 }
 
 /** Updates the blocked people. Their messages in rooms are hidden, and loaded again once they are unblocked. */
 export function withBlocked(state: ChatState, blocked: ChatState['blocked']): ChatState {
   const { size } = state.blocked;
   if (blocked.size === size && [...blocked.keys()].every((key) => state.blocked.has(key))) return state;
-  const conversations = [...state.talks].map(([key, conversation]): [string, Conversation] => [
+  const conversations = [...state.conversations].map(([key, conversation]): [string, Conversation] => [
     key,
     isRoom(key) ? withGap(conversation) : conversation,
   ]);
   const found =
     state.found &&
     state.found.filter(({ conversation, from }) => !isRoom(conversation) || !blocked.has(keyOf(from)));
-  return { ...state, blocked, talks: new Map(conversations), found };
+  return { ...state, blocked, conversations: new Map(conversations), found };
 }
 
 /** Renames a room, and keeps everything that is loaded for it. */
 export function withRename(state: ChatState, from: string, to: string): ChatState {
-  const [conversations, rooms] = [new Map(state.talks), new Map(state.rooms)];
+  const [conversations, rooms] = [new Map(state.conversations), new Map(state.rooms)];
   const [conversation, room] = [conversations.get(keyOf(from)), rooms.get(keyOf(from))];
   if (conversation === undefined && room === undefined) return state;
   conversations.delete(keyOf(from));
@@ -312,7 +312,7 @@ export function withRename(state: ChatState, from: string, to: string): ChatStat
   );
   return {
     ...state,
-    talks: conversations,
+    conversations,
     rooms,
     refused,
     renamed: new Map(state.renamed).set(keyOf(from), to),

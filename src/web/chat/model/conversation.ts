@@ -101,13 +101,13 @@ export const linesOf = ({ pages }: Conversation): readonly ConversationLine[] =>
 
 /** The current version of a message, if it is loaded. */
 export function knownLine(state: ChatState, name: string, id: number): ConversationLine | undefined {
-  const { pages = [], excerpt } = state.talks.get(keyOf(name)) ?? {};
+  const { pages = [], excerpt } = state.conversations.get(keyOf(name)) ?? {};
   const page = [...(excerpt?.pages ?? []), ...pages].findLast(({ lines }) => (lines[0]?.id ?? 0) <= id);
   return page?.lines.find((line) => line.id === id) ?? state.quoted.get(id) ?? undefined;
 }
 
 /** Conversations in the order of the list: the newest first, rooms without messages last. */
-export function listedConversations({ talks: conversations, rooms }: ChatState): readonly Conversation[] {
+export function listedConversations({ conversations, rooms }: ChatState): readonly Conversation[] {
   const all = new Map(conversations);
   for (const [key, room] of rooms)
     if (!all.has(key) && (room.role === 'owner' || room.role === 'member'))
@@ -122,7 +122,7 @@ export function isForMe(state: ChatState, line: ConversationLine): boolean {
   if (mentions(line.text, me)) return true;
   if (line.about === 0 || isInMutedThread(state, line)) return false;
   if (state.activity?.lines.some(({ id }) => id === line.id) === true) return true;
-  const conversation = state.talks.get(keyOf(line.conversation));
+  const conversation = state.conversations.get(keyOf(line.conversation));
   const answered =
     state.quoted.get(line.about) ??
     (conversation && linesOf(conversation).findLast(({ id }) => id === line.about));

@@ -24,7 +24,7 @@ export class AnnotationLoader {
   /** Loads the annotations of a conversation when it is opened, or when more of its lines are loaded. */
   load(name: string): void {
     this.#shown = name;
-    const { talks: conversations, features } = this.#state.value;
+    const { conversations, features } = this.#state.value;
     const conversation = conversations.get(keyOf(name));
     if (conversation === undefined || features !== 'all') return;
     const { pages } = conversation.excerpt ?? conversation;
@@ -50,7 +50,7 @@ export class AnnotationLoader {
     about,
     conversation,
   }: Pick<ConversationLine, 'kind' | 'about' | 'conversation'>): Promise<void> {
-    const { features, quoted, talks: conversations } = this.#state.value;
+    const { features, quoted, conversations } = this.#state.value;
     if (kind !== 'text' || about === 0 || features !== 'all' || quoted.has(about)) return;
     // A message that is already loaded is used at once, so that the layout does not shift.
     const talk = conversations.get(keyOf(conversation));
@@ -62,7 +62,7 @@ export class AnnotationLoader {
     if (reply.code !== 'ok') return;
     const pins = reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
     this.#state.change((state) =>
-      state.talks.has(keyOf(name))
+      state.conversations.has(keyOf(name))
         ? withConversation(state, name, (conversation) => ({ ...conversation, pins }))
         : state,
     );

@@ -193,7 +193,7 @@ export class ChatSession {
     await this.ask('welcome');
     await this.lists.load();
     // Joining sets the read mark, so the room that was joined first has the lowest one.
-    const rooms = [...this.state.value.talks.values()].filter(({ name }) => isRoom(name));
+    const rooms = [...this.state.value.conversations.values()].filter(({ name }) => isRoom(name));
     const room = rooms.sort((a, b) => a.readUpTo - b.readUpTo)[0]?.name;
     return room === undefined ? { kind: 'done' } : { kind: 'welcomed', room };
   }
@@ -373,7 +373,7 @@ export class ChatSession {
       case 'read':
         return this.marks.reported(notice.conversation, notice.id);
       case 'received':
-        if (this.state.value.talks.has(keyOf(notice.conversation)))
+        if (this.state.value.conversations.has(keyOf(notice.conversation)))
           this.#change(notice.conversation, { receivedUpTo: notice.id });
         return;
       case 'presence':
@@ -382,7 +382,7 @@ export class ChatSession {
       case 'gap':
         this.state.change((state) => ({
           ...state,
-          talks: new Map([...state.talks].map(([key, conversation]) => [key, withGap(conversation)])),
+          conversations: new Map([...state.conversations].map(([key, conversation]) => [key, withGap(conversation)])),
           // The missed lines may have edited or deleted quoted messages.
           quoted: new Map(),
         }));
@@ -402,7 +402,7 @@ export class ChatSession {
         void this.annotations.loadPins(notice.conversation);
         return;
       case 'reactions':
-        if (this.state.value.talks.has(keyOf(notice.conversation)))
+        if (this.state.value.conversations.has(keyOf(notice.conversation)))
           this.state.change((state) =>
             withConversation(state, notice.conversation, (conversation) =>
               withReactions(conversation, [[notice.id, notice.reactions]]),

@@ -274,9 +274,9 @@ export class HistoryLoader {
     change: (conversation: Conversation, answer: Answer) => Conversation,
   ): Promise<'done' | 'outdated' | 'no-answer'> {
     const asked = this.#state.value;
-    const before = asked.talks.get(keyOf(name));
+    const before = asked.conversations.get(keyOf(name));
     const answer = await load();
-    const { account, talks: conversations } = this.#state.value;
+    const { account, conversations } = this.#state.value;
     const now = conversations.get(keyOf(name));
     if (answer === null || account?.id !== asked.account?.id || (before !== undefined && now === undefined))
       return 'no-answer';
@@ -311,7 +311,7 @@ export class HistoryLoader {
   }
 
   #conversation(name: string): Conversation {
-    return this.#state.value.talks.get(keyOf(name)) ?? newConversation(name);
+    return this.#state.value.conversations.get(keyOf(name)) ?? newConversation(name);
   }
 
   #change(name: string, change: (conversation: Conversation) => Conversation): void {

@@ -79,11 +79,11 @@ export class Notifier {
     this.#delayMs = delayMs;
     let before = state.value;
     state.listen(() => {
-      const { account, talks: conversations, isLoaded, activity } = state.value;
+      const { account, conversations, isLoaded, activity } = state.value;
       const hasChanged =
         activity?.done !== before.activity?.done ||
         account !== before.account ||
-        conversations !== before.talks ||
+        conversations !== before.conversations ||
         isLoaded !== before.isLoaded;
       if (before.account !== null && account?.id !== before.account.id) void this.forget(before.account.name);
       before = state.value;
@@ -196,21 +196,21 @@ export class Notifier {
   }
 
   #lineNow(conversation: string, id: number): ConversationLine | undefined {
-    const talk = this.#state.value.talks.get(keyOf(conversation));
+    const talk = this.#state.value.conversations.get(keyOf(conversation));
     return talk && linesOf(talk).find((line) => line.id === id);
   }
 }
 
 /** Whether the conversation's notification level covers this message. */
 function isWanted(state: ChatState, line: ConversationLine): boolean {
-  const { notify } = state.talks.get(keyOf(line.conversation)) ?? newConversation(line.conversation);
+  const { notify } = state.conversations.get(keyOf(line.conversation)) ?? newConversation(line.conversation);
   if (notify === 'none' || line.isContinued === true) return false;
   const isOnlyForThread = line.isComment === true || isInMutedThread(state, line);
   return (notify === 'all' && !isOnlyForThread) || isForMe(state, line);
 }
 
 /** Whether the account still needs the notification. True for other accounts, and before the read marks are loaded. */
-export function isDue({ account, talks: conversations, isLoaded, activity }: ChatState, note: Note): boolean {
+export function isDue({ account, conversations, isLoaded, activity }: ChatState, note: Note): boolean {
   if (keyOf(account?.name ?? '') !== note.account || !isLoaded) return true;
   const conversation = conversations.get(keyOf(note.conversation));
   // A reply may have been read in its thread, and a comment is not unread in its room.

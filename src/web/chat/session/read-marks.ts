@@ -117,7 +117,7 @@ export class ReadMarks {
   }
 
   #conversation(name: string): Conversation | undefined {
-    return this.#state.value.talks.get(keyOf(name));
+    return this.#state.value.conversations.get(keyOf(name));
   }
 
   get #me(): string {

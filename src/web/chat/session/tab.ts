@@ -299,7 +299,7 @@ export class Tab {
   /** Whether a new line will appear on the screen. It is not counted as unread then, but only `#markSeen` moves the read mark. */
   #sees(conversation: string): boolean {
     const isOpen = this.#open !== null && keyOf(this.#open) === keyOf(conversation);
-    const { unread } = this.session.state.value.talks.get(keyOf(conversation)) ?? { unread: 0 };
+    const { unread } = this.session.state.value.conversations.get(keyOf(conversation)) ?? { unread: 0 };
     return isOpen && unread === 0 && this.#seen.isAtEnd && isLookedAt();
   }
 

@@ -58,7 +58,7 @@ interface ConversationViewProps {
 /** The open conversation, with its header, messages and composer. An open thread is shown beside it. */
 export function ConversationView(props: ConversationViewProps): JSX.Element {
   const { name, place, state, session, drafts, recentEmoji, onSeen } = props;
-  const talk = state.talks.get(keyOf(name)) ?? newConversation(name);
+  const talk = state.conversations.get(keyOf(name)) ?? newConversation(name);
   const room = state.rooms.get(keyOf(name));
   const me = state.account?.name ?? '';
   // The message that the user is replying to or editing, if any.

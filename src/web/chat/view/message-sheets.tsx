@@ -42,7 +42,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
   const has = state.features === 'all' ? 'everything' : 'basics';
   const me = state.account?.name ?? '';
   const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
-    const given = session.state.value.talks.get(keyOf(conversation.name))?.reactions.get(id) ?? [];
+    const given = session.state.value.conversations.get(keyOf(conversation.name))?.reactions.get(id) ?? [];
     const isGiven = given.some((one) => one.emoji === emoji && isBy(one, me));
     if (!isGiven) recentEmoji.use(emoji);
     onOutcome(await session.command(`${isGiven ? 'unreact' : 'react'}|${id}|${emoji}`));

@@ -328,7 +328,7 @@ function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
 
 /** The button that marks all conversations as read. */
 function ReadAll({ state, session }: ProfileFormProps): JSX.Element | null {
-  const unread = [...state.talks.values()].filter((conversation) => conversation.unread > 0);
+  const unread = [...state.conversations.values()].filter((conversation) => conversation.unread > 0);
   if (unread.length === 0) return null;
   const read = (): void => {
     for (const { name } of unread) session.marks.readAll(name);

@@ -67,7 +67,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     if (open !== undefined) location.hash = conversationAddress(open);
   };
   const message = async (to: string, words: string): Promise<void> => {
-    const { rooms, talks: conversations } = session.state.value;
+    const { rooms, conversations } = session.state.value;
     const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
     if (!isKnown && !(await session.exists(to))) return fail(say('noSuchTalk', { name: to }));
     if (words !== '') session.send({ to, text: withAll(words, isPerson), about: 0 });

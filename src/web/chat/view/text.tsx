@@ -298,7 +298,7 @@ export interface Names {
   readonly rooms: readonly Mentionable[];
 }
 
-export const namesOf = ({ account, people, online, talks: conversations, rooms }: ChatState): Names => ({
+export const namesOf = ({ account, people, online, conversations, rooms }: ChatState): Names => ({
   me: account?.name ?? '',
   shown: (name) => shownName(people, name),
   isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
