@@ -6,7 +6,7 @@ import type * as all from './pieces.ts';
 import type { InsideProps } from './view/inside.tsx';
 import { Button } from '../shared/controls.tsx';
 import { Dialog } from './view/first-elements.tsx';
-import type { Link } from './model/chat-state.ts';
+import type { ConnectionState } from './model/chat-state.ts';
 import type { Trouble } from './session/notices.ts';
 import { loadWords, say } from './words/say.ts';
 import { keyOf } from './model/conversation.ts';
@@ -220,7 +220,7 @@ export function ConnectionBanner({
   link,
   waiting,
 }: {
-  readonly link: Link;
+  readonly link: ConnectionState;
   readonly waiting: number;
 }): JSX.Element {
   const isElecting = link.kind === 'held' && link.trouble.kind === 'electing';
@@ -250,7 +250,7 @@ export function useIsLong(condition: boolean): boolean {
   return condition && isLong;
 }
 
-function linkText(link: Link, waiting: number, isLong: boolean): string | null {
+function linkText(link: ConnectionState, waiting: number, isLong: boolean): string | null {
   const kept = waiting === 0 ? say('kept') : say('keptMessages', { n: waiting });
   switch (link.kind) {
     case 'connecting':

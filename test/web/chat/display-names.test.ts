@@ -3,7 +3,7 @@ import { markup } from '../../../src/chat/text/markup.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
 import { conversationsMatching } from '../../../src/web/chat/finding/directory.tsx';
 import { queryOf } from '../../../src/web/chat/finding/search-dialog.tsx';
-import { emptyState, withDone, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
+import { emptyState, withCommandApplied, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
 import { newConversation, refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { conversationName, roomTitle } from '../../../src/web/chat/model/names.ts';
 import { roomLinker } from '../../../src/web/chat/model/room-links.ts';
@@ -74,9 +74,9 @@ it('a refusal names a room by its display name', () => {
 });
 
 it('a new display name is shown at once, and a rename clears it', () => {
-  const named = withDone(state, 'room|#den|display|Höhle');
+  const named = withCommandApplied(state, 'room|#den|display|Höhle');
   expect(conversationName(named, '#den')).toBe('#Höhle');
-  expect(conversationName(withDone(named, 'room|#den|name|#cave'), '#cave')).toBe('#cave');
+  expect(conversationName(withCommandApplied(named, 'room|#den|name|#cave'), '#cave')).toBe('#cave');
 });
 
 it('the lines that the rules store about a display name are translated', () => {

@@ -3,7 +3,7 @@ import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import {
   emptyState,
-  withDone,
+  withCommandApplied,
   withNewLine,
   withConversation,
   type ChatState,
@@ -85,7 +85,7 @@ it('an answer brings back neither a room that was left meanwhile nor what anothe
   const page = new Page();
   page.hear(5);
   const loaded = page.loader.loadOlder('#g');
-  page.state.change((state) => withDone(state, 'leave|#g'));
+  page.state.change((state) => withCommandApplied(state, 'leave|#g'));
   await page.answer('ok', 'end', 4, 5);
   await loaded;
   expect(page.state.value.conversations.size).toBe(0);

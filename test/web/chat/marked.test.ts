@@ -4,7 +4,7 @@ import type { ConversationLine } from '../../../src/client/server-line.ts';
 import {
   emptyState,
   withChats,
-  withDone,
+  withCommandApplied,
   withNewLine,
   type ChatState,
 } from '../../../src/web/chat/model/chat-state.ts';
@@ -39,13 +39,13 @@ it('what was marked as unread counts again, also before what one said oneself, u
 it('favourites and who writes in a room show at once', () => {
   const room = readRoom('#g|entry=open;members=2;role=owner;shows=all|');
   const before: ChatState = { ...emptyState, rooms: new Map([['#g', room]]) };
-  expect(talkIn(withDone(before, 'star|#g|yes'))?.isStarred).toBe(true);
-  expect(withDone(before, 'room|#g|writes|nobody').rooms.get('#g')).toEqual({
+  expect(talkIn(withCommandApplied(before, 'star|#g|yes'))?.isStarred).toBe(true);
+  expect(withCommandApplied(before, 'room|#g|writes|nobody').rooms.get('#g')).toEqual({
     ...room,
     writes: 'nobody',
     mayWrite: false,
   });
-  expect(withDone(before, 'room|#g|topics|operators').rooms.get('#g')).toEqual({
+  expect(withCommandApplied(before, 'room|#g|topics|operators').rooms.get('#g')).toEqual({
     ...room,
     topics: 'operators',
   });

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import {
   emptyState,
-  withDone,
+  withCommandApplied,
   withNewLine,
   withConversation,
   type ChatState,
@@ -40,7 +40,7 @@ const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLin
 /** A browser that shows notifications to ann, who looks elsewhere. */
 class Desk implements NotificationDisplay {
   readonly state = new Store<ChatState>(
-    ['create|#den', 'notify|#den|all'].reduce(withDone, {
+    ['create|#den', 'notify|#den|all'].reduce(withCommandApplied, {
       ...emptyState,
       account: { name: 'Ann', id: 'Ann123' },
       isLoaded: true,
@@ -128,7 +128,7 @@ it('what is read or deleted at once is not told at all', async () => {
 });
 
 it.each([
-  ['leaves the room', (state: ChatState) => withDone(state, 'leave|#den')],
+  ['leaves the room', (state: ChatState) => withCommandApplied(state, 'leave|#den')],
   ['is signed out', () => emptyState],
   ['signs in as somebody else', () => ({ ...emptyState, account: { name: 'Ben', id: 'Ben123' } })],
 ])('all are gone when the account %s', async (_what, change) => {
@@ -154,7 +154,7 @@ it('is silent during the daily quiet hours, and names a room by its display name
     new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
   const quiet = (from: number, to: number): void =>
     ann.state.change((state) => ({ ...state, quietHours: `${inHours(from)}-${inHours(to)} UTC` }));
-  ann.state.change((state) => withDone(state, 'room|#den|display|Höhle'));
+  ann.state.change((state) => withCommandApplied(state, 'room|#den|display|Höhle'));
   quiet(-1, 1);
   await ann.hear(line(1));
   expect(await ann.says()).toEqual([]);
@@ -166,7 +166,7 @@ it('is silent during the daily quiet hours, and names a room by its display name
 it('tells only of what one wants to hear of there', async () => {
   const ann = await desk();
   const hears = async (level: string): Promise<readonly string[]> => {
-    ann.state.change((state) => withDone(state, `notify|#den|${level}`));
+    ann.state.change((state) => withCommandApplied(state, `notify|#den|${level}`));
     const first = 10 * (ann.state.value.conversations.get('#den')?.last ?? 0) + 1;
     await ann.hear(line(first), line(first + 1, { text: 'and @ann' }));
     const said = await ann.says();

@@ -8,7 +8,7 @@ import { nextAccount, ownName } from '../../../src/web/chat/model/names.ts';
 import {
   emptyState,
   unreadTotals,
-  withDone,
+  withCommandApplied,
   withNewLine,
   withConversation,
   type ChatState,
@@ -50,13 +50,13 @@ it('proposes another account where one is taken', () => {
 });
 
 it('a room that is renamed keeps what is known of it, whoever renames it', () => {
-  const known = withNewLine(withDone(state, 'create|#den|all'), line(1), 'seen');
+  const known = withNewLine(withCommandApplied(state, 'create|#den|all'), line(1), 'seen');
   const byOthers = withNewLine(
     known,
     line(2, { conversation: '#hall', kind: 'room', text: 'renamed #den to #hall' }),
     'seen',
   );
-  for (const renamed of [byOthers, withDone(known, 'room|#den|name|#hall')]) {
+  for (const renamed of [byOthers, withCommandApplied(known, 'room|#den|name|#hall')]) {
     expect(renamed.conversations.has('#den')).toBe(false);
     expect(renamed.conversations.get('#hall')?.pages[0]?.lines[0]?.id).toBe(1);
     expect(renamed.rooms.get('#hall')).toMatchObject({ name: '#hall', past: 'shown' });
@@ -70,8 +70,8 @@ it('only what one wants to be notified of counts in the title', () => {
     state,
   );
   expect(unreadTotals(said)).toEqual({ calls: 2, others: 1 });
-  expect(unreadTotals(withDone(said, 'notify|#den|none'))).toEqual({ calls: 1, others: 0 });
-  expect(unreadTotals(withDone(said, 'notify|#den|all'))).toEqual({ calls: 3, others: 0 });
+  expect(unreadTotals(withCommandApplied(said, 'notify|#den|none'))).toEqual({ calls: 1, others: 0 });
+  expect(unreadTotals(withCommandApplied(said, 'notify|#den|all'))).toEqual({ calls: 3, others: 0 });
 });
 
 it('people are known from the start, and those who speak are asked for', async () => {

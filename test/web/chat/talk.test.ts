@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import {
   emptyState,
-  waitingFor,
+  unconfirmedIn,
   withBlocked,
   withChats,
-  withDone,
+  withCommandApplied,
   withNewLine,
   type ChatState,
 } from '../../../src/web/chat/model/chat-state.ts';
@@ -171,14 +171,14 @@ describe('a message that waits for its confirmation', () => {
 
   it('is not shown beside the line that it has become', () => {
     const pushed = withNewLine(waiting, line(8, { from: 'ann', text: 'ok' }), 'seen');
-    expect(waitingFor(pushed, pushed.conversations.get('ben') ?? newConversation('ben'))).toEqual([
+    expect(unconfirmedIn(pushed, pushed.conversations.get('ben') ?? newConversation('ben'))).toEqual([
       { to: 'BEN', text: 'ok', about: 0 },
     ]);
   });
 
   it('is shown beside an older one with the same words', () => {
     const talk = withHistory(newConversation('ben'), [line(1, { from: 'ann', text: 'ok' })], 'nothing');
-    expect(waitingFor(waiting, talk)).toHaveLength(2);
+    expect(unconfirmedIn(waiting, talk)).toHaveLength(2);
   });
 
   it('keeps its conversation in the list', () => {
@@ -224,7 +224,7 @@ describe('what outlives a message nowhere', () => {
 
   it('a room is gone from everything on all devices of who leaves it, or is removed', () => {
     const said = line(2, { conversation: '#den' });
-    const inside = hear(withDone(state, 'create|#den'), said);
+    const inside = hear(withCommandApplied(state, 'create|#den'), said);
     const left = hear(
       { ...inside, found: [said] },
       line(3, { conversation: '#den', from: 'ann', kind: 'left' }),

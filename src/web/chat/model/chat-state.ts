@@ -22,7 +22,7 @@ import type { Reaction } from '../../../client/messages.ts';
 import type { Outgoing, Refused } from './outgoing.ts';
 
 /** The state of the connection to the cluster. */
-export type Link =
+export type ConnectionState =
   | { readonly kind: 'connecting' }
   | { readonly kind: 'connected'; readonly node: string }
   /** The connection to a node was lost, and another node is being tried. */
@@ -42,7 +42,7 @@ export interface QueuePlace {
 
 /** Everything that the page shows. It is immutable. Each change creates a new value, and unchanged parts keep their identity. */
 export interface ChatState {
-  readonly link: Link;
+  readonly link: ConnectionState;
   /** The user's position in the login queue; null if the user is not waiting to sign in. */
   readonly queue: QueuePlace | null;
   /** The account that is signed in; null if there is none. */
@@ -156,10 +156,10 @@ export function withNewLine(
   const after = withRoomChange(state, line);
   const found = state.found && changed([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(state.quoted, line);
-  const isCall = isForMe(state, line);
+  const isMention = isForMe(state, line);
   return withConversation({ ...after, early, found, quoted }, line.conversation, (conversation) => {
     const unread = unreadAfter(conversation, line, { isMine, where });
-    const mentions = conversation.mentions + (isCall && unread > conversation.unread ? 1 : 0);
+    const mentions = conversation.mentions + (isMention && unread > conversation.unread ? 1 : 0);
     return { ...withLine(conversation, line), unread, mentions: Math.min(mentions, unread) };
   });
 }
@@ -184,13 +184,13 @@ function unreadAfter(
  * Applies the cluster's list of conversations. Those that are missing from it are removed, unless they got a new message since the request, or have
  * one to be sent. `asked` is the state at the time of the request.
  */
-export function withChats(state: ChatState, chats: readonly Chat[], asked: ChatState): ChatState {
+export function withChats(state: ChatState, chats: readonly Chat[], stateAtRequest: ChatState): ChatState {
   const me = state.account?.name ?? '';
   const conversations = new Map(
     chats.map((chat) => [keyOf(chat.name), withChat(state.conversations.get(keyOf(chat.name)), chat, me)]),
   );
   for (const [key, conversation] of state.conversations)
-    if (!conversations.has(key) && conversation.last > (asked.conversations.get(key)?.last ?? 0))
+    if (!conversations.has(key) && conversation.last > (stateAtRequest.conversations.get(key)?.last ?? 0))
       conversations.set(key, conversation);
   for (const { to } of [...state.outgoing, ...state.refused])
     if (!conversations.has(keyOf(to))) conversations.set(keyOf(to), newConversation(to));
@@ -217,11 +217,11 @@ function withChat(known: Conversation = newConversation(''), chat: Chat, me: str
       : { ...conversation, unread: Math.max(chat.unread, unreadIn(conversation, me) ?? 0) };
   if (readUpTo >= last) return { ...conversation, unread: 0, mentions: 0 };
   // The summary is stale. Counts the loaded lines if all unread ones are there, and otherwise estimates the count.
-  const news = linesOf(known).filter(
+  const newLines = linesOf(known).filter(
     (line) => line.id > chat.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
   const isRead = readUpTo > chat.readUpTo;
-  const unread = isRead ? known.unread : chat.unread + news.length;
+  const unread = isRead ? known.unread : chat.unread + newLines.length;
   const now = unreadIn(conversation, me) ?? unread;
   return {
     ...conversation,
@@ -239,11 +239,11 @@ export interface UnreadTotals {
 }
 
 export function unreadTotals(state: ChatState): UnreadTotals {
-  const heard = [...state.conversations.values()].filter(({ notify }) => notify !== 'none');
-  const calls = heard.reduce((sum, conversation) => sum + notifiedCount(conversation), 0);
+  const unmuted = [...state.conversations.values()].filter(({ notify }) => notify !== 'none');
+  const calls = unmuted.reduce((sum, conversation) => sum + notifiedCount(conversation), 0);
   // The rooms' unread counts do not include thread-only replies.
   const comments = newActivity(state).filter(({ isComment }) => isComment).length;
-  return { calls: calls + comments, others: heard.reduce((sum, { unread }) => sum + unread, 0) - calls };
+  return { calls: calls + comments, others: unmuted.reduce((sum, { unread }) => sum + unread, 0) - calls };
 }
 
 /** Whether a text goes to this conversation, which may have been renamed since it was written. */
@@ -251,19 +251,19 @@ const isTo = ({ to }: Outgoing, name: string, { renamed }: Pick<ChatState, 'rena
   keyOf(renamed.get(keyOf(to)) ?? to) === keyOf(name);
 
 /** Returns the new texts of pending edits, by message ID. */
-export const changesIn = ({ outgoing }: Pick<ChatState, 'outgoing'>): ReadonlyMap<number, string> =>
+export const pendingEdits = ({ outgoing }: Pick<ChatState, 'outgoing'>): ReadonlyMap<number, string> =>
   new Map(outgoing.flatMap(({ changes, text }) => (changes === undefined ? [] : [[changes, text] as const])));
 
 /** Returns the unconfirmed messages to a person or room. Omits those whose line has been pushed already, which can happen before the confirmation. */
-export function waitingFor(state: ChatState, { name, pages }: Conversation): readonly Outgoing[] {
+export function unconfirmedIn(state: ChatState, { name, pages }: Conversation): readonly Outgoing[] {
   const { outgoing, early } = state;
   const waiting = outgoing.filter((one) => one.changes === undefined && isTo(one, name, state));
   if (waiting.length === 0 || early.size === 0) return waiting;
   const arrived = pages.slice(-2).flatMap(({ lines }) => lines.filter(({ id }) => early.has(id)));
   return waiting.filter(({ text }) => {
-    const place = arrived.findIndex((line) => line.text === text);
-    if (place !== -1) arrived.splice(place, 1);
-    return place === -1;
+    const index = arrived.findIndex((line) => line.text === text);
+    if (index !== -1) arrived.splice(index, 1);
+    return index === -1;
   });
 }
 
@@ -337,7 +337,7 @@ function withRoomChange(state: ChatState, line: ConversationLine): ChatState {
 }
 
 /** Applies the effect of a successful command at once, without waiting for the cluster's notice. */
-export function withDone(state: ChatState, command: string): ChatState {
+export function withCommandApplied(state: ChatState, command: string): ChatState {
   const [verb, name = '', ...options] = command.split('|');
   const key = keyOf(name);
   switch (verb) {
@@ -386,11 +386,11 @@ function withSetting(state: ChatState, name: string, [setting, value = '']: read
   const room = state.rooms.get(keyOf(name));
   if (setting === 'name') return withRename(state, name, value);
   if (room === undefined) return state;
-  const changed = { ...room, ...changeBy(setting, value) };
+  const changed = { ...room, ...settingChange(setting, value) };
   return { ...state, rooms: new Map(state.rooms).set(keyOf(name), changed) };
 }
 
-function changeBy(setting: string | undefined, value: string): Partial<Room> {
+function settingChange(setting: string | undefined, value: string): Partial<Room> {
   switch (setting) {
     case 'entry':
       return { entry: value === 'open' ? 'open' : 'invited' };

@@ -18,7 +18,7 @@ import { PendingFiles, loadPieces } from '../later.tsx';
 import type { ReplyTarget } from '../files/files.tsx';
 import {
   emptyState,
-  withDone,
+  withCommandApplied,
   withNewLine,
   withReactions,
   withConversation,
@@ -313,7 +313,7 @@ export class ChatSession {
   async command(line: string): Promise<Outcome> {
     if (line.startsWith('unread|')) this.marks.opened(null);
     const { code, text } = await this.ask(line);
-    if (code === 'ok') this.state.change((state) => withDone(state, line));
+    if (code === 'ok') this.state.change((state) => withCommandApplied(state, line));
     if (CHANGES_LISTS.test(line)) void this.lists.load();
     return code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: this.explain(text) };
   }

@@ -1,6 +1,6 @@
 import { pageSetting } from '../account/arrival.ts';
 import { readReactions, type Reaction } from '../../../client/messages.ts';
-import type { Link, QueuePlace } from '../model/chat-state.ts';
+import type { ConnectionState, QueuePlace } from '../model/chat-state.ts';
 import type { ClientStatus } from '../../../client/client-types.ts';
 import { NOT_REACHED } from './connection.ts';
 import { keyOf, refusalSentence } from '../model/conversation.ts';
@@ -90,7 +90,7 @@ export function withPresence(
 }
 
 /** The state of the connection after an event of the client. */
-export function linkAfter(link: Link, status: ClientStatus): Link {
+export function linkAfter(link: ConnectionState, status: ClientStatus): ConnectionState {
   switch (status.kind) {
     case 'connecting':
     case 'resting':

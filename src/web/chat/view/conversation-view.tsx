@@ -4,7 +4,7 @@ import { fileIn } from '../../../chat/text/file-address.ts';
 import type { Room } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useFiles } from '../files/file-field.tsx';
-import { changesIn, waitingFor, type ChatState } from '../model/chat-state.ts';
+import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import { summarizeReplies } from '../model/history.ts';
 import { displayName, lettersOf, conversationName } from '../model/names.ts';
 import { NamesContext, spokenText } from './text.tsx';
@@ -80,7 +80,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   // A user who is not a member sees a prompt to join instead of the messages.
   const isOutside = isRoom(name) && state.isLoaded && !isInside(room?.role) && !isEntering;
   const isReadOnly = room !== undefined && (isEntering ? room.writes !== 'all' : !room.mayWrite);
-  const changes = useMemo(() => changesIn(state), [state.outgoing]);
+  const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
   const { history, annotations } = session;
   const stop = useReadPosition(talk, history, me, state.isLoaded);
   const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
@@ -213,7 +213,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 talk={talk}
                 me={me}
                 stop={stop}
-                waiting={waitingFor(state, talk).filter(({ isComment }) => isComment !== true)}
+                waiting={unconfirmedIn(state, talk).filter(({ isComment }) => isComment !== true)}
                 changes={changes}
                 refusals={refusals}
                 beginning={<Beginning name={name} state={state} />}

@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import { fieldReader, type Room } from '../../../client/rooms.ts';
-import { withDone, type ChatState } from '../model/chat-state.ts';
+import { withCommandApplied, type ChatState } from '../model/chat-state.ts';
 import { conversationAddress } from '../model/conversation.ts';
 import { roomName, typedName } from '../model/room-name.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -67,7 +67,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
         `create|${name}|${option}`,
         `room|${name}|display|${name === wanted ? '' : wanted.slice(1)}`,
       ];
-      session.state.change((now) => done.reduce(withDone, now));
+      session.state.change((now) => done.reduce(withCommandApplied, now));
       void session.lists.load();
       return name;
     });

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import { useFiles } from '../files/file-field.tsx';
-import { changesIn, waitingFor, type ChatState } from '../model/chat-state.ts';
+import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import type { Page } from '../model/history.ts';
 import { threadNow } from '../model/threads.ts';
 import { sharesQuote } from '../model/rows.ts';
@@ -77,7 +77,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   );
   const ids = new Set([first, ...lines.map(({ id }) => id)]);
   const isHere = ({ about }: { readonly about: number }): boolean => ids.has(about);
-  const changes = useMemo(() => changesIn(state), [state.outgoing]);
+  const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
   const [problem, setProblem] = useState('');
   const tell = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
   // The thread has its own draft key, so that its draft and files are separate from the conversation's.
@@ -213,7 +213,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     }}
                   />
                   <ol class="lines">
-                    {waitingFor(state, conversation)
+                    {unconfirmedIn(state, conversation)
                       .filter(isHere)
                       .map(({ text, about }, at) => (
                         // A direct reply to the first message does not quote it.
