@@ -68,8 +68,8 @@ it('a browser that has not shown it before begins with what is unread in the roo
 });
 
 it('replies in the threads of the user count in rooms that notify of mentions only', () => {
-  expect(unreadTotals(state).calls).toBe(0);
-  expect(unreadTotals(withMentionCounts(state)).calls).toBe(2);
+  expect(unreadTotals(state).alerts).toBe(0);
+  expect(unreadTotals(withMentionCounts(state)).alerts).toBe(2);
 });
 
 it('a muted thread counts nowhere, but for mentions in it', () => {
@@ -84,7 +84,7 @@ it('a muted thread counts nowhere, but for mentions in it', () => {
     }),
   );
   expect(idsOf(newActivity(muted))).toEqual([40]);
-  expect(unreadTotals(withMentionCounts(muted)).calls).toBe(1);
+  expect(unreadTotals(withMentionCounts(muted)).alerts).toBe(1);
   expect(lines.map((it) => isForMe(muted, it))).toEqual([true, false, false, false]);
 });
 

@@ -233,17 +233,17 @@ function withChat(known: Conversation = newConversation(''), chat: Chat, me: str
 /** Unread messages in all conversations. */
 export interface UnreadTotals {
   /** Messages that the account is notified of. */
-  readonly calls: number;
+  readonly alerts: number;
   /** All other unread messages, except those of muted conversations. */
   readonly others: number;
 }
 
 export function unreadTotals(state: ChatState): UnreadTotals {
   const unmuted = [...state.conversations.values()].filter(({ notify }) => notify !== 'none');
-  const calls = unmuted.reduce((sum, conversation) => sum + notifiedCount(conversation), 0);
+  const alerts = unmuted.reduce((sum, conversation) => sum + notifiedCount(conversation), 0);
   // The rooms' unread counts do not include thread-only replies.
   const comments = newActivity(state).filter(({ isComment }) => isComment).length;
-  return { calls: calls + comments, others: unmuted.reduce((sum, { unread }) => sum + unread, 0) - calls };
+  return { alerts: alerts + comments, others: unmuted.reduce((sum, { unread }) => sum + unread, 0) - alerts };
 }
 
 /** Whether a text goes to this conversation, which may have been renamed since it was written. */

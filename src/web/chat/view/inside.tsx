@@ -190,7 +190,7 @@ function useMessageLink(
 }
 
 /** Shows the number of unread messages in the tab's title and icon, and on the icon of an installed page. */
-function useUnreadBadge({ calls, others }: UnreadTotals): void {
+function useUnreadBadge({ alerts: calls, others }: UnreadTotals): void {
   useEffect(() => {
     document.title = calls > 0 ? `(${calls}) Conclave` : others > 0 ? '• Conclave' : 'Conclave';
     const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
