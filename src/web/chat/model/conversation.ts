@@ -143,7 +143,7 @@ export const isBy = ({ by }: Reaction, name: string): boolean => by.some((one) =
 /** The target in the hash of the page's address. */
 export interface Route {
   /** The name of a person or a room. If it is null, the page shows the conversation of `line`, or else the list of conversations. */
-  readonly talk: string | null;
+  readonly conversation: string | null;
   /** The ID of the line to show; null for the newest. */
   readonly line: number | null;
 }
@@ -151,9 +151,9 @@ export interface Route {
 const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
 /** A room, a person, or a deleted account (`ann~17`). */
 const CONVERSATION = /^#?[A-Za-z0-9_.-]{1,32}(?:~\d{1,15})?$/;
-const NOWHERE: Route = { talk: null, line: null };
+const NOWHERE: Route = { conversation: null, line: null };
 /** The route that shows Activity instead of a conversation. It differs from `NOWHERE` only by identity. */
-export const ACTIVITY: Route = { talk: null, line: null };
+export const ACTIVITY: Route = { conversation: null, line: null };
 /** The URL hash of Activity. It cannot collide with a conversation, because no name contains a slash. */
 export const ACTIVITY_ADDRESS = '#/activity';
 
@@ -170,11 +170,11 @@ export const messageAddress = (id: number): string => `/#/${id}`;
 export function parseRoute(hash: string): Route {
   if (hash === ACTIVITY_ADDRESS) return ACTIVITY;
   const [, address = '', id] = ADDRESS.exec(hash) ?? [];
-  if (address === '' && id !== undefined) return { talk: null, line: Number(id) };
+  if (address === '' && id !== undefined) return { conversation: null, line: Number(id) };
   try {
     const conversation = decodeURIComponent(address);
     return CONVERSATION.test(conversation)
-      ? { talk: conversation, line: id === undefined ? null : Number(id) }
+      ? { conversation, line: id === undefined ? null : Number(id) }
       : NOWHERE;
   } catch {
     return NOWHERE;

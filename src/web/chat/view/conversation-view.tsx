@@ -124,7 +124,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       const first = line?.isComment === true ? await firstOf(session, line) : null;
       if (first === null || !isWanted) return;
       thread.open(first.id, { sought: id });
-      setRedirect({ from: place, to: { talk: name, line: first.isComment === true ? null : first.id } });
+      setRedirect({ from: place, to: { conversation: name, line: first.isComment === true ? null : first.id } });
       if (first.isComment !== true) await history.open(name, first.id);
     };
     if (place.line !== null) void show(place.line);

@@ -39,7 +39,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const heard = useStore(tab.heard);
   const hasStopped = useStore(tab.hasPushStopped);
   const place = useRoute();
-  const open = place.talk;
+  const open = place.conversation;
   const showsActivity = place === ACTIVITY;
   const [showsAccount, setShowsAccount] = useState(false);
   const name = state.account?.name ?? '';
@@ -74,7 +74,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
     const hasRoom = matchMedia('(min-width: 46.01rem)').matches;
     // Reads the current address, because the user may have just followed a link.
     const now = parseRoute(location.hash);
-    if (now !== ACTIVITY && now.talk === null && now.line === null && last !== undefined && hasRoom)
+    if (now !== ACTIVITY && now.conversation === null && now.line === null && last !== undefined && hasRoom)
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
   // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
@@ -167,7 +167,7 @@ function useStatusEnds(people: ChatState['people'], session: ChatSession): void 
  * @returns the text to show meanwhile, or null if the route is not such a link.
  */
 function useMessageLink(
-  { talk: conversation, line }: Route,
+  { conversation, line }: Route,
   session: ChatSession,
   isSignedIn: boolean,
 ): string | null {
@@ -211,8 +211,8 @@ function useRoute(): Route {
   }, []);
   useEffect(() => {
     // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
-    if (place.talk !== null && place.line !== null)
-      history.replaceState(null, '', conversationAddress(place.talk));
+    if (place.conversation !== null && place.line !== null)
+      history.replaceState(null, '', conversationAddress(place.conversation));
   }, [place]);
   return place;
 }

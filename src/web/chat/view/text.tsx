@@ -230,7 +230,7 @@ function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): 
 /** Returns a link's attributes. A link to a conversation or message opens in this page even if it names another node, where the user may not be signed in. */
 function targetOf(url: string): { readonly href: string; readonly target?: string; readonly rel?: string } {
   const hash = hashOfOwn(url) ?? '';
-  const { talk: conversation, line } = parseRoute(hash);
+  const { conversation, line } = parseRoute(hash);
   return conversation === null && line === null
     ? { href: url, target: '_blank', rel: 'noopener noreferrer nofollow' }
     : { href: hash };
