@@ -2,12 +2,12 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ChatState } from '../model/chat-state.ts';
 import {
-  isOfPeople,
+  isDirectOrGroup,
   isRoom,
   keyOf,
   lineAddress,
   listedConversations,
-  othersIn,
+  groupMembersOf,
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
@@ -96,7 +96,7 @@ function roomsOf(state: ChatState, query: string, onOpen: () => void): readonly 
   const rank = ({ writes, role }: Room): number =>
     writes === 'nobody' ? 3 : role === 'invited' ? 0 : role === 'none' ? 1 : 2;
   const rooms = [...state.rooms.values()]
-    .filter(({ name }) => !isOfPeople(state, name))
+    .filter(({ name }) => !isDirectOrGroup(state, name))
     .sort((a, b) => rank(a) - rank(b) || roomTitle(a).localeCompare(roomTitle(b)));
   return findNames(
     rooms.map((room) => ({
@@ -127,7 +127,7 @@ export function bestFirst(
     const words = [name, conversationName(state, name)].flatMap((label) =>
       folded(label).split(/[\s_.#-]+/),
     );
-    return (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (othersIn(state, name) === null ? 0 : 1);
+    return (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (groupMembersOf(state, name) === null ? 0 : 1);
   };
   return names.toSorted((a, b) => rank(a) - rank(b));
 }

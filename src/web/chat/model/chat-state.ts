@@ -13,7 +13,7 @@ import {
   keyOf,
   linesOf,
   newConversation,
-  readsAll,
+  marksAllRead,
   type Conversation,
 } from './conversation.ts';
 import { notifiedCount, changed, unreadIn, withGap, withLine } from './history.ts';
@@ -171,7 +171,7 @@ function unreadAfter(
   { isMine, where }: { readonly isMine: boolean; readonly where: 'seen' | 'elsewhere' },
 ): number {
   const { last, readUpTo, unread } = conversation;
-  if (isMine) return readsAll(conversation, line, line.from) ? 0 : unread;
+  if (isMine) return marksAllRead(conversation, line, line.from) ? 0 : unread;
   if (isCountable(line))
     return unread + (line.id > Math.max(last, readUpTo) && where === 'elsewhere' ? 1 : 0);
   // Only a new deletion of an unread message lowers the count.

@@ -67,12 +67,12 @@ export const newConversation = (name: string): Conversation => ({
 export const isRoom = (name: string): boolean => name.startsWith('#');
 
 /** The other members of a group conversation; null for a room or direct messages. */
-export const othersIn = ({ rooms }: Pick<ChatState, 'rooms'>, name: string): readonly string[] | null =>
+export const groupMembersOf = ({ rooms }: Pick<ChatState, 'rooms'>, name: string): readonly string[] | null =>
   rooms.get(keyOf(name))?.talk ?? null;
 
 /** Whether it is a direct or group conversation, and not a room. */
-export const isOfPeople = (state: Pick<ChatState, 'rooms'>, name: string): boolean =>
-  !isRoom(name) || othersIn(state, name) !== null;
+export const isDirectOrGroup = (state: Pick<ChatState, 'rooms'>, name: string): boolean =>
+  !isRoom(name) || groupMembersOf(state, name) !== null;
 
 /** The map key for a name. Names are case-insensitive. */
 export const keyOf = (name: string): string => name.toLowerCase();
@@ -90,17 +90,17 @@ export const isCountable = (line: ConversationLine): boolean =>
 
 /** Whether replies stay in their thread, unless the writer also sends them to the room. */
 export const hasComments = (state: ChatState, name: string): boolean =>
-  state.hasVersion6 && !isOfPeople(state, name);
+  state.hasVersion6 && !isDirectOrGroup(state, name);
 
 /** Whether a line marks its conversation as read, because the user wrote it. A reply does not, because its author may have seen only the thread. */
-export const readsAll = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
+export const marksAllRead = ({ unreadFrom }: Conversation, line: ConversationLine, me: string): boolean =>
   unreadFrom === 0 && isText(line) && line.about === 0 && keyOf(line.from) === keyOf(me);
 
 export const linesOf = ({ pages }: Conversation): readonly ConversationLine[] =>
   pages.flatMap(({ lines }) => lines);
 
 /** The current version of a message, if it is loaded. */
-export function knownLine(state: ChatState, name: string, id: number): ConversationLine | undefined {
+export function loadedLine(state: ChatState, name: string, id: number): ConversationLine | undefined {
   const { pages = [], excerpt } = state.conversations.get(keyOf(name)) ?? {};
   const page = [...(excerpt?.pages ?? []), ...pages].findLast(({ lines }) => (lines[0]?.id ?? 0) <= id);
   return page?.lines.find((line) => line.id === id) ?? state.quoted.get(id) ?? undefined;
@@ -138,7 +138,7 @@ export function isInMutedThread({ activity, quoted }: ChatState, { id, about }: 
 }
 
 /** Whether this person has added the reaction. The user's own name is always first in `by`. */
-export const isBy = ({ by }: Reaction, name: string): boolean => by.some((one) => keyOf(one) === keyOf(name));
+export const hasReacted = ({ by }: Reaction, name: string): boolean => by.some((one) => keyOf(one) === keyOf(name));
 
 /** The target in the hash of the page's address. */
 export interface Route {
@@ -182,7 +182,7 @@ export function parseRoute(hash: string): Route {
 }
 
 /** Refusals whose subject is an existing person or conversation. In others, it is what the user typed. */
-const ABOUT_SOMEBODY =
+const HAS_NAMED_SUBJECT =
   /^(no-(member|place|conversation)|not-(a-member|invited|the-owner|an-operator)|member-already|blocked-by|owns-the-room|banned-(there|from)|room-full|too-many-hooks|operators-write|nobody-writes|only-posts|unread-by|mailbox-full|in-too-many-talks)$/;
 
 /**
@@ -191,7 +191,7 @@ const ABOUT_SOMEBODY =
  */
 export function refusalSentence(text: string, shown = (name: string): string => name): string {
   const refusal = refusalIn(text);
-  const named = refusal && ABOUT_SOMEBODY.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
+  const named = refusal && HAS_NAMED_SUBJECT.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
   const own = refusal && answer(refusal.reason, { ...refusal, ...named });
   if (own !== null) return own;
   const plain = reasonText(text);

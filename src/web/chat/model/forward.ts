@@ -7,7 +7,7 @@ import { locale } from '../words/say.ts';
 import type { ChatState } from './chat-state.ts';
 import { withMentions } from './mentions.ts';
 import { shownName } from './names.ts';
-import { isText, keyOf, knownLine, messageAddress, othersIn } from './conversation.ts';
+import { isText, keyOf, loadedLine, messageAddress, groupMembersOf } from './conversation.ts';
 
 /** A longer quote is cut, so that it fits into a command with a comment and a file. The link leads to the rest. */
 const MAX_QUOTE_BYTES = 5_000;
@@ -49,7 +49,7 @@ export function forwardedText(
   );
   const said = named.startsWith(ME) ? `${author} ${named.slice(ME.length)}` : named;
   const room =
-    othersIn(state, line.conversation) === null ? state.rooms.get(keyOf(line.conversation)) : undefined;
+    groupMembersOf(state, line.conversation) === null ? state.rooms.get(keyOf(line.conversation)) : undefined;
   const isNamed = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
   const where = room !== undefined && isNamed ? ` · ${room.name}` : '';
   const source = `**${author}**${where} · [${WHEN.format(new Date(line.time))}](${origin}${messageAddress(line.id)})`;
@@ -63,7 +63,7 @@ export function furtherFiles(
   state: ChatState,
   { conversation, id }: ConversationLine,
 ): readonly ConversationLine[] {
-  const next = knownLine(state, conversation, id + 1);
+  const next = loadedLine(state, conversation, id + 1);
   return next?.isContinued === true && isText(next) ? [next, ...furtherFiles(state, next)] : [];
 }
 

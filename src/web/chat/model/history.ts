@@ -1,5 +1,5 @@
 import { clearingIn, isCleared, type ConversationLine } from '../../../client/server-line.ts';
-import { isCountable, isText, keyOf, linesOf, readsAll, type Conversation } from './conversation.ts';
+import { isCountable, isText, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
 
 /** Adds a new line to a conversation. A duplicate changes nothing. */
 export function withLine(conversation: Conversation, line: ConversationLine): Conversation {
@@ -41,7 +41,7 @@ export function withRead(conversation: Conversation, id: number, me: string): Co
 export function unreadLines(conversation: Conversation, me: string): readonly ConversationLine[] | null {
   const lines = linesOf(conversation);
   const end = lines.findLastIndex(
-    (line) => line.id <= conversation.readUpTo || readsAll(conversation, line, me),
+    (line) => line.id <= conversation.readUpTo || marksAllRead(conversation, line, me),
   );
   if (end === -1 && conversation.older !== 'nothing') return null;
   return lines.slice(end + 1).filter((line) => isCountable(line) && keyOf(line.from) !== keyOf(me));

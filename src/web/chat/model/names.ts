@@ -1,6 +1,6 @@
 import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
-import { keyOf, othersIn } from './conversation.ts';
+import { keyOf, groupMembersOf } from './conversation.ts';
 import { listed } from '../words/say.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
@@ -38,7 +38,7 @@ export function roomTitle({ name, displayName }: Pick<Room, 'name' | 'displayNam
 export function conversationName(state: Pick<ChatState, 'people' | 'rooms'>, name: string): string {
   const room = state.rooms.get(keyOf(name));
   if (room?.displayName) return roomTitle(room);
-  const others = othersIn(state, name) ?? [];
+  const others = groupMembersOf(state, name) ?? [];
   return others.length === 0
     ? shownName(state.people, name)
     : listed(others.map((one) => shownName(state.people, one)));
@@ -49,7 +49,7 @@ export const letterOf = (name: string): string => (/[\p{L}\p{N}]/u.exec(name)?.[
 
 /** The initials of two members of a group conversation; empty for any other conversation. */
 export const lettersOf = (state: Pick<ChatState, 'people' | 'rooms'>, name: string): string =>
-  (othersIn(state, name) ?? [])
+  (groupMembersOf(state, name) ?? [])
     .slice(0, 2)
     .map((one) => letterOf(displayName(state.people, one)))
     .join('');

@@ -1,6 +1,6 @@
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { firstId } from './history.ts';
-import { MAX_COUNTED, isCountable, keyOf, linesOf, readsAll, type Conversation } from './conversation.ts';
+import { MAX_COUNTED, isCountable, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
 
 /** The part of a conversation that is on the screen, as message IDs. */
 export interface Seen {
@@ -19,7 +19,7 @@ export const NOTHING_SEEN: Seen = { first: Infinity, last: 0, from: Infinity, is
 
 /** The last line that counts as read: the read mark, or the account's last message in the conversation. */
 export function readTo(conversation: Conversation, me: string): number {
-  const mine = linesOf(conversation).findLast((line) => readsAll(conversation, line, me));
+  const mine = linesOf(conversation).findLast((line) => marksAllRead(conversation, line, me));
   return Math.max(conversation.readUpTo, mine?.id ?? 0);
 }
 

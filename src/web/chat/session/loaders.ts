@@ -1,7 +1,7 @@
 import type { ClientReply } from '../../../client/client-types.ts';
 import { withBlocked, withChats, withConversation, type ChatState } from '../model/chat-state.ts';
 import {
-  isOfPeople,
+  isDirectOrGroup,
   keyOf,
   listedConversations,
   newConversation,
@@ -115,7 +115,7 @@ export class ListLoader {
     const tried = new Set<string>();
     const next = (): string | undefined =>
       listedConversations(this.#state.value)
-        .filter(({ name }) => isOfPeople(this.#state.value, name))
+        .filter(({ name }) => isDirectOrGroup(this.#state.value, name))
         .slice(0, MAX_PREVIEWS)
         .find(({ name, last, older }) => older === 'unknown' && last > 0 && !tried.has(keyOf(name)))?.name;
     for (let name = next(); name !== undefined; name = next()) {

@@ -11,7 +11,7 @@ import {
   lineAddress,
   linesOf,
   newConversation,
-  othersIn,
+  groupMembersOf,
 } from '../model/conversation.ts';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { conversationName, shownName } from '../model/names.ts';
@@ -156,7 +156,7 @@ export class Notifier {
   ): Promise<void> {
     const { people } = this.#state.value;
     const who = shownName(people, from);
-    const others = othersIn(this.#state.value, conversation)?.filter((name) => keyOf(name) !== keyOf(from));
+    const others = groupMembersOf(this.#state.value, conversation)?.filter((name) => keyOf(name) !== keyOf(from));
     const title =
       others !== undefined && others.length > 0
         ? say('saidToSeveral', { name: who, others: listed(others.map((name) => shownName(people, name))) })

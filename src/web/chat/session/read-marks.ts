@@ -3,7 +3,7 @@ import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { unreadLines, withRead } from '../model/history.ts';
 import { hasUnreadBefore, textsAfter, type Seen } from '../model/reading.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { isForMe, keyOf, knownLine, type Conversation } from '../model/conversation.ts';
+import { isForMe, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import type { Store } from './store.ts';
 
 /** Moves the account's read marks, and keeps the unread counts in step with them. A read mark is the last line that the user has read in a conversation. */
@@ -70,7 +70,7 @@ export class ReadMarks {
     if (this.recount(name) || kind !== 'deletion' || !state.hasVersion6) return;
     // A deleted line that is not loaded may be a comment, which was never counted.
     const isUnread = about > (this.#conversation(name)?.readUpTo ?? Infinity);
-    if (isUnread && knownLine(state, name, about) === undefined) void this.#loadCounts();
+    if (isUnread && loadedLine(state, name, about) === undefined) void this.#loadCounts();
   }
 
   /**

@@ -2,7 +2,7 @@
 
 import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { knownLine } from '../model/conversation.ts';
+import { loadedLine } from '../model/conversation.ts';
 import { furtherFiles } from '../model/forward.ts';
 import type { AnnotationLoader } from './annotation-loader.ts';
 import type { ChatSession, Outcome } from './chat-session.ts';
@@ -18,7 +18,7 @@ export async function firstOf(
 ): Promise<ConversationLine> {
   let first = line;
   for (let requests = 0; first.about > 0 && requests < MAX_REQUESTS;) {
-    const known = knownLine(state.value, first.conversation, first.about);
+    const known = loadedLine(state.value, first.conversation, first.about);
     if (known === undefined) requests += 1;
     const above = known ?? (await annotations.find(first.about));
     if (above === null) break;

@@ -11,14 +11,14 @@ import { NamesContext, spokenText } from './text.tsx';
 import {
   hasComments,
   isCountable,
-  isOfPeople,
+  isDirectOrGroup,
   isRoom,
   keyOf,
-  knownLine,
+  loadedLine,
   lineAddress,
   linesOf,
   newConversation,
-  othersIn,
+  groupMembersOf,
   type Route,
   type Conversation,
 } from '../model/conversation.ts';
@@ -120,7 +120,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     let isWanted = true;
     const show = async (id: number): Promise<void> => {
       await history.open(name, id);
-      const line = knownLine(session.state.value, name, id);
+      const line = loadedLine(session.state.value, name, id);
       const first = line?.isComment === true ? await firstOf(session, line) : null;
       if (first === null || !isWanted) return;
       thread.open(first.id, { sought: id });
@@ -177,7 +177,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     const earlier = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
     if (earlier !== undefined) subject.edit(earlier);
   };
-  const mayPin = isOfPeople(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
+  const mayPin = isDirectOrGroup(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
   const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(tell);
 
   const conversation = (
@@ -237,7 +237,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           ) : (
             <Composer
               talk={talk.name}
-              room={isOfPeople(state, name) ? null : talk.name}
+              room={isDirectOrGroup(state, name) ? null : talk.name}
               session={session}
               label={say('messageTo', { name: conversationName(state, talk.name) })}
               drafts={drafts}
@@ -338,7 +338,7 @@ function ConversationHeader({
 }: ConversationHeaderProps): JSX.Element {
   const { name } = conversation;
   const shown = conversationName(state, name);
-  const others = othersIn(state, name);
+  const others = groupMembersOf(state, name);
   // The account name is always shown beside the title.
   const title = isRoom(name) ? shown : displayName(state.people, name);
   const more = isRoom(name)

@@ -7,7 +7,7 @@ import type { JSX } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import type { Reaction } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { isBy, lineAddress, messageAddress } from '../model/conversation.ts';
+import { hasReacted, lineAddress, messageAddress } from '../model/conversation.ts';
 import { forwardedFiles, forwardedText } from '../model/forward.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/device-storage.ts';
@@ -78,7 +78,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
     // Waits until the popup has released the focus.
     setTimeout(act);
   };
-  const given = new Set(reactions.filter((one) => isBy(one, me)).map(({ emoji }) => emoji));
+  const given = new Set(reactions.filter((one) => hasReacted(one, me)).map(({ emoji }) => emoji));
   return (
     <Popup label={say('whatToDo')} anchor={anchor} onClose={onClose}>
       <div class="menu" onKeyDown={moveInGrid}>

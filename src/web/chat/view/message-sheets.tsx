@@ -5,7 +5,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { GalleryContext, isPicture } from '../files/files.tsx';
 import { lazyDialog } from '../later.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { isBy, keyOf, type Conversation } from '../model/conversation.ts';
+import { hasReacted, keyOf, type Conversation } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/device-storage.ts';
 import type { MessageActions } from './message.tsx';
@@ -43,7 +43,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
   const me = state.account?.name ?? '';
   const react = async ({ id }: ConversationLine, emoji: string): Promise<void> => {
     const given = session.state.value.conversations.get(keyOf(conversation.name))?.reactions.get(id) ?? [];
-    const isGiven = given.some((one) => one.emoji === emoji && isBy(one, me));
+    const isGiven = given.some((one) => one.emoji === emoji && hasReacted(one, me));
     if (!isGiven) recentEmoji.use(emoji);
     onOutcome(await session.command(`${isGiven ? 'unreact' : 'react'}|${id}|${emoji}`));
   };

@@ -5,7 +5,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import type { ReplySummaries, Page } from '../model/history.ts';
 import {
-  isBy,
+  hasReacted,
   isRoom,
   isText,
   keyOf,
@@ -363,7 +363,7 @@ function Reactions({
         <button
           key={reaction.emoji}
           type="button"
-          aria-pressed={isBy(reaction, names.me)}
+          aria-pressed={hasReacted(reaction, names.me)}
           title={givers(reaction, names)}
           onClick={() => onReact(line, reaction.emoji)}
         >

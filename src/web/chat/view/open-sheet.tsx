@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { isOfPeople, keyOf } from '../model/conversation.ts';
+import { isDirectOrGroup, keyOf } from '../model/conversation.ts';
 import { deleteMessage, firstOf } from '../session/related-lines.ts';
 import { EmojiPicker } from './emoji.tsx';
 import { ForwardDialog } from './forward.tsx';
@@ -40,7 +40,7 @@ export function OpenSheet(props: OpenSheetProps): JSX.Element {
   const { rank, mayWrite = true } = state.rooms.get(keyOf(conversation.name)) ?? {};
   const isOperator = rank === 'owner' || rank === 'operator';
   const isMine = keyOf(line.from) === keyOf(me);
-  const mayPin = has === 'everything' && (isOfPeople(state, conversation.name) || isOperator);
+  const mayPin = has === 'everything' && (isDirectOrGroup(state, conversation.name) || isOperator);
   return (
     <MessageMenu
       line={line}

@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import {
-  isOfPeople,
+  isDirectOrGroup,
   keyOf,
   listedConversations,
   conversationAddress,
@@ -66,11 +66,11 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const starred = others.filter(({ isStarred }) => isStarred);
   const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
   const rooms = others
-    .filter(({ name, isStarred }) => !isOfPeople(state, name) && !isStarred)
+    .filter(({ name, isStarred }) => !isDirectOrGroup(state, name) && !isStarred)
     .sort((a, b) => BY_NAME.compare(conversationName(state, a.name), conversationName(state, b.name)));
   const archived = rooms.filter(isArchived);
   const people = others
-    .filter(({ name, isStarred }) => isOfPeople(state, name) && !isStarred)
+    .filter(({ name, isStarred }) => isDirectOrGroup(state, name) && !isStarred)
     .sort(
       (a, b) =>
         Number(lastMessageTime(a) < lastMessageTime(b)) - Number(lastMessageTime(a) > lastMessageTime(b)),
@@ -88,7 +88,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
     !isOpen(conversation) && drafts.isIn(conversation.name);
   const link = (conversation: Conversation): JSX.Element => (
     <li key={keyOf(conversation.name)}>
-      {!isOfPeople(state, conversation.name) ? (
+      {!isDirectOrGroup(state, conversation.name) ? (
         <RoomLink
           talk={conversation}
           shown={conversationName(state, conversation.name)}

@@ -9,11 +9,11 @@ import { sharesQuote } from '../model/rows.ts';
 import { conversationName } from '../model/names.ts';
 import {
   hasComments,
-  isOfPeople,
+  isDirectOrGroup,
   isRoom,
   isText,
   keyOf,
-  knownLine,
+  loadedLine,
   type Conversation,
 } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
@@ -242,7 +242,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
         ) : (
           <Composer
             talk={place}
-            room={isOfPeople(state, conversation.name) ? null : conversation.name}
+            room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
             session={session}
             label={say('yourAnswer')}
             drafts={drafts}
@@ -300,7 +300,7 @@ function useThread(
   state: ChatState,
   session: ChatSession,
 ): { readonly known: readonly ConversationLine[]; readonly isLoaded: boolean } {
-  const [loaded, setLoaded] = useState(() => [knownLine(state, conversation.name, first) ?? []].flat());
+  const [loaded, setLoaded] = useState(() => [loadedLine(state, conversation.name, first) ?? []].flat());
   const [isLoaded, setIsLoaded] = useState(false);
   const isConnected = state.link.kind === 'connected';
   useEffect(() => {
