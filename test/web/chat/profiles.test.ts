@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { readPerson } from '../../../src/client/people.ts';
 import { expiryTime } from '../../../src/web/chat/account/schedules.tsx';
 import { emptyState } from '../../../src/web/chat/model/chat-state.ts';
-import { dragged, largestCrop, moved, sideOf } from '../../../src/web/chat/model/crop.ts';
+import { dragged, largestCrop, moveCrop, sideOf } from '../../../src/web/chat/model/crop.ts';
 import { nextStatusEnd, withoutEndedStatuses } from '../../../src/web/chat/model/schedules.ts';
 
 it.each([
@@ -28,10 +28,10 @@ it('statuses are removed in the order of their ends, and others stay', () => {
 
 it('the square of a picture stays within it when it is moved or zoomed out', () => {
   const size = { width: 400, height: 200 };
-  expect(moved(largestCrop(size), size, 9, 9)).toEqual({ x: 300, y: 100, zoom: 1 });
-  const corner = moved({ ...largestCrop(size), zoom: 4 }, size, -9, -9);
+  expect(moveCrop(largestCrop(size), size, 9, 9)).toEqual({ x: 300, y: 100, zoom: 1 });
+  const corner = moveCrop({ ...largestCrop(size), zoom: 4 }, size, -9, -9);
   expect([corner.x, corner.y, sideOf(corner, size)]).toEqual([25, 25, 50]);
-  expect(moved({ ...corner, zoom: 1 }, size)).toEqual({ x: 100, y: 100, zoom: 1 });
+  expect(moveCrop({ ...corner, zoom: 1 }, size)).toEqual({ x: 100, y: 100, zoom: 1 });
 });
 
 it('one finger moves a picture, and two fingers zoom it within the limits', () => {

@@ -4,7 +4,7 @@ import { Button } from '../../shared/controls.tsx';
 import { uploadFile } from '../files/attachments.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { keyOf } from '../model/conversation.ts';
-import { dragged, largestCrop, MAX_ZOOM, moved, sideOf, type Point } from '../model/crop.ts';
+import { dragged, largestCrop, MAX_ZOOM, moveCrop, sideOf, type Point } from '../model/crop.ts';
 import { shownName } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, hasKeyboard } from '../view/elements.tsx';
@@ -169,7 +169,7 @@ function Cropper({ picture, isBusy, onUse, onCancel }: CropperProps): JSX.Elemen
           const step = ARROWS[event.key];
           if (step === undefined) return;
           event.preventDefault();
-          setCrop((now) => moved(now, picture, ...step));
+          setCrop((now) => moveCrop(now, picture, ...step));
         }}
       />
       <p class="soft" aria-hidden="true">
@@ -184,7 +184,7 @@ function Cropper({ picture, isBusy, onUse, onCancel }: CropperProps): JSX.Elemen
           step={0.05}
           value={crop.zoom}
           onInput={({ currentTarget: { valueAsNumber: zoom } }) =>
-            setCrop((now) => moved({ ...now, zoom }, picture))
+            setCrop((now) => moveCrop({ ...now, zoom }, picture))
           }
         />
       </label>

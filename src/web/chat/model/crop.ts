@@ -22,14 +22,14 @@ export const largestCrop = ({ width, height }: Size): Crop => ({ x: width / 2, y
 export const sideOf = ({ zoom }: Crop, { width, height }: Size): number => Math.min(width, height) / zoom;
 
 /** Moves a square by fractions of its side, and keeps it within the picture. */
-export function moved(crop: Crop, size: Size, right = 0, down = 0): Crop {
+export function moveCrop(crop: Crop, size: Size, right = 0, down = 0): Crop {
   const side = sideOf(crop, size);
-  const within = (center: number, length: number): number =>
+  const clamp = (center: number, length: number): number =>
     Math.max(side / 2, Math.min(center, length - side / 2));
   return {
     ...crop,
-    x: within(crop.x + right * side, size.width),
-    y: within(crop.y + down * side, size.height),
+    x: clamp(crop.x + right * side, size.width),
+    y: clamp(crop.y + down * side, size.height),
   };
 }
 
@@ -37,10 +37,10 @@ const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y
 
 /** Follows a pointer, whose positions are fractions of the square's side. If another finger is down, the two also zoom. */
 export function dragged(crop: Crop, size: Size, from: Point, to: Point, other?: Point): Crop {
-  if (other === undefined) return moved(crop, size, from.x - to.x, from.y - to.y);
+  if (other === undefined) return moveCrop(crop, size, from.x - to.x, from.y - to.y);
   const before = distance(from, other);
   const zoom = before === 0 ? crop.zoom : (crop.zoom * distance(to, other)) / before;
   const zoomed = { ...crop, zoom: Math.max(1, Math.min(zoom, MAX_ZOOM)) };
   // The point between the fingers moves half as far as one of them.
-  return moved(zoomed, size, (from.x - to.x) / 2, (from.y - to.y) / 2);
+  return moveCrop(zoomed, size, (from.x - to.x) / 2, (from.y - to.y) / 2);
 }
