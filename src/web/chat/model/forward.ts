@@ -13,7 +13,7 @@ import { isText, keyOf, loadedLine, messageAddress, groupMembersOf } from './con
 const MAX_QUOTE_BYTES = 5_000;
 export const MAX_COMMENT = 500;
 
-const WHEN = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
+const DATE_FORMAT = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
 /** Inserts an invisible word joiner after each `@` outside code and URLs, so that a quoted mention does not notify anybody again. */
 const withoutMentions = (text: string): string =>
@@ -23,10 +23,10 @@ const withoutMentions = (text: string): string =>
 
 /** Formats a text as a block quote, and shortens it until it fits into `MAX_QUOTE_BYTES`. */
 function quoteOf(text: string): string {
-  for (let most = text.length; ; most = Math.floor(most * 0.8)) {
+  for (let maxLength = text.length; ; maxLength = Math.floor(maxLength * 0.8)) {
     // Does not cut a surrogate pair in half.
-    const start = text.slice(0, most).replace(/\p{Cs}$/u, '');
-    const lines = (most < text.length ? `${start} …` : text).split('\n');
+    const start = text.slice(0, maxLength).replace(/\p{Cs}$/u, '');
+    const lines = (maxLength < text.length ? `${start} …` : text).split('\n');
     const quote = withoutMentions(lines.map((line) => `> ${line}`).join('\n'));
     if (new TextEncoder().encode(escapeText(quote)).length <= MAX_QUOTE_BYTES) return quote;
   }
@@ -47,13 +47,13 @@ export function forwardedText(
   const named = withMentions(caption, (name) =>
     state.people.has(name) ? `@${shownName(state.people, name)}` : undefined,
   );
-  const said = named.startsWith(ME) ? `${author} ${named.slice(ME.length)}` : named;
+  const body = named.startsWith(ME) ? `${author} ${named.slice(ME.length)}` : named;
   const room =
     groupMembersOf(state, line.conversation) === null ? state.rooms.get(keyOf(line.conversation)) : undefined;
   const isNamed = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
   const where = room !== undefined && isNamed ? ` · ${room.name}` : '';
-  const source = `**${author}**${where} · [${WHEN.format(new Date(line.time))}](${origin}${messageAddress(line.id)})`;
-  const quote = quoteOf(said === '' ? source : `${source}\n${said}`);
+  const source = `**${author}**${where} · [${DATE_FORMAT.format(new Date(line.time))}](${origin}${messageAddress(line.id)})`;
+  const quote = quoteOf(body === '' ? source : `${source}\n${body}`);
   const text = comment === '' ? quote : `${comment}\n${quote}`;
   return file === undefined ? text : textWithFile(text, file);
 }
