@@ -1,7 +1,7 @@
 import { mentions } from '../../../chat/text/links.ts';
 import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from './chat-state.ts';
-import { changed } from './history.ts';
+import { applyChange } from './history.ts';
 import { isForMe, isText, keyOf } from './conversation.ts';
 
 /** One item of Activity, the user's list of mentions and of replies in their threads. */
@@ -96,7 +96,7 @@ export function initialReadEntries(
 
 /** Applies an edit, a deletion or a clearing to the entries. */
 export function withChange(activity: Activity, line: ConversationLine): Activity {
-  const [page] = changed([{ key: 0, lines: activity.lines }], line);
+  const [page] = applyChange([{ key: 0, lines: activity.lines }], line);
   // A changed line keeps its other fields.
   const lines = (page?.lines ?? []) as readonly Entry[];
   return lines === activity.lines ? activity : { ...activity, lines: lines.filter(isText) };

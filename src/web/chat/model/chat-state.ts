@@ -16,7 +16,7 @@ import {
   marksAllRead,
   type Conversation,
 } from './conversation.ts';
-import { notifiedCount, changed, unreadIn, withGap, withLine } from './history.ts';
+import { notifiedCount, applyChange, unreadIn, withGap, withLine } from './history.ts';
 import { roomEventIn } from '../../../chat/text/room-events.ts';
 import type { Reaction } from '../../../client/messages.ts';
 import type { Outgoing, Refused } from './outgoing.ts';
@@ -154,7 +154,7 @@ export function withNewLine(
     state.outgoing.some(({ to, text }) => text === line.text && keyOf(to) === keyOf(line.conversation));
   const early = isEarly ? new Set([...state.early, line.id]) : state.early;
   const after = withRoomChange(state, line);
-  const found = state.found && changed([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
+  const found = state.found && applyChange([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(state.quoted, line);
   const isMention = isForMe(state, line);
   return withConversation({ ...after, early, found, quoted }, line.conversation, (conversation) => {
@@ -434,7 +434,7 @@ function withQuotesChanged(quoted: ChatState['quoted'], line: ConversationLine):
   const before = quoted.get(line.about);
   if (before === undefined || before === null || (line.kind !== 'edit' && line.kind !== 'deletion'))
     return quoted;
-  const [page] = changed([{ key: 0, lines: [before] }], line);
+  const [page] = applyChange([{ key: 0, lines: [before] }], line);
   return new Map(quoted).set(line.about, page?.lines[0] ?? before);
 }
 
@@ -443,6 +443,6 @@ const withoutCleared = (quoted: ChatState['quoted'], line: ConversationLine): Ch
   new Map(
     Array.from(quoted, ([id, quote]) => [
       id,
-      quote === null ? null : (changed([{ key: 0, lines: [quote] }], line)[0]?.lines[0] ?? null),
+      quote === null ? null : (applyChange([{ key: 0, lines: [quote] }], line)[0]?.lines[0] ?? null),
     ]),
   );

@@ -5,12 +5,12 @@ import { isCountable, isText, keyOf, linesOf, marksAllRead, type Conversation } 
 export function withLine(conversation: Conversation, line: ConversationLine): Conversation {
   const newer = line.id > conversation.last ? { last: line.id, time: line.time } : {};
   const { excerpt } = conversation;
-  const around = excerpt === null ? [] : changed(excerpt.pages, line);
+  const around = excerpt === null ? [] : applyChange(excerpt.pages, line);
   return {
     ...conversation,
     ...newer,
-    pages: insert(changed(conversation.pages, line), line),
-    pins: changed([{ key: 0, lines: conversation.pins }], line).flatMap(({ lines }) => lines),
+    pages: insert(applyChange(conversation.pages, line), line),
+    pins: applyChange([{ key: 0, lines: conversation.pins }], line).flatMap(({ lines }) => lines),
     // A purge may have removed the whole excerpt.
     excerpt: excerpt === null || around.length === 0 ? null : { ...excerpt, pages: around },
   };
@@ -26,7 +26,7 @@ export function withHistory(
   const before = lines.filter(({ id }) => id < firstLoaded);
   // The remaining lines overlap the loaded ones, which may have arrived during the request.
   const pages = lines.filter(({ id }) => id >= firstLoaded).reduce(insert, conversation.pages);
-  return { ...conversation, pages: joined(paginate(before), pages), older };
+  return { ...conversation, pages: concatPages(paginate(before), pages), older };
 }
 
 /** Advances the read mark to this line, which the account has read on any device. An ID at or below the mark changes nothing. */
@@ -92,7 +92,7 @@ export function withOlder(conversation: Conversation, { lines, beyond }: History
   const { excerpt } = conversation;
   if (excerpt === null) return conversation;
   const first = firstId(excerpt.pages) ?? 0;
-  const pages = joined(paginate(lines.filter(({ id }) => id < first)), excerpt.pages);
+  const pages = concatPages(paginate(lines.filter(({ id }) => id < first)), excerpt.pages);
   return { ...conversation, excerpt: { pages, older: beyond } };
 }
 
@@ -103,12 +103,12 @@ export function withNewer(conversation: Conversation, { lines, beyond }: History
   const last = lastId(excerpt.pages) ?? 0;
   const firstNewest = firstId(conversation.pages) ?? Infinity;
   const between = lines.filter(({ id }) => id > last && id < firstNewest);
-  const pages = joined(excerpt.pages, paginate(between));
+  const pages = concatPages(excerpt.pages, paginate(between));
   const isJoined = beyond === 'nothing' || (lines.at(-1)?.id ?? last) >= firstNewest;
   return isJoined
     ? {
         ...conversation,
-        pages: joined(pages, behind(conversation.pages, last)),
+        pages: concatPages(pages, pagesAfter(conversation.pages, last)),
         older: excerpt.older,
         excerpt: null,
       }
@@ -116,7 +116,7 @@ export function withNewer(conversation: Conversation, { lines, beyond }: History
 }
 
 /** Drops the lines up to `last`. The newest lines may overlap the excerpt if both were loaded at the same time. */
-const behind = (pages: readonly Page[], last: number): readonly Page[] =>
+const pagesAfter = (pages: readonly Page[], last: number): readonly Page[] =>
   pages.flatMap((page) => {
     const lines = page.lines.filter(({ id }) => id > last);
     const [first] = lines;
@@ -124,13 +124,13 @@ const behind = (pages: readonly Page[], last: number): readonly Page[] =>
   });
 
 /** Concatenates two ranges. If the border splits a message, its further files move to the page of its first line. */
-function joined(older: readonly Page[], newer: readonly Page[]): readonly Page[] {
+function concatPages(older: readonly Page[], newer: readonly Page[]): readonly Page[] {
   const [last, lines = []] = [older.at(-1), newer[0]?.lines];
   const end = lines.findIndex(({ isContinued }) => isContinued !== true);
   const further = end === -1 ? lines : lines.slice(0, end);
   if (last === undefined || further.length === 0) return [...older, ...newer];
   const whole = { ...last, lines: [...last.lines, ...further] };
-  return [...older.slice(0, -1), whole, ...behind(newer, lastId([whole]) ?? 0)];
+  return [...older.slice(0, -1), whole, ...pagesAfter(newer, lastId([whole]) ?? 0)];
 }
 
 /** A block of lines that is shown or hidden together, and only rendered again if one of them changes. */
@@ -141,11 +141,11 @@ export interface Page {
   readonly lines: readonly ConversationLine[];
 }
 
-const LINES_A_PAGE = 40;
+const LINES_PER_PAGE = 40;
 
 /** Whether a page of this length can be split before the line. The files of one message stay on one page, up to twice its usual length. */
 const maySplit = (length: number, line: ConversationLine | undefined): boolean =>
-  line?.isContinued !== true && length >= (line?.file?.caption === '' ? 2 : 1) * LINES_A_PAGE;
+  line?.isContinued !== true && length >= (line?.file?.caption === '' ? 2 : 1) * LINES_PER_PAGE;
 
 /** Whether a line is shown as a row. Edits, deletions and unknown kinds are not. */
 export const hasRow = ({ kind }: Pick<ConversationLine, 'kind'>): boolean => ROWS.has(kind);
@@ -184,7 +184,7 @@ function insert(pages: readonly Page[], line: ConversationLine): readonly Page[]
  * Applies an `edit` or a `deletion` to its target line, and a `clearing` (an operator's purge) to all lines that it covers. The text of a deleted
  * line is the name of the operator who deleted it.
  */
-export function changed(pages: readonly Page[], change: ConversationLine): readonly Page[] {
+export function applyChange(pages: readonly Page[], change: ConversationLine): readonly Page[] {
   const { kind, about, text, conversation } = change;
   const clearing = clearingIn(change);
   if (clearing !== null)
@@ -195,8 +195,8 @@ export function changed(pages: readonly Page[], change: ConversationLine): reado
       return lines.length === page.lines.length ? page : lines.length === 0 ? [] : { ...page, lines };
     });
   if (kind !== 'edit' && kind !== 'deletion') return pages;
-  const place = pages.findLastIndex(({ lines }) => lines.some(({ id }) => id === about));
-  const page = pages[place];
+  const index = pages.findLastIndex(({ lines }) => lines.some(({ id }) => id === about));
+  const page = pages[index];
   if (page === undefined) return pages;
   const edited = (line: ConversationLine): ConversationLine => ({
     ...line,
@@ -208,17 +208,17 @@ export function changed(pages: readonly Page[], change: ConversationLine): reado
     if (line.id !== about) return line;
     return kind === 'edit' ? edited(line) : { ...line, kind: 'deleted', text };
   });
-  return pages.with(place, { ...page, lines });
+  return pages.with(index, { ...page, lines });
 }
 
 /** Splits a range of history into pages. */
 function paginate(history: readonly ConversationLine[]): readonly Page[] {
-  const by = new Map(
+  const deletedBy = new Map(
     history.flatMap(({ kind, about, text }) => (kind === 'deletion' ? [[about, text]] : [])),
   );
   const lines = history
     .filter(hasRow)
-    .map((line) => (line.kind === 'deleted' ? { ...line, text: by.get(line.id) ?? '' } : line));
+    .map((line) => (line.kind === 'deleted' ? { ...line, text: deletedBy.get(line.id) ?? '' } : line));
   const pages: Page[] = [];
   let end = lines.length;
   for (let start = end - 1; start >= 0; start -= 1) {
@@ -253,25 +253,25 @@ export type ReplySummaries = ReadonlyMap<number, ReplySummary>;
  * because it is visible anyway. A comment is never visible there.
  */
 export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
-  const begunBy = new Map<number, number>();
+  const rootById = new Map<number, number>();
   const all = new Map<number, ReplySummary>();
   /** For each message whose only reply is directly below it: the last line of that reply. */
-  const near = new Map<number, ConversationLine>();
+  const adjacentReplies = new Map<number, ConversationLine>();
   let before = 0;
   for (const line of pages.flatMap(({ lines }) => lines)) {
-    const first = begunBy.get(line.about) ?? line.about;
-    if (isReply(line)) begunBy.set(line.id, first);
+    const first = rootById.get(line.about) ?? line.about;
+    if (isReply(line)) rootById.set(line.id, first);
     if (!isText(line) || line.isContinued === true) continue;
     if (line.about > 0) {
       const count = (all.get(first)?.count ?? 0) + 1;
       all.set(first, { count, time: line.time });
-      const last = near.get(first);
+      const last = adjacentReplies.get(first);
       const isSame = last?.id === before && last.from === line.from && line.file?.caption === '';
-      if (line.isComment !== true && (isSame || (count === 1 && before === first))) near.set(first, line);
-      else near.delete(first);
+      if (line.isComment !== true && (isSame || (count === 1 && before === first))) adjacentReplies.set(first, line);
+      else adjacentReplies.delete(first);
     }
     if (line.isComment !== true) before = line.id;
   }
-  for (const first of near.keys()) all.delete(first);
+  for (const first of adjacentReplies.keys()) all.delete(first);
   return all;
 }
