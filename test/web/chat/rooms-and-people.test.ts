@@ -4,7 +4,7 @@ import type { ConversationLine } from '../../../src/client/server-line.ts';
 import { readPerson } from '../../../src/client/people.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
 import { bestFirst } from '../../../src/web/chat/finding/directory.tsx';
-import { nextAccount, ownName } from '../../../src/web/chat/model/names.ts';
+import { nextAccount, deriveAccountName } from '../../../src/web/chat/model/names.ts';
 import {
   emptyState,
   unreadTotals,
@@ -37,7 +37,7 @@ it.each([
   ['王芳', '', '王芳'],
   ['Anna Иванова', '', 'Anna Иванова'],
 ])('whoever is called %j gets the account %j', (typed, account, displayName) => {
-  expect(ownName(typed)).toEqual({ account, displayName });
+  expect(deriveAccountName(typed)).toEqual({ account, displayName });
 });
 
 it('proposes another account where one is taken', () => {

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { nameFault } from '../../../chat/text/visible-text.ts';
-import { nextAccount, ownName } from '../model/names.ts';
+import { nextAccount, deriveAccountName } from '../model/names.ts';
 import type { QueuePlace } from '../model/chat-state.ts';
 import { refusalSentence, conversationAddress } from '../model/conversation.ts';
 import { Button } from '../../shared/controls.tsx';
@@ -76,7 +76,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   useEffect(() => {
     if (registration !== 'open') void fetchRegistration().then(setRegistration);
   }, []);
-  const parsedName = ownName(name);
+  const parsedName = deriveAccountName(name);
   const needsAccount =
     mode === 'create' && name.trim() !== '' && (parsedName.account === '' || parsedName.account === taken);
   const newName = needsAccount ? { ...parsedName, account: account.trim() } : parsedName;

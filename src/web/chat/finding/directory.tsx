@@ -11,7 +11,7 @@ import {
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
-import { displayName, findNames, lettersOf, roomTitle, shownName, conversationName } from '../model/names.ts';
+import { displayName, findNames, groupInitials, roomTitle, shownName, conversationName } from '../model/names.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { shortTime, spokenText } from '../view/text.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
@@ -321,7 +321,7 @@ function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps):
       <Avatar
         name={name}
         shown={shown}
-        letters={lettersOf(state, name)}
+        letters={groupInitials(state, name)}
         presence={isOnline ? 'online' : 'offline'}
       />
       <span class="about">

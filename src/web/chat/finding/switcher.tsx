@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { ChatState } from '../model/chat-state.ts';
-import { findNames, lettersOf, conversationName } from '../model/names.ts';
+import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { openConversation } from '../view/early-text.tsx';
@@ -155,7 +155,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
           const shown = conversationName(state, name);
           return (
             <li key={name} {...option(index)}>
-              <Avatar name={name} shown={shown} letters={lettersOf(state, name)} />
+              <Avatar name={name} shown={shown} letters={groupInitials(state, name)} />
               <span class="name">{shown}</span>
               {conversation !== undefined && <Count talk={conversation} />}
             </li>

@@ -6,7 +6,7 @@ import { folded } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 
 /** Non-Latin letters. Account names cannot contain them, and some look like Latin ones. */
-const OF_OTHER_SCRIPTS = /(?!\p{Script=Latin})\p{L}/u;
+const NON_LATIN_LETTER = /(?!\p{Script=Latin})\p{L}/u;
 
 /** Returns a person's display name, or else the account name. Use it only where the account name is shown too, and `shownName` elsewhere. */
 export const displayName = (people: ChatState['people'], name: string): string =>
@@ -18,7 +18,7 @@ export const displayName = (people: ChatState['people'], name: string): string =
  */
 export function shownName(people: ChatState['people'], name: string): string {
   const shown = displayName(people, name);
-  return OF_OTHER_SCRIPTS.test(shown) ? `${shown} (${name})` : shown;
+  return NON_LATIN_LETTER.test(shown) ? `${shown} (${name})` : shown;
 }
 
 /** Matches text that may imitate a Latin name: Latin letters beside Cyrillic or Greek ones, only look-alike letters, or full-width and mathematical forms. */
@@ -45,13 +45,13 @@ export function conversationName(state: Pick<ChatState, 'people' | 'rooms'>, nam
 }
 
 /** The first letter of a name. */
-export const letterOf = (name: string): string => (/[\p{L}\p{N}]/u.exec(name)?.[0] ?? '?').toUpperCase();
+export const initialOf = (name: string): string => (/[\p{L}\p{N}]/u.exec(name)?.[0] ?? '?').toUpperCase();
 
 /** The initials of two members of a group conversation; empty for any other conversation. */
-export const lettersOf = (state: Pick<ChatState, 'people' | 'rooms'>, name: string): string =>
+export const groupInitials = (state: Pick<ChatState, 'people' | 'rooms'>, name: string): string =>
   (groupMembersOf(state, name) ?? [])
     .slice(0, 2)
-    .map((one) => letterOf(displayName(state.people, one)))
+    .map((one) => initialOf(displayName(state.people, one)))
     .join('');
 
 /** A person who can be mentioned. */
@@ -65,7 +65,7 @@ export interface Mentionable {
 export function findNames<Person extends Mentionable>(
   people: readonly Person[],
   typed: string,
-  most: number,
+  limit: number,
 ): Person[] {
   const word = folded(typed);
   const ranked = people.flatMap((person) => {
@@ -76,13 +76,13 @@ export function findNames<Person extends Mentionable>(
   });
   return ranked
     .sort((a, b) => a.rank - b.rank)
-    .slice(0, most)
+    .slice(0, limit)
     .map(({ person }) => person);
 }
 
 const MAX_CHARACTERS = 32;
 /** A person's two names. The account name has a limited alphabet, and the display name can have any letters. */
-export interface OwnName {
+export interface AccountNames {
   /** Empty if no account name can be made of it, as for 王芳. */
   readonly account: string;
   /** The display name; empty if it equals the account name. */
@@ -90,7 +90,7 @@ export interface OwnName {
 }
 
 /** Derives an account name: `Anna Müller` gets `anna.muller`. A valid account name is kept as typed. */
-export function ownName(typed: string): OwnName {
+export function deriveAccountName(typed: string): AccountNames {
   const name = typed.normalize('NFC').trim().replaceAll(/\s+/g, ' ');
   if (name === '' || nameFault(name) === null) return { account: name, displayName: '' };
   const plain = folded(name);

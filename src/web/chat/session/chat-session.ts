@@ -35,7 +35,7 @@ import {
   type ConversationsById,
   type Refused,
 } from '../model/outgoing.ts';
-import { findNames, conversationName, type Mentionable, type OwnName } from '../model/names.ts';
+import { findNames, conversationName, type Mentionable, type AccountNames } from '../model/names.ts';
 import { readMember, readOutsider, type Member, type Outsider } from '../../../client/rooms.ts';
 import { isRoom, isText, keyOf, refusalSentence, type Conversation } from '../model/conversation.ts';
 import { withGap } from '../model/history.ts';
@@ -168,7 +168,7 @@ export class ChatSession {
 
   /** @param invitation the invitation code; empty if there is none. */
   async createAccount(
-    { account: name, displayName }: OwnName,
+    { account: name, displayName }: AccountNames,
     password: string,
     invitation: string,
   ): Promise<SignInOutcome> {

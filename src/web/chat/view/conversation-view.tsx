@@ -6,7 +6,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { useFiles } from '../files/file-field.tsx';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import { summarizeReplies } from '../model/history.ts';
-import { displayName, lettersOf, conversationName } from '../model/names.ts';
+import { displayName, groupInitials, conversationName } from '../model/names.ts';
 import { NamesContext, spokenText } from './text.tsx';
 import {
   hasComments,
@@ -355,7 +355,7 @@ function ConversationHeader({
       <Avatar
         name={name}
         shown={shown}
-        letters={lettersOf(state, name)}
+        letters={groupInitials(state, name)}
         presence={state.online.has(keyOf(name)) ? 'online' : 'offline'}
       />
       <div class="who">

@@ -1,6 +1,6 @@
 import { createContext, type JSX } from 'preact';
 import { useContext } from 'preact/hooks';
-import { letterOf } from '../model/names.ts';
+import { initialOf } from '../model/names.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import { CLOSE, Glyph, hasKeyboard, lookAtHeight } from './first-elements.tsx';
 
@@ -78,7 +78,7 @@ export function Avatar({ name, shown = name, letters = '', presence = 'offline' 
   const shape = isRoom(name) ? 'room' : isBot(name) ? 'square' : '';
   return (
     <span class={`avatar tint-${tintOf(name)} ${shape}`} aria-hidden="true">
-      {letters || (isRoom(name) ? '#' : letterOf(shown))}
+      {letters || (isRoom(name) ? '#' : initialOf(shown))}
       {portrait(name)}
       {presence === 'online' && <span class="presence" />}
     </span>

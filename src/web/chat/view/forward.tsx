@@ -4,7 +4,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { MAX_COMMENT, forwardedFiles, forwardedText } from '../model/forward.ts';
-import { findNames, lettersOf, conversationName } from '../model/names.ts';
+import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog, Field } from './elements.tsx';
@@ -65,7 +65,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
           {shown.map((name) => (
             <label key={name}>
               <input type="radio" name="to" checked={name === to} onChange={() => setChosen(name)} />
-              <Avatar name={name} shown={conversationName(state, name)} letters={lettersOf(state, name)} />
+              <Avatar name={name} shown={conversationName(state, name)} letters={groupInitials(state, name)} />
               {conversationName(state, name)}
             </label>
           ))}

@@ -12,7 +12,7 @@ import type { ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon, hasKeyboard, isImeKey, type IconName } from './elements.tsx';
 import { lazyDialog, lazyComponent } from '../later.tsx';
-import { lettersOf, shownName, conversationName } from '../model/names.ts';
+import { groupInitials, shownName, conversationName } from '../model/names.ts';
 import { previewOf, lastMessageTime, shortTime, withNames } from './text.tsx';
 import { browserStorage, type Drafts } from '../session/device-storage.ts';
 import { QuietSign } from './quiet-sign.tsx';
@@ -100,7 +100,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
         <PersonLink
           talk={conversation}
           shown={conversationName(state, conversation.name)}
-          letters={lettersOf(state, conversation.name)}
+          letters={groupInitials(state, conversation.name)}
           isOnline={state.online.has(keyOf(conversation.name))}
           people={state.people}
           isOpen={isOpen(conversation)}
