@@ -6,7 +6,7 @@ import { readPerson } from '../../../src/client/people.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
 import { fromIrc } from '../../../src/transport/irc/irc-line.ts';
 import { emptyState, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
-import { sendLine } from '../../../src/web/chat/model/outgoing.ts';
+import { formatSendLine } from '../../../src/web/chat/model/outgoing.ts';
 import { MAX_COMMENT, forwardedText } from '../../../src/web/chat/model/forward.ts';
 import { readSlashCommand } from '../../../src/web/chat/model/slash-commands.ts';
 import { linkOver } from '../../../src/web/chat/view/completion.tsx';
@@ -137,6 +137,6 @@ describe('a forwarded message', () => {
 
   it.each(['😀', '\n', '@a ', '\\'])('fits into a command, if it is full of %j', (unit) => {
     const text = forward(`a${unit.repeat(7_000)}`, '#hall', '好'.repeat(MAX_COMMENT));
-    expect(Buffer.byteLength(sendLine({ to: '#hall', text, about: 0 }))).toBeLessThan(7_000);
+    expect(Buffer.byteLength(formatSendLine({ to: '#hall', text, about: 0 }))).toBeLessThan(7_000);
   });
 });

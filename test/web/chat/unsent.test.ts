@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { Attachment, ReplyTarget } from '../../../src/web/chat/files/files.tsx';
 import { Attachments, type FilesByConversation } from '../../../src/web/chat/files/attachments.ts';
-import { outgoingOf, refusedBy, sendLine } from '../../../src/web/chat/model/outgoing.ts';
+import { outgoingOf, refusedBy, formatSendLine } from '../../../src/web/chat/model/outgoing.ts';
 import { refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { Drafts, MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
@@ -155,7 +155,7 @@ describe('several files under version 6', () => {
 it('a comment and several files are restored from the queue after a reload', () => {
   const comment = { to: '#g', text: 'a|b', about: 17, isComment: true } as const;
   const waiting = [
-    sendLine(comment),
+    formatSendLine(comment),
     'files|comment=17|x,y|a|b',
     'files|reply=17|x,y|',
     'files|ben|x,y|look',
@@ -260,7 +260,7 @@ it('every text that is refused is kept: messages, answers, changes, and the word
 
 it('a change of a message is sent like every other text, and goes on after a reload', () => {
   const change = { to: 'ben', text: 'a\tb', about: 0, changes: 17 };
-  const saved = { unanswered: [{ number: 3, line: sendLine(change) }], waiting: ['file|ben|id|look'] };
+  const saved = { unanswered: [{ number: 3, line: formatSendLine(change) }], waiting: ['file|ben|id|look'] };
   const state = { ...saved, version: 1, clientId: '', nextNumber: 4, shown: [], login: null } as const;
   const look = { to: 'ben', text: 'look', about: 0 };
   expect(outgoingOf(state, { 17: 'ben' })).toEqual([change, look]);

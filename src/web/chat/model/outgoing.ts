@@ -25,7 +25,7 @@ export interface Refused extends Outgoing {
 export type ConversationsById = Readonly<Record<number, string>>;
 
 /** Builds the protocol line that sends a text. Command `3` sends a plain message. */
-export function sendLine({ to, text, about, changes, isComment }: Outgoing): string {
+export function formatSendLine({ to, text, about, changes, isComment }: Outgoing): string {
   const reply = `${isComment === true ? 'comment' : 'reply'}|${about}`;
   const fields = changes !== undefined ? `edit|${changes}` : about > 0 ? reply : `3|${to}`;
   return `${fields}|${escapeText(text)}`;
@@ -37,13 +37,13 @@ const SENDS = /^(3|reply|comment|edit|files?|answer)\|(?:(reply|comment)=)?([^|]
 export const sendsFiles = (line: string): boolean => /^(?:files?|answer)\|/.test(line);
 
 /** Parses a command line back into the message that it sends; undefined if it sends none. A file's text is its caption, which may be empty. */
-export function readSendLine(line: string, places: ConversationsById): Outgoing | undefined {
+export function readSendLine(line: string, conversationById: ConversationsById): Outgoing | undefined {
   const [, command, kind = command, target = '', rest = ''] = SENDS.exec(line) ?? [];
   if (command === undefined) return undefined;
   const text = decodeDeviceText(sendsFiles(line) ? rest.slice(rest.indexOf('|') + 1) : rest);
   if (kind === '3' || kind === 'file' || kind === 'files') return { to: target, text, about: 0 };
   const id = Number(target);
-  const to = places[id];
+  const to = conversationById[id];
   if (to === undefined) return undefined;
   if (kind === 'edit') return { to, text, about: 0, changes: id };
   return { to, text, about: id, ...(kind === 'comment' && { isComment: true }) };
@@ -55,11 +55,11 @@ export function readSendLine(line: string, places: ConversationsById): Outgoing 
  */
 export const outgoingOf = (
   { unanswered, waiting }: SavedState,
-  places: ConversationsById,
+  conversationById: ConversationsById,
   exclude: ReadonlySet<string> = new Set(),
 ): readonly Outgoing[] =>
   [...unanswered.map(({ line }) => line), ...waiting].flatMap((line) =>
-    exclude.has(line) ? [] : (readSendLine(line, places) ?? []),
+    exclude.has(line) ? [] : (readSendLine(line, conversationById) ?? []),
   );
 
 /** Returns the conversations of the messages that these texts reply to or edit. */
@@ -71,17 +71,17 @@ export const conversationsById = (outgoing: readonly Outgoing[]): ConversationsB
 /** Returns the message that this reply permanently refuses, or null. */
 export function refusedBy(
   reply: ClientReply,
-  places: ConversationsById,
+  conversationById: ConversationsById,
   explain = refusalSentence,
 ): Refused | null {
-  const message = readSendLine(reply.line, places);
+  const message = readSendLine(reply.line, conversationById);
   // `kept` means that the client was closed, and sends the message on its next start.
   if (reply.code === 'ok' || reply.code === 'kept' || message === undefined || message.text === '')
     return null;
-  return { ...message, why: whyNotSent(reply, message.to) ?? explain(reply.text) };
+  return { ...message, why: sendFailureText(reply, message.to) ?? explain(reply.text) };
 }
 
-function whyNotSent({ code, line }: ClientReply, to: string): string | null {
+function sendFailureText({ code, line }: ClientReply, to: string): string | null {
   if (code === 'expired') return say('mayHaveArrived');
   if (code === 'not-found' && line.startsWith('3|')) return say('noSuchTalk', { name: to });
   return null;

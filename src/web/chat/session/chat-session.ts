@@ -29,7 +29,7 @@ import {
   conversationsById,
   readSendLine,
   refusedBy,
-  sendLine,
+  formatSendLine,
   sendsFiles,
   type Outgoing,
   type ConversationsById,
@@ -262,7 +262,7 @@ export class ChatSession {
   send(message: Outgoing): void {
     this.#places = { ...this.#places, ...conversationsById([message]) };
     void this.annotations.learn({ kind: 'text', about: message.about, conversation: message.to });
-    void this.ask(sendLine(message)).then((reply) => this.#onReply(reply));
+    void this.ask(formatSendLine(message)).then((reply) => this.#onReply(reply));
   }
 
   /** Removes a refused message that the user has handled. */
