@@ -3,7 +3,7 @@ import { firstId } from './history.ts';
 import { MAX_COUNTED, isCountable, keyOf, linesOf, marksAllRead, type Conversation } from './conversation.ts';
 
 /** The part of a conversation that is on the screen, as message IDs. */
-export interface Seen {
+export interface VisibleRange {
   readonly first: number;
   readonly last: number;
   /**
@@ -15,10 +15,10 @@ export interface Seen {
   readonly isAtEnd: boolean;
 }
 
-export const NOTHING_SEEN: Seen = { first: Infinity, last: 0, from: Infinity, isAtEnd: false };
+export const NOTHING_VISIBLE: VisibleRange = { first: Infinity, last: 0, from: Infinity, isAtEnd: false };
 
 /** The last line that counts as read: the read mark, or the account's last message in the conversation. */
-export function readTo(conversation: Conversation, me: string): number {
+export function lastReadId(conversation: Conversation, me: string): number {
   const mine = linesOf(conversation).findLast((line) => marksAllRead(conversation, line, me));
   return Math.max(conversation.readUpTo, mine?.id ?? 0);
 }
@@ -32,7 +32,7 @@ export const textsAfter = (conversation: Conversation, id: number, me: string): 
 /** Whether an unread message may lie before this line. The read mark must not pass over it. */
 export function hasUnreadBefore(conversation: Conversation, id: number, me: string): boolean {
   const { pages, older } = conversation.excerpt ?? conversation;
-  const mark = readTo(conversation, me);
+  const mark = lastReadId(conversation, me);
   const oldest = firstId(pages) ?? Infinity;
   const unread = textsAfter(conversation, mark, me);
   if (id < oldest || (unread[0]?.id ?? Infinity) < id) return true;

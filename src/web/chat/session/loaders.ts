@@ -23,7 +23,7 @@ import {
   type Page,
   type HistoryRange,
 } from '../model/history.ts';
-import { hasUnreadBefore, readTo, textsAfter } from '../model/reading.ts';
+import { hasUnreadBefore, lastReadId, textsAfter } from '../model/reading.ts';
 import { readPerson, type Person } from '../../../client/people.ts';
 
 /** Maximum number of direct and group conversations whose last lines are preloaded for the list. */
@@ -195,7 +195,7 @@ export class HistoryLoader {
     this.leave(name);
     const conversation = await this.loadUnread(name);
     const me = this.#state.value.account?.name ?? '';
-    return textsAfter(conversation, readTo(conversation, me), me)[0]?.id ?? 0;
+    return textsAfter(conversation, lastReadId(conversation, me), me)[0]?.id ?? 0;
   }
 
   async #loadNewest(name: string, count: number): Promise<void> {

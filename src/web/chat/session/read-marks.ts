@@ -1,7 +1,7 @@
 import type { ClientReply } from '../../../client/client-types.ts';
 import { withConversation, type ChatState } from '../model/chat-state.ts';
 import { unreadLines, withRead } from '../model/history.ts';
-import { hasUnreadBefore, textsAfter, type Seen } from '../model/reading.ts';
+import { hasUnreadBefore, textsAfter, type VisibleRange } from '../model/reading.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { isForMe, keyOf, loadedLine, type Conversation } from '../model/conversation.ts';
 import type { Store } from './store.ts';
@@ -33,7 +33,7 @@ export class ReadMarks {
   }
 
   /** Marks the lines on screen as read, unless an unread message precedes them. */
-  see(name: string, { from, last }: Seen): void {
+  see(name: string, { from, last }: VisibleRange): void {
     const conversation = this.#conversation(name);
     if (conversation === undefined || !this.#state.value.isLoaded) return;
     const isHeld = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);

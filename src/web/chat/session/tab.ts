@@ -2,7 +2,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import type { Account } from '../../../client/requests.ts';
 import { forceSsoPrompt } from '../account/company.tsx';
 import { isCountable, keyOf } from '../model/conversation.ts';
-import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
+import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 import { ChatSession, type Outcome } from './chat-session.ts';
 import {
   DeviceStorage,
@@ -58,7 +58,7 @@ export class Tab {
   readonly #drafts = new Map<string, Drafts>();
   #lastName: string | null;
   #open: string | null = null;
-  #seen = NOTHING_SEEN;
+  #seen = NOTHING_VISIBLE;
   #isSigningOut = false;
 
   /** Chooses the device for this tab. */
@@ -140,7 +140,7 @@ export class Tab {
   }
 
   /** Records the open conversation, and which of its lines are on screen. */
-  looksAt(open: string | null, seen: Seen): void {
+  looksAt(open: string | null, seen: VisibleRange): void {
     if (this.#isSigningOut) return;
     if (open !== null && open !== this.#open) this.#rememberOpen(open);
     this.#open = open;

@@ -22,7 +22,7 @@ import {
   type Route,
   type Conversation,
 } from '../model/conversation.ts';
-import type { Seen } from '../model/reading.ts';
+import type { VisibleRange } from '../model/reading.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { Composer, useSubject, useSubjectProps } from './composer.tsx';
@@ -52,7 +52,7 @@ interface ConversationViewProps {
   readonly drafts: Drafts;
   readonly recentEmoji: RecentEmoji;
   /** Reports which lines are on screen. */
-  readonly onSeen: (seen: Seen) => void;
+  readonly onSeen: (seen: VisibleRange) => void;
 }
 
 /** The open conversation, with its header, messages and composer. An open thread is shown beside it. */

@@ -11,7 +11,7 @@ import {
   type Route,
 } from '../model/conversation.ts';
 import { NamesContext, namesOf, spokenText } from './text.tsx';
-import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
+import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
 import { useStore } from '../session/store.ts';
@@ -78,8 +78,8 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
   // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
-  useLayoutEffect(() => tab.looksAt(open, NOTHING_SEEN), [tab, open]);
-  const onSeen = useCallback((seen: Seen) => tab.looksAt(open, seen), [tab, open, state.isLoaded]);
+  useLayoutEffect(() => tab.looksAt(open, NOTHING_VISIBLE), [tab, open]);
+  const onSeen = useCallback((seen: VisibleRange) => tab.looksAt(open, seen), [tab, open, state.isLoaded]);
 
   const app = (
     <div class={`app ${open === null && link === null && !showsActivity ? 'shows-list' : 'shows-talk'}`}>

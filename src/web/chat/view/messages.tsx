@@ -4,7 +4,7 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import type { Outgoing } from '../model/outgoing.ts';
 import { lastId, type Page } from '../model/history.ts';
-import { NOTHING_SEEN, hasUnreadBefore, readTo, textsAfter, type Seen } from '../model/reading.ts';
+import { NOTHING_VISIBLE, hasUnreadBefore, lastReadId, textsAfter, type VisibleRange } from '../model/reading.ts';
 import { lineBefore, sharesQuote } from '../model/rows.ts';
 import { loadedPieces, lazyComponent } from '../later.tsx';
 import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';
@@ -60,7 +60,7 @@ interface MessagesProps {
   readonly quoted: ChatState['quoted'];
   /** The menu of a message was requested by keyboard or touch. */
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
-  readonly onSeen: (seen: Seen) => void;
+  readonly onSeen: (seen: VisibleRange) => void;
   /** The user wants to go to the first unread message. */
   readonly onUnread: () => void;
   readonly onReadAll: () => void;
@@ -135,7 +135,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   // Reports the visible lines. At the end, all lines count as seen. Elsewhere, `from: Infinity` keeps them unread until the user scrolls.
   const sight = useVisibleRows(scroller, isSettled, (seen) => {
     const isFollowing = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
-    if (isFollowing && seen !== NOTHING_SEEN) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
+    if (isFollowing && seen !== NOTHING_VISIBLE) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
     else onSeen(hasMoved.current ? seen : { ...seen, from: Infinity });
   });
   useEffect(sight.check, [isSettled, isOnItsWay, isAtNewest, onSeen]);
@@ -393,7 +393,7 @@ export function useReadPosition(
     const look = async (): Promise<void> => {
       const now = hasUnread ? await history.loadUnread(name) : null;
       if (!isWanted) return;
-      if (now !== null) setReadUpTo(readTo(now, me));
+      if (now !== null) setReadUpTo(lastReadId(now, me));
       setIsKnown(true);
     };
     void look();
@@ -402,7 +402,7 @@ export function useReadPosition(
     };
   }, [isLoaded]);
   useEffect(() => {
-    if (isKnown && hasUnread) setReadUpTo(readTo(conversation, me));
+    if (isKnown && hasUnread) setReadUpTo(lastReadId(conversation, me));
   }, [isKnown && hasUnread]);
   // Moves the divider up when the user marks an earlier message as unread.
   useEffect(() => {

@@ -1,11 +1,11 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { NOTHING_SEEN, type Seen } from '../model/reading.ts';
+import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 
 /** The delay between a change and the visibility check. Lines that were pushed off the screen by then stay unread. */
 const CHECK_AFTER_MS = 300;
 
 interface VisibleRows {
-  /** ID of the first message of the range that the user has scrolled through without a jump (`Seen.from`); null before the first check. */
+  /** ID of the first message of the range that the user has scrolled through without a jump (`VisibleRange.from`); null before the first check. */
   readonly from: number | null;
   /** Measures and reports the visible messages now. */
   readonly check: () => void;
@@ -18,11 +18,11 @@ interface VisibleRows {
 export function useVisibleRows(
   scroller: { readonly current: HTMLElement | null },
   isOn: boolean,
-  onSeen: (seen: Seen) => void,
+  onSeen: (seen: VisibleRange) => void,
 ): VisibleRows {
   const [from, setFrom] = useState<number | null>(null);
   const { current: own } = useRef({
-    before: NOTHING_SEEN,
+    before: NOTHING_VISIBLE,
     scrollTop: 0,
     timer: undefined as ReturnType<typeof setTimeout> | undefined,
     check: (): void => undefined,
@@ -36,9 +36,9 @@ export function useVisibleRows(
   own.check = (): void => {
     if (!isOn || scroller.current === null) return;
     if (isCovered(scroller.current)) {
-      own.before = NOTHING_SEEN;
+      own.before = NOTHING_VISIBLE;
       checkSoon();
-      return onSeen(NOTHING_SEEN);
+      return onSeen(NOTHING_VISIBLE);
     }
     const { first, last } = rowsOnScreen(scroller.current);
     // The seen range continues if the user scrolled, or if the top row is the same. It restarts if new lines pushed the rows up, which does not
@@ -63,7 +63,7 @@ export function useVisibleRows(
     check: () => own.check(),
     checkSoon,
     jumped: () => {
-      own.before = NOTHING_SEEN;
+      own.before = NOTHING_VISIBLE;
     },
   };
 }
@@ -74,7 +74,7 @@ const isCovered = (scroller: HTMLElement): boolean =>
   document.querySelector('dialog[open]') !== null;
 
 /** Returns the IDs of the first and last message whose bottom edge is on the screen. Rows are in order, so a binary search measures few of them. */
-function rowsOnScreen(scroller: HTMLElement): Pick<Seen, 'first' | 'last'> {
+function rowsOnScreen(scroller: HTMLElement): Pick<VisibleRange, 'first' | 'last'> {
   const rows = scroller.querySelectorAll<HTMLElement>('.message[data-id]');
   const { top, bottom } = scroller.getBoundingClientRect();
   const endingAbove = (y: number): number => {
