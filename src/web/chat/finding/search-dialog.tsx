@@ -4,7 +4,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import { displayName, findNames, conversationName } from '../model/names.ts';
 import { keyOf, listedConversations } from '../model/conversation.ts';
-import { roomCalled } from '../model/room-name.ts';
+import { findRoomByName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Dialog } from '../view/elements.tsx';
 import { resolvePerson } from '../view/person-field.tsx';
@@ -194,7 +194,7 @@ export function queryOf(typed: string, state: SearchState): string {
       const [, name = '', value = ''] = FILTER.exec(term) ?? [];
       const conversation =
         name.toLowerCase() === 'in'
-          ? [value, roomCalled(state, value) ?? `#${value}`, resolveAccount(value, state)]
+          ? [value, findRoomByName(state, value) ?? `#${value}`, resolveAccount(value, state)]
               .map((it) => conversations.get(keyOf(it)))
               .find(Boolean)
           : undefined;

@@ -7,7 +7,7 @@ import { keyOf } from './conversation.ts';
 export const typedName = (typed: string): string => normalText(typed.replace(/^[\s#]+/, ''));
 
 /** Finds a room by its name or display name, with or without the `#`. @returns its name. */
-export function roomCalled({ rooms }: Pick<ChatState, 'rooms'>, typed: string): string | undefined {
+export function findRoomByName({ rooms }: Pick<ChatState, 'rooms'>, typed: string): string | undefined {
   const wanted = typedName(typed);
   const all = [...rooms.values()];
   const room =

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import { readSlashCommand, type Effect, type Mistake } from '../model/slash-commands.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
-import { roomCalled } from '../model/room-name.ts';
+import { findRoomByName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useGroups, withAll } from './mentioned.tsx';
 import { whatLeavingMeans } from './conversation-dialogs.tsx';
@@ -91,7 +91,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   submit.current = () => {
     const command = isEdit
       ? null
-      : readSlashCommand(text, conversation, (typed) => roomCalled(session.state.value, typed));
+      : readSlashCommand(text, conversation, (typed) => findRoomByName(session.state.value, typed));
     if (command === null) post(text);
     else if (!('name' in command)) run(command);
     else
