@@ -6,7 +6,7 @@ import type { ReplySummaries, Page } from './history.ts';
 import { isText, keyOf } from './conversation.ts';
 
 /** Messages of one person within this time are shown under one name. */
-export const TOGETHER_MS = 5 * 60_000;
+export const GROUPING_MS = 5 * 60_000;
 /** The files of one message follow each other within this time, even across a failover. */
 const ONE_MESSAGE_MS = 10_000;
 /** Members can see for this long that an operator deleted a message. */
@@ -15,21 +15,21 @@ const REMOVAL_SHOWN_MS = 86_400_000;
 /** Whether a line is shown in a list that it belongs to. A deleted message disappears, unless it starts a thread, or it is recent and an operator deleted it. */
 export const isLineShown = (
   { id, kind, text, time, isContinued }: ConversationLine,
-  answers: ReplySummaries,
+  replies: ReplySummaries,
   nowMs = Date.now(),
 ): boolean =>
   kind !== 'deleted' ||
-  answers.has(id) ||
+  replies.has(id) ||
   (text !== '' && isContinued !== true && nowMs - Date.parse(time) < REMOVAL_SHOWN_MS);
 
 /** Returns the last line that is shown above the page with this index. */
 export function lineBefore(
   pages: readonly Page[],
-  place: number,
-  answers: ReplySummaries,
+  pageIndex: number,
+  replies: ReplySummaries,
 ): ConversationLine | undefined {
-  for (let at = place - 1; at >= 0; at -= 1) {
-    const line = pages[at]?.lines.findLast((one) => one.isComment !== true && isLineShown(one, answers));
+  for (let at = pageIndex - 1; at >= 0; at -= 1) {
+    const line = pages[at]?.lines.findLast((one) => one.isComment !== true && isLineShown(one, replies));
     if (line !== undefined) return line;
   }
   return undefined;
@@ -93,7 +93,7 @@ function continues(last: WholeMessage, line: WholeMessage, isAdjacent: boolean):
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
   const arePictures = last.file.width !== null && line.file.width !== null;
-  const withinMs = isAdjacent && arePictures ? TOGETHER_MS : ONE_MESSAGE_MS;
+  const withinMs = isAdjacent && arePictures ? GROUPING_MS : ONE_MESSAGE_MS;
   return line.about === last.about && Date.parse(line.time) - Date.parse(last.time) < withinMs;
 }
 

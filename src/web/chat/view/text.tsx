@@ -11,7 +11,7 @@ import { fileIn } from '../../../chat/text/file-address.ts';
 import { FileView } from '../files/files.tsx';
 import type { Markup } from '../../../chat/text/marks.ts';
 import type { ChatState } from '../model/chat-state.ts';
-import { TOGETHER_MS } from '../model/rows.ts';
+import { GROUPING_MS } from '../model/rows.ts';
 import { roomLinker, type RoomLinker } from '../model/room-links.ts';
 import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
@@ -366,7 +366,7 @@ export const isTogether = (before: ConversationLine | undefined, from: string, a
   before !== undefined &&
   isText(before) &&
   keyOf(before.from) === keyOf(from) &&
-  atMs - Date.parse(before.time) < TOGETHER_MS;
+  atMs - Date.parse(before.time) < GROUPING_MS;
 
 const MAX_NAMED = 3;
 
