@@ -61,7 +61,7 @@ function message(rest: string, _: string, findRoom: FindRoom): Effect | null {
 }
 
 /** Parses the duration of `/dnd`: `30`, `30m`, `2h` or `off`. The default is an hour. */
-function pause(rest: string): Effect | null {
+function parseDnd(rest: string): Effect | null {
   if (rest === 'off') return send('profile|quiet|');
   const [, count, unit] = /^(\d{1,4}) ?(m|min|h)?$/.exec(rest || '1h') ?? [];
   if (count === undefined) return null;
@@ -70,7 +70,7 @@ function pause(rest: string): Effect | null {
 }
 
 /** Rejects arguments to a command that takes none, because the user probably means another conversation. */
-const alone = (rest: string, effect: Effect): Effect | null => (rest === '' ? effect : null);
+const withoutArguments = (rest: string, effect: Effect): Effect | null => (rest === '' ? effect : null);
 
 // prettier-ignore
 export const SLASH_COMMANDS = [
@@ -79,26 +79,26 @@ export const SLASH_COMMANDS = [
   { names: ['msg', 'dm', 'query', 'open'], help: 'slashMsg', read: message },
   { names: ['search'], help: 'slashSearch', read: (rest) => ({ kind: 'search', words: inOneLine(rest) }) },
   { names: ['join', 'j'], help: 'slashJoin', read: join },
-  { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => alone(rest, { kind: 'leave' }) },
+  { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => withoutArguments(rest, { kind: 'leave' }) },
   { names: ['invite'], help: 'slashInvite', needsRoom: true, read: (rest, room) => forPeople('invite', room, rest) },
   { names: ['remove', 'kick'], help: 'slashRemove', needsRoom: true, read: (rest, room) => forPeople('remove', room, rest) },
   { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(`topic|${room}|${inOneLine(rest)}`)) },
-  { names: ['mute'], help: 'slashMute', read: (rest, here) => alone(rest, send(`notify|${here}|none`)) },
-  { names: ['unmute'], help: 'slashUnmute', read: (rest, here) => alone(rest, send(`notify|${here}|${isRoom(here) ? 'mentions' : 'all'}`)) },
+  { names: ['mute'], help: 'slashMute', read: (rest, here) => withoutArguments(rest, send(`notify|${here}|none`)) },
+  { names: ['unmute'], help: 'slashUnmute', read: (rest, here) => withoutArguments(rest, send(`notify|${here}|${isRoom(here) ? 'mentions' : 'all'}`)) },
   { names: ['status'], help: 'slashStatus', read: (rest) => send(`profile|status|${inOneLine(rest)}`) },
   { names: ['away'], help: 'slashAway', read: (rest) => (rest === '' ? null : send(`profile|away|${inOneLine(rest)}`)) },
-  { names: ['back', 'active'], help: 'slashBack', read: (rest) => alone(rest, send('profile|away|')) },
-  { names: ['dnd', 'quiet'], help: 'slashDnd', read: pause },
+  { names: ['back', 'active'], help: 'slashBack', read: (rest) => withoutArguments(rest, send('profile|away|')) },
+  { names: ['dnd', 'quiet'], help: 'slashDnd', read: parseDnd },
   { names: ['nick'], help: 'slashNick', read: (rest) => (rest === '' ? null : send(`profile|name|${inOneLine(rest)}`)) },
   { names: ['help'], help: 'slashHelp', read: () => ({ kind: 'help' }) },
 ] as const satisfies readonly SlashCommand[];
 
-type Known = (typeof SLASH_COMMANDS)[number];
+type KnownCommand = (typeof SLASH_COMMANDS)[number];
 
 /** Why a command cannot run. Its text stays in the field. */
-export type Mistake =
+export type CommandError =
   | { readonly kind: 'unknown' | 'needs-room'; readonly name: string }
-  | { readonly kind: 'usage'; readonly name: string; readonly help: Known['help'] };
+  | { readonly kind: 'usage'; readonly name: string; readonly help: KnownCommand['help'] };
 
 /** Matches the start of a command, but not `/etc/hosts` or `// a comment`. */
 const COMMAND = /^(\/\/?)([a-z]+)(?:\s|$)/i;
@@ -108,7 +108,7 @@ export function readSlashCommand(
   text: string,
   conversation: string,
   findRoom: FindRoom = () => undefined,
-): Effect | Mistake | null {
+): Effect | CommandError | null {
   const [start, slashes, name = ''] = COMMAND.exec(text) ?? [];
   if (start === undefined) return null;
   const command = SLASH_COMMANDS.find(({ names }) => names.some((it) => it === name.toLowerCase()));

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { readSlashCommand, type Effect, type Mistake } from '../model/slash-commands.ts';
+import { readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { findRoomByName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -125,7 +125,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
   );
 }
 
-function mistakeText(mistake: Mistake): string {
+function mistakeText(mistake: CommandError): string {
   const command = `/${mistake.name}`;
   if (mistake.kind === 'usage') return `${command} ${say(mistake.help)}`;
   return say(mistake.kind === 'unknown' ? 'unknownCommand' : 'commandNeedsRoom', { command });
