@@ -43,10 +43,10 @@ async function registerServiceWorker(): Promise<void> {
 function App({ tab }: { readonly tab: Tab }): JSX.Element {
   const state = useStore(tab.session.state);
   const link = useStore(resetLink);
-  const isOutside = state.account === null;
+  const isSignedOut = state.account === null;
   useEffect(() => {
-    if (isOutside) preloadOnInput();
-  }, [isOutside]);
+    if (isSignedOut) preloadOnInput();
+  }, [isSignedOut]);
   if (state.link.kind === 'stopped')
     return (
       <main class="sign-in">
