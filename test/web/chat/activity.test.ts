@@ -110,19 +110,19 @@ describe('the loader of Activity', () => {
       return Promise.resolve({ ticket: null, number: null, line, ...answer(line) });
     };
     const loader = new ActivityLoader(store, ask, storage);
-    if (marks !== undefined) loader.marked(marks);
+    if (marks !== undefined) loader.onMarks(marks);
     await loader.load();
     return { loader, asked, storage, unread: () => idsOf(newActivity(store.value)) };
   }
 
   it('takes pushed entries without asking, and asks when the node tells it to', async () => {
     const { loader, asked, unread } = await start(() => listing(10));
-    loader.pushed(`1|${fields(20)}`);
-    loader.heard(line(20));
-    loader.heard(line(21));
+    loader.onEntry(`1|${fields(20)}`);
+    loader.onLine(line(20));
+    loader.onLine(line(21));
     await loader.isLoaded;
     expect([unread(), asked]).toEqual([[20, 10], ['activity|watch']]);
-    loader.pushed('');
+    loader.onEntry('');
     await loader.isLoaded;
     expect(asked).toHaveLength(2);
   });
@@ -133,7 +133,7 @@ describe('the loader of Activity', () => {
       meanwhile();
       return listing(10);
     });
-    meanwhile = () => loader.pushed(`1|${fields(20)}`);
+    meanwhile = () => loader.onEntry(`1|${fields(20)}`);
     await loader.load();
     expect(unread()).toEqual([20, 10]);
   });
@@ -144,7 +144,7 @@ describe('the loader of Activity', () => {
       asked === 'activity' ? { ...listing(), lines: ids.map(fields) } : { ...listing(), code: 'invalid' },
     );
     ids.unshift(20);
-    loader.heard(line(20));
+    loader.onLine(line(20));
     await loader.isLoaded;
     expect([unread(), await loader.threads()]).toEqual([[20, 10], null]);
   });
@@ -159,11 +159,11 @@ describe('the loader of Activity', () => {
 
   it('keeps its marks in the browser, and hands them to a cluster that reports marks', async () => {
     const { loader, storage } = await start(() => listing(30, 20, 10));
-    loader.see(({ id }) => id === 20);
+    loader.markRead(({ id }) => id === 20);
     loader.mute(7, true);
     const later = await start(() => listing(30, 20, 10), storage);
     expect(later.unread()).toEqual([30, 10]);
-    later.loader.marked('0||');
+    later.loader.onMarks('0||');
     expect(later.asked.slice(1)).toEqual(['activity-read|9', 'activity-read|20|only', 'mute|7|yes']);
     expect(storage.length).toBe(0);
   });
@@ -172,10 +172,10 @@ describe('the loader of Activity', () => {
     const { loader, asked, storage, unread } = await start(() => listing(30, 20, 5), undefined, '4|20|');
     // Not the room's read mark, which is beyond 5.
     expect(unread()).toEqual([30, 5]);
-    loader.marked('5|20|1');
+    loader.onMarks('5|20|1');
     expect(unread()).toEqual([]);
     loader.mute(1, false);
-    loader.finish();
+    loader.readAll();
     expect(asked.filter((it) => it !== 'activity|watch')).toEqual(['mute|1|no', 'activity-read|30']);
     expect(storage.length).toBe(0);
   });

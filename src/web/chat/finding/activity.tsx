@@ -94,7 +94,7 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
           <p class="soft">{say(isThreads ? 'threadsAbout' : 'activityAbout')}</p>
         </div>
         {newActivity(state).length > 0 && (
-          <button class="as-link read-all" type="button" onClick={() => session.activity.finish()}>
+          <button class="as-link read-all" type="button" onClick={() => session.activity.readAll()}>
             {say('activityReadAll')}
           </button>
         )}
@@ -189,7 +189,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   );
   const room = conversationName(state, conversation);
   const open = (event: MouseEvent): void => {
-    session.activity.see(isInRow);
+    session.activity.markRead(isInRow);
     // The link to a comment opens its thread, even if the first message is hidden from the user.
     if (thread === 0 || newest.isComment === true || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();

@@ -36,7 +36,7 @@ export class ActivityLoader {
   readonly #marks: MarkStorage;
   /** Whether the node pushes new entries. A node of an earlier release is queried after each reply and mention instead. */
   #isPushed = true;
-  #isForgotten = false;
+  #isSignedOut = false;
   #loading: Promise<void> = Promise.resolve();
   #loadingAgain: Promise<void> | null = null;
 
@@ -88,21 +88,21 @@ export class ActivityLoader {
   }
 
   /** Handles a new line, which may add or change an entry. */
-  heard(line: ConversationLine): void {
+  onLine(line: ConversationLine): void {
     if (this.#state.value.activity === null || !isRoom(line.conversation)) return;
     if (!isText(line)) this.#change((activity) => withChange(activity, line));
     if (mayAffectActivity(this.#state.value, line, this.#isPushed)) void this.load();
   }
 
   /** Handles an `!activity` notice. Its text is a new entry, or empty if the list must be reloaded. */
-  pushed(text: string): void {
+  onEntry(text: string): void {
     const entry = readEntry(text);
     if (entry === undefined || this.#state.value.activity === null) return void this.load();
     this.#change((activity) => ({ ...activity, lines: merged([entry], activity.lines) }));
   }
 
   /** Handles an `!activity-marks` notice. The first one moves the marks that the browser has stored to the cluster. */
-  marked(text: string): void {
+  onMarks(text: string): void {
     const isUpgrade = !this.#marks.isShared;
     this.#marks.reported(text);
     this.#mergeMarks();
@@ -110,7 +110,7 @@ export class ActivityLoader {
   }
 
   /** Marks the matching entries as read, because they are on screen in their room or thread. */
-  see(isSeen: (line: Entry) => boolean): void {
+  markRead(isSeen: (line: Entry) => boolean): void {
     const { activity } = this.#state.value;
     const seen = activity?.lines.filter((line) => isUnreadEntry(activity.done, line) && isSeen(line)) ?? [];
     if (seen.length === 0) return;
@@ -131,29 +131,29 @@ export class ActivityLoader {
 
   /** Removes the marks from the browser's storage at sign-out. */
   forget(): void {
-    this.#isForgotten = true;
+    this.#isSignedOut = true;
     this.#marks.forget(this.#account);
   }
 
   /** Marks all entries as read. */
-  finish(): void {
+  readAll(): void {
     this.#updateMarks(({ lines, done }) => ({
       done: mergeReadEntries(done, { upTo: lines[0]?.id ?? 0, also: [] }),
     }));
   }
 
   async #load(below: number): Promise<void> {
-    const asked = this.#state.value;
+    const stateAtRequest = this.#state.value;
     let listed = this.#isPushed ? await this.#list('activity|watch', below, readEntry) : 'invalid';
     if (listed === 'invalid') {
       this.#isPushed = false;
       listed = await this.#list('activity', below, readOlderEntry);
     }
     // A cluster of an earlier version does not support this request.
-    if (typeof listed === 'string' || this.#state.value.account?.id !== asked.account?.id) return;
+    if (typeof listed === 'string' || this.#state.value.account?.id !== stateAtRequest.account?.id) return;
     const { lines: found, downTo: foundDownTo } = listed;
     const isFirst = this.#state.value.activity === null;
-    const newest = asked.activity?.lines[0]?.id ?? 0;
+    const newest = stateAtRequest.activity?.lines[0]?.id ?? 0;
     this.#state.change((state) => {
       const known = state.activity;
       // Keeps the entries that are newer than this reply, such as those pushed during the request.
@@ -195,7 +195,7 @@ export class ActivityLoader {
   #updateMarks(change: (activity: Activity) => Partial<Marks>): void {
     this.#change((activity) => ({ ...activity, ...change(activity) }));
     const { activity } = this.#state.value;
-    if (activity !== null && !this.#isForgotten) this.#marks.save(this.#account, activity);
+    if (activity !== null && !this.#isSignedOut) this.#marks.save(this.#account, activity);
   }
 
   #change(change: (activity: Activity) => Activity): void {

@@ -353,7 +353,7 @@ export class ChatSession {
     const where = this.#events.said(line);
     this.state.change((state) => withNewLine(state, line, where));
     if (!isText(line)) this.marks.changed(line);
-    this.activity.heard(line);
+    this.activity.onLine(line);
     // Another user may have added this one to a group conversation.
     const isUnknown = isRoom(line.conversation) && !this.state.value.rooms.has(keyOf(line.conversation));
     if (isUnknown || ['invitation', 'removal', 'room'].includes(line.kind)) void this.lists.load();
@@ -390,9 +390,9 @@ export class ChatSession {
         void this.activity.load();
         return;
       case 'activity':
-        return this.activity.pushed(notice.text);
+        return this.activity.onEntry(notice.text);
       case 'activity-marks':
-        return this.activity.marked(notice.text);
+        return this.activity.onMarks(notice.text);
       case 'rules':
         return this.#set({ hasVersion6: notice.version >= 6 });
       case 'profile':

@@ -290,7 +290,7 @@ export class Tab {
     const open = keyOf(this.#open ?? '');
     const { first, last } = this.#seen;
     if (isLookedAt())
-      this.session.activity.see(
+      this.session.activity.markRead(
         ({ id, conversation, isComment }) =>
           keyOf(conversation) === open && id >= first && id <= last && isComment !== true,
       );

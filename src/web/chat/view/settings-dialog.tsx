@@ -332,7 +332,7 @@ function ReadAll({ state, session }: ProfileFormProps): JSX.Element | null {
   if (unread.length === 0) return null;
   const read = (): void => {
     for (const { name } of unread) session.marks.readAll(name);
-    session.activity.finish();
+    session.activity.readAll();
   };
   return <Button onClick={read}>{say('readAll')}</Button>;
 }

@@ -122,7 +122,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const scroller = useRef<HTMLDivElement>(null);
   // Marks the visible replies as seen in Activity. They stay unread in the room, whose read mark cannot skip other messages.
   const sight = useVisibleRows(scroller, true, ({ first: top, last }) => {
-    if (isLookedAt()) session.activity.see(({ id }) => ids.has(id) && id >= top && id <= last);
+    if (isLookedAt()) session.activity.markRead(({ id }) => ids.has(id) && id >= top && id <= last);
   });
   useEffect(() => {
     sight.checkSoon();
