@@ -104,7 +104,7 @@ export class ActivityLoader {
   /** Handles an `!activity-marks` notice. The first one moves the marks that the browser has stored to the cluster. */
   onMarks(text: string): void {
     const isUpgrade = !this.#marks.isShared;
-    this.#marks.reported(text);
+    this.#marks.onNotice(text);
     this.#mergeMarks();
     if (isUpgrade) this.#updateMarks(() => ({}));
   }

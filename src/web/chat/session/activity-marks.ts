@@ -29,7 +29,7 @@ export class MarkStorage {
   }
 
   /** Records the cluster's marks from the text of an `!activity-marks` notice. */
-  reported(text: string): void {
+  onNotice(text: string): void {
     const [upTo, also, muted] = text.split('|');
     this.#shared = { done: { upTo: Number(upTo), also: idsIn(also) }, muted: idsIn(muted) };
   }
