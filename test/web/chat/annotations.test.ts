@@ -105,6 +105,6 @@ it('what an answer quotes is there at once, if it is loaded', () => {
     withConversation(empty, '#g', (talk) => withHistory(talk, [line(7)], 'nothing')),
   );
   const annotations = new AnnotationLoader(state, () => Promise.resolve(reply('invalid', '')));
-  void annotations.learn(line(8, { about: 7 }));
+  void annotations.loadQuote(line(8, { about: 7 }));
   expect(state.value.quoted.get(7)).toEqual(line(7));
 });

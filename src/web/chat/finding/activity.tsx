@@ -80,7 +80,7 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
     void session.people.need(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
     for (const { kind, newest } of isThreads ? [] : groups) {
       const about = kind === 'replies' ? newest.thread : newest.about;
-      void session.annotations.learn({ kind: 'text', about, conversation: newest.conversation });
+      void session.annotations.loadQuote({ kind: 'text', about, conversation: newest.conversation });
     }
   }, [session, groups, state.features]);
   return (

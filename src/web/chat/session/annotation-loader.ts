@@ -11,9 +11,9 @@ export class AnnotationLoader {
   readonly #state: Store<ChatState>;
   readonly #ask: (line: string) => Promise<ClientReply>;
   /** The pages whose reactions, and the conversations whose pins, were requested since the last connection. */
-  #known = new Set<string>();
+  #requested = new Set<string>();
   /** The IDs of the quoted messages that are being loaded. */
-  readonly #quotes = new Set<number>();
+  readonly #loadingQuotes = new Set<number>();
   #shown: string | null = null;
 
   constructor(state: Store<ChatState>, ask: (line: string) => Promise<ClientReply>) {
@@ -40,12 +40,12 @@ export class AnnotationLoader {
 
   /** Reloads the annotations of the open conversation, because changes may have been missed. */
   reload(): void {
-    this.#known = new Set();
+    this.#requested = new Set();
     if (this.#shown !== null) this.load(this.#shown);
   }
 
   /** Loads the message that a new line replies to. It may decide whether the line counts as a mention. */
-  async learn({
+  async loadQuote({
     kind,
     about,
     conversation,
@@ -53,8 +53,8 @@ export class AnnotationLoader {
     const { features, quoted, conversations } = this.#state.value;
     if (kind !== 'text' || about === 0 || features !== 'all' || quoted.has(about)) return;
     // A message that is already loaded is used at once, so that the layout does not shift.
-    const talk = conversations.get(keyOf(conversation));
-    await this.#loadQuote(about, (talk && linesOf(talk).findLast(({ id }) => id === about)) ?? null);
+    const target = conversations.get(keyOf(conversation));
+    await this.#loadQuote(about, (target && linesOf(target).findLast(({ id }) => id === about)) ?? null);
   }
 
   async loadPins(name: string): Promise<void> {
@@ -75,11 +75,11 @@ export class AnnotationLoader {
   }
 
   async #loadPins(name: string): Promise<void> {
-    if (this.#isNew(`${keyOf(name)} pins`)) await this.loadPins(name);
+    if (this.#markRequested(`${keyOf(name)} pins`)) await this.loadPins(name);
   }
 
   async #loadReactions(name: string, pages: readonly Page[]): Promise<void> {
-    const unknown = pages.filter(({ key }) => this.#isNew(`${keyOf(name)} ${key}`));
+    const unknown = pages.filter(({ key }) => this.#markRequested(`${keyOf(name)} ${key}`));
     let from = firstId(unknown);
     const to = lastId(unknown) ?? 0;
     while (from !== undefined) {
@@ -105,17 +105,17 @@ export class AnnotationLoader {
   }
 
   async #loadQuote(id: number, known: ConversationLine | null): Promise<void> {
-    if (this.#quotes.has(id)) return;
-    this.#quotes.add(id);
+    if (this.#loadingQuotes.has(id)) return;
+    this.#loadingQuotes.add(id);
     const line = known ?? (await this.find(id));
-    this.#quotes.delete(id);
+    this.#loadingQuotes.delete(id);
     this.#state.change((state) => ({ ...state, quoted: new Map(state.quoted).set(id, line) }));
   }
 
   /** Records a request key, and returns whether it was new. */
-  #isNew(what: string): boolean {
-    const isNew = !this.#known.has(what);
-    this.#known.add(what);
+  #markRequested(what: string): boolean {
+    const isNew = !this.#requested.has(what);
+    this.#requested.add(what);
     return isNew;
   }
 }

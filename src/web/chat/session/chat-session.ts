@@ -261,7 +261,7 @@ export class ChatSession {
   /** Sends a message. Its outcome appears in the state. */
   send(message: Outgoing): void {
     this.#places = { ...this.#places, ...conversationsById([message]) };
-    void this.annotations.learn({ kind: 'text', about: message.about, conversation: message.to });
+    void this.annotations.loadQuote({ kind: 'text', about: message.about, conversation: message.to });
     void this.ask(formatSendLine(message)).then((reply) => this.#onReply(reply));
   }
 
@@ -349,7 +349,7 @@ export class ChatSession {
 
   #onLine(line: ConversationLine): void {
     this.#clearWaiting();
-    void this.annotations.learn(line);
+    void this.annotations.loadQuote(line);
     const where = this.#events.said(line);
     this.state.change((state) => withNewLine(state, line, where));
     if (!isText(line)) this.marks.changed(line);
