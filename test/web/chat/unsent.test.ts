@@ -30,7 +30,7 @@ class Desk {
   readonly files = new Attachments(
     this.waiting,
     {
-      ask: async (line) => {
+      request: async (line) => {
         const bytes = Number(/^upload\|(\d+)/.exec(line)?.[1] ?? 0);
         if (bytes > this.mostBytes) return reply(line, 'full', '[nothing can be uploaded: it is too large]');
         if (line.startsWith('upload|')) return reply(line, 'ok', 'http://n1/files?ticket=t');

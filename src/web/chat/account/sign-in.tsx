@@ -279,7 +279,7 @@ function ResetRequestForm({ session }: { readonly session: ChatSession }): JSX.E
   const sendRequest = async (event: Event): Promise<void> => {
     event.preventDefault();
     setIsBusy(true);
-    const { code, text } = await session.ask(`mail|${mail.trim()}`);
+    const { code, text } = await session.request(`mail|${mail.trim()}`);
     setIsBusy(false);
     setStatus(
       code === 'ok'

@@ -12,7 +12,7 @@ import { say } from '../words/all.ts';
 /** The part of the session that sending files needs. */
 export interface FileSession {
   /** Sends a request to the cluster. @param replyTo the message that the file replies to. */
-  readonly ask: (line: string, replyTo?: ReplyTarget | null) => Promise<ClientReply>;
+  readonly request: (line: string, replyTo?: ReplyTarget | null) => Promise<ClientReply>;
   /** Turns a node's refusal into a sentence for the user. */
   readonly explain: (text: string) => string;
   /** Whether the cluster stores several files as one message. */
@@ -192,7 +192,7 @@ export class Attachments {
       this.#messageKeys.set(one, keys);
     }
     const where = commandFor(conversation, replyTo, ids.length);
-    const reply = this.#session.ask(`${where}|${ids.join()}|${escapeText(caption)}`, replyTo);
+    const reply = this.#session.request(`${where}|${ids.join()}|${escapeText(caption)}`, replyTo);
     // From here on, the client library stores the caption.
     this.#release(key);
     const { code, text } = await reply;
@@ -231,7 +231,7 @@ export class Attachments {
   async #checkSize(conversation: string, key: number): Promise<void> {
     const file = this.#filesIn(conversation).find((it) => it.key === key);
     if (file?.state.kind !== 'ready') return;
-    const { code, text } = await this.#session.ask(`upload|${contentOf(file).size}`);
+    const { code, text } = await this.#session.request(`upload|${contentOf(file).size}`);
     const now = this.#find(key)[1];
     if (code !== 'ok' && now?.state.kind === 'ready' && now.sends === file.sends)
       this.#refuse(key, this.#session.explain(text));
@@ -385,12 +385,12 @@ const UPLOAD_REFUSALS = new Map<
 ]);
 
 interface Uploader extends Pick<FileSession, 'explain'> {
-  readonly ask: (line: string) => Promise<ClientReply>;
+  readonly request: (line: string) => Promise<ClientReply>;
 }
 
 /** Requests a ticket, which is a signed token that permits one upload of this size. */
-async function ticketFor({ ask, explain }: Uploader, bytes: number): Promise<string> {
-  const { code, text } = await ask(`upload|${bytes}`);
+async function ticketFor({ request, explain }: Uploader, bytes: number): Promise<string> {
+  const { code, text } = await request(`upload|${bytes}`);
   if (code !== 'ok') throw new Error(explain(text));
   return /[?&]ticket=([^&]*)/.exec(text)?.[1] ?? '';
 }

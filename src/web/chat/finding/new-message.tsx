@@ -55,7 +55,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
     if (others.length <= 1) return others[0] ?? all?.[0] ?? null;
     // The others see a group conversation as soon as it exists, so it is created with its first message.
     if (!hasMessage()) return groupOf(session.state.value, others);
-    const { code, lines, text } = await session.ask(`talk|${others.join(',')}`);
+    const { code, lines, text } = await session.request(`talk|${others.join(',')}`);
     if (code !== 'ok') {
       setProblem(session.explain(text));
       return null;

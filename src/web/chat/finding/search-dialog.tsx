@@ -215,7 +215,7 @@ export function queryOf(typed: string, state: SearchState): string {
 let sought = '';
 
 /** Searches messages, and stores them in `found`, newest first. An empty text ends the search. @param below continues below this message ID. */
-export async function search({ state, ask }: ChatSession, typed: string, below = 0): Promise<void> {
+export async function search({ state, request: ask }: ChatSession, typed: string, below = 0): Promise<void> {
   sought = typed;
   const set = (change: Partial<ChatState>): void => state.change((now) => ({ ...now, ...change }));
   if (typed === '') return set({ found: null });

@@ -92,7 +92,7 @@ export class ChatSession {
   readonly annotations: AnnotationLoader;
   readonly people: ProfileLoader;
   readonly files = new PendingFiles({
-    ask: (line, replyTo) => this.#askForFile(line, replyTo ?? null),
+    request: (line, replyTo) => this.#askForFile(line, replyTo ?? null),
     explain: (text) => this.explain(text),
     hasVersion6: () => this.state.value.hasVersion6,
     drafts: () => this.#events.draftsOf(this.state.value.account?.name ?? ''),
@@ -117,7 +117,7 @@ export class ChatSession {
     refusalSentence(text, (name) => conversationName(this.state.value, name));
 
   /** Sends a request and resolves with its reply. If the client library rejects the request, the reply's code is `not-taken`. */
-  readonly ask = async (line: string, signal?: AbortSignal): Promise<ClientReply> => {
+  readonly request = async (line: string, signal?: AbortSignal): Promise<ClientReply> => {
     try {
       const reply = await this.#shell.request(line, { signal });
       this.#clearWaiting();
@@ -138,12 +138,12 @@ export class ChatSession {
     this.#lastName = account?.name ?? null;
     const refused = account === null ? [] : events.draftsOf(account.name).refused();
     this.state = new Store<ChatState>({ ...emptyState, account, outgoing, refused });
-    this.history = new HistoryLoader(this.state, this.ask);
-    this.annotations = new AnnotationLoader(this.state, this.ask);
-    this.people = new ProfileLoader(this.state, this.ask);
-    this.activity = new ActivityLoader(this.state, this.ask);
-    this.lists = new ListLoader(this.state, this.ask, this.history, this.people);
-    this.marks = new ReadMarks(this.state, this.ask, () => this.lists.load());
+    this.history = new HistoryLoader(this.state, this.request);
+    this.annotations = new AnnotationLoader(this.state, this.request);
+    this.people = new ProfileLoader(this.state, this.request);
+    this.activity = new ActivityLoader(this.state, this.request);
+    this.lists = new ListLoader(this.state, this.request, this.history, this.people);
+    this.marks = new ReadMarks(this.state, this.request, () => this.lists.load());
     this.#shell = new ClientShell(
       { ...webClientOptions(), acknowledge: 'when-shown' },
       {
@@ -186,11 +186,11 @@ export class ChatSession {
   /** Sets a new account's display name, and joins the default rooms. Older clusters support neither. */
   async #welcome(displayName: string): Promise<SignInOutcome> {
     if (displayName !== '') {
-      await this.ask(`profile|name|${displayName}`);
+      await this.request(`profile|name|${displayName}`);
       // The profile may have been loaded before the change, and the notice may have been missed.
       await this.people.refresh(this.state.value.account?.name ?? '');
     }
-    await this.ask('welcome');
+    await this.request('welcome');
     await this.lists.load();
     // Joining sets the read mark, so the room that was joined first has the lowest one.
     const rooms = [...this.state.value.conversations.values()].filter(({ name }) => isRoom(name));
@@ -223,7 +223,7 @@ export class ChatSession {
   /** Sends a login request that `giveUp` can abort, because a login may be queued for a long time. */
   async #askAbortably(line: string): Promise<ClientReply> {
     this.#waiting = new AbortController();
-    const reply = await this.ask(line, this.#waiting.signal);
+    const reply = await this.request(line, this.#waiting.signal);
     // The texts of refusals are in the lazily loaded code.
     if (reply.code !== 'ok') await loadPieces();
     return reply;
@@ -262,7 +262,7 @@ export class ChatSession {
   send(message: Outgoing): void {
     this.#places = { ...this.#places, ...conversationsById([message]) };
     void this.annotations.loadQuote({ kind: 'text', about: message.about, conversation: message.to });
-    void this.ask(formatSendLine(message)).then((reply) => this.#onReply(reply));
+    void this.request(formatSendLine(message)).then((reply) => this.#onReply(reply));
   }
 
   /** Removes a refused message that the user has handled. */
@@ -280,7 +280,7 @@ export class ChatSession {
       return findNames([...this.state.value.people.values()], letters, MAX_NAMES);
     }
     if (!/^[\w.-]+$/.test(letters)) return [];
-    const reply = await this.ask(`2|(?i).*${letters.replaceAll('.', '\\.')}.*`);
+    const reply = await this.request(`2|(?i).*${letters.replaceAll('.', '\\.')}.*`);
     const names = reply.code === 'ok' ? readNames(reply).slice(0, MAX_NAMES) : [];
     return names.map((name) => ({ name, displayName: '' }));
   }
@@ -288,11 +288,11 @@ export class ChatSession {
   /** Whether an account with this name exists. */
   async exists(name: string): Promise<boolean> {
     if (nameFault(name) !== null) return false;
-    return (await this.ask(`2|(?i)${name.replaceAll('.', '\\.')}`)).code !== 'not-found';
+    return (await this.request(`2|(?i)${name.replaceAll('.', '\\.')}`)).code !== 'not-found';
   }
 
   async members(room: string): Promise<readonly Member[]> {
-    return (await this.ask(`members|${room}`)).lines.map(readMember);
+    return (await this.request(`members|${room}`)).lines.map(readMember);
   }
 
   /** People who can be mentioned in a conversation. */
@@ -306,13 +306,13 @@ export class ChatSession {
 
   /** Lists the users who are invited to a room, or were removed or banned. */
   async outsiders(room: string): Promise<readonly Outsider[]> {
-    return (await this.ask(`outsiders|${room}`)).lines.map(readOutsider);
+    return (await this.request(`outsiders|${room}`)).lines.map(readOutsider);
   }
 
   /** Sends any protocol command, and applies its effect to the state. */
   async command(line: string): Promise<Outcome> {
     if (line.startsWith('unread|')) this.marks.opened(null);
-    const { code, text } = await this.ask(line);
+    const { code, text } = await this.request(line);
     if (code === 'ok') this.state.change((state) => withCommandApplied(state, line));
     if (CHANGES_LISTS.test(line)) void this.lists.load();
     return code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: this.explain(text) };
@@ -320,7 +320,7 @@ export class ChatSession {
 
   /** Sends a request and returns the lines of its reply; null if it is refused. */
   async linesOf(line: string): Promise<readonly string[] | null> {
-    const { code, lines } = await this.ask(line);
+    const { code, lines } = await this.request(line);
     return code === 'ok' ? lines : null;
   }
 
@@ -463,7 +463,7 @@ export class ChatSession {
   async #askForFile(line: string, replyTo: ReplyTarget | null): Promise<ClientReply> {
     if (replyTo !== null) this.#places = { ...this.#places, [replyTo.id]: replyTo.to };
     this.#fileLines.add(line);
-    const reply = await this.ask(line);
+    const reply = await this.request(line);
     this.#fileLines.delete(line);
     return reply;
   }

@@ -58,7 +58,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
     const option = entry === 'open' ? 'all' : 'invited';
     let outcome: Outcome = { kind: 'refused', why: '' };
     await early.open(async () => {
-      const { code, text, lines } = await session.ask(`create|${wanted}|${option}`);
+      const { code, text, lines } = await session.request(`create|${wanted}|${option}`);
       outcome = code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: session.explain(text) };
       if (code !== 'ok') return null;
       // The cluster derives the name from a display name.

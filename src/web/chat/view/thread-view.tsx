@@ -315,7 +315,7 @@ function useThread(
         setLoaded([...lines]);
       };
       for (let after: string | undefined = ''; after !== undefined;) {
-        const reply = await session.ask(`thread|${first}${after}`);
+        const reply = await session.request(`thread|${first}${after}`);
         if (reply.code !== 'ok' || !isWanted) return;
         track(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
         after = /^more(\|\d+)/.exec(reply.text)?.[1];
