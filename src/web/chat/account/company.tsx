@@ -66,7 +66,7 @@ async function redirectToProvider(): Promise<void> {
 export async function completeSsoLogin(session: ChatSession): Promise<SignInOutcome> {
   const code = sessionStorage.getItem(CODE_KEY) ?? 'none';
   sessionStorage.removeItem(CODE_KEY);
-  const outcome = await session.enter(`vouch|${takeSsoTicket() ?? 'none'}|${code}`);
+  const outcome = await session.loginWith(`vouch|${takeSsoTicket() ?? 'none'}|${code}`);
   if (outcome.kind !== 'refused') forceSsoPrompt(false);
   return outcome;
 }

@@ -261,7 +261,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
             </Button>
             {isSlow && queue === null && (
               <p class="soft" role="status">
-                {say('noAnswerYet')} <Button onClick={() => session.giveUp()}>{say('stopWaiting')}</Button>
+                {say('noAnswerYet')} <Button onClick={() => session.abortLogin()}>{say('stopWaiting')}</Button>
               </p>
             )}
           </form>

@@ -169,7 +169,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   useEffect(() => {
     let isCurrent = true;
     const runSearch = async (): Promise<void> => {
-      const names = query.length >= MIN_QUERY_LENGTH ? await session.peopleWith(query) : [];
+      const names = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
       const found = names.map(({ name }) => name);
       if (isCurrent) setPeople(found);
       if (isCurrent) await search(session, query);

@@ -94,7 +94,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
   useEffect(() => {
     // Asks the cluster, because the page may not have loaded all profiles.
     if (query === '') return undefined;
-    const timer = setTimeout(() => void session.peopleWith(query), DEBOUNCE_MS);
+    const timer = setTimeout(() => void session.findPeople(query), DEBOUNCE_MS);
     return () => clearTimeout(timer);
   }, [query, session]);
   useEffect(() => list.current?.children[selected]?.scrollIntoView({ block: 'nearest' }), [selected]);

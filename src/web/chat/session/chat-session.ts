@@ -74,7 +74,7 @@ export interface SessionEvents {
   /** Returns the account's drafts. */
   readonly draftsOf: (account: string) => Drafts;
   /** Called for each line that arrives. @returns whether the user is looking at it. */
-  readonly said: (line: ConversationLine) => 'seen' | 'elsewhere';
+  readonly onLine: (line: ConversationLine) => 'seen' | 'elsewhere';
 }
 
 /** The chat session of one tab. Runs the client library, and turns its events into the state that the page renders. */
@@ -92,7 +92,7 @@ export class ChatSession {
   readonly annotations: AnnotationLoader;
   readonly people: ProfileLoader;
   readonly files = new PendingFiles({
-    request: (line, replyTo) => this.#askForFile(line, replyTo ?? null),
+    request: (line, replyTo) => this.#requestForFile(line, replyTo ?? null),
     explain: (text) => this.explain(text),
     hasVersion6: () => this.state.value.hasVersion6,
     drafts: () => this.#events.draftsOf(this.state.value.account?.name ?? ''),
@@ -104,13 +104,13 @@ export class ChatSession {
   /** Loads the lists of conversations, rooms and online people. */
   readonly lists: ListLoader;
   /** The conversations of the messages that are being replied to or edited. */
-  #places: ConversationsById;
-  #waiting = new AbortController();
+  #conversationById: ConversationsById;
+  #loginAbort = new AbortController();
   /** The name of the account that was signed in last. */
   #lastName: string | null = null;
   readonly marks: ReadMarks;
   /** True after a sign-out. Nothing is saved in the browser from then on. */
-  #isForgotten = false;
+  #isSignedOut = false;
 
   /** A node's refusal as a sentence for the user, with display names. */
   readonly explain = (text: string): string =>
@@ -133,7 +133,7 @@ export class ChatSession {
     this.#device = device.name;
     this.#events = events;
     const { saved, outgoing, places } = device;
-    this.#places = places;
+    this.#conversationById = places;
     const account = (saved?.login ?? null) === null ? null : device.account;
     this.#lastName = account?.name ?? null;
     const refused = account === null ? [] : events.draftsOf(account.name).refused();
@@ -150,10 +150,10 @@ export class ChatSession {
         connect: connectWeb,
         saved,
         save: (state) => {
-          if (this.#isForgotten) return;
-          const waiting = outgoingOf(state, this.#places);
+          if (this.#isSignedOut) return;
+          const waiting = outgoingOf(state, this.#conversationById);
           devices.keep(device.name, this.state.value.account, state, conversationsById(waiting));
-          this.#set({ outgoing: outgoingOf(state, this.#places, this.#fileLines) });
+          this.#set({ outgoing: outgoingOf(state, this.#conversationById, this.#fileLines) });
         },
       },
       (event) => this.#onEvent(event),
@@ -173,7 +173,7 @@ export class ChatSession {
     invitation: string,
   ): Promise<SignInOutcome> {
     const account = password === '' ? name : `${name}|${password}`;
-    const reply = await this.#askAbortably(
+    const reply = await this.#requestLogin(
       invitation === '' ? `1|${account}` : `register|${invitation.replaceAll('|', '')}|${account}`,
     );
     if (refusalIn(reply.text)?.reason === 'invitation-needed') return { kind: 'needs-invitation' };
@@ -201,7 +201,7 @@ export class ChatSession {
   /** @param password the password, or a one-time password followed by `|` and the new password. */
   async signIn(name: string, password: string): Promise<SignInOutcome> {
     const id = accountId(name);
-    const reply = await this.#askAbortably(password === '' ? `0|${id}` : `0|${id}|${password}`);
+    const reply = await this.#requestLogin(password === '' ? `0|${id}` : `0|${id}|${password}`);
     if (reply.code === 'not-found')
       return { kind: 'refused', why: say(pageSetting('mail') === null ? 'wrongPassword' : 'noSuchLogin') };
     if (refusalIn(reply.text)?.reason === 'choose-password') return { kind: 'needs-own-password' };
@@ -209,21 +209,21 @@ export class ChatSession {
   }
 
   /** Signs in with a command whose reply names the account. The command carries a login code from another device, or the result of a single sign-on. */
-  async enter(line: string): Promise<SignInOutcome> {
-    const reply = await this.#askAbortably(line);
+  async loginWith(line: string): Promise<SignInOutcome> {
+    const reply = await this.#requestLogin(line);
     const outcome = this.#signedIn(reply, readLogin(reply, idInReply(reply.text)));
     return isNewAccount(reply.text) ? this.#welcome('') : outcome;
   }
 
   /** Aborts a pending `createAccount` or `signIn`, which then resolves as refused. */
-  giveUp(): void {
-    this.#waiting.abort();
+  abortLogin(): void {
+    this.#loginAbort.abort();
   }
 
-  /** Sends a login request that `giveUp` can abort, because a login may be queued for a long time. */
-  async #askAbortably(line: string): Promise<ClientReply> {
-    this.#waiting = new AbortController();
-    const reply = await this.request(line, this.#waiting.signal);
+  /** Sends a login request that `abortLogin` can abort, because a login may be queued for a long time. */
+  async #requestLogin(line: string): Promise<ClientReply> {
+    this.#loginAbort = new AbortController();
+    const reply = await this.request(line, this.#loginAbort.signal);
     // The texts of refusals are in the lazily loaded code.
     if (reply.code !== 'ok') await loadPieces();
     return reply;
@@ -231,7 +231,7 @@ export class ChatSession {
 
   /** Stops saving at once, and disconnects after `cleanUp`, which may still send commands. */
   async signOut(cleanUp: () => Promise<unknown>): Promise<void> {
-    this.#isForgotten = true;
+    this.#isSignedOut = true;
     await cleanUp().catch(() => undefined);
     await this.#shell.close(0);
   }
@@ -260,7 +260,7 @@ export class ChatSession {
 
   /** Sends a message. Its outcome appears in the state. */
   send(message: Outgoing): void {
-    this.#places = { ...this.#places, ...conversationsById([message]) };
+    this.#conversationById = { ...this.#conversationById, ...conversationsById([message]) };
     void this.annotations.loadQuote({ kind: 'text', about: message.about, conversation: message.to });
     void this.request(formatSendLine(message)).then((reply) => this.#onReply(reply));
   }
@@ -271,7 +271,7 @@ export class ChatSession {
   }
 
   /** Finds people whose account name or display name contains the text. */
-  async peopleWith(typed: string): Promise<readonly Mentionable[]> {
+  async findPeople(typed: string): Promise<readonly Mentionable[]> {
     // Strips the account name from a label such as `王芳 (wang.fang)`.
     const letters = typed.replace(/ \([\w.-]+\)$/, '');
     if (this.state.value.features === 'all') {
@@ -296,7 +296,7 @@ export class ChatSession {
   }
 
   /** People who can be mentioned in a conversation. */
-  async nameable(conversation: string): Promise<readonly Mentionable[]> {
+  async mentionable(conversation: string): Promise<readonly Mentionable[]> {
     const me = keyOf(this.state.value.account?.name ?? '');
     if (!isRoom(conversation))
       return [this.state.value.people.get(keyOf(conversation)) ?? { name: conversation, displayName: '' }];
@@ -350,7 +350,7 @@ export class ChatSession {
   #onLine(line: ConversationLine): void {
     this.#clearWaiting();
     void this.annotations.loadQuote(line);
-    const where = this.#events.said(line);
+    const where = this.#events.onLine(line);
     this.state.change((state) => withNewLine(state, line, where));
     if (!isText(line)) this.marks.changed(line);
     this.activity.onLine(line);
@@ -443,25 +443,25 @@ export class ChatSession {
 
   /** Handles the final reply to a message. */
   #onReply(reply: ClientReply): void {
-    const refused = refusedBy(reply, this.#places, this.explain);
+    const refused = refusedBy(reply, this.#conversationById, this.explain);
     if (refused !== null) return this.refuse(refused);
-    const message = readSendLine(reply.line, this.#places);
+    const message = readSendLine(reply.line, this.#conversationById);
     const { account } = this.state.value;
     if (message === undefined || account === null || reply.code !== 'ok') return;
     const { id, time } = readSent(reply);
     // A message with a file is added when the node pushes its line.
     if (!(id > 0) || sendsFiles(reply.line)) return;
-    const { to: conversation, changes, ...said } = message;
+    const { to: conversation, changes, ...content } = message;
     const kind = changes === undefined ? 'text' : 'edit';
-    const line = { ...said, id, time, conversation, from: account.name, kind, about: changes ?? said.about };
+    const line = { ...content, id, time, conversation, from: account.name, kind, about: changes ?? content.about };
     this.state.change((state) => {
       const known = withNewLine(state, line, 'seen');
       return { ...known, early: new Set([...known.early].filter((one) => one !== id)) };
     });
   }
 
-  async #askForFile(line: string, replyTo: ReplyTarget | null): Promise<ClientReply> {
-    if (replyTo !== null) this.#places = { ...this.#places, [replyTo.id]: replyTo.to };
+  async #requestForFile(line: string, replyTo: ReplyTarget | null): Promise<ClientReply> {
+    if (replyTo !== null) this.#conversationById = { ...this.#conversationById, [replyTo.id]: replyTo.to };
     this.#fileLines.add(line);
     const reply = await this.request(line);
     this.#fileLines.delete(line);

@@ -94,7 +94,7 @@ export class Tab {
     this.#lastName = lastName;
     this.neighbour = neighbour;
     this.session = new ChatSession(devices.read(device), devices, {
-      said: (line) => this.#onLine(line),
+      onLine: (line) => this.#onLine(line),
       draftsOf: (account) => this.draftsOf(account),
     });
     this.recentEmoji = new RecentEmoji(storage);
@@ -160,7 +160,7 @@ export class Tab {
   async follow({ tab, account }: Neighbour): Promise<Outcome> {
     const code = randomName();
     const outcome = (await this.#conversation.askForEntry(tab, code))
-      ? await this.session.enter(`enter|${account.id}|${code}`)
+      ? await this.session.loginWith(`enter|${account.id}|${code}`)
       : null;
     return outcome?.kind === 'done'
       ? outcome

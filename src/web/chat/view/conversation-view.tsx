@@ -85,7 +85,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const stop = useReadPosition(talk, history, me, state.isLoaded);
   const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
   const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
-  const people = useCallback(() => session.nameable(name), [session, name]);
+  const people = useCallback(() => session.mentionable(name), [session, name]);
   const tell = (outcome: Outcome): void =>
     setProblem(outcome.kind === 'done' ? '' : say('notChangedWhy', { why: outcome.why }));
   const subjectProps = useSubjectProps(subject, talk.name, session, tell);

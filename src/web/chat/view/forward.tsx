@@ -32,7 +32,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const word = typed.trim().replace(/^[@#]/, '');
   useEffect(() => {
     // The search adds the people that it finds to the state.
-    const timer = setTimeout(() => void (word !== '' && session.peopleWith(word)), ASK_AFTER_MS);
+    const timer = setTimeout(() => void (word !== '' && session.findPeople(word)), ASK_AFTER_MS);
     return () => clearTimeout(timer);
   }, [word, session]);
   const names = new Map(

@@ -38,7 +38,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
     if (word === '') return setPeople([]);
     let isWanted = true;
     const timer = setTimeout(
-      () => void session.peopleWith(word).then((found) => isWanted && setPeople(found)),
+      () => void session.findPeople(word).then((found) => isWanted && setPeople(found)),
       ASK_AFTER_MS,
     );
     return () => {
@@ -131,7 +131,7 @@ type Named =
 /** Resolves a typed account name or display name to an account. */
 export async function resolvePerson(session: ChatSession, typed: string): Promise<Named> {
   const word = wordIn(typed);
-  const people = await session.peopleWith(word);
+  const people = await session.findPeople(word);
   const meant = matchPerson(people, word);
   if (meant.kind === 'several')
     return { kind: 'unclear', why: say('severalCalled', { name: word, names: meant.names.join(', ') }) };

@@ -247,7 +247,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
             label={say('yourAnswer')}
             drafts={drafts}
             recentEmoji={recentEmoji}
-            people={() => session.nameable(conversation.name)}
+            people={() => session.mentionable(conversation.name)}
             files={files.field}
             {...subjectProps}
             onSend={send}
