@@ -3,7 +3,7 @@ import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import { fileIn, pathOf } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { opened, webNodes } from '../session/connection.ts';
+import { connectionCount, webNodes } from '../session/connection.ts';
 import { locale, say } from '../words/say.ts';
 
 /** The maximum size of a picture in a conversation, in pixels. */
@@ -171,7 +171,7 @@ export function useSource(file: Pick<SentFile, 'id' | 'name'>): Source {
     if (status !== 'unreachable') return undefined;
     const retry = (): void => setStatus('shown');
     const timer = setTimeout(retry, RETRY_AFTER_MS);
-    const stopListening = opened.listen(retry);
+    const stopListening = connectionCount.listen(retry);
     return () => {
       clearTimeout(timer);
       stopListening();

@@ -39,24 +39,24 @@ export interface WebNode {
 export function webNodes(): readonly WebNode[] {
   const { origin, protocol } = location;
   const known = siteNodes().filter(({ url }) => protocol !== 'https:' || url.startsWith('https:'));
-  const own = known.find(({ url }) => plain(url) === plain(origin));
-  const others = known.filter(({ url }) => plain(url) !== plain(origin));
-  const once = others.filter(({ url }, place) => others.findIndex((other) => other.url === url) === place);
-  return [{ id: own?.id ?? location.host, url: origin }, ...once].map(({ id, url }) => {
+  const own = known.find(({ url }) => normalizeOrigin(url) === normalizeOrigin(origin));
+  const others = known.filter(({ url }) => normalizeOrigin(url) !== normalizeOrigin(origin));
+  const unique = others.filter(({ url }, index) => others.findIndex((other) => other.url === url) === index);
+  return [{ id: own?.id ?? location.host, url: origin }, ...unique].map(({ id, url }) => {
     const { hostname, port, protocol: scheme } = new URL(url);
     return { url, node: { id, host: hostname, port: Number(port) || (scheme === 'https:' ? 443 : 80) } };
   });
 }
 
 /** Returns the hash of a link to the chat page on any node of this cluster; null if the link leads elsewhere. */
-export function hashOfOwn(link: string): string | null {
+export function clusterLinkHash(link: string): string | null {
   const [, origin = '', hash = null] = /^(https?:\/\/[^/?#]+)\/?(#.+)$/i.exec(link) ?? [];
   const own = [location.origin, ...siteNodes().map(({ url }) => url)];
-  return own.some((url) => plain(url) === plain(origin.toLowerCase())) ? hash : null;
+  return own.some((url) => normalizeOrigin(url) === normalizeOrigin(origin.toLowerCase())) ? hash : null;
 }
 
 /** Normalizes loopback addresses to `localhost`, so that URLs can be compared. */
-const plain = (url: string): string =>
+const normalizeOrigin = (url: string): string =>
   url.replace('://127.0.0.1', '://localhost').replace('://[::1]', '://localhost');
 
 /** A node accepts WebSocket messages of up to 64 KiB, and a UTF-16 code unit takes at most 3 bytes. */
@@ -66,7 +66,7 @@ const MAX_CHARACTERS = 20_000;
 export const NOT_REACHED = 'the connection ended';
 
 /** Counts the connections that have been opened. */
-export const opened = new Store(0);
+export const connectionCount = new Store(0);
 
 /** Implements the client library's `Connection` for the pipe protocol over a WebSocket. */
 class WebSocketConnection implements Connection {
@@ -80,15 +80,15 @@ class WebSocketConnection implements Connection {
     const encoder = new TextEncoder();
     this.#socket.addEventListener('open', () => {
       this.#listener?.opened();
-      opened.change((times) => times + 1);
+      connectionCount.change((times) => times + 1);
     });
     this.#socket.addEventListener('message', ({ data }: MessageEvent<string>) =>
       this.#listener?.received(encoder.encode(data)),
     );
     this.#socket.addEventListener('close', () => {
-      const told = this.#listener;
+      const previousListener = this.#listener;
       this.#listener = null;
-      told?.ended(NOT_REACHED);
+      previousListener?.ended(NOT_REACHED);
     });
   }
 

@@ -5,7 +5,7 @@ import { useContext, useMemo } from 'preact/hooks';
 import { ME, markup, plainText } from '../../../chat/text/markup.ts';
 import { listed, locale, say } from '../words/say.ts';
 import { isText, keyOf, parseRoute, conversationAddress, type Conversation } from '../model/conversation.ts';
-import { hashOfOwn } from '../session/connection.ts';
+import { clusterLinkHash } from '../session/connection.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
 import { FileView } from '../files/files.tsx';
@@ -229,7 +229,7 @@ function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): 
 
 /** Returns a link's attributes. A link to a conversation or message opens in this page even if it names another node, where the user may not be signed in. */
 function targetOf(url: string): { readonly href: string; readonly target?: string; readonly rel?: string } {
-  const hash = hashOfOwn(url) ?? '';
+  const hash = clusterLinkHash(url) ?? '';
   const { conversation, line } = parseRoute(hash);
   return conversation === null && line === null
     ? { href: url, target: '_blank', rel: 'noopener noreferrer nofollow' }
