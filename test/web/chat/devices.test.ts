@@ -36,9 +36,9 @@ describe('the devices of a browser', () => {
   it('are left to the next tab, with what they have to send and without a password', () => {
     const storage = new MemoryStorage();
     const first = new DeviceStorage(storage, 'tab-1');
-    first.take('d1');
-    first.keep('d1', ann, saved, { 17: '#lobby' });
-    first.leave('d1', 1_000);
+    first.claim('d1');
+    first.save('d1', ann, saved, { 17: '#lobby' });
+    first.release('d1', 1_000);
     expect(storage.getItem('conclave.device.d1')).not.toContain('secret');
     expect(storage.getItem('conclave.device.d1')).toContain('two');
 
@@ -58,17 +58,17 @@ describe('the devices of a browser', () => {
   it('are written by one tab at a time: who has lost his stops', () => {
     const storage = new MemoryStorage();
     const [first, second] = [new DeviceStorage(storage, 'tab-1'), new DeviceStorage(storage, 'tab-2')];
-    first.take('d1');
-    second.take('d1');
-    expect(() => first.keep('d1', ann, saved, { 17: '#lobby' })).toThrow(ClientError);
-    first.leave('d1', 1_000);
+    first.claim('d1');
+    second.claim('d1');
+    expect(() => first.save('d1', ann, saved, { 17: '#lobby' })).toThrow(ClientError);
+    first.release('d1', 1_000);
     expect(second.holds('d1')).toBe(true);
   });
 
   it('are not taken from a tab that is open, but from one that has crashed', () => {
     const storage = new DeviceStorage(new MemoryStorage(), 'tab-1');
-    storage.take('d1');
-    storage.keep('d1', ann, saved, { 17: '#lobby' });
+    storage.claim('d1');
+    storage.save('d1', ann, saved, { 17: '#lobby' });
     expect(hasHeldDevice(storage.all())).toBe(true);
     expect(chooseDevice(storage.all(), new Set(['tab-1']), 'd1')).toBeNull();
     expect(chooseDevice(storage.all(), none, null)?.name).toBe('d1');

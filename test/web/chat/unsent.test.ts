@@ -201,16 +201,16 @@ describe('words that go with files', () => {
   it('are in the field again when the page is loaded anew, or the file is removed', async () => {
     const desk = new Desk();
     desk.attach('one', 'two');
-    desk.drafts.keep('ben', 'first');
+    desk.drafts.save('ben', 'first');
     desk.files.send('ben', 'first');
-    desk.drafts.keep('ben', '');
-    desk.drafts.keep('ben', 'typed since');
+    desk.drafts.save('ben', '');
+    desk.drafts.save('ben', 'typed since');
     expect(desk.drafts.of('ben')).toBe('typed since');
     expect(desk.afterReload).toBe('first\ntyped since');
     const [one] = desk.attached;
     if (one !== undefined) desk.files.remove('ben', one);
     expect(desk.drafts.of('ben')).toBe('first\ntyped since');
-    expect(desk.drafts.returned.value).toBe(1);
+    expect(desk.drafts.revision.value).toBe(1);
   });
 
   it('stay with a file that failed, and are sent with it when it is tried again', async () => {
@@ -272,9 +272,9 @@ it('a change of a message is sent like every other text, and goes on after a rel
 it('an answer and an unfinished change go on after a reload, also where the room has another name', () => {
   const storage = new MemoryStorage();
   const drafts = new Drafts(storage, 'ann');
-  drafts.keep('#Hut', 'text');
-  drafts.keepReply('#hut', 17);
-  drafts.keepEdit('#hut', { id: 18, text: 'better' });
+  drafts.save('#Hut', 'text');
+  drafts.saveReply('#hut', 17);
+  drafts.saveEdit('#hut', { id: 18, text: 'better' });
   drafts.move('#hut', '#cabin');
   const later = new Drafts(storage, 'Ann');
   expect([later.of('#cabin'), later.replyIn('#cabin'), later.editIn('#cabin')]).toEqual([
@@ -290,20 +290,20 @@ it('an answer and an unfinished change go on after a reload, also where the room
 it('a draft stays in its conversation when the browser has no room for it, or another tab writes there, too', () => {
   const storage = new MemoryStorage();
   const [here, there] = [new Drafts(storage, 'ann'), new Drafts(storage, 'ann')];
-  here.keep('ben', 'typed here');
-  there.keep('ben', 'typed there');
+  here.save('ben', 'typed here');
+  there.save('ben', 'typed there');
   expect([here.of('ben'), there.of('ben')]).toEqual(['typed here', 'typed there']);
   storage.setItem = () => {
     throw new Error('QuotaExceededError');
   };
-  here.keep('cleo', 'a long text');
+  here.save('cleo', 'a long text');
   expect(here.of('cleo')).toBe('a long text');
 });
 
 it('a text and an unfinished change wait in their conversation, and a space does not', () => {
   const drafts = new Drafts(new MemoryStorage(), 'ann');
-  drafts.keep('ben', 'text');
-  drafts.keepEdit('#hut', { id: 18, text: 'better' });
-  drafts.keep('zoe', ' ');
-  expect(['ben', '#hut', 'zoe', '#den'].filter((talk) => drafts.isIn(talk))).toEqual(['ben', '#hut']);
+  drafts.save('ben', 'text');
+  drafts.saveEdit('#hut', { id: 18, text: 'better' });
+  drafts.save('zoe', ' ');
+  expect(['ben', '#hut', 'zoe', '#den'].filter((talk) => drafts.hasDraft(talk))).toEqual(['ben', '#hut']);
 });

@@ -1,7 +1,7 @@
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import { keyOf } from '../model/conversation.ts';
-import type { Drafts, Held } from '../session/device-storage.ts';
+import type { Drafts, HeldText } from '../session/device-storage.ts';
 import type { Store } from '../session/store.ts';
 import { contentOf, isAttached, type ReplyTarget, type Attachment } from './files.tsx';
 import { removePhotoLocation } from '../../../client/location-metadata/photo.ts';
@@ -40,7 +40,7 @@ export class Attachments {
   readonly #running = new Map<number, AbortController>();
   readonly #prepared = new Map<number, Promise<void>>();
   /** The captions that are saved with the drafts until their files are posted. */
-  readonly #heldCaptions = new Map<number, Held>();
+  readonly #heldCaptions = new Map<number, HeldText>();
   /** For each file that is being sent: the keys of all files of its message. */
   readonly #messageKeys = new Map<number, readonly number[]>();
   /** For each conversation, a promise that resolves when its queued uploads have finished. */
@@ -253,7 +253,7 @@ export class Attachments {
   }
 
   #returnCaption(conversation: string, key: number): void {
-    this.#heldCaptions.get(key)?.giveBack(conversation);
+    this.#heldCaptions.get(key)?.restore(conversation);
     this.#heldCaptions.delete(key);
   }
 

@@ -152,7 +152,7 @@ export class ChatSession {
         save: (state) => {
           if (this.#isSignedOut) return;
           const waiting = outgoingOf(state, this.#conversationById);
-          devices.keep(device.name, this.state.value.account, state, conversationsById(waiting));
+          devices.save(device.name, this.state.value.account, state, conversationsById(waiting));
           this.#set({ outgoing: outgoingOf(state, this.#conversationById, this.#fileLines) });
         },
       },

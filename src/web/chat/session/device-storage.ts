@@ -38,7 +38,7 @@ export class DeviceStorage {
   }
 
   all(): readonly Device[] {
-    const keys = Array.from({ length: this.#storage.length }, (_, place) => this.#storage.key(place) ?? '');
+    const keys = Array.from({ length: this.#storage.length }, (_, index) => this.#storage.key(index) ?? '');
     return keys.flatMap((key) => (key.startsWith(DEVICE) ? this.read(key.slice(DEVICE.length)) : []));
   }
 
@@ -65,7 +65,7 @@ export class DeviceStorage {
   }
 
   /** Claims the device for this tab, even if another tab holds it. */
-  take(name: string): Device {
+  claim(name: string): Device {
     this.#hold(name, null);
     return this.read(name);
   }
@@ -74,7 +74,7 @@ export class DeviceStorage {
    * Saves the client's state, without passwords. A user who closes the tab while signing in, or while changing the password, has to repeat that.
    * @throws {ClientError} if another tab has taken it, or if nothing can be saved: commands must be saved before they are sent.
    */
-  keep(name: string, account: Account | null, saved: SavedState, places: ConversationsById): void {
+  save(name: string, account: Account | null, saved: SavedState, places: ConversationsById): void {
     if (!this.holds(name)) throw new ClientError('STATE_FILE', say('otherTab'));
     const state: SavedState = {
       ...saved,
@@ -93,7 +93,7 @@ export class DeviceStorage {
   }
 
   /** Releases the device when the tab closes or reloads. */
-  leave(name: string, nowMs: number): void {
+  release(name: string, nowMs: number): void {
     if (this.holds(name)) this.#hold(name, nowMs);
   }
 
@@ -180,8 +180,8 @@ export class MemoryStorage implements BrowserStorage {
     return this.#items.size;
   }
 
-  key(place: number): string | null {
-    return [...this.#items.keys()][place] ?? null;
+  key(index: number): string | null {
+    return [...this.#items.keys()][index] ?? null;
   }
 
   getItem(key: string): string | null {
@@ -210,17 +210,17 @@ export interface Edit {
 }
 
 /** A text that is held back until its file is uploaded. */
-export interface Held {
+export interface HeldText {
   /** Drops the text after it has been sent. */
   readonly release: () => void;
   /** Puts the text back into this conversation's composer. */
-  readonly giveBack: (conversation: string) => void;
+  readonly restore: (conversation: string) => void;
 }
 
 /** Stores an account's unsent text for each conversation, on every key press. Also stores the messages that the cluster refused. */
 export class Drafts {
   /** Incremented when a draft changes outside its composer, which then reloads the text. */
-  readonly returned = new Store(0);
+  readonly revision = new Store(0);
   readonly #storage: BrowserStorage;
   readonly #prefix: string;
   /** The values written since the page was opened. The browser's storage may be full, or another tab may overwrite the same draft. */
@@ -240,30 +240,30 @@ export class Drafts {
     return (all.startsWith(held) ? all.slice(held.length) : all).replace(/\n$/, '');
   }
 
-  keep(conversation: string, text: string): void {
+  save(conversation: string, text: string): void {
     this.#write(conversation, this.#heldIn(conversation) + text);
   }
 
   /** Holds a text until its file is uploaded. It is stored in front of the draft, so that a reload puts it back into the composer. */
-  hold(conversation: string, text: string): Held {
+  hold(conversation: string, text: string): HeldText {
     const one = { text };
     this.#changeHeld(conversation, (held) => [...held, one]);
     const release = (): void =>
       this.#changeHeld(conversation, (held) => held.filter((other) => other !== one));
     return {
       release,
-      giveBack: (to) => {
+      restore: (to) => {
         release();
-        this.giveBack(to, text);
+        this.restore(to, text);
       },
     };
   }
 
   /** Puts a text back into its field, above what was typed since. */
-  giveBack(conversation: string, text: string): void {
+  restore(conversation: string, text: string): void {
     if (text.trim() === '') return;
-    this.keep(conversation, [text, this.of(conversation)].filter(Boolean).join('\n'));
-    this.returned.change((times) => times + 1);
+    this.save(conversation, [text, this.of(conversation)].filter(Boolean).join('\n'));
+    this.revision.change((times) => times + 1);
   }
 
   /** Handles a storage change by another tab. The composer takes the new draft, unless the user has typed something else here. */
@@ -272,7 +272,7 @@ export class Drafts {
     if (!key.startsWith(this.#prefix) || name.includes('|') || this.#heldIn(name) !== '') return;
     if ((this.#written.get(name) ?? before) !== before) return;
     this.#written.delete(name);
-    this.returned.change((times) => times + 1);
+    this.revision.change((times) => times + 1);
   }
 
   /** Returns the ID of the message that the draft replies to; 0 if none. */
@@ -280,7 +280,7 @@ export class Drafts {
     return Number(this.#read(conversation + REPLY)) || 0;
   }
 
-  keepReply(conversation: string, id: number): void {
+  saveReply(conversation: string, id: number): void {
     this.#write(conversation + REPLY, id > 0 ? String(id) : '');
   }
 
@@ -289,18 +289,18 @@ export class Drafts {
   }
 
   /** Whether the conversation has an unsent draft or edit. */
-  isIn(conversation: string): boolean {
+  hasDraft(conversation: string): boolean {
     return (this.of(conversation).trim() || this.#read(conversation + EDIT)) !== '';
   }
 
-  keepEdit(conversation: string, edit: Edit | null): void {
+  saveEdit(conversation: string, edit: Edit | null): void {
     this.#write(conversation + EDIT, edit === null ? '' : JSON.stringify(edit));
   }
 
   /** Moves the drafts of a room that was renamed. */
   move(from: string, to: string): void {
-    this.giveBack(to, this.of(from));
-    this.keep(from, '');
+    this.restore(to, this.of(from));
+    this.save(from, '');
     for (const what of [REPLY, EDIT]) {
       this.#write(to + what, this.#read(from + what));
       this.#write(from + what, '');
@@ -311,7 +311,7 @@ export class Drafts {
     return this.#json<readonly Refused[]>(REFUSED, []);
   }
 
-  keepRefused(messages: readonly Refused[]): void {
+  saveRefused(messages: readonly Refused[]): void {
     this.#write(REFUSED, messages.length === 0 ? '' : JSON.stringify(messages));
   }
 
@@ -336,11 +336,11 @@ export class Drafts {
   ): void {
     const typed = this.of(conversation);
     this.#held.set(keyOf(conversation), change(this.#held.get(keyOf(conversation)) ?? []));
-    this.keep(conversation, typed);
+    this.save(conversation, typed);
   }
 
   #keys(): readonly string[] {
-    return Array.from({ length: this.#storage.length }, (_, place) => this.#storage.key(place) ?? '').filter(
+    return Array.from({ length: this.#storage.length }, (_, index) => this.#storage.key(index) ?? '').filter(
       (key) => key.startsWith(this.#prefix),
     );
   }
@@ -369,9 +369,9 @@ export class Drafts {
   }
 }
 
-const USED = 'conclave.emoji';
+const EMOJI_KEY = 'conclave.emoji';
 const MAX_EMOJI = 16;
-const FIRST = ['👍', '❤️', '😂', '🎉', '😮', '🙏', '👀', '✅'];
+const DEFAULT_EMOJI = ['👍', '❤️', '😂', '🎉', '😮', '🙏', '👀', '✅'];
 
 /** The emoji that the user has chosen, the most recent first. */
 export class RecentEmoji {
@@ -382,17 +382,17 @@ export class RecentEmoji {
   }
 
   get last(): readonly string[] {
-    const used = (this.#storage.getItem(USED) ?? '').split(' ').filter(Boolean);
-    return [...new Set([...used, ...FIRST])].slice(0, MAX_EMOJI);
+    const used = (this.#storage.getItem(EMOJI_KEY) ?? '').split(' ').filter(Boolean);
+    return [...new Set([...used, ...DEFAULT_EMOJI])].slice(0, MAX_EMOJI);
   }
 
   forget(): void {
-    this.#storage.removeItem(USED);
+    this.#storage.removeItem(EMOJI_KEY);
   }
 
   use(emoji: string): void {
     try {
-      this.#storage.setItem(USED, [...new Set([emoji, ...this.last])].slice(0, MAX_EMOJI).join(' '));
+      this.#storage.setItem(EMOJI_KEY, [...new Set([emoji, ...this.last])].slice(0, MAX_EMOJI).join(' '));
     } catch {
       // The browser's storage is full. This is only a convenience.
     }

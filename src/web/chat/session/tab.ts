@@ -70,7 +70,7 @@ export class Tab {
     // After a sign-out, the tab must not continue as another account whose tab was closed.
     const usable =
       tabStorage.getItem(SIGNED_OUT) === null ? all : all.filter(({ account }) => account === null);
-    const device = devices.take(chooseDevice(usable, open, tabStorage.getItem(OWN))?.name ?? randomName());
+    const device = devices.claim(chooseDevice(usable, open, tabStorage.getItem(OWN))?.name ?? randomName());
     tabStorage.setItem(OWN, device.name);
     const last = device.account ?? all.find(({ account }) => account !== null)?.account;
     return new Tab({ storage, tabStorage }, devices, conversation, device.name, {
@@ -103,7 +103,7 @@ export class Tab {
     conversation.onSignedOut = (account) => this.#signedOutElsewhere(account);
     conversation.onEntry = async (code) => (await this.session.command(`pass|${code}`)).kind === 'done';
     addEventListener('pagehide', () => {
-      devices.leave(device, Date.now());
+      devices.release(device, Date.now());
       conversation.leave();
     });
     addEventListener('beforeunload', (event) => {
@@ -239,7 +239,7 @@ export class Tab {
       if (account === null && now.account !== null) this.#tabStorage.removeItem(SIGNED_OUT);
       const isSame = now.account === null || now.account.name === account?.name;
       if (isSame && account !== null && now.refused !== refused)
-        this.draftsOf(account.name).keepRefused(now.refused);
+        this.draftsOf(account.name).saveRefused(now.refused);
       if (account !== null && now.renamed !== renamed)
         for (const [from, to] of now.renamed) {
           if (renamed.has(from)) continue;
@@ -332,7 +332,7 @@ export class Tab {
         if (keyOf(this.session.state.value.account?.name ?? '') === keyOf(account))
           return this.session.refuse(message);
         const drafts = this.draftsOf(account);
-        drafts.keepRefused([...drafts.refused(), message]);
+        drafts.saveRefused([...drafts.refused(), message]);
       });
   }
 }
@@ -449,10 +449,10 @@ function deliverAbandoned(
 }
 
 async function deliver(devices: DeviceStorage, { name }: Device, onRefused: OnRefused): Promise<void> {
-  const { account, saved, places } = devices.take(name);
+  const { account, saved, places } = devices.claim(name);
   const client = new ClientShell(
     { ...webClientOptions(), acknowledge: 'when-shown' },
-    { connect: connectWeb, saved, save: (state) => devices.keep(name, account, state, places) },
+    { connect: connectWeb, saved, save: (state) => devices.save(name, account, state, places) },
     (event) => {
       const refused = event.kind === 'reply' ? refusedBy(event.reply, places) : null;
       if (refused !== null && account !== null) onRefused(account.name, refused);
@@ -460,5 +460,5 @@ async function deliver(devices: DeviceStorage, { name }: Device, onRefused: OnRe
   );
   client.start();
   await client.close(TIMEOUT_MS);
-  devices.leave(name, Date.now());
+  devices.release(name, Date.now());
 }

@@ -83,7 +83,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const left = MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
   const isSendable = (text.trim() !== '' || hasFiles) && left >= 0 && isWhole;
 
-  const returned = useStore(drafts.returned);
+  const returned = useStore(drafts.revision);
   useLayoutEffect(() => {
     if (editing === null) setText(drafts.of(talk));
   }, [talk, editing, returned]);
@@ -103,8 +103,8 @@ export function Composer(props: ComposerProps): JSX.Element {
 
   const type = (typed: string): void => {
     setText(typed);
-    if (editing === null) drafts.keep(talk, typed);
-    else drafts.keepEdit(talk, { id: editing.id, text: typed });
+    if (editing === null) drafts.save(talk, typed);
+    else drafts.saveEdit(talk, { id: editing.id, text: typed });
   };
   const look = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
   const post = (typed: string): void => {
@@ -166,7 +166,7 @@ export function Composer(props: ComposerProps): JSX.Element {
           type(typed);
           setCaret(typed.length);
         }}
-        onGiveBack={(typed) => drafts.giveBack(talk, typed)}
+        onGiveBack={(typed) => drafts.restore(talk, typed)}
       />
       {isStuck && (
         <p class="hint" role="status">
@@ -353,8 +353,8 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   /** Moves the typed text into the draft when the message being edited is gone. */
   const rescue = (): void => {
     const text = drafts.editIn(name)?.text ?? '';
-    drafts.keepEdit(name, null);
-    drafts.giveBack(name, text);
+    drafts.saveEdit(name, null);
+    drafts.restore(name, text);
   };
   useEffect(() => {
     let isWanted = true;
@@ -384,11 +384,11 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
     const begun = drafts.editIn(name);
     const isChanged = begun !== null && begun.text !== withoutFile(editing)?.text;
     if (editing !== null && isChanged) setStopped({ ...begun, line: editing });
-    drafts.keepEdit(name, null);
+    drafts.saveEdit(name, null);
   };
   const answer = useCallback(
     (line: ConversationLine | null): void => {
-      drafts.keepReply(name, line?.id ?? 0);
+      drafts.saveReply(name, line?.id ?? 0);
       setAnswered(line);
     },
     [drafts, name],
@@ -404,14 +404,14 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
     },
     goOn: () => {
       if (stopped === null) return;
-      drafts.keepEdit(name, stopped);
+      drafts.saveEdit(name, stopped);
       setEdited(stopped.line);
       setStopped(null);
     },
     stop: (how) => {
       if (how === 'unfinished') setAside();
       else setStopped(null);
-      drafts.keepEdit(name, null);
+      drafts.saveEdit(name, null);
       setEdited(null);
     },
   };

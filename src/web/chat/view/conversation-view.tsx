@@ -166,7 +166,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       const text = fileIn(message.text)?.caption ?? message.text;
       // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's first message.
       const first = message.isComment === true ? message.about : 0;
-      drafts.giveBack(first > 0 ? `/${first}` : talk.name, text);
+      drafts.restore(first > 0 ? `/${first}` : talk.name, text);
       if (first > 0) thread.open(first, { isToWrite: true });
     },
     onDismiss: (message) => session.dismiss(message),

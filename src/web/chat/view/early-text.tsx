@@ -46,7 +46,7 @@ export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () =
     early.sentLength = 0;
     if (conversation === null) return;
     if (sent !== '') session.send({ to: conversation, text: sent, about: 0 });
-    drafts.giveBack(conversation, rest.trimStart());
+    drafts.restore(conversation, rest.trimStart());
     forget();
     onClose();
     openConversation(conversation);

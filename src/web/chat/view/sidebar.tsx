@@ -85,7 +85,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
     hasBegun.current ||= state.isLoaded && open !== null;
   }, [open, state.isLoaded]);
   const hasDraft = (conversation: Conversation): boolean =>
-    !isOpen(conversation) && drafts.isIn(conversation.name);
+    !isOpen(conversation) && drafts.hasDraft(conversation.name);
   const link = (conversation: Conversation): JSX.Element => (
     <li key={keyOf(conversation.name)}>
       {!isDirectOrGroup(state, conversation.name) ? (
