@@ -146,13 +146,13 @@ export function chooseDevice(
 }
 
 /** An open tab, and the account that is signed in there. */
-export interface Neighbour {
+export interface SignedInTab {
   readonly tab: string;
   readonly account: Account;
 }
 
 /** Finds an open tab that is signed in; null if there is none. */
-export function neighbourIn(devices: readonly Device[], open: ReadonlySet<string>): Neighbour | null {
+export function findSignedInTab(devices: readonly Device[], open: ReadonlySet<string>): SignedInTab | null {
   for (const device of devices) {
     const { account, holder } = device;
     if (account !== null && holder !== null && !isFree(device, open)) return { tab: holder.tab, account };

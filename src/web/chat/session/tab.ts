@@ -11,9 +11,9 @@ import {
   chooseDevice,
   isFree,
   hasHeldDevice,
-  neighbourIn,
+  findSignedInTab,
   type Device,
-  type Neighbour,
+  type SignedInTab,
   type BrowserStorage,
 } from './device-storage.ts';
 import type { Notifier, PushNotices } from './notifications.ts';
@@ -54,7 +54,7 @@ export class Tab {
   readonly #conversation: TabChannel;
   readonly #tabStorage: BrowserStorage;
   /** Another tab with a signed-in account. */
-  readonly neighbour: Neighbour | null;
+  readonly neighbour: SignedInTab | null;
   readonly #drafts = new Map<string, Drafts>();
   #lastName: string | null;
   #open: string | null = null;
@@ -75,7 +75,7 @@ export class Tab {
     const last = device.account ?? all.find(({ account }) => account !== null)?.account;
     return new Tab({ storage, tabStorage }, devices, conversation, device.name, {
       lastName: last?.name ?? null,
-      neighbour: neighbourIn(all, open),
+      neighbour: findSignedInTab(all, open),
     });
   }
 
@@ -84,7 +84,7 @@ export class Tab {
     devices: DeviceStorage,
     conversation: TabChannel,
     device: string,
-    { lastName, neighbour }: { readonly lastName: string | null; readonly neighbour: Neighbour | null },
+    { lastName, neighbour }: { readonly lastName: string | null; readonly neighbour: SignedInTab | null },
   ) {
     this.#storage = storage;
     this.#tabStorage = tabStorage;
@@ -157,7 +157,7 @@ export class Tab {
   }
 
   /** Signs in as the account of the other tab, without its password. */
-  async follow({ tab, account }: Neighbour): Promise<Outcome> {
+  async follow({ tab, account }: SignedInTab): Promise<Outcome> {
     const code = randomName();
     const outcome = (await this.#conversation.askForEntry(tab, code))
       ? await this.session.loginWith(`enter|${account.id}|${code}`)
