@@ -101,7 +101,7 @@ it('a message that was looked for does not open once the reader has turned back 
   const page = new Page();
   page.hear(900);
   const opened = page.loader.open('#g', 50);
-  page.loader.leave('#g');
+  page.loader.showNewest('#g');
   await page.answer('ok', 'more', 49, 50);
   await page.answer('ok', 'more', 51, 52);
   await opened;

@@ -95,7 +95,7 @@ it('people are known from the start, and those who speak are asked for', async (
     return Promise.resolve(answers[question] ?? reply('invalid', ''));
   });
   await book.load();
-  await book.need(['mia', 'Zoe', 'zoe']);
+  await book.ensure(['mia', 'Zoe', 'zoe']);
   expect([...store.value.people.values()].map((one) => one.displayName)).toEqual(['Mia Q.', '', 'Zoë']);
   expect(asked).toEqual(Object.keys(answers));
   expect(store.value.features).toBe('all');

@@ -77,7 +77,7 @@ export function ActivityView({ state, session }: ActivityViewProps): JSX.Element
     return state.quoted.get(id) ?? threads.lines.find((line) => line.id === id);
   };
   useEffect(() => {
-    void session.people.need(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
+    void session.people.ensure(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
     for (const { kind, newest } of isThreads ? [] : groups) {
       const about = kind === 'replies' ? newest.thread : newest.about;
       void session.annotations.loadQuote({ kind: 'text', about, conversation: newest.conversation });

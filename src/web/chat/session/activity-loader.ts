@@ -32,7 +32,7 @@ export interface EntryPage {
 /** Loads the user's mentions and thread replies from all rooms, and keeps them up to date. */
 export class ActivityLoader {
   readonly #state: Store<ChatState>;
-  readonly #ask: (line: string) => Promise<ClientReply>;
+  readonly #request: (line: string) => Promise<ClientReply>;
   readonly #marks: MarkStorage;
   /** Whether the node pushes new entries. A node of an earlier release is queried after each reply and mention instead. */
   #isPushed = true;
@@ -42,12 +42,12 @@ export class ActivityLoader {
 
   constructor(
     state: Store<ChatState>,
-    ask: (line: string) => Promise<ClientReply>,
+    request: (line: string) => Promise<ClientReply>,
     storage = browserStorage('localStorage'),
   ) {
     this.#state = state;
-    this.#ask = ask;
-    this.#marks = new MarkStorage(storage, ask);
+    this.#request = request;
+    this.#marks = new MarkStorage(storage, request);
     let before = state.value;
     state.listen(() => {
       const wasReady = isReady(before);
@@ -172,7 +172,7 @@ export class ActivityLoader {
 
   /** Requests pages until one has lines, because a node that is still scanning the history returns none. On a refusal, returns its code. */
   async #list(question: string, below: number, read: typeof readEntry): Promise<EntryPage | string> {
-    const { code, lines, text } = await this.#ask(below === 0 ? question : `${question}|${below}`);
+    const { code, lines, text } = await this.#request(below === 0 ? question : `${question}|${below}`);
     if (code !== 'ok') return code;
     const downTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
     if (lines.length === 0 && downTo > 0) return this.#list(question, downTo, read);

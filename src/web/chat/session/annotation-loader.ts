@@ -9,16 +9,16 @@ import { readReactions } from '../../../client/messages.ts';
 /** Loads reactions, pins and quoted messages for the messages that are shown. Notices report changes, but not those during a disconnection. */
 export class AnnotationLoader {
   readonly #state: Store<ChatState>;
-  readonly #ask: (line: string) => Promise<ClientReply>;
+  readonly #request: (line: string) => Promise<ClientReply>;
   /** The pages whose reactions, and the conversations whose pins, were requested since the last connection. */
   #requested = new Set<string>();
   /** The IDs of the quoted messages that are being loaded. */
   readonly #loadingQuotes = new Set<number>();
   #shown: string | null = null;
 
-  constructor(state: Store<ChatState>, ask: (line: string) => Promise<ClientReply>) {
+  constructor(state: Store<ChatState>, request: (line: string) => Promise<ClientReply>) {
     this.#state = state;
-    this.#ask = ask;
+    this.#request = request;
   }
 
   /** Loads the annotations of a conversation when it is opened, or when more of its lines are loaded. */
@@ -58,7 +58,7 @@ export class AnnotationLoader {
   }
 
   async loadPins(name: string): Promise<void> {
-    const reply = await this.#ask(`pins|${name}`);
+    const reply = await this.#request(`pins|${name}`);
     if (reply.code !== 'ok') return;
     const pins = reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
     this.#state.change((state) =>
@@ -70,7 +70,7 @@ export class AnnotationLoader {
 
   /** Loads a message by its ID, from any conversation; null if the account cannot see it. */
   async find(id: number): Promise<ConversationLine | null> {
-    const reply = await this.#ask(`show|${id}`);
+    const reply = await this.#request(`show|${id}`);
     return reply.code === 'ok' ? (parseConversationLine(reply.lines[0] ?? '') ?? null) : null;
   }
 
@@ -83,7 +83,7 @@ export class AnnotationLoader {
     let from = firstId(unknown);
     const to = lastId(unknown) ?? 0;
     while (from !== undefined) {
-      const reply: ClientReply = await this.#ask(`reactions|${name}|${from}|${to}`);
+      const reply: ClientReply = await this.#request(`reactions|${name}|${from}|${to}`);
       if (reply.code !== 'ok') return;
       const found = reply.lines.map((fields) => {
         const [id = ''] = fields.split('|', 1);

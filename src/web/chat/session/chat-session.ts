@@ -377,7 +377,7 @@ export class ChatSession {
           this.#change(notice.conversation, { receivedUpTo: notice.id });
         return;
       case 'presence':
-        void this.people.need([notice.name]);
+        void this.people.ensure([notice.name]);
         return this.#set({ online: withPresence(this.state.value.online, notice.name, notice.now) });
       case 'gap':
         this.state.change((state) => ({

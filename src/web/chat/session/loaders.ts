@@ -36,7 +36,7 @@ const PREVIEW_LINES = 5;
  */
 export class ListLoader {
   readonly #state: Store<ChatState>;
-  readonly #ask: (line: string) => Promise<ClientReply>;
+  readonly #request: (line: string) => Promise<ClientReply>;
   readonly #history: HistoryLoader;
   readonly #people: ProfileLoader;
   #loading: Promise<void> = Promise.resolve();
@@ -45,13 +45,13 @@ export class ListLoader {
 
   constructor(
     state: Store<ChatState>,
-    ask: (line: string) => Promise<ClientReply>,
+    request: (line: string) => Promise<ClientReply>,
     history: HistoryLoader,
     people: ProfileLoader,
   ) {
     this.#people = people;
     this.#state = state;
-    this.#ask = ask;
+    this.#request = request;
     this.#history = history;
   }
 
@@ -60,32 +60,32 @@ export class ListLoader {
     // A call during a request queues one more request, so that its result is not stale.
     this.#loadingAgain ??= this.#loading.then(() => {
       this.#loadingAgain = null;
-      this.#loading = this.#askAll();
+      this.#loading = this.#loadAll();
       return this.#loading;
     });
     return this.#loadingAgain;
   }
 
-  async #askAll(): Promise<void> {
+  async #loadAll(): Promise<void> {
     // Rooms come first. Without them, a conversation would show neither its display name nor the composer.
-    const rooms = await this.#ask('rooms');
+    const rooms = await this.#request('rooms');
     if (rooms.code === 'ok') {
       const known = rooms.lines.map(readRoom);
       this.#set({ rooms: new Map(known.map((room) => [keyOf(room.name), room])) });
     }
-    const asked = this.#state.value;
-    const chats = await this.#ask('chats');
+    const stateAtRequest = this.#state.value;
+    const chats = await this.#request('chats');
     if (chats.code === 'ok')
-      this.#state.change((state) => withChats(state, chats.lines.map(readChat), asked));
+      this.#state.change((state) => withChats(state, chats.lines.map(readChat), stateAtRequest));
     // Subscribes first, so that no profile change during the loading is missed.
-    await this.#ask('who|on');
+    await this.#request('who|on');
     await this.#people.load();
-    const who = await this.#ask('who');
+    const who = await this.#request('who');
     if (who.code === 'ok') this.#set({ online: byKey(who.lines) });
-    const blocked = await this.#ask('blocked');
+    const blocked = await this.#request('blocked');
     if (blocked.code === 'ok') this.#state.change((state) => withBlocked(state, byKey(blocked.lines)));
     // Only the reply to `apps` reveals whether the cluster runs version 5 of the rules.
-    if (!this.#state.value.hasVersion5) this.#set({ hasVersion5: (await this.#ask('apps')).code === 'ok' });
+    if (!this.#state.value.hasVersion5) this.#set({ hasVersion5: (await this.#request('apps')).code === 'ok' });
     await this.loadOwnAccount();
     void this.#loadPreviews();
   }
@@ -94,18 +94,18 @@ export class ListLoader {
   async loadOwnAccount(): Promise<void> {
     const { hasVersion5, account } = this.#state.value;
     if (!hasVersion5 || account === null) return;
-    const { code, lines } = await this.#ask(`people|@${account.name}`);
+    const { code, lines } = await this.#request(`people|@${account.name}`);
     // The request fails without a majority. The known values are kept.
     if (code !== 'ok') return;
-    const [, facts = ''] = lines[0]?.split('|') ?? [];
-    const fact = (name: string): string =>
-      facts
+    const [, fields = ''] = lines[0]?.split('|') ?? [];
+    const field = (name: string): string =>
+      fields
         .split(';')
         .find((it) => it.startsWith(`${name}=`))
         ?.slice(name.length + 1) ?? '';
-    const password = fact('password') === 'none' ? 'none' : 'own';
-    const own = { mail: fact('mail'), company: fact('company'), lapses: fact('lapses'), password } as const;
-    this.#set({ quietUntil: fact('quiet'), quietHours: fact('hours'), own });
+    const password = field('password') === 'none' ? 'none' : 'own';
+    const own = { mail: field('mail'), company: field('company'), lapses: field('lapses'), password } as const;
+    this.#set({ quietUntil: field('quiet'), quietHours: field('hours'), own });
   }
 
   /** Loads the last messages for the list, in the background. */
@@ -143,15 +143,15 @@ const AROUND = 50;
 /** Loads the history of a conversation as it is needed. */
 export class HistoryLoader {
   readonly #state: Store<ChatState>;
-  readonly #ask: (line: string) => Promise<ClientReply>;
+  readonly #request: (line: string) => Promise<ClientReply>;
   /** Pending requests for history, by conversation. */
   readonly #loading = new Map<string, Promise<void>>();
   /** The line that the user last jumped to, by conversation. */
-  readonly #wanted = new Map<string, number>();
+  readonly #jumpTargets = new Map<string, number>();
 
-  constructor(state: Store<ChatState>, ask: (line: string) => Promise<ClientReply>) {
+  constructor(state: Store<ChatState>, request: (line: string) => Promise<ClientReply>) {
     this.#state = state;
-    this.#ask = ask;
+    this.#request = request;
   }
 
   /** Loads the lines before the oldest one shown, or the newest lines if none are loaded. */
@@ -168,7 +168,7 @@ export class HistoryLoader {
     for (let turn = 0; turn < MAX_REQUESTS; turn += 1) {
       const conversation = this.#conversation(name);
       // The user has jumped to another line.
-      if (this.#wanted.has(keyOf(name))) return conversation;
+      if (this.#jumpTargets.has(keyOf(name))) return conversation;
       const first = firstId(conversation.pages);
       if (
         conversation.older === 'nothing' ||
@@ -192,7 +192,7 @@ export class HistoryLoader {
 
   /** Loads the first unread message, and returns its ID; 0 if there is none. */
   async findUnread(name: string): Promise<number> {
-    this.leave(name);
+    this.showNewest(name);
     const conversation = await this.loadUnread(name);
     const me = this.#state.value.account?.name ?? '';
     return textsAfter(conversation, lastReadId(conversation, me), me)[0]?.id ?? 0;
@@ -203,8 +203,8 @@ export class HistoryLoader {
     if (older === 'nothing') return;
     const from = older === 'more' ? firstId(pages) : undefined;
     const load = (): Promise<HistoryRange | null> => this.#fetchRange(name, 'before', from, count);
-    const outcome = await this.#apply(name, load, (conversation, piece) =>
-      withHistory(conversation, piece.lines, piece.beyond),
+    const outcome = await this.#apply(name, load, (conversation, range) =>
+      withHistory(conversation, range.lines, range.beyond),
     );
     if (outcome === 'outdated') await this.#loadNewest(name, count);
   }
@@ -218,8 +218,8 @@ export class HistoryLoader {
       await this.#apply(
         name,
         () => this.#fetchRange(name, 'after', last, MAX_LINES),
-        (conversation, piece) =>
-          lastId(conversation.excerpt?.pages ?? []) === last ? withNewer(conversation, piece) : conversation,
+        (conversation, range) =>
+          lastId(conversation.excerpt?.pages ?? []) === last ? withNewer(conversation, range) : conversation,
       );
     });
   }
@@ -228,8 +228,8 @@ export class HistoryLoader {
   async open(name: string, id: number): Promise<void> {
     const { pages, excerpt } = this.#conversation(name);
     if (hasLine(excerpt?.pages ?? [], id)) return;
-    if (hasLine(pages, id)) return this.leave(name);
-    this.#wanted.set(keyOf(name), id);
+    if (hasLine(pages, id)) return this.showNewest(name);
+    this.#jumpTargets.set(keyOf(name), id);
     const load = async (): Promise<readonly [HistoryRange, HistoryRange] | null> => {
       const before = await this.#fetchRange(name, 'before', id + 1, AROUND);
       // It may have expired, or be in a room that the account has left.
@@ -239,15 +239,15 @@ export class HistoryLoader {
     };
     await this.#apply(name, load, (conversation, [before, after]) =>
       // Meanwhile the user may have jumped elsewhere or back to the end, or the newest lines may have arrived and include this one.
-      this.#wanted.get(keyOf(name)) === id && !hasLine(conversation.pages, id)
+      this.#jumpTargets.get(keyOf(name)) === id && !hasLine(conversation.pages, id)
         ? withExcerpt(conversation, before, after)
         : conversation,
     );
   }
 
   /** Closes the excerpt, so that the newest lines are shown again. */
-  leave(name: string): void {
-    this.#wanted.delete(keyOf(name));
+  showNewest(name: string): void {
+    this.#jumpTargets.delete(keyOf(name));
     if (this.#conversation(name).excerpt !== null)
       this.#change(name, (conversation) => ({ ...conversation, excerpt: null }));
   }
@@ -259,8 +259,8 @@ export class HistoryLoader {
       name,
       () => this.#fetchRange(name, 'before', first, MAX_LINES),
       // The user may have opened another excerpt since the request.
-      (conversation, piece) =>
-        firstId(conversation.excerpt?.pages ?? []) === first ? withOlder(conversation, piece) : conversation,
+      (conversation, range) =>
+        firstId(conversation.excerpt?.pages ?? []) === first ? withOlder(conversation, range) : conversation,
     );
   }
 
@@ -273,12 +273,12 @@ export class HistoryLoader {
     load: () => Promise<Answer | null>,
     change: (conversation: Conversation, answer: Answer) => Conversation,
   ): Promise<'done' | 'outdated' | 'no-answer'> {
-    const asked = this.#state.value;
-    const before = asked.conversations.get(keyOf(name));
+    const stateAtRequest = this.#state.value;
+    const before = stateAtRequest.conversations.get(keyOf(name));
     const answer = await load();
     const { account, conversations } = this.#state.value;
     const now = conversations.get(keyOf(name));
-    if (answer === null || account?.id !== asked.account?.id || (before !== undefined && now === undefined))
+    if (answer === null || account?.id !== stateAtRequest.account?.id || (before !== undefined && now === undefined))
       return 'no-answer';
     if ((now?.gaps ?? 0) !== (before?.gaps ?? 0)) return 'outdated';
     this.#change(name, (conversation) => change(conversation, answer));
@@ -293,7 +293,7 @@ export class HistoryLoader {
     count: number,
   ): Promise<HistoryRange | null> {
     const where = from === undefined ? '' : `|${direction}|${from}`;
-    const reply = await this.#ask(`history|${name}${where}|${count}`);
+    const reply = await this.#request(`history|${name}${where}|${count}`);
     if (reply.code !== 'ok' && reply.code !== 'not-found') return null;
     const lines = reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []);
     const beyond = reply.code === 'ok' && reply.text === 'more' ? 'more' : 'nothing';
@@ -328,31 +328,31 @@ const MAX_PAGES = 3;
 /** Loads and caches people's profiles: display names, statuses and away messages. */
 export class ProfileLoader {
   readonly #state: Store<ChatState>;
-  readonly #ask: (line: string) => Promise<ClientReply>;
-  readonly #asked = new Set<string>();
+  readonly #request: (line: string) => Promise<ClientReply>;
+  readonly #requested = new Set<string>();
   /** Once loaded, profiles are kept current by notices while the page is connected. */
   #isLoaded = false;
   /** Incremented with each connection, to detect stale replies from an earlier one. */
-  #round = 0;
+  #generation = 0;
 
-  constructor(state: Store<ChatState>, ask: (line: string) => Promise<ClientReply>) {
+  constructor(state: Store<ChatState>, request: (line: string) => Promise<ClientReply>) {
     this.#state = state;
-    this.#ask = ask;
+    this.#request = request;
   }
 
   /** Loads the first pages of profiles, and detects whether the cluster supports profiles. */
   async load(): Promise<void> {
     if (this.#isLoaded) return;
-    const round = this.#round;
+    const round = this.#generation;
     let rest = '';
     for (let page = 0; page < MAX_PAGES; page += 1) {
-      const reply = await this.#ask(`people|${rest}`);
+      const reply = await this.#request(`people|${rest}`);
       if (reply.code !== 'ok') {
         if (reply.code === 'invalid') this.#state.change((state) => ({ ...state, features: 'basics' }));
         return;
       }
-      this.#learn(reply.lines.map(readPerson));
-      this.#isLoaded = round === this.#round;
+      this.#cache(reply.lines.map(readPerson));
+      this.#isLoaded = round === this.#generation;
       const next = /^more\|(\d+)/.exec(reply.text)?.[1];
       if (next === undefined) return;
       rest = `|${next}`;
@@ -362,35 +362,35 @@ export class ProfileLoader {
   /** Marks the profiles for reloading, because changes may have been missed. */
   expire(): void {
     this.#isLoaded = false;
-    this.#round += 1;
-    this.#asked.clear();
+    this.#generation += 1;
+    this.#requested.clear();
   }
 
   /** Searches for people with these words in one of their names. */
   async find(words: string): Promise<readonly Person[]> {
-    const reply = await this.#ask(`people|${words.replaceAll(/[|@]/g, '')}`);
+    const reply = await this.#request(`people|${words.replaceAll(/[|@]/g, '')}`);
     const found = reply.code === 'ok' ? reply.lines.map(readPerson) : [];
-    this.#learn(found);
+    this.#cache(found);
     return found;
   }
 
   /** Reloads one profile. */
   async refresh(name: string): Promise<void> {
-    const reply = await this.#ask(`people|@${name}`);
-    if (reply.code === 'ok') this.#learn(reply.lines.map(readPerson));
+    const reply = await this.#request(`people|@${name}`);
+    if (reply.code === 'ok') this.#cache(reply.lines.map(readPerson));
   }
 
   /** Loads the profiles of these people, unless they are cached. */
-  async need(names: readonly string[]): Promise<void> {
+  async ensure(names: readonly string[]): Promise<void> {
     for (const name of new Set(names.map(keyOf))) {
       const { people, features } = this.#state.value;
-      if (features !== 'all' || people.has(name) || this.#asked.has(name) || name.includes('~')) continue;
-      this.#asked.add(name);
+      if (features !== 'all' || people.has(name) || this.#requested.has(name) || name.includes('~')) continue;
+      this.#requested.add(name);
       await this.refresh(name);
     }
   }
 
-  #learn(found: readonly Person[]): void {
+  #cache(found: readonly Person[]): void {
     this.#state.change((state) => {
       const people = new Map(state.people);
       for (const person of found) people.set(keyOf(person.name), person);

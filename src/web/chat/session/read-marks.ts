@@ -9,7 +9,7 @@ import type { Store } from './store.ts';
 /** Moves the account's read marks, and keeps the unread counts in step with them. A read mark is the last line that the user has read in a conversation. */
 export class ReadMarks {
   readonly #state: Store<ChatState>;
-  readonly #ask: (line: string) => Promise<ClientReply>;
+  readonly #request: (line: string) => Promise<ClientReply>;
   readonly #loadCounts: () => Promise<void>;
   /** By conversation: the command to send next; null while one is in flight and none follows it. */
   readonly #next = new Map<string, string | null>();
@@ -19,11 +19,11 @@ export class ReadMarks {
   /** @param loadCounts reloads the counts from the cluster, which include messages that are not loaded here. */
   constructor(
     state: Store<ChatState>,
-    ask: (line: string) => Promise<ClientReply>,
+    request: (line: string) => Promise<ClientReply>,
     loadCounts: () => Promise<void>,
   ) {
     this.#state = state;
-    this.#ask = ask;
+    this.#request = request;
     this.#loadCounts = loadCounts;
   }
 
@@ -111,7 +111,7 @@ export class ReadMarks {
   async #send(name: string): Promise<void> {
     for (let line = this.#next.get(name); typeof line === 'string'; line = this.#next.get(name)) {
       this.#next.set(name, null);
-      await this.#ask(line);
+      await this.#request(line);
     }
     this.#next.delete(name);
   }

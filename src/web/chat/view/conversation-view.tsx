@@ -137,13 +137,13 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const answers = useMemo(() => summarizeReplies(pages), [pages]);
   useEffect(() => {
     annotations.load(name);
-    void session.people.need(pages.flatMap(({ lines }) => lines.map(({ from }) => from)));
+    void session.people.ensure(pages.flatMap(({ lines }) => lines.map(({ from }) => from)));
   }, [session, name, pages, state.features]);
   // After leaving the conversation, it opens with the newest lines again.
-  useEffect(() => () => history.leave(name), [history, name]);
+  useEffect(() => () => history.showNewest(name), [history, name]);
   const files = useFiles(talk.name, session, state.features === 'all' && !isOutside, setProblem);
   const send = (text: string): void => {
-    history.leave(name);
+    history.showNewest(name);
     subject.answer(null);
     subject.stop('done');
     const hasFiles = files.field?.hasFiles === true;
@@ -222,7 +222,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 onMenu={actions.onMenu}
                 onOlder={onOlder}
                 onNewer={onNewer}
-                onNewest={() => history.leave(name)}
+                onNewest={() => history.showNewest(name)}
                 onSeen={onSeen}
                 onUnread={() => void toUnread()}
                 onReadAll={() => session.marks.readAll(name)}

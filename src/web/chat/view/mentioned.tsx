@@ -143,6 +143,6 @@ async function outsidersIn(text: string, room: string, session: ChatSession): Pr
   // The user is a member, so an empty list means that the request failed.
   if (members.size === 0) return [];
   const others = called.filter((name) => !members.has(name));
-  await session.people.need(others.slice(0, MAX_NAMES));
+  await session.people.ensure(others.slice(0, MAX_NAMES));
   return others.filter((name) => session.state.value.people.has(name));
 }

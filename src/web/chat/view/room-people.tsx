@@ -53,7 +53,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   const found = findNames(members ?? [], sought.trim(), MAX_SHOWN);
   // Loads the profiles of listed members who have a picture. In a large cluster, not all profiles are loaded in advance.
   useEffect(
-    () => void session.people.need(found.flatMap((it) => (it.picture === undefined ? [] : it.name))),
+    () => void session.people.ensure(found.flatMap((it) => (it.picture === undefined ? [] : it.name))),
     [session, members, sought],
   );
   return (

@@ -117,7 +117,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   useEffect(() => {
     // The reactions of a page are requested only once, so this waits until the whole thread is loaded.
     if (isLoaded) session.annotations.loadPages(conversation.name, [page]);
-    void session.people.need(lines.map(({ from }) => from));
+    void session.people.ensure(lines.map(({ from }) => from));
   }, [session, page, isLoaded]);
   const scroller = useRef<HTMLDivElement>(null);
   // Marks the visible replies as seen in Activity. They stay unread in the room, whose read mark cannot skip other messages.
