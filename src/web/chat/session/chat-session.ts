@@ -44,7 +44,7 @@ import { ActivityLoader } from './activity-loader.ts';
 import { HistoryLoader, ProfileLoader, ListLoader } from './loaders.ts';
 import { AnnotationLoader } from './annotation-loader.ts';
 import { ReadMarks } from './read-marks.ts';
-import { linkAfter, readNotice, withPresence } from './notices.ts';
+import { connectionAfter, readNotice, withPresence } from './notices.ts';
 import { Store } from './store.ts';
 import { pageSetting } from '../account/arrival.ts';
 import { connectWeb, webClientOptions, webNodes } from './connection.ts';
@@ -360,7 +360,7 @@ export class ChatSession {
   }
 
   #statusChanged(status: ClientStatus): void {
-    const link = linkAfter(this.state.value.link, status);
+    const link = connectionAfter(this.state.value.link, status);
     this.#set({ link, queue: null });
     if (status.kind !== 'connected' || this.state.value.account === null) return;
     this.people.expire();

@@ -26,7 +26,7 @@ export type Notice =
   | { readonly kind: 'logged-out'; readonly why: string };
 
 /** The translation key for each reason in a `!logged-out` notice. */
-const WHY = {
+const LOGOUT_REASONS = {
   deleted: 'accountDeleted',
   password: 'passwordChanged',
   operator: 'operatorSignedOut',
@@ -70,7 +70,7 @@ export function readNotice(name: string, text: string): Notice {
         why:
           text === 'lapsed'
             ? say('signedOutLapsed', { name: pageSetting('company') ?? '' })
-            : say(WHY[text as keyof typeof WHY] ?? 'signedOut'),
+            : say(LOGOUT_REASONS[text as keyof typeof LOGOUT_REASONS] ?? 'signedOut'),
       };
     default:
       return { kind: 'other' };
@@ -90,7 +90,7 @@ export function withPresence(
 }
 
 /** The state of the connection after an event of the client. */
-export function linkAfter(link: ConnectionState, status: ClientStatus): ConnectionState {
+export function connectionAfter(link: ConnectionState, status: ClientStatus): ConnectionState {
   switch (status.kind) {
     case 'connecting':
     case 'resting':
