@@ -75,7 +75,7 @@ class Desk implements NotificationDisplay {
   async hear(...lines: readonly ConversationLine[]): Promise<void> {
     const told = lines.map((one) => {
       this.state.change((state) => withNewLine(state, one, 'elsewhere'));
-      return this.notifier.heard(one);
+      return this.notifier.onLine(one);
     });
     await Promise.all(told);
   }
@@ -89,7 +89,7 @@ class Desk implements NotificationDisplay {
 
 async function desk(): Promise<Desk> {
   const made = new Desk();
-  await made.notifier.turn('on');
+  await made.notifier.toggle('on');
   return made;
 }
 

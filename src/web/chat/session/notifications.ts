@@ -22,7 +22,7 @@ import type { Outcome } from './chat-session.ts';
 import { say } from '../words/all.ts';
 import { listed } from '../words/say.ts';
 
-const WANTED = 'conclave.notifications';
+const ENABLED_KEY = 'conclave.notifications';
 const MAX_CHARACTERS = 200;
 /** The delay before a notification is shown, because the user may be reading the message in another tab or on another device. */
 const NOTIFY_DELAY_MS = 500;
@@ -57,24 +57,24 @@ export interface NotificationDisplay {
 /** Shows browser notifications for messages, if enabled. Updates them when a message is edited, and closes them when it is read. */
 export class Notifier {
   readonly #storage: BrowserStorage;
-  readonly #board: NotificationDisplay;
+  readonly #display: NotificationDisplay;
   readonly #state: Store<ChatState>;
   readonly #loadOwnAccount: () => Promise<void>;
   readonly #delayMs: number;
-  #isLooking = false;
+  #isChecking = false;
   #isOutdated = false;
 
   /** @param loadOwnAccount reloads the do-not-disturb time and the quiet hours, because no notice reports a change on another device. */
   constructor(
     storage: BrowserStorage,
-    board: NotificationDisplay,
+    display: NotificationDisplay,
     state: Store<ChatState>,
     loadOwnAccount: () => Promise<void>,
     delayMs = NOTIFY_DELAY_MS,
   ) {
     this.#loadOwnAccount = loadOwnAccount;
     this.#storage = storage;
-    this.#board = board;
+    this.#display = display;
     this.#state = state;
     this.#delayMs = delayMs;
     let before = state.value;
@@ -94,17 +94,17 @@ export class Notifier {
   get state(): Notifications {
     if (!('Notification' in globalThis) || !isSecureContext) return 'unavailable';
     if (Notification.permission === 'denied') return 'blocked';
-    return Notification.permission === 'granted' && this.#storage.getItem(WANTED) === 'on' ? 'on' : 'off';
+    return Notification.permission === 'granted' && this.#storage.getItem(ENABLED_KEY) === 'on' ? 'on' : 'off';
   }
 
-  async turn(wanted: 'on' | 'off'): Promise<Notifications> {
+  async toggle(wanted: 'on' | 'off'): Promise<Notifications> {
     if (wanted === 'on' && this.state !== 'unavailable') await Notification.requestPermission();
-    this.#storage.setItem(WANTED, wanted);
+    this.#storage.setItem(ENABLED_KEY, wanted);
     return this.state;
   }
 
   /** Handles a line from another user. Shows a notification for a message, or updates one after an edit, a deletion or a purge. */
-  async heard(line: ConversationLine): Promise<void> {
+  async onLine(line: ConversationLine): Promise<void> {
     if (this.state !== 'on') return;
     const { kind, about, conversation, id } = line;
     if (kind === 'edit' || kind === 'deletion') return this.#changed(line, about);
@@ -115,22 +115,22 @@ export class Notifier {
     });
     const now = this.#lineNow(conversation, id) ?? line;
     const note = this.#noteOf(line);
-    if (!isText(now) || !isWanted(this.#state.value, now) || !isDue(this.#state.value, note)) return;
+    if (!isText(now) || !isWanted(this.#state.value, now) || !isStillUnread(this.#state.value, note)) return;
     await this.#loadOwnAccount();
     // Meanwhile it may have been read, or deleted.
     const last = this.#lineNow(conversation, id) ?? now;
-    if (isText(last) && isDue(this.#state.value, note) && !isSilenced(this.#state.value))
+    if (isText(last) && isStillUnread(this.#state.value, note) && !isSilenced(this.#state.value))
       await this.#show(last, note, 'aloud');
   }
 
   /** Removes all notifications of an account. */
   async forget(account: string): Promise<void> {
-    for (const notification of await this.#board.shown())
+    for (const notification of await this.#display.shown())
       if (notification.data?.account === keyOf(account)) notification.close();
   }
 
   async #changed({ kind, from, conversation, text }: ConversationLine, id: number): Promise<void> {
-    for (const notification of await this.#board.shown()) {
+    for (const notification of await this.#display.shown()) {
       const { data } = notification;
       if (data?.id !== id) continue;
       if (kind === 'deletion') notification.close();
@@ -141,11 +141,11 @@ export class Notifier {
   /** Closes the notifications of messages that an operator purged. The conversation no longer holds them at this point. */
   async #cleared(line: ConversationLine): Promise<void> {
     const clearing = clearingIn(line);
-    for (const notification of await this.#board.shown()) {
+    for (const notification of await this.#display.shown()) {
       const { conversation = '', id = 0 } = notification.data ?? {};
       const isThere = this.#lineNow(conversation, id) !== undefined;
-      const isMeant = clearing !== null && id >= clearing.first && id <= clearing.last;
-      if (isMeant && !isThere && keyOf(conversation) === keyOf(line.conversation)) notification.close();
+      const isInRange = clearing !== null && id >= clearing.first && id <= clearing.last;
+      if (isInRange && !isThere && keyOf(conversation) === keyOf(line.conversation)) notification.close();
     }
   }
 
@@ -163,7 +163,7 @@ export class Notifier {
         : isRoom(conversation)
           ? say('saidIn', { name: who, room: conversationName(this.#state.value, conversation) })
           : who;
-    return this.#board.show(title, {
+    return this.#display.show(title, {
       body: firstGraphemes(
         spokenText(text, (name) => shownName(this.#state.value.people, name)),
         MAX_CHARACTERS,
@@ -180,14 +180,14 @@ export class Notifier {
   async #withdrawOutdated(): Promise<void> {
     if (this.state !== 'on') return;
     this.#isOutdated = true;
-    if (this.#isLooking) return;
-    this.#isLooking = true;
+    if (this.#isChecking) return;
+    this.#isChecking = true;
     while (this.#isOutdated) {
       this.#isOutdated = false;
-      for (const notification of await this.#board.shown())
-        if (notification.data !== null && !isDue(this.#state.value, notification.data)) notification.close();
+      for (const notification of await this.#display.shown())
+        if (notification.data !== null && !isStillUnread(this.#state.value, notification.data)) notification.close();
     }
-    this.#isLooking = false;
+    this.#isChecking = false;
   }
 
   #noteOf({ conversation, id }: ConversationLine): Note {
@@ -196,8 +196,8 @@ export class Notifier {
   }
 
   #lineNow(conversation: string, id: number): ConversationLine | undefined {
-    const talk = this.#state.value.conversations.get(keyOf(conversation));
-    return talk && linesOf(talk).find((line) => line.id === id);
+    const target = this.#state.value.conversations.get(keyOf(conversation));
+    return target && linesOf(target).find((line) => line.id === id);
   }
 }
 
@@ -210,7 +210,7 @@ function isWanted(state: ChatState, line: ConversationLine): boolean {
 }
 
 /** Whether the account still needs the notification. True for other accounts, and before the read marks are loaded. */
-export function isDue({ account, conversations, isLoaded, activity }: ChatState, note: Note): boolean {
+export function isStillUnread({ account, conversations, isLoaded, activity }: ChatState, note: Note): boolean {
   if (keyOf(account?.name ?? '') !== note.account || !isLoaded) return true;
   const conversation = conversations.get(keyOf(note.conversation));
   // A reply may have been read in its thread, and a comment is not unread in its room.
@@ -357,7 +357,7 @@ export class PushNotices {
     const key = await this.#key();
     // The cluster does not send push notifications at the moment.
     if (key === null) return { kind: 'done' };
-    const { endpoint, keys } = (await subscribed(key))?.toJSON() ?? {};
+    const { endpoint, keys } = (await ensureSubscription(key))?.toJSON() ?? {};
     const outcome: Outcome =
       endpoint === undefined
         ? { kind: 'refused', why: say('pushUnreachable') }
@@ -373,8 +373,8 @@ export class PushNotices {
     const timeout = new Promise((resolve) => {
       setTimeout(resolve, TIMEOUT_MS);
     });
-    const told = Promise.race([this.#server.command(`unpush|${known.endpoint}`), timeout]);
-    await Promise.all([told, known.unsubscribe()]);
+    const removal = Promise.race([this.#server.command(`unpush|${known.endpoint}`), timeout]);
+    await Promise.all([removal, known.unsubscribe()]);
   }
 
   /** Unsubscribes at sign-out. Another account's subscription stays. */
@@ -399,10 +399,10 @@ async function subscription(): Promise<PushSubscription | null> {
 }
 
 /** Returns the subscription for the cluster with this key, and creates it if necessary. Returns null if that fails. */
-async function subscribed(applicationServerKey: string): Promise<PushSubscription | null> {
+async function ensureSubscription(applicationServerKey: string): Promise<PushSubscription | null> {
   const known = await subscription();
   const madeFor = known?.options?.applicationServerKey ?? null;
-  if (known !== null && (madeFor === null || asText(madeFor) === applicationServerKey)) return known;
+  if (known !== null && (madeFor === null || toBase64Url(madeFor) === applicationServerKey)) return known;
   try {
     await known?.unsubscribe();
     const worker = await navigator.serviceWorker.ready;
@@ -413,7 +413,7 @@ async function subscribed(applicationServerKey: string): Promise<PushSubscriptio
 }
 
 /** Encodes bytes in base64url, the format of the cluster's key. */
-const asText = (bytes: ArrayBuffer): string =>
+const toBase64Url = (bytes: ArrayBuffer): string =>
   btoa(String.fromCharCode(...new Uint8Array(bytes)))
     .replaceAll('+', '-')
     .replaceAll('/', '_')

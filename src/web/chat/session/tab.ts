@@ -319,7 +319,7 @@ export class Tab {
     const alarms = await this.#loadNotifiers();
     // Waits for Activity, which shows whether the line is in one of the user's threads.
     await this.session.activity.isLoaded;
-    await alarms?.notifier.heard(line);
+    await alarms?.notifier.onLine(line);
   }
 
   /** Sends the messages that closed tabs have left unsent. */

@@ -250,7 +250,7 @@ function NotificationSettings({ notifier }: { readonly notifier: Notifier }): JS
         <Button
           look={notifications === 'on' ? 'plain' : 'primary'}
           onClick={() =>
-            void notifier.turn(notifications === 'on' ? 'off' : 'on').then((now) => setNotifications(now))
+            void notifier.toggle(notifications === 'on' ? 'off' : 'on').then((now) => setNotifications(now))
           }
         >
           {say(notifications === 'on' ? 'turnOff' : 'turnOn')}
