@@ -1,7 +1,7 @@
 /** The code that the first view does not need. It is built into one bundle, which `later.tsx` loads. */
 export { Attached, Lightbox } from './files/attached.tsx';
 export { Attachments } from './files/attachments.ts';
-export { BrowserNotices, Notifier, PushNotices } from './session/notifications.ts';
+export { BrowserNotifications, Notifier, PushNotifications } from './session/notifications.ts';
 export { AskFirst } from './view/dialog-parts.tsx';
 export {
   Completion,

@@ -11,9 +11,9 @@ import { withRead } from '../../../src/web/chat/model/history.ts';
 import { MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
 import {
   Notifier,
-  type Note,
+  type NotificationData,
   type NotificationDisplay,
-  type ShownNote,
+  type ShownNotification,
 } from '../../../src/web/chat/session/notifications.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
 
@@ -46,7 +46,7 @@ class Desk implements NotificationDisplay {
       isLoaded: true,
     }),
   );
-  readonly #shown = new Map<string, ShownNote & { readonly says: string }>();
+  readonly #shown = new Map<string, ShownNotification & { readonly says: string }>();
   /** What another device of hers has chosen. */
   quietUntil = '';
   readonly notifier = new Notifier(
@@ -62,13 +62,13 @@ class Desk implements NotificationDisplay {
 
   show(
     title: string,
-    { body, tag = '', data }: NotificationOptions & { readonly data: Note },
+    { body, tag = '', data }: NotificationOptions & { readonly data: NotificationData },
   ): Promise<void> {
     this.#shown.set(tag, { says: `${title}: ${body}`, data, close: () => this.#shown.delete(tag) });
     return Promise.resolve();
   }
 
-  shown(): Promise<readonly ShownNote[]> {
+  shown(): Promise<readonly ShownNotification[]> {
     return Promise.resolve([...this.#shown.values()]);
   }
 

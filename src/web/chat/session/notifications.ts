@@ -31,7 +31,7 @@ const NOTIFY_DELAY_MS = 500;
 export type Notifications = 'on' | 'off' | 'blocked' | 'unavailable';
 
 /** The data attached to a notification. It identifies the message. */
-export interface Note {
+export interface NotificationData {
   /** The account that was notified. */
   readonly account: string;
   readonly conversation: string;
@@ -40,18 +40,18 @@ export interface Note {
   readonly address: string;
 }
 
-export interface ShownNote {
+export interface ShownNotification {
   /** null if an earlier version of this page created the notification. */
-  readonly data: Note | null;
+  readonly data: NotificationData | null;
   close(): void;
 }
 
 /** Where notifications are shown. */
 export interface NotificationDisplay {
   /** Shows a notification. It replaces any other with the same tag. */
-  show(title: string, options: NotificationOptions & { readonly data: Note }): Promise<void>;
+  show(title: string, options: NotificationOptions & { readonly data: NotificationData }): Promise<void>;
   /** Returns the visible notifications of all tabs, including closed ones. */
-  shown(): Promise<readonly ShownNote[]>;
+  shown(): Promise<readonly ShownNotification[]>;
 }
 
 /** Shows browser notifications for messages, if enabled. Updates them when a message is edited, and closes them when it is read. */
@@ -151,7 +151,7 @@ export class Notifier {
 
   #show(
     { from, conversation, text }: Pick<ConversationLine, 'from' | 'conversation' | 'text'>,
-    data: Note,
+    data: NotificationData,
     how: 'aloud' | 'silently',
   ): Promise<void> {
     const { people } = this.#state.value;
@@ -190,7 +190,7 @@ export class Notifier {
     this.#isChecking = false;
   }
 
-  #noteOf({ conversation, id }: ConversationLine): Note {
+  #noteOf({ conversation, id }: ConversationLine): NotificationData {
     const account = keyOf(this.#state.value.account?.name ?? '');
     return { account, conversation, id, address: `/${lineAddress(conversation, id)}` };
   }
@@ -210,7 +210,7 @@ function isWanted(state: ChatState, line: ConversationLine): boolean {
 }
 
 /** Whether the account still needs the notification. True for other accounts, and before the read marks are loaded. */
-export function isStillUnread({ account, conversations, isLoaded, activity }: ChatState, note: Note): boolean {
+export function isStillUnread({ account, conversations, isLoaded, activity }: ChatState, note: NotificationData): boolean {
   if (keyOf(account?.name ?? '') !== note.account || !isLoaded) return true;
   const conversation = conversations.get(keyOf(note.conversation));
   // A reply may have been read in its thread, and a comment is not unread in its room.
@@ -228,13 +228,13 @@ interface WorkerMessage {
   readonly address?: string;
 }
 
-type Options = NotificationOptions & { readonly data: Note };
+type Options = NotificationOptions & { readonly data: NotificationData };
 
 /**
  * The browser's notifications. The service worker shows them, so that other tabs can find them, also after a reload. On Android there is no other way.
  * Without a service worker, as in private windows, the page shows them itself.
  */
-export class BrowserNotices implements NotificationDisplay {
+export class BrowserNotifications implements NotificationDisplay {
   #own: Notification[] = [];
 
   /** @param onRenew called when the push subscription must be renewed. */
@@ -261,14 +261,14 @@ export class BrowserNotices implements NotificationDisplay {
     });
   }
 
-  async shown(): Promise<readonly ShownNote[]> {
+  async shown(): Promise<readonly ShownNotification[]> {
     const registration = await this.#worker?.getRegistration();
     const all = async () => (await registration?.getNotifications()) ?? [];
     // The lock keeps this from running while the service worker shows a notification.
     const shown = await ('locks' in navigator
       ? navigator.locks.request('conclave-notifications', all)
       : all());
-    return [...shown, ...this.#own] as readonly ShownNote[];
+    return [...shown, ...this.#own] as readonly ShownNotification[];
   }
 
   /** Service workers are only available over HTTPS or from localhost. */
@@ -316,7 +316,7 @@ export interface PushServer {
 }
 
 /** Subscribes this browser to push notices, which it gets while no page is open. */
-export class PushNotices {
+export class PushNotifications {
   /** True if the user has enabled push notifications, but the subscription failed. */
   readonly #hasStopped: Store<boolean>;
   readonly #server: PushServer;

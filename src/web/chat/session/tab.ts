@@ -16,7 +16,7 @@ import {
   type SignedInTab,
   type BrowserStorage,
 } from './device-storage.ts';
-import type { Notifier, PushNotices } from './notifications.ts';
+import type { Notifier, PushNotifications } from './notifications.ts';
 import { preloadPieces } from '../later.tsx';
 import { connectWeb, randomName, webClientOptions } from './connection.ts';
 import { Store } from './store.ts';
@@ -35,7 +35,7 @@ const ADOPT_AFTER_MS = 5_000;
 
 interface Notifiers {
   readonly notifier: Notifier;
-  readonly push: PushNotices;
+  readonly push: PushNotifications;
 }
 
 /** One browser tab of the chat. Owns the device and the session, tracks the open conversation, and sends the messages that closed tabs left behind. */
@@ -260,7 +260,7 @@ export class Tab {
   async #loadNotifiers(): Promise<Notifiers | null> {
     const pieces = await preloadPieces();
     if (pieces === null) return null;
-    const { BrowserNotices, Notifier, PushNotices, listenForShortcuts } = pieces;
+    const { BrowserNotifications: BrowserNotices, Notifier, PushNotifications: PushNotices, listenForShortcuts } = pieces;
     if (this.alarms.value !== null) return this.alarms.value;
     listenForShortcuts();
     const alarms = {

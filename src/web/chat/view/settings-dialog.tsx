@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { isQuiet, type ChatState } from '../model/chat-state.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
-import type { Notifier, PushNotices, PushState } from '../session/notifications.ts';
+import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
 import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
 import { LoginSettings } from '../account/account-settings.tsx';
 import { Avatar, Dialog, Field } from './elements.tsx';
@@ -26,7 +26,7 @@ interface SettingsDialogProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly notifier: Notifier | null;
-  readonly push: PushNotices | null;
+  readonly push: PushNotifications | null;
   readonly drafts: Drafts;
   readonly onSignOut: () => void;
   readonly onClose: () => void;
@@ -347,7 +347,7 @@ const PUSH_IS = {
 } as const satisfies Readonly<Record<PushState, string>>;
 
 interface PushSettingsProps {
-  readonly push: PushNotices;
+  readonly push: PushNotifications;
   /** The name of the account. */
   readonly account: string;
 }
