@@ -69,7 +69,7 @@ describe('a comment', () => {
   it('does not hold up the read mark', () => {
     const { asked, ask } = node(() => []);
     const marks = new ReadMarks(new Store(after(comment(11, 10), line(12))), ask, async () => undefined);
-    marks.see('#g', { first: 12, from: 12, last: 12, isAtEnd: true });
+    marks.markRead('#g', { first: 12, from: 12, last: 12, isAtEnd: true });
     expect(asked).toEqual(['read|#g|12']);
   });
 

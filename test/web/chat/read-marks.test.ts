@@ -36,7 +36,7 @@ function room(change: (talk: Conversation) => Conversation = (talk) => talk, lin
     marks,
     sent,
     talk: () => state.value.conversations.get('#g') as Conversation,
-    see: (from: number, last: number) => marks.see('#g', { first: from, from, last, isAtEnd: last === 30 }),
+    see: (from: number, last: number) => marks.markRead('#g', { first: from, from, last, isAtEnd: last === 30 }),
   };
 }
 
@@ -60,9 +60,9 @@ it.each<[string, ReturnType<typeof room>, number]>([
 
 it('a conversation that was marked as unread stays marked from the first line that was not on the screen', async () => {
   const { marks, see, sent, talk } = room((it) => ({ ...it, unreadFrom: 11 }));
-  marks.reported('#g', 30);
+  marks.onNotice('#g', 30);
   expect(talk().unread).toBe(20);
-  marks.opened(talk());
+  marks.setOpen(talk());
   see(11, 15);
   expect(talk()).toMatchObject({ unread: 15, unreadFrom: 16 });
   see(16, 30);
@@ -71,6 +71,6 @@ it('a conversation that was marked as unread stays marked from the first line th
 
 it('a read mark from another device removes the mentions below it', () => {
   const { marks, talk } = room();
-  marks.reported('#g', 12);
+  marks.onNotice('#g', 12);
   expect(talk()).toMatchObject({ unread: 18, mentions: 0 });
 });

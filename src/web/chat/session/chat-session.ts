@@ -311,7 +311,7 @@ export class ChatSession {
 
   /** Sends any protocol command, and applies its effect to the state. */
   async command(line: string): Promise<Outcome> {
-    if (line.startsWith('unread|')) this.marks.opened(null);
+    if (line.startsWith('unread|')) this.marks.setOpen(null);
     const { code, text } = await this.request(line);
     if (code === 'ok') this.state.change((state) => withCommandApplied(state, line));
     if (CHANGES_LISTS.test(line)) void this.lists.load();
@@ -352,7 +352,7 @@ export class ChatSession {
     void this.annotations.loadQuote(line);
     const where = this.#events.onLine(line);
     this.state.change((state) => withNewLine(state, line, where));
-    if (!isText(line)) this.marks.changed(line);
+    if (!isText(line)) this.marks.onChange(line);
     this.activity.onLine(line);
     // Another user may have added this one to a group conversation.
     const isUnknown = isRoom(line.conversation) && !this.state.value.rooms.has(keyOf(line.conversation));
@@ -371,7 +371,7 @@ export class ChatSession {
     const notice = readNotice(name, text);
     switch (notice.kind) {
       case 'read':
-        return this.marks.reported(notice.conversation, notice.id);
+        return this.marks.onNotice(notice.conversation, notice.id);
       case 'received':
         if (this.state.value.conversations.has(keyOf(notice.conversation)))
           this.#change(notice.conversation, { receivedUpTo: notice.id });

@@ -28,12 +28,12 @@ export class ReadMarks {
   }
 
   /** Records which conversation the user has opened; null if the user has left it. */
-  opened(conversation: Conversation | null): void {
+  setOpen(conversation: Conversation | null): void {
     this.#reopened = conversation !== null && conversation.unreadFrom > 0 ? keyOf(conversation.name) : null;
   }
 
   /** Marks the lines on screen as read, unless an unread message precedes them. */
-  see(name: string, { from, last }: VisibleRange): void {
+  markRead(name: string, { from, last }: VisibleRange): void {
     const conversation = this.#conversation(name);
     if (conversation === undefined || !this.#state.value.isLoaded) return;
     const isHeld = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
@@ -55,7 +55,7 @@ export class ReadMarks {
   }
 
   /** Applies a read mark that the cluster has reported. Any device may have moved it. */
-  reported(name: string, id: number): void {
+  onNotice(name: string, id: number): void {
     // A notice about a conversation that has been left must not bring it back.
     const conversation = this.#conversation(name);
     // The read mark does not cover messages that were marked as unread again.
@@ -65,7 +65,7 @@ export class ReadMarks {
   }
 
   /** Handles an edit or a deletion, which may add or remove a mention. */
-  changed({ kind, conversation: name, about }: ConversationLine): void {
+  onChange({ kind, conversation: name, about }: ConversationLine): void {
     const state = this.#state.value;
     if (this.recount(name) || kind !== 'deletion' || !state.hasVersion6) return;
     // A deleted line that is not loaded may be a comment, which was never counted.

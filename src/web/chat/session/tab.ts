@@ -280,7 +280,7 @@ export class Tab {
     const open = this.#open;
     if (open === null) return;
     const { marks } = this.session;
-    if (isLookedAt()) marks.see(open, this.#seen);
+    if (isLookedAt()) marks.markRead(open, this.#seen);
     this.#seeActivity();
     // Lines that `#sees` expected on the screen may not have reached it.
     marks.recount(open, 'after-check');

@@ -107,7 +107,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   });
   // Runs only on opening. A conversation that is marked as unread while it is open must stay unread.
   useLayoutEffect(() => {
-    if (stop.isKnown) session.marks.opened(talk);
+    if (stop.isKnown) session.marks.setOpen(talk);
   }, [stop.isKnown]);
   const toUnread = async (): Promise<void> => {
     const here = location.hash;
