@@ -28,4 +28,4 @@ export { ThreadView } from './view/thread-view.tsx';
 export { MentionedOutsiders } from './view/mentioned.tsx';
 export { SlashCommands } from './view/slash-commands.tsx';
 export { OpenSheet } from './view/open-sheet.tsx';
-export { deleteMessage, firstOf } from './session/related-lines.ts';
+export { deleteMessage, threadRootOf } from './session/related-lines.ts';

@@ -16,7 +16,7 @@ import { threadNow } from '../../../src/web/chat/model/threads.ts';
 import { AnnotationLoader } from '../../../src/web/chat/session/annotation-loader.ts';
 import { HistoryLoader } from '../../../src/web/chat/session/loaders.ts';
 import { ReadMarks } from '../../../src/web/chat/session/read-marks.ts';
-import { firstOf } from '../../../src/web/chat/session/related-lines.ts';
+import { threadRootOf } from '../../../src/web/chat/session/related-lines.ts';
 import { Store } from '../../../src/web/chat/session/store.ts';
 
 const TIME = '2026-12-21T02:00:00.000Z';
@@ -91,8 +91,8 @@ describe('a comment', () => {
     );
     const state = new Store(after(comment(11, 10)));
     const session = { state, annotations: new AnnotationLoader(state, ask) };
-    expect((await firstOf(session, comment(12, 11))).id).toBe(10);
-    expect((await firstOf(session, comment(13, 5))).id).toBe(5);
+    expect((await threadRootOf(session, comment(12, 11))).id).toBe(10);
+    expect((await threadRootOf(session, comment(13, 5))).id).toBe(5);
     expect(asked).toEqual(['show|5', 'show|3']);
   });
 

@@ -12,7 +12,7 @@ import type { Store } from './store.ts';
 const MAX_REQUESTS = 100;
 
 /** The first message of a line's thread that the account can see. */
-export async function firstOf(
+export async function threadRootOf(
   { state, annotations }: { readonly state: Store<ChatState>; readonly annotations: AnnotationLoader },
   line: ConversationLine,
 ): Promise<ConversationLine> {

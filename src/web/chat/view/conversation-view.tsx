@@ -292,7 +292,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
 /** Returns the first message of a line's thread. If the lazy bundle fails to load, returns the line itself, and the thread panel reports the failure. */
 async function firstOf(session: ChatSession, line: ConversationLine): Promise<ConversationLine> {
   const pieces = line.about > 0 ? await loadPieces() : '';
-  return typeof pieces === 'string' ? line : pieces.firstOf(session, line);
+  return typeof pieces === 'string' ? line : pieces.threadRootOf(session, line);
 }
 
 /** Whether the page came from a loopback address, which other people cannot open. */

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { isDirectOrGroup, keyOf } from '../model/conversation.ts';
-import { deleteMessage, firstOf } from '../session/related-lines.ts';
+import { deleteMessage, threadRootOf } from '../session/related-lines.ts';
 import { EmojiPicker } from './emoji.tsx';
 import { ForwardDialog } from './forward.tsx';
 import { MessageMenu } from './message-menu.tsx';
@@ -57,7 +57,7 @@ export function OpenSheet(props: OpenSheetProps): JSX.Element {
       onAnswer={mayWrite ? () => onAnswer(line) : null}
       onThread={
         line.about > 0 && onThread !== null
-          ? () => void firstOf(session, line).then((first) => onThread(first.id))
+          ? () => void threadRootOf(session, line).then((first) => onThread(first.id))
           : null
       }
       onEdit={mayWrite ? () => onEdit(line) : null}
