@@ -30,9 +30,9 @@ export class Store<Value> {
 export function useStore<Value>(store: Store<Value>): Value {
   const [value, setValue] = useState(store.value);
   useEffect(() => {
-    const look = (): void => setValue(() => store.value);
-    look();
-    return store.listen(look);
+    const sync = (): void => setValue(() => store.value);
+    sync();
+    return store.listen(sync);
   }, [store]);
   return value;
 }
