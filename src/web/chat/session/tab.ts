@@ -42,7 +42,7 @@ interface Notifiers {
 export class Tab {
   readonly session: ChatSession;
   /** The browser and push notifications; null until their code is loaded. */
-  readonly alarms = new Store<Notifiers | null>(null);
+  readonly notifiers = new Store<Notifiers | null>(null);
   /** True if the user has enabled push notifications, but the subscription failed. */
   readonly hasPushStopped = new Store(false);
   readonly recentEmoji: RecentEmoji;
@@ -252,8 +252,8 @@ export class Tab {
   }
 
   async #renewPush(): Promise<void> {
-    const alarms = await this.#loadNotifiers();
-    await alarms?.push.renew(this.session.state.value.account?.name ?? '');
+    const notifiers = await this.#loadNotifiers();
+    await notifiers?.push.renew(this.session.state.value.account?.name ?? '');
   }
 
   /** Loads the notification code, and with it all other lazily loaded code. The first view has been rendered by now. */
@@ -261,9 +261,9 @@ export class Tab {
     const pieces = await preloadPieces();
     if (pieces === null) return null;
     const { BrowserNotifications: BrowserNotices, Notifier, PushNotifications: PushNotices, listenForShortcuts } = pieces;
-    if (this.alarms.value !== null) return this.alarms.value;
+    if (this.notifiers.value !== null) return this.notifiers.value;
     listenForShortcuts();
-    const alarms = {
+    const notifiers = {
       notifier: new Notifier(
         this.#storage,
         new BrowserNotices(() => void this.#renewPush()),
@@ -272,8 +272,8 @@ export class Tab {
       ),
       push: new PushNotices(this.session, this.#storage, this.hasPushStopped),
     };
-    this.alarms.change(() => alarms);
-    return alarms;
+    this.notifiers.change(() => notifiers);
+    return notifiers;
   }
 
   #markSeen(): void {
@@ -316,10 +316,10 @@ export class Tab {
   }
 
   async #notify(line: ConversationLine): Promise<void> {
-    const alarms = await this.#loadNotifiers();
+    const notifiers = await this.#loadNotifiers();
     // Waits for Activity, which shows whether the line is in one of the user's threads.
     await this.session.activity.isLoaded;
-    await alarms?.notifier.onLine(line);
+    await notifiers?.notifier.onLine(line);
   }
 
   /** Sends the messages that closed tabs have left unsent. */

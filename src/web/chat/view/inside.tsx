@@ -34,7 +34,7 @@ export interface InsideProps {
 /** The signed-in view, with the list of conversations and the open one. */
 export function Inside({ tab, state }: InsideProps): JSX.Element {
   const { session } = tab;
-  const alarms = useStore(tab.alarms);
+  const alarms = useStore(tab.notifiers);
   // The incoming message to announce to screen readers.
   const heard = useStore(tab.heard);
   const hasStopped = useStore(tab.hasPushStopped);
