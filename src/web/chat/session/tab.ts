@@ -25,7 +25,7 @@ import { refusedBy, type Refused } from '../model/outgoing.ts';
 import { say } from '../words/say.ts';
 
 /** Storage key under which a tab finds its device again after a reload. */
-const OWN = 'conclave.own';
+const OWN_DEVICE_KEY = 'conclave.own';
 /** Storage key that is set after a sign-out in this tab, so that it does not sign in again automatically. */
 const SIGNED_OUT = 'conclave.signed-out';
 /** Prefix of the storage key for the conversation that an account had open last. */
@@ -47,11 +47,11 @@ export class Tab {
   readonly hasPushStopped = new Store(false);
   readonly recentEmoji: RecentEmoji;
   /** The last message of the open conversation, for screen readers. null: none, or it was deleted. */
-  readonly heard = new Store<ConversationLine | null>(null);
+  readonly announced = new Store<ConversationLine | null>(null);
   readonly #storage: BrowserStorage;
   readonly #device: string;
   readonly #devices: DeviceStorage;
-  readonly #conversation: TabChannel;
+  readonly #tabChannel: TabChannel;
   readonly #tabStorage: BrowserStorage;
   /** Another tab with a signed-in account. */
   readonly neighbour: SignedInTab | null;
@@ -66,12 +66,12 @@ export class Tab {
     const devices = new DeviceStorage(storage, randomName());
     const conversation = new TabChannel(devices.tab);
     const all = devices.all();
-    const open = hasHeldDevice(all) ? await conversation.others() : new Set<string>();
+    const open = hasHeldDevice(all) ? await conversation.openTabs() : new Set<string>();
     // After a sign-out, the tab must not continue as another account whose tab was closed.
     const usable =
       tabStorage.getItem(SIGNED_OUT) === null ? all : all.filter(({ account }) => account === null);
-    const device = devices.claim(chooseDevice(usable, open, tabStorage.getItem(OWN))?.name ?? randomName());
-    tabStorage.setItem(OWN, device.name);
+    const device = devices.claim(chooseDevice(usable, open, tabStorage.getItem(OWN_DEVICE_KEY))?.name ?? randomName());
+    tabStorage.setItem(OWN_DEVICE_KEY, device.name);
     const last = device.account ?? all.find(({ account }) => account !== null)?.account;
     return new Tab({ storage, tabStorage }, devices, conversation, device.name, {
       lastName: last?.name ?? null,
@@ -89,7 +89,7 @@ export class Tab {
     this.#storage = storage;
     this.#tabStorage = tabStorage;
     this.#devices = devices;
-    this.#conversation = conversation;
+    this.#tabChannel = conversation;
     this.#device = device;
     this.#lastName = lastName;
     this.neighbour = neighbour;
@@ -98,10 +98,10 @@ export class Tab {
       draftsOf: (account) => this.draftsOf(account),
     });
     this.recentEmoji = new RecentEmoji(storage);
-    this.#followAccount();
-    conversation.onLeft = () => setTimeout(() => void this.#adopt(), ADOPT_AFTER_MS);
+    this.#watchState();
+    conversation.onLeft = () => setTimeout(() => void this.#sendAbandoned(), ADOPT_AFTER_MS);
     conversation.onSignedOut = (account) => this.#signedOutElsewhere(account);
-    conversation.onEntry = async (code) => (await this.session.command(`pass|${code}`)).kind === 'done';
+    conversation.onLogin = async (code) => (await this.session.command(`pass|${code}`)).kind === 'done';
     addEventListener('pagehide', () => {
       devices.release(device, Date.now());
       conversation.leave();
@@ -120,7 +120,7 @@ export class Tab {
     });
     addEventListener('focus', () => this.#markSeen());
     this.session.start();
-    void this.#adopt();
+    void this.#sendAbandoned();
   }
 
   /** The account that was last signed in here; null if unknown. */
@@ -140,7 +140,7 @@ export class Tab {
   }
 
   /** Records the open conversation, and which of its lines are on screen. */
-  looksAt(open: string | null, seen: VisibleRange): void {
+  setView(open: string | null, seen: VisibleRange): void {
     if (this.#isSigningOut) return;
     if (open !== null && open !== this.#open) this.#rememberOpen(open);
     this.#open = open;
@@ -159,7 +159,7 @@ export class Tab {
   /** Signs in as the account of the other tab, without its password. */
   async follow({ tab, account }: SignedInTab): Promise<Outcome> {
     const code = randomName();
-    const outcome = (await this.#conversation.askForEntry(tab, code))
+    const outcome = (await this.#tabChannel.requestLogin(tab, code))
       ? await this.session.loginWith(`enter|${account.id}|${code}`)
       : null;
     return outcome?.kind === 'done'
@@ -181,7 +181,7 @@ export class Tab {
     if (account === null) return;
     // Clears the storage first, so that nothing is left if the tab is closed at once.
     this.#forget(account);
-    this.#conversation.signedOut(account);
+    this.#tabChannel.signedOut(account);
     await this.session.signOut(async () => {
       const { notifier, push } = (await this.#loadNotifiers()) ?? {};
       await Promise.allSettled([
@@ -222,7 +222,7 @@ export class Tab {
    * Reacts to state changes. It renews the push subscription after a sign-in, and moves the drafts of renamed rooms. It saves refused messages under
    * the name of their author, who may have signed out by then.
    */
-  #followAccount(): void {
+  #watchState(): void {
     const { state } = this.session;
     let { account, refused, renamed, activity } = state.value;
     let renewedFor = '';
@@ -280,16 +280,16 @@ export class Tab {
     const open = this.#open;
     if (open === null) return;
     const { marks } = this.session;
-    if (isLookedAt()) marks.markRead(open, this.#seen);
+    if (hasUserFocus()) marks.markRead(open, this.#seen);
     this.#seeActivity();
-    // Lines that `#sees` expected on the screen may not have reached it.
+    // Lines that `#willBeSeen` expected on the screen may not have reached it.
     marks.recount(open, 'after-check');
   }
 
   #seeActivity(): void {
     const open = keyOf(this.#open ?? '');
     const { first, last } = this.#seen;
-    if (isLookedAt())
+    if (hasUserFocus())
       this.session.activity.markRead(
         ({ id, conversation, isComment }) =>
           keyOf(conversation) === open && id >= first && id <= last && isComment !== true,
@@ -297,18 +297,18 @@ export class Tab {
   }
 
   /** Whether a new line will appear on the screen. It is not counted as unread then, but only `#markSeen` moves the read mark. */
-  #sees(conversation: string): boolean {
+  #willBeSeen(conversation: string): boolean {
     const isOpen = this.#open !== null && keyOf(this.#open) === keyOf(conversation);
     const { unread } = this.session.state.value.conversations.get(keyOf(conversation)) ?? { unread: 0 };
-    return isOpen && unread === 0 && this.#seen.isAtEnd && isLookedAt();
+    return isOpen && unread === 0 && this.#seen.isAtEnd && hasUserFocus();
   }
 
   #onLine(line: ConversationLine): 'seen' | 'elsewhere' {
     const isMine = keyOf(line.from) === keyOf(this.session.state.value.account?.name ?? '');
     // Clears the screen reader's announcement if its message was edited or deleted.
-    this.heard.change((heard) => (heard?.id === line.about ? null : heard));
-    if (line.isComment !== true && this.#sees(line.conversation)) {
-      if (!isMine && isCountable(line)) this.heard.change(() => line);
+    this.announced.change((heard) => (heard?.id === line.about ? null : heard));
+    if (line.isComment !== true && this.#willBeSeen(line.conversation)) {
+      if (!isMine && isCountable(line)) this.announced.change(() => line);
       return 'seen';
     }
     if (!isMine) void this.#notify(line);
@@ -323,12 +323,12 @@ export class Tab {
   }
 
   /** Sends the messages that closed tabs have left unsent. */
-  async #adopt(): Promise<void> {
+  async #sendAbandoned(): Promise<void> {
     const isLeft = this.#devices
       .all()
       .some(({ name, outgoing }) => name !== this.#device && outgoing.length > 0);
     if (isLeft)
-      deliverAbandoned(this.#devices, await this.#conversation.others(), this.#device, (account, message) => {
+      deliverAbandoned(this.#devices, await this.#tabChannel.openTabs(), this.#device, (account, message) => {
         if (keyOf(this.session.state.value.account?.name ?? '') === keyOf(account))
           return this.session.refuse(message);
         const drafts = this.draftsOf(account);
@@ -337,7 +337,7 @@ export class Tab {
   }
 }
 
-export const isLookedAt = (): boolean => document.visibilityState === 'visible' && document.hasFocus();
+export const hasUserFocus = (): boolean => document.visibilityState === 'visible' && document.hasFocus();
 
 type Message =
   | { readonly kind: 'who-is-there'; readonly from: string }
@@ -351,22 +351,22 @@ type Message =
   | { readonly kind: 'come-in'; readonly code: string };
 
 /** How long to wait for other tabs, which reply within milliseconds. A frozen tab does not reply, and has lost its device when it wakes. */
-const ANSWERS_WITHIN_MS = 250;
+const POLL_TIMEOUT_MS = 250;
 /** Timeout for another tab to activate a login code, which takes a request to the cluster. */
-const LETS_IN_WITHIN_MS = 5_000;
+const LOGIN_TIMEOUT_MS = 5_000;
 
 /** Communication between the tabs of one browser. */
 class TabChannel {
   readonly #channel = new BroadcastChannel('conclave');
   readonly #tab: string;
-  readonly #here = new Set<string>();
-  readonly #entries = new Map<string, () => void>();
+  readonly #responders = new Set<string>();
+  readonly #pendingLogins = new Map<string, () => void>();
 
   /** A tab has closed. */
   onLeft: () => void = () => undefined;
   onSignedOut: (account: Account) => void = () => undefined;
   /** Another tab wants to log in with this code. Resolves with whether it may. */
-  onEntry: (code: string) => Promise<boolean> = () => Promise.resolve(false);
+  onLogin: (code: string) => Promise<boolean> = () => Promise.resolve(false);
 
   constructor(tab: string) {
     this.#tab = tab;
@@ -375,17 +375,17 @@ class TabChannel {
         case 'who-is-there':
           return this.#broadcast({ kind: 'here', tab });
         case 'here':
-          this.#here.add(data.tab);
+          this.#responders.add(data.tab);
           return;
         case 'left':
           return this.onLeft();
         case 'signed-out':
           return this.onSignedOut(data.account);
         case 'let-me-in':
-          if (data.to === tab) void this.#letIn(data.code);
+          if (data.to === tab) void this.#activateCode(data.code);
           return;
         case 'come-in':
-          this.#entries.get(data.code)?.();
+          this.#pendingLogins.get(data.code)?.();
           return;
         default:
           return data satisfies never;
@@ -394,13 +394,13 @@ class TabChannel {
   }
 
   /** Polls the other tabs, and returns the IDs of those that reply. */
-  async others(): Promise<ReadonlySet<string>> {
-    this.#here.clear();
+  async openTabs(): Promise<ReadonlySet<string>> {
+    this.#responders.clear();
     this.#broadcast({ kind: 'who-is-there', from: this.#tab });
     await new Promise((resolve) => {
-      setTimeout(resolve, ANSWERS_WITHIN_MS);
+      setTimeout(resolve, POLL_TIMEOUT_MS);
     });
-    return new Set(this.#here);
+    return new Set(this.#responders);
   }
 
   leave(): void {
@@ -412,18 +412,18 @@ class TabChannel {
   }
 
   /** Asks another tab to activate this login code. Resolves with whether it did. */
-  async askForEntry(to: string, code: string): Promise<boolean> {
+  async requestLogin(to: string, code: string): Promise<boolean> {
     this.#broadcast({ kind: 'let-me-in', to, code });
     const isIn = await new Promise<boolean>((resolve) => {
-      this.#entries.set(code, () => resolve(true));
-      setTimeout(() => resolve(false), LETS_IN_WITHIN_MS);
+      this.#pendingLogins.set(code, () => resolve(true));
+      setTimeout(() => resolve(false), LOGIN_TIMEOUT_MS);
     });
-    this.#entries.delete(code);
+    this.#pendingLogins.delete(code);
     return isIn;
   }
 
-  async #letIn(code: string): Promise<void> {
-    if (await this.onEntry(code)) this.#broadcast({ kind: 'come-in', code });
+  async #activateCode(code: string): Promise<void> {
+    if (await this.onLogin(code)) this.#broadcast({ kind: 'come-in', code });
   }
 
   #broadcast(message: Message): void {

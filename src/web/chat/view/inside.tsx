@@ -36,7 +36,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const { session } = tab;
   const alarms = useStore(tab.notifiers);
   // The incoming message to announce to screen readers.
-  const heard = useStore(tab.heard);
+  const heard = useStore(tab.announced);
   const hasStopped = useStore(tab.hasPushStopped);
   const place = useRoute();
   const open = place.conversation;
@@ -78,8 +78,8 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
   // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
-  useLayoutEffect(() => tab.looksAt(open, NOTHING_VISIBLE), [tab, open]);
-  const onSeen = useCallback((seen: VisibleRange) => tab.looksAt(open, seen), [tab, open, state.isLoaded]);
+  useLayoutEffect(() => tab.setView(open, NOTHING_VISIBLE), [tab, open]);
+  const onSeen = useCallback((seen: VisibleRange) => tab.setView(open, seen), [tab, open, state.isLoaded]);
 
   const app = (
     <div class={`app ${open === null && link === null && !showsActivity ? 'shows-list' : 'shows-talk'}`}>

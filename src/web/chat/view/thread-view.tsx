@@ -19,7 +19,7 @@ import {
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
 import { loadFurtherFiles } from '../session/related-lines.ts';
-import { isLookedAt } from '../session/tab.ts';
+import { hasUserFocus } from '../session/tab.ts';
 import { Composer, useSubject, useSubjectProps } from './composer.tsx';
 import { Icon, hasKeyboard } from './elements.tsx';
 import { RepliesContext, MessageActionsContext, MessagePage } from './message.tsx';
@@ -122,7 +122,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const scroller = useRef<HTMLDivElement>(null);
   // Marks the visible replies as seen in Activity. They stay unread in the room, whose read mark cannot skip other messages.
   const sight = useVisibleRows(scroller, true, ({ first: top, last }) => {
-    if (isLookedAt()) session.activity.markRead(({ id }) => ids.has(id) && id >= top && id <= last);
+    if (hasUserFocus()) session.activity.markRead(({ id }) => ids.has(id) && id >= top && id <= last);
   });
   useEffect(() => {
     sight.checkSoon();
