@@ -3,7 +3,7 @@ import {
   completed,
   findMentions,
   isPrefixMatch,
-  unfinishedAt,
+  partialWordAt,
 } from '../../../src/web/chat/view/completion.tsx';
 import { findNames } from '../../../src/web/chat/model/names.ts';
 
@@ -33,14 +33,14 @@ it.each([
   ['std::ta', null],
   ['https://example.com/a:80', null],
 ])('behind %j one looks for %s', (typed, sought) => {
-  const found = unfinishedAt(`${typed} and more`, typed.length);
+  const found = partialWordAt(`${typed} and more`, typed.length);
   expect(found && `${found.kind} ${found.word}`).toBe(sought);
 });
 
 it.each([':D', ':DD', ':DDD', ':P', ':-D', ':-P', ':-p', ':xD', ':XD', ':oO', ':Oo', ':oo', ':pp', ':33'])(
   '%s is a smiley, and no search',
   (smiley) => {
-    for (const typed of [smiley, `Well done ${smiley}`]) expect(unfinishedAt(typed, typed.length)).toBeNull();
+    for (const typed of [smiley, `Well done ${smiley}`]) expect(partialWordAt(typed, typed.length)).toBeNull();
   },
 );
 
@@ -54,12 +54,12 @@ it.each([
   ['meet @', ['ann', ''], false],
   ['@5', ['x5', ''], false],
 ])('behind %s Enter takes %j: %s', (typed, names, isTaken) => {
-  const unfinished = unfinishedAt(typed, typed.length);
+  const unfinished = partialWordAt(typed, typed.length);
   expect(unfinished !== null && isPrefixMatch(unfinished, names)).toBe(isTaken);
 });
 
 it('writes what was chosen, with one space behind it', () => {
-  const unfinished = unfinishedAt('hi @an, you', 6);
+  const unfinished = partialWordAt('hi @an, you', 6);
   expect(unfinished && completed('hi @an, you', unfinished, '@anna')).toEqual({
     text: 'hi @anna , you',
     caret: 9,

@@ -9,7 +9,7 @@ import { conversationName, roomTitle } from '../../../src/web/chat/model/names.t
 import { roomLinker } from '../../../src/web/chat/model/room-links.ts';
 import { findRoomByName } from '../../../src/web/chat/model/room-name.ts';
 import { readSlashCommand } from '../../../src/web/chat/model/slash-commands.ts';
-import { unfinishedAt } from '../../../src/web/chat/view/completion.tsx';
+import { partialWordAt } from '../../../src/web/chat/view/completion.tsx';
 import { displayNameText } from '../../../src/web/chat/words/room-events.ts';
 import { Team } from '../../transport/pipe/version-6/team.ts';
 
@@ -57,7 +57,7 @@ it.each([
 it('a display name finds its room in the switcher, the search, completion and commands', () => {
   expect(conversationsMatching(state, '日本', [])).toEqual(['#room']);
   expect(queryOf('tea in:büro', state)).toBe('tea|#buro');
-  expect(unfinishedAt('in #日本', 6)).toMatchObject({ kind: 'room', word: '日本' });
+  expect(partialWordAt('in #日本', 6)).toMatchObject({ kind: 'room', word: '日本' });
   const read = (text: string) => readSlashCommand(text, 'ben', (typed) => findRoomByName(state, typed));
   expect(read('/join Bu\u0308ro  Süd')).toEqual({
     kind: 'send',

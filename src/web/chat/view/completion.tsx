@@ -48,50 +48,50 @@ const RETRY_AFTER_MS = 2_000;
 /** The autocomplete list above the composer for `@name`, `#room`, `:emoji:` and `/command`. */
 export function Completion(props: CompletionProps): JSX.Element | null {
   const { keys, field, text, caret } = props;
-  const unfinished = unfinishedAt(text, caret);
+  const partial = partialWordAt(text, caret);
   /** The option that the user has selected with the arrow keys, and the word that was being completed then. */
   const [choice, setChoice] = useState<{ readonly of: string; readonly at: number } | null>(null);
   /** The offset of the word for which the user has closed the list. */
   const [closedAt, setClosedAt] = useState<number | null>(null);
-  const choices = useChoices(unfinished, props);
-  const isOpen = unfinished !== null && unfinished.start !== closedAt && choices.length > 0;
+  const choices = useChoices(partial, props);
+  const isOpen = partial !== null && partial.start !== closedAt && choices.length > 0;
   const [best] = choices;
-  const isMeant = unfinished !== null && best !== undefined && isPrefixMatch(unfinished, best.names);
-  const word = `${unfinished?.start} ${unfinished?.word}`;
+  const isPreselected = partial !== null && best !== undefined && isPrefixMatch(partial, best.names);
+  const word = `${partial?.start} ${partial?.word}`;
   const moved = choice?.of === word ? choice.at : null;
   const move = (to: number): void => setChoice({ of: word, at: (to + choices.length) % choices.length });
   /** The index of the option that Enter picks; -1 if Enter sends the message. */
-  const at = moved === null ? (isMeant ? 0 : -1) : Math.min(moved, choices.length - 1);
+  const at = moved === null ? (isPreselected ? 0 : -1) : Math.min(moved, choices.length - 1);
   useEffect(() => {
-    if (unfinished === null) setClosedAt(null);
-  }, [unfinished === null]);
+    if (partial === null) setClosedAt(null);
+  }, [partial === null]);
 
   const choose = (choice: Choice | undefined): void => {
-    if (field.current === null || unfinished === null || choice === undefined) return;
-    const next = completed(text, unfinished, choice.text);
-    typeInto(field.current, unfinished.start, unfinished.end, next.text.slice(unfinished.start, next.caret));
+    if (field.current === null || partial === null || choice === undefined) return;
+    const next = completed(text, partial, choice.text);
+    typeInto(field.current, partial.start, partial.end, next.text.slice(partial.start, next.caret));
     field.current.setSelectionRange(next.caret, next.caret);
   };
   keys.current = ({ key, shiftKey, ctrlKey, metaKey }) => {
     if (!isOpen || (key === 'Enter' && (shiftKey || ctrlKey || metaKey))) return false;
     // A name that was typed to its end needs no second Enter.
-    const isWhole =
-      moved === null && text.slice(unfinished.start, caret).toLowerCase() === best?.text.toLowerCase();
+    const isFullyTyped =
+      moved === null && text.slice(partial.start, caret).toLowerCase() === best?.text.toLowerCase();
     if (key === 'ArrowDown') move(at + 1);
     else if (key === 'ArrowUp') move(Math.max(at, 0) - 1);
     else if (key === 'Tab') choose(choices[Math.max(at, 0)]);
-    else if (key === 'Enter' && at !== -1 && !isWhole) choose(choices[at]);
-    else if (key === 'Escape') setClosedAt(unfinished.start);
+    else if (key === 'Enter' && at !== -1 && !isFullyTyped) choose(choices[at]);
+    else if (key === 'Escape') setClosedAt(partial.start);
     else return false;
     return true;
   };
   // Sets the field's ARIA attributes for screen readers.
   useLayoutEffect(() => {
-    const tell = (name: string, value: string): void =>
+    const setAttribute = (name: string, value: string): void =>
       value === '' ? field.current?.removeAttribute(name) : field.current?.setAttribute(name, value);
-    tell('aria-autocomplete', 'list');
-    tell('aria-controls', isOpen ? LIST : '');
-    tell('aria-activedescendant', isOpen && at !== -1 ? `${LIST}-${at}` : '');
+    setAttribute('aria-autocomplete', 'list');
+    setAttribute('aria-controls', isOpen ? LIST : '');
+    setAttribute('aria-activedescendant', isOpen && at !== -1 ? `${LIST}-${at}` : '');
     document.getElementById(`${LIST}-${at}`)?.scrollIntoView({ block: 'nearest' });
   }, [isOpen, at]);
   useEffect(
@@ -102,12 +102,12 @@ export function Completion(props: CompletionProps): JSX.Element | null {
   );
   return isOpen ? (
     <ul id={LIST} class="completion" role="listbox" aria-label={say('suggestions')}>
-      {choices.map((choice, place) => (
+      {choices.map((choice, index) => (
         <li
           key={choice.text}
-          id={`${LIST}-${place}`}
+          id={`${LIST}-${index}`}
           role="option"
-          aria-selected={place === at}
+          aria-selected={index === at}
           // The field keeps the focus.
           onMouseDown={(event) => event.preventDefault()}
           onClick={() => choose(choice)}
@@ -122,30 +122,30 @@ export function Completion(props: CompletionProps): JSX.Element | null {
 }
 
 function useChoices(
-  unfinished: Unfinished | null,
+  partial: PartialWord | null,
   { people, conversation, session }: CompletionProps,
 ): readonly Choice[] {
   const [names, setNames] = useState<readonly Mentionable[]>([]);
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(knownEmoji() ?? []);
   const { rooms } = useContext(NamesContext);
-  const kind = unfinished?.kind;
+  const kind = partial?.kind;
   useEffect(() => {
-    let isWanted = true;
-    if (kind === 'person') void people().then((found) => isWanted && setNames(found));
+    let isCurrent = true;
+    if (kind === 'person') void people().then((found) => isCurrent && setNames(found));
     const loadList = async (): Promise<void> => {
-      const found = isWanted ? await loadEmoji() : null;
-      if (!isWanted) return;
+      const found = isCurrent ? await loadEmoji() : null;
+      if (!isCurrent) return;
       if (found === null) setTimeout(() => void loadList(), RETRY_AFTER_MS);
       else setEmoji(found);
     };
     if (kind === 'emoji') void loadList();
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
     // `people` is not a dependency. Loading re-renders the page, which may create a new function and load again.
   }, [kind]);
-  if (unfinished === null) return [];
-  const { word } = unfinished;
+  if (partial === null) return [];
+  const { word } = partial;
   if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
   if (kind === 'person') {
     const groups = [...groupsIn(session.state.value, conversation)].filter(
@@ -225,7 +225,7 @@ export function writeEmoji(field: HTMLTextAreaElement): void {
 }
 
 /** The word at the caret that can be completed from a list: `@an`, `#lob`, `:ta` or `/jo`. */
-interface Unfinished {
+interface PartialWord {
   readonly kind: 'person' | 'room' | 'emoji' | 'command';
   /** The word without its prefix character. */
   readonly word: string;
@@ -252,7 +252,7 @@ const PATTERNS = [
 ] as const;
 
 /** Returns the word before the caret if it can be completed, or null. */
-export function unfinishedAt(text: string, caret: number): Unfinished | null {
+export function partialWordAt(text: string, caret: number): PartialWord | null {
   const before = text.slice(Math.max(0, caret - MAX_UNITS), caret);
   if (caret < MAX_UNITS && /^\/[a-z]*$/i.test(before))
     return { kind: 'command', word: before.slice(1), start: 0, end: caret };
@@ -267,7 +267,7 @@ export function unfinishedAt(text: string, caret: number): Unfinished | null {
 /** Replaces the typed word with the choice and a space. Returns the new text and caret position. */
 export function completed(
   text: string,
-  { start, end }: Unfinished,
+  { start, end }: PartialWord,
   choice: string,
 ): { readonly text: string; readonly caret: number } {
   const rest = text.slice(end);
@@ -276,7 +276,7 @@ export function completed(
 }
 
 /** Whether the typed word is a prefix of a name, or of one of its words. If so, Enter picks it directly. */
-export const isPrefixMatch = ({ kind, word }: Unfinished, names: readonly string[]): boolean =>
+export const isPrefixMatch = ({ kind, word }: PartialWord, names: readonly string[]): boolean =>
   word !== '' &&
   names.some((name) =>
     [name, ...(kind === 'person' ? name.split(/[\s_.-]/) : [])].some((part) =>
@@ -295,17 +295,17 @@ export function typeInto(field: HTMLTextAreaElement, start: number, end: number,
 }
 
 /** Adds or removes markup around the selection, as for `**bold**`. */
-export function surround(field: HTMLTextAreaElement, sign: string): void {
+export function surround(field: HTMLTextAreaElement, marker: string): void {
   const { selectionStart: start, selectionEnd: end, value } = field;
-  const [before, after] = [start - sign.length, end + sign.length];
-  const isSurrounded = value.slice(Math.max(0, before), start) === sign && value.slice(end, after) === sign;
+  const [before, after] = [start - marker.length, end + marker.length];
+  const isSurrounded = value.slice(Math.max(0, before), start) === marker && value.slice(end, after) === marker;
   const selected = value.slice(start, end);
   if (isSurrounded) {
     typeInto(field, before, after, selected);
     field.setSelectionRange(before, before + selected.length);
   } else {
-    typeInto(field, start, end, sign + selected + sign);
-    field.setSelectionRange(start + sign.length, end + sign.length);
+    typeInto(field, start, end, marker + selected + marker);
+    field.setSelectionRange(start + marker.length, end + marker.length);
   }
 }
 
@@ -334,9 +334,9 @@ export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTML
 }
 
 /** Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with Shift only among unread ones. */
-export const listenForShortcuts = (): void => addEventListener('keydown', press);
+export const listenForShortcuts = (): void => addEventListener('keydown', onGlobalKey);
 
-function press(event: KeyboardEvent): void {
+function onGlobalKey(event: KeyboardEvent): void {
   const { key, altKey, shiftKey } = event;
   if (document.querySelector('dialog[open]') !== null) return;
   if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
