@@ -33,7 +33,7 @@ const MARKUP_KEYS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' 
 
 interface ComposerProps {
   /** The key under which the draft is stored. It names the conversation, or one of its threads. */
-  readonly talk: string;
+  readonly draftKey: string;
   readonly conversation: string;
   /** The room to which mentioned people can be invited; null if there is none. */
   readonly room: string | null;
@@ -65,11 +65,11 @@ interface ComposerProps {
 
 /** The field for writing messages. Enter sends. With Shift, or on an on-screen keyboard, it starts a new line. Ctrl+Enter always sends. */
 export function Composer(props: ComposerProps): JSX.Element {
-  const { talk, conversation, room, session, label, drafts, recentEmoji, people, answering, editing, files } =
+  const { draftKey, conversation, room, session, label, drafts, recentEmoji, people, answering, editing, files } =
     props;
   const { onSend, onStopAnswering, onChange, onDelete, onStopEditing, onGoOn, onEarlier } = props;
   const field = useRef<HTMLTextAreaElement>(null);
-  const [text, setText] = useState(() => drafts.of(talk));
+  const [text, setText] = useState(() => drafts.of(draftKey));
   const [caret, setCaret] = useState(0);
   /** The last message that may mention people. */
   const [sent, setSent] = useState<{ readonly text: string } | null>(null);
@@ -85,17 +85,17 @@ export function Composer(props: ComposerProps): JSX.Element {
 
   const returned = useStore(drafts.revision);
   useLayoutEffect(() => {
-    if (editing === null) setText(drafts.of(talk));
-  }, [talk, editing, returned]);
+    if (editing === null) setText(drafts.of(draftKey));
+  }, [draftKey, editing, returned]);
   // A layout effect, so that the text is set before the next key press.
   useLayoutEffect(() => {
-    const begun = drafts.editIn(talk);
+    const begun = drafts.editIn(draftKey);
     if (editing !== null) setText(begun?.id === editing.id ? begun.text : editing.text);
-  }, [talk, editing]);
+  }, [draftKey, editing]);
   useLayoutEffect(() => {
     // A phone would cover half of the conversation with its keyboard.
     if (editing !== null || hasKeyboard()) field.current?.focus();
-  }, [talk, editing]);
+  }, [draftKey, editing]);
   useEffect(() => {
     if (answering !== null) field.current?.focus();
   }, [answering]);
@@ -103,8 +103,8 @@ export function Composer(props: ComposerProps): JSX.Element {
 
   const type = (typed: string): void => {
     setText(typed);
-    if (editing === null) drafts.save(talk, typed);
-    else drafts.saveEdit(talk, { id: editing.id, text: typed });
+    if (editing === null) drafts.save(draftKey, typed);
+    else drafts.saveEdit(draftKey, { id: editing.id, text: typed });
   };
   const look = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
   const post = (typed: string): void => {
@@ -166,7 +166,7 @@ export function Composer(props: ComposerProps): JSX.Element {
           type(typed);
           setCaret(typed.length);
         }}
-        onGiveBack={(typed) => drafts.restore(talk, typed)}
+        onGiveBack={(typed) => drafts.restore(draftKey, typed)}
       />
       {isStuck && (
         <p class="hint" role="status">

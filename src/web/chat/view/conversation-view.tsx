@@ -236,7 +236,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
             <ReadOnlyNotice room={room} draft={drafts.of(talk.name)} />
           ) : (
             <Composer
-              talk={talk.name}
+              draftKey={talk.name}
               room={isDirectOrGroup(state, name) ? null : talk.name}
               session={session}
               label={say('messageTo', { name: conversationName(state, talk.name) })}

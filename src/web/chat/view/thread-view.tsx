@@ -241,7 +241,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
           <ReadOnlyNotice room={room} draft={drafts.of(place)} />
         ) : (
           <Composer
-            talk={place}
+            draftKey={place}
             room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
             session={session}
             label={say('yourAnswer')}
