@@ -56,7 +56,7 @@ interface ComposerProps {
   readonly onDelete: (line: ConversationLine) => void;
   readonly onStopEditing: () => void;
   /** Resumes an unfinished edit; null if there is none. */
-  readonly onGoOn: (() => void) | null;
+  readonly onResume: (() => void) | null;
   /** Called for the Up key in an empty field. Edits the user's last message, or the one before the message being edited. */
   readonly onEarlier: () => void;
   /** Shown below the field. */
@@ -67,7 +67,7 @@ interface ComposerProps {
 export function Composer(props: ComposerProps): JSX.Element {
   const { draftKey, conversation, room, session, label, drafts, recentEmoji, people, answering, editing, files } =
     props;
-  const { onSend, onStopAnswering, onChange, onDelete, onStopEditing, onGoOn, onEarlier } = props;
+  const { onSend, onStopAnswering, onChange, onDelete, onStopEditing, onResume, onEarlier } = props;
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(draftKey));
   const [caret, setCaret] = useState(0);
@@ -78,10 +78,10 @@ export function Composer(props: ComposerProps): JSX.Element {
   /** Whether a slash command is held back because the code that runs it has not loaded. */
   const [isStuck, setIsStuck] = useState(false);
   const keys = useRef<PressKey | null>(null);
-  const isWhole = editing === null || editing.text !== text;
+  const isNewOrChanged = editing === null || editing.text !== text;
   const hasFiles = editing === null && files?.hasFiles === true;
-  const left = MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
-  const isSendable = (text.trim() !== '' || hasFiles) && left >= 0 && isWhole;
+  const bytesLeft = MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
+  const isSendable = (text.trim() !== '' || hasFiles) && bytesLeft >= 0 && isNewOrChanged;
 
   const returned = useStore(drafts.revision);
   useLayoutEffect(() => {
@@ -89,8 +89,8 @@ export function Composer(props: ComposerProps): JSX.Element {
   }, [draftKey, editing, returned]);
   // A layout effect, so that the text is set before the next key press.
   useLayoutEffect(() => {
-    const begun = drafts.editIn(draftKey);
-    if (editing !== null) setText(begun?.id === editing.id ? begun.text : editing.text);
+    const savedEdit = drafts.editIn(draftKey);
+    if (editing !== null) setText(savedEdit?.id === editing.id ? savedEdit.text : editing.text);
   }, [draftKey, editing]);
   useLayoutEffect(() => {
     // A phone would cover half of the conversation with its keyboard.
@@ -106,7 +106,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     if (editing === null) drafts.save(draftKey, typed);
     else drafts.saveEdit(draftKey, { id: editing.id, text: typed });
   };
-  const look = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
+  const trackCaret = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
   const post = (typed: string): void => {
     const written = loadedPieces()?.withKnownEmoji(typed) ?? typed;
     if (editing !== null) return onChange(editing, written);
@@ -127,17 +127,17 @@ export function Composer(props: ComposerProps): JSX.Element {
   const press = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
     if (isImeKey(event)) return;
     const hasModifier = event.ctrlKey || event.metaKey;
-    const sign = hasModifier ? MARKUP_KEYS[event.key] : undefined;
+    const marker = hasModifier ? MARKUP_KEYS[event.key] : undefined;
     if (!hasModifier && keys.current?.(event) === true) event.preventDefault();
-    else if (sign !== undefined) {
+    else if (marker !== undefined) {
       event.preventDefault();
-      loadedPieces()?.surround(event.currentTarget, sign);
+      loadedPieces()?.surround(event.currentTarget, marker);
     } else if (event.key === 'Enter' && (hasModifier || (!event.shiftKey && isHardwareKey(event)))) {
       event.preventDefault();
       submit();
     } else if (event.key === 'Escape' && editing !== null) onStopEditing();
     else if (event.key === 'Escape' && answering !== null) onStopAnswering();
-    else if (event.key === 'Escape') toMessages(event.currentTarget);
+    else if (event.key === 'Escape') focusMessages(event.currentTarget);
     else if (event.key === 'ArrowUp' && (text === '' || editing?.text === text)) {
       event.preventDefault();
       onEarlier();
@@ -204,10 +204,10 @@ export function Composer(props: ComposerProps): JSX.Element {
           </button>
         </div>
       )}
-      {onGoOn !== null && (
+      {onResume !== null && (
         <div class="editing" role="status">
           <span>{say('staysAsItWas')}</span>
-          <button type="button" onClick={onGoOn}>
+          <button type="button" onClick={onResume}>
             {say('goOnChanging')}
           </button>
         </div>
@@ -234,11 +234,11 @@ export function Composer(props: ComposerProps): JSX.Element {
             value={text}
             onInput={({ currentTarget }) => {
               type(currentTarget.value);
-              look(currentTarget);
+              trackCaret(currentTarget);
               loadedPieces()?.writeEmoji(currentTarget);
             }}
-            onKeyUp={({ currentTarget }) => look(currentTarget)}
-            onClick={({ currentTarget }) => look(currentTarget)}
+            onKeyUp={({ currentTarget }) => trackCaret(currentTarget)}
+            onClick={({ currentTarget }) => trackCaret(currentTarget)}
             onKeyDown={press}
             onPaste={(event) => {
               if (files !== null && editing === null) pasteFiles(event, files.onFiles);
@@ -259,10 +259,10 @@ export function Composer(props: ComposerProps): JSX.Element {
         </button>
       </div>
       {props.children}
-      {left < COUNTED_BYTES && (
-        <p class={left < 0 ? 'room problem' : 'room'} role="status">
-          {left < 0 ? say('tooLong', { n: -left }) : say('bytesLeft', { n: left })}{' '}
-          {left < 0 && editing === null && files !== null && loadedPieces() !== null && (
+      {bytesLeft < COUNTED_BYTES && (
+        <p class={bytesLeft < 0 ? 'room problem' : 'room'} role="status">
+          {bytesLeft < 0 ? say('tooLong', { n: -bytesLeft }) : say('bytesLeft', { n: bytesLeft })}{' '}
+          {bytesLeft < 0 && editing === null && files !== null && loadedPieces() !== null && (
             <button
               class="as-link"
               type="button"
@@ -316,7 +316,7 @@ function EmojiButton({
 }
 
 /** Moves the keyboard focus from the composer to the messages above it. */
-const toMessages = (field: Element): void =>
+const focusMessages = (field: Element): void =>
   field.closest('.talk')?.querySelector<HTMLElement>('.scroller')?.focus();
 
 /** Resizes the field to fit its text. The style sheet sets the maximum height. */
@@ -335,7 +335,7 @@ export interface Subject {
   readonly answer: (line: ConversationLine | null) => void;
   readonly edit: (line: ConversationLine) => void;
   /** Resumes the unfinished edit. */
-  readonly goOn: () => void;
+  readonly resume: () => void;
   /** Ends the edit. With `unfinished`, the typed text is kept so that it can be resumed. */
   readonly stop: (how: 'unfinished' | 'done') => void;
 }
@@ -347,8 +347,8 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   const [edited, setEdited] = useState<ConversationLine | null>(null);
   const [stopped, setStopped] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
   // Either message may have been deleted on another device.
-  const editing = edited !== null && isThere(conversation, edited) ? edited : null;
-  const answering = answered !== null && isThere(conversation, answered) ? answered : null;
+  const editing = edited !== null && isNotDeleted(conversation, edited) ? edited : null;
+  const answering = answered !== null && isNotDeleted(conversation, answered) ? answered : null;
 
   /** Moves the typed text into the draft when the message being edited is gone. */
   const rescue = (): void => {
@@ -357,20 +357,20 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
     drafts.restore(name, text);
   };
   useEffect(() => {
-    let isWanted = true;
+    let isCurrent = true;
     const find = async (id: number): Promise<ConversationLine | null> => {
       const line = linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
       return line?.kind === 'deleted' ? null : line;
     };
     const [reply, edit] = [drafts.replyIn(name), drafts.editIn(name)];
-    if (reply > 0) void find(reply).then((line) => isWanted && setAnswered(line));
+    if (reply > 0) void find(reply).then((line) => isCurrent && setAnswered(line));
     if (edit !== null)
       void find(edit.id).then((line) => {
-        if (isWanted && line === null) rescue();
-        else if (isWanted) setEdited(line);
+        if (isCurrent && line === null) rescue();
+        else if (isCurrent) setEdited(line);
       });
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
   }, [name]);
   useEffect(() => {
@@ -380,10 +380,10 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   }, [edited, editing]);
 
   /** Keeps a changed edit in memory, so that the user can resume it. */
-  const setAside = (): void => {
-    const begun = drafts.editIn(name);
-    const isChanged = begun !== null && begun.text !== withoutFile(editing)?.text;
-    if (editing !== null && isChanged) setStopped({ ...begun, line: editing });
+  const parkEdit = (): void => {
+    const savedEdit = drafts.editIn(name);
+    const isChanged = savedEdit !== null && savedEdit.text !== withoutFile(editing)?.text;
+    if (editing !== null && isChanged) setStopped({ ...savedEdit, line: editing });
     drafts.saveEdit(name, null);
   };
   const answer = useCallback(
@@ -399,17 +399,17 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
     hasStopped: stopped !== null && editing === null,
     answer,
     edit: (line) => {
-      if (line.id !== editing?.id) setAside();
+      if (line.id !== editing?.id) parkEdit();
       setEdited(line);
     },
-    goOn: () => {
+    resume: () => {
       if (stopped === null) return;
       drafts.saveEdit(name, stopped);
       setEdited(stopped.line);
       setStopped(null);
     },
     stop: (how) => {
-      if (how === 'unfinished') setAside();
+      if (how === 'unfinished') parkEdit();
       else setStopped(null);
       drafts.saveEdit(name, null);
       setEdited(null);
@@ -426,7 +426,7 @@ type SubjectProps = Pick<
   | 'onChange'
   | 'onDelete'
   | 'onStopEditing'
-  | 'onGoOn'
+  | 'onResume'
 >;
 
 /** Returns the composer's props for replying and editing. `conversation` is the message's conversation, even in a thread view. */
@@ -434,7 +434,7 @@ export function useSubjectProps(
   subject: Subject,
   conversation: string,
   session: ChatSession,
-  tell: (outcome: Outcome) => void,
+  onOutcome: (outcome: Outcome) => void,
 ): SubjectProps {
   const { answering, editing } = subject;
   // Editing a message with a file changes only the text.
@@ -451,15 +451,15 @@ export function useSubjectProps(
     onDelete: (line) => {
       subject.stop('done');
       // The lazy bundle is loaded, because the delete button is part of it.
-      void loadedPieces()?.deleteMessage(session, line).then(tell);
+      void loadedPieces()?.deleteMessage(session, line).then(onOutcome);
     },
     onStopEditing: () => subject.stop('unfinished'),
-    onGoOn: subject.hasStopped ? subject.goOn : null,
+    onResume: subject.hasStopped ? subject.resume : null,
   };
 }
 
 /** Whether a message can still be changed or answered. Lines that are not loaded are assumed to be unchanged. */
-const isThere = ({ pages, excerpt }: Conversation, { id }: ConversationLine): boolean =>
+const isNotDeleted = ({ pages, excerpt }: Conversation, { id }: ConversationLine): boolean =>
   ![...pages, ...(excerpt?.pages ?? [])].some(({ lines }) =>
     lines.some((line) => line.id === id && line.kind === 'deleted'),
   );
