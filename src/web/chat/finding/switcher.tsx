@@ -157,7 +157,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
             <li key={name} {...option(index)}>
               <Avatar name={name} shown={shown} letters={groupInitials(state, name)} />
               <span class="name">{shown}</span>
-              {conversation !== undefined && <Count talk={conversation} />}
+              {conversation !== undefined && <Count conversation={conversation} />}
             </li>
           );
         })}

@@ -21,7 +21,7 @@ import { locale } from '../words/say.ts';
 
 interface RoomDialogProps {
   readonly room: Room;
-  readonly talk: Conversation;
+  readonly conversation: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;
@@ -32,7 +32,7 @@ interface RoomDialogProps {
 
 /** The details dialog of a room or group conversation. Room operators also get tabs for settings and webhooks. */
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
-  const { room, talk: conversation, state, session, drafts, begins, onClose } = props;
+  const { room, conversation, state, session, drafts, begins, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
   // `room.talk` lists the members of a group conversation, and is null for a named room. Adding people starts a new group conversation.
   if (isAdding)
@@ -46,7 +46,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
       content: (
         <RoomAbout
           room={room}
-          talk={conversation}
+          conversation={conversation}
           session={session}
           has={has}
           hasStars={state.hasVersion5}
@@ -80,7 +80,7 @@ const isOperatorIn = ({ rank }: Room): boolean => rank === 'owner' || rank === '
 
 interface RoomAboutProps {
   readonly room: Room;
-  readonly talk: Conversation;
+  readonly conversation: Conversation;
   readonly session: ChatSession;
   /** `basics` if the cluster is too old for notification levels. */
   readonly has: 'everything' | 'basics';
@@ -92,7 +92,7 @@ interface RoomAboutProps {
 /** The About tab, with the room's topic and link, the user's preferences for the room, and the button for leaving it. */
 function RoomAbout({
   room,
-  talk: conversation,
+  conversation,
   session,
   has,
   hasStars,
@@ -121,8 +121,8 @@ function RoomAbout({
       ) : (
         topic !== '' && <p dir="auto">{topic}</p>
       )}
-      {hasStars && <StarChoice talk={conversation} session={session} />}
-      {has === 'everything' && <NotifyChoice talk={conversation} session={session} />}
+      {hasStars && <StarChoice conversation={conversation} session={session} />}
+      {has === 'everything' && <NotifyChoice conversation={conversation} session={session} />}
       {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
       {room.entry === 'open' && (
         <p class="soft address">
@@ -327,7 +327,7 @@ function NewAddress({ name, address }: { readonly name: string; readonly address
 }
 
 interface PersonDialogProps {
-  readonly talk: Conversation;
+  readonly conversation: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly onClose: () => void;
@@ -335,7 +335,7 @@ interface PersonDialogProps {
 
 /** The details dialog of a direct conversation. It shows the other person's profile, and the user's preferences for them. */
 export function PersonDialog({
-  talk: conversation,
+  conversation,
   state,
   session,
   onClose,
@@ -368,8 +368,8 @@ export function PersonDialog({
             .join(' · ')}
         </p>
       )}
-      {state.hasVersion5 && <StarChoice talk={conversation} session={session} />}
-      {state.features === 'all' && <NotifyChoice talk={conversation} session={session} />}
+      {state.hasVersion5 && <StarChoice conversation={conversation} session={session} />}
+      {state.features === 'all' && <NotifyChoice conversation={conversation} session={session} />}
       <p class="soft" role="status">
         {say(isBlocked ? 'blockedNow' : 'blockMeans', { name: shown })}
       </p>
@@ -384,7 +384,7 @@ export function PersonDialog({
 }
 
 /** Sets whether the conversation is a favourite, shown at the top of the list on all devices. */
-function StarChoice({ talk: conversation, session }: NotifyChoiceProps): JSX.Element {
+function StarChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
   const [problem, setProblem] = useState('');
   /** The optimistic value, until the cluster replies. */
   const [chosen, setChosen] = useState<boolean | null>(null);
@@ -410,12 +410,12 @@ function StarChoice({ talk: conversation, session }: NotifyChoiceProps): JSX.Ele
 }
 
 interface NotifyChoiceProps {
-  readonly talk: Conversation;
+  readonly conversation: Conversation;
   readonly session: ChatSession;
 }
 
 /** Sets the notification level of a conversation, for all of the user's devices. */
-function NotifyChoice({ talk: conversation, session }: NotifyChoiceProps): JSX.Element {
+function NotifyChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const choose = async (level: NotifyLevel): Promise<void> => {
     const outcome = await session.command(`notify|${conversation.name}|${level}`);

@@ -96,7 +96,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     [session],
   );
   const { actions, sheet } = useMessageSheets({
-    talk,
+    conversation: talk,
     state,
     session,
     recentEmoji,
@@ -189,7 +189,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       {...files.dropping}
     >
       <ConversationHeader
-        talk={talk}
+        conversation={talk}
         state={state}
         session={session}
         onMore={isInside(room?.role) || isOther ? setAsks : null}
@@ -210,7 +210,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           <Gallery lines={linesOf(talk).filter(({ isComment }) => isComment !== true)}>
             <RepliesContext.Provider value={answers}>
               <Messages
-                talk={talk}
+                conversation={talk}
                 me={me}
                 stop={stop}
                 waiting={unconfirmedIn(state, talk).filter(({ isComment }) => isComment !== true)}
@@ -253,12 +253,12 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         </MessageActionsContext.Provider>
       )}
       {asks !== null && isOther && (
-        <PersonDialog talk={talk} state={state} session={session} onClose={() => setAsks(null)} />
+        <PersonDialog conversation={talk} state={state} session={session} onClose={() => setAsks(null)} />
       )}
       {asks !== null && room !== undefined && (
         <RoomDialog
           room={room}
-          talk={talk}
+          conversation={talk}
           state={state}
           session={session}
           drafts={drafts}
@@ -276,7 +276,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           key={thread.first}
           first={thread.first}
           purpose={thread.purpose}
-          talk={talk}
+          conversation={talk}
           state={state}
           session={session}
           drafts={drafts}
@@ -322,7 +322,7 @@ function Beginning({ name, state }: Pick<ConversationViewProps, 'name' | 'state'
 const isInside = (role: string | undefined): boolean => role === 'owner' || role === 'member';
 
 interface ConversationHeaderProps {
-  readonly talk: Conversation;
+  readonly conversation: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   /** Opens the details dialog on the given tab; null if there is no such dialog. */
@@ -331,7 +331,7 @@ interface ConversationHeaderProps {
 
 /** The header of a conversation, with the name and status of the other person, or the name, member count and topic of the room. */
 function ConversationHeader({
-  talk: conversation,
+  conversation,
   state,
   session,
   onMore,

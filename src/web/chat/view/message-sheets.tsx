@@ -13,7 +13,7 @@ import type { MessageActions } from './message.tsx';
 const OpenSheet = lazyDialog((all) => all.OpenSheet);
 
 export interface MessageSheetsProps {
-  readonly talk: Conversation;
+  readonly conversation: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly recentEmoji: RecentEmoji;
@@ -37,7 +37,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
   readonly actions: MessageActions;
   readonly sheet: JSX.Element | null;
 } {
-  const { talk: conversation, state, session, recentEmoji, onAnswer, onThread, onOutcome } = props;
+  const { conversation, state, session, recentEmoji, onAnswer, onThread, onOutcome } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
   const has = state.features === 'all' ? 'everything' : 'basics';
   const me = state.account?.name ?? '';

@@ -40,7 +40,7 @@ export function highlight(row: Element): void {
 }
 
 interface MessagesProps {
-  readonly talk: Conversation;
+  readonly conversation: Conversation;
   readonly me: string;
   readonly stop: ReadPosition;
   /** The user's messages that the cluster has not confirmed yet. */
@@ -71,7 +71,7 @@ interface MessagesProps {
  * user at the bottom stays there.
  */
 export function Messages(props: MessagesProps): JSX.Element {
-  const { talk: conversation, me, stop, waiting, changes, refusals, beginning, sought } = props;
+  const { conversation, me, stop, waiting, changes, refusals, beginning, sought } = props;
   const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
   const { firstUnread } = stop;
   const { shown: shownName } = useContext(NamesContext);

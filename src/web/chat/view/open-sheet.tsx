@@ -17,7 +17,7 @@ interface OpenSheetProps extends MessageSheetsProps {
 
 /** Renders the sheet that is open for a message, which is its menu, the emoji picker or the forward dialog. */
 export function OpenSheet(props: OpenSheetProps): JSX.Element {
-  const { talk: conversation, state, session, recentEmoji, onAnswer, onEdit, onThread, onOutcome } = props;
+  const { conversation, state, session, recentEmoji, onAnswer, onEdit, onThread, onOutcome } = props;
   const { onReact, onSwitch, onClose } = props;
   const { kind, line, anchor } = props.sheet;
   const has = state.features === 'all' ? 'everything' : 'basics';

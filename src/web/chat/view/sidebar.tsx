@@ -90,7 +90,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
     <li key={keyOf(conversation.name)}>
       {!isDirectOrGroup(state, conversation.name) ? (
         <RoomLink
-          talk={conversation}
+          conversation={conversation}
           shown={conversationName(state, conversation.name)}
           isPrivate={state.rooms.get(keyOf(conversation.name))?.entry === 'invited'}
           isOpen={isOpen(conversation)}
@@ -98,7 +98,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
         />
       ) : (
         <PersonLink
-          talk={conversation}
+          conversation={conversation}
           shown={conversationName(state, conversation.name)}
           letters={groupInitials(state, conversation.name)}
           isOnline={state.online.has(keyOf(conversation.name))}
@@ -172,14 +172,14 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             <ConversationList
               name="Rooms"
               title={say('rooms')}
-              talks={rooms.filter((room) => !isArchived(room))}
+              conversations={rooms.filter((room) => !isArchived(room))}
               isOpen={isOpen}
               link={link}
             >
               <ListButton icon="list" says={say('allRooms')} onUse={() => setDialog('rooms')} />
               <ListButton icon="plus" says={say('newRoom')} onUse={() => setDialog('new-room')} />
             </ConversationList>
-            <ConversationList name="People" title={say('people')} talks={people} isOpen={isOpen} link={link}>
+            <ConversationList name="People" title={say('people')} conversations={people} isOpen={isOpen} link={link}>
               <ListButton icon="person" says={say('allPeople')} onUse={() => setDialog('people')} />
               {state.hasVersion5 && (
                 <ListButton icon="plus" says={say('newMessage')} onUse={() => setDialog('new-message')} />
@@ -189,7 +189,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               <ConversationList
                 name="Archived"
                 title={say('archived')}
-                talks={archived}
+                conversations={archived}
                 isOpen={isOpen}
                 link={link}
               />
@@ -313,7 +313,7 @@ interface ConversationListProps {
   /** The key under which the browser stores whether the list is collapsed. */
   readonly name: 'Rooms' | 'People' | 'Archived';
   readonly title: string;
-  readonly talks: readonly Conversation[];
+  readonly conversations: readonly Conversation[];
   readonly isOpen: (conversation: Conversation) => boolean;
   readonly link: (conversation: Conversation) => JSX.Element;
   /** Buttons beside the title. */
@@ -324,7 +324,7 @@ interface ConversationListProps {
 function ConversationList({
   name,
   title,
-  talks: conversations,
+  conversations,
   isOpen,
   link,
   children,
@@ -372,7 +372,7 @@ const ListButton = ({ icon, says, onUse }: ListButtonProps): JSX.Element => (
 );
 
 interface RoomLinkProps {
-  readonly talk: Conversation;
+  readonly conversation: Conversation;
   /** The display name. */
   readonly shown: string;
   readonly isOpen: boolean;
@@ -383,7 +383,7 @@ interface RoomLinkProps {
 /** A room in the list. It takes only one line, so that many rooms fit on the screen. */
 const RoomLink = memo(
   ({
-    talk: conversation,
+    conversation,
     shown,
     isPrivate,
     isOpen,
@@ -402,7 +402,7 @@ const RoomLink = memo(
         <span class="name">{shown.slice(1)}</span>
         {isPrivate && <span class="for-readers">, {say('private')}</span>}
         {hasDraft && <DraftSign />}
-        <Count talk={conversation} />
+        <Count conversation={conversation} />
       </a>
     );
   },
@@ -418,7 +418,7 @@ interface PersonLinkProps extends RoomLinkProps {
 /** A person in the list, with a preview of the last message. */
 const PersonLink = memo(
   ({
-    talk: conversation,
+    conversation,
     shown,
     letters,
     isOnline,
@@ -449,7 +449,7 @@ const PersonLink = memo(
         {hasDraft && <DraftSign />}
         <span class="aside">
           <time dateTime={time}>{shortTime(time)}</time>
-          <Count talk={conversation} />
+          <Count conversation={conversation} />
         </span>
       </a>
     );
@@ -476,7 +476,7 @@ const stateOf = ({ unread, notify }: Conversation): string =>
   notify === 'none' ? 'muted' : unread > 0 ? 'unread' : '';
 
 /** The number of unread messages: coloured for mentions, grey for others. */
-export function Count({ talk: conversation }: { readonly talk: Conversation }): JSX.Element | null {
+export function Count({ conversation }: { readonly conversation: Conversation }): JSX.Element | null {
   const calls = notifiedCount(conversation);
   const { unread, notify } = conversation;
   if (unread === 0 || notify === 'none') return null;

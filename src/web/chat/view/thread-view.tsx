@@ -38,7 +38,7 @@ interface ThreadViewProps {
   /** The ID of the thread's first message. */
   readonly first: number;
   readonly purpose: ThreadPurpose;
-  readonly talk: Conversation;
+  readonly conversation: Conversation;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;
@@ -56,7 +56,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const {
     first,
     purpose,
-    talk: conversation,
+    conversation,
     state,
     session,
     drafts,
@@ -105,7 +105,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   };
   const room = state.rooms.get(keyOf(conversation.name));
   const { actions, sheet } = useMessageSheets({
-    talk: conversation,
+    conversation,
     state,
     session,
     recentEmoji,
