@@ -58,11 +58,11 @@ interface ConversationViewProps {
 /** The open conversation, with its header, messages and composer. An open thread is shown beside it. */
 export function ConversationView(props: ConversationViewProps): JSX.Element {
   const { name, place, state, session, drafts, recentEmoji, onSeen } = props;
-  const talk = state.conversations.get(keyOf(name)) ?? newConversation(name);
+  const conversation = state.conversations.get(keyOf(name)) ?? newConversation(name);
   const room = state.rooms.get(keyOf(name));
   const me = state.account?.name ?? '';
   // The message that the user is replying to or editing, if any.
-  const subject = useSubject(talk, session, drafts);
+  const subject = useSubject(conversation, session, drafts);
   const { answering, editing } = subject;
   const [problem, setProblem] = useState('');
   // The tab on which the details dialog opens; null while it is closed.
@@ -82,13 +82,13 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const isReadOnly = room !== undefined && (isEntering ? room.writes !== 'all' : !room.mayWrite);
   const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
   const { history, annotations } = session;
-  const stop = useReadPosition(talk, history, me, state.isLoaded);
+  const stop = useReadPosition(conversation, history, me, state.isLoaded);
   const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
   const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
   const people = useCallback(() => session.mentionable(name), [session, name]);
   const tell = (outcome: Outcome): void =>
     setProblem(outcome.kind === 'done' ? '' : say('notChangedWhy', { why: outcome.why }));
-  const subjectProps = useSubjectProps(subject, talk.name, session, tell);
+  const subjectProps = useSubjectProps(subject, conversation.name, session, tell);
   const thread = useOpenThread();
   const replyInThread = useCallback(
     (line: ConversationLine): void =>
@@ -96,7 +96,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     [session],
   );
   const { actions, sheet } = useMessageSheets({
-    conversation: talk,
+    conversation,
     state,
     session,
     recentEmoji,
@@ -107,7 +107,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   });
   // Runs only on opening. A conversation that is marked as unread while it is open must stay unread.
   useLayoutEffect(() => {
-    if (stop.isKnown) session.marks.setOpen(talk);
+    if (stop.isKnown) session.marks.setOpen(conversation);
   }, [stop.isKnown]);
   const toUnread = async (): Promise<void> => {
     const here = location.hash;
@@ -133,7 +133,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     };
   }, [place]);
   // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
-  const { pages } = talk.excerpt ?? talk;
+  const { pages } = conversation.excerpt ?? conversation;
   const answers = useMemo(() => summarizeReplies(pages), [pages]);
   useEffect(() => {
     annotations.load(name);
@@ -141,19 +141,19 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   }, [session, name, pages, state.features]);
   // After leaving the conversation, it opens with the newest lines again.
   useEffect(() => () => history.showNewest(name), [history, name]);
-  const files = useFiles(talk.name, session, state.features === 'all' && !isOutside, setProblem);
+  const files = useFiles(conversation.name, session, state.features === 'all' && !isOutside, setProblem);
   const send = (text: string): void => {
     history.showNewest(name);
     subject.answer(null);
     subject.stop('done');
     const hasFiles = files.field?.hasFiles === true;
-    const answered = answering === null ? null : { id: answering.id, to: talk.name };
+    const answered = answering === null ? null : { id: answering.id, to: conversation.name };
     if (hasFiles && (answered === null || state.hasVersion5))
-      return session.files.attachments?.send(talk.name, text, answered);
+      return session.files.attachments?.send(conversation.name, text, answered);
     // Before version 5 of the rules, a file cannot be a reply. The text is then sent as the reply, and the files follow.
     const isAnswer = answered !== null && text.trim() !== '';
-    if (!hasFiles || isAnswer) session.send({ to: talk.name, text, about: answered?.id ?? 0 });
-    if (hasFiles) session.files.attachments?.send(talk.name, isAnswer ? '' : text);
+    if (!hasFiles || isAnswer) session.send({ to: conversation.name, text, about: answered?.id ?? 0 });
+    if (hasFiles) session.files.attachments?.send(conversation.name, isAnswer ? '' : text);
   };
   const refusals: Refusals = {
     all: state.refused.filter(({ to }) => keyOf(to) === keyOf(name)),
@@ -166,21 +166,21 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       const text = fileIn(message.text)?.caption ?? message.text;
       // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's first message.
       const first = message.isComment === true ? message.about : 0;
-      drafts.restore(first > 0 ? `/${first}` : talk.name, text);
+      drafts.restore(first > 0 ? `/${first}` : conversation.name, text);
       if (first > 0) thread.open(first, { isToWrite: true });
     },
     onDismiss: (message) => session.dismiss(message),
   };
   /** Starts editing the user's last message, or the one before the message that is being edited. */
   const editEarlier = (): void => {
-    const mine = linesOf(talk).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
+    const mine = linesOf(conversation).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
     const earlier = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
     if (earlier !== undefined) subject.edit(earlier);
   };
   const mayPin = isDirectOrGroup(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
   const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(tell);
 
-  const conversation = (
+  const panel = (
     <section
       class={`talk ${files.isDropping ? 'dropping' : ''} ${thread.first > 0 ? 'beside' : ''}`}
       aria-label={say('talkWith', { name: conversationName(state, name) })}
@@ -189,7 +189,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       {...files.dropping}
     >
       <ConversationHeader
-        conversation={talk}
+        conversation={conversation}
         state={state}
         session={session}
         onMore={isInside(room?.role) || isOther ? setAsks : null}
@@ -200,20 +200,20 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           state={state}
           session={session}
           refusals={refusals}
-          draft={drafts.of(talk.name)}
+          draft={drafts.of(conversation.name)}
           problem={problem}
           onEnter={(command) => void enter(command)}
         />
       ) : (
         <MessageActionsContext.Provider value={actions}>
-          <Pinned pins={talk.pins} onUnpin={mayPin ? unpin : null} />
-          <Gallery lines={linesOf(talk).filter(({ isComment }) => isComment !== true)}>
+          <Pinned pins={conversation.pins} onUnpin={mayPin ? unpin : null} />
+          <Gallery lines={linesOf(conversation).filter(({ isComment }) => isComment !== true)}>
             <RepliesContext.Provider value={answers}>
               <Messages
-                conversation={talk}
+                conversation={conversation}
                 me={me}
                 stop={stop}
-                waiting={unconfirmedIn(state, talk).filter(({ isComment }) => isComment !== true)}
+                waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
                 changes={changes}
                 refusals={refusals}
                 beginning={<Beginning name={name} state={state} />}
@@ -233,13 +233,13 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
             {problem}
           </p>
           {isReadOnly ? (
-            <ReadOnlyNotice room={room} draft={drafts.of(talk.name)} />
+            <ReadOnlyNotice room={room} draft={drafts.of(conversation.name)} />
           ) : (
             <Composer
-              draftKey={talk.name}
-              room={isDirectOrGroup(state, name) ? null : talk.name}
+              draftKey={conversation.name}
+              room={isDirectOrGroup(state, name) ? null : conversation.name}
               session={session}
-              label={say('messageTo', { name: conversationName(state, talk.name) })}
+              label={say('messageTo', { name: conversationName(state, conversation.name) })}
               drafts={drafts}
               recentEmoji={recentEmoji}
               people={people}
@@ -253,12 +253,12 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         </MessageActionsContext.Provider>
       )}
       {asks !== null && isOther && (
-        <PersonDialog conversation={talk} state={state} session={session} onClose={() => setAsks(null)} />
+        <PersonDialog conversation={conversation} state={state} session={session} onClose={() => setAsks(null)} />
       )}
       {asks !== null && room !== undefined && (
         <RoomDialog
           room={room}
-          conversation={talk}
+          conversation={conversation}
           state={state}
           session={session}
           drafts={drafts}
@@ -270,13 +270,13 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   );
   return (
     <>
-      {conversation}
+      {panel}
       {thread.first > 0 && !isOutside && (
         <ThreadView
           key={thread.first}
           first={thread.first}
           purpose={thread.purpose}
-          conversation={talk}
+          conversation={conversation}
           state={state}
           session={session}
           drafts={drafts}
