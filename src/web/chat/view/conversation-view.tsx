@@ -46,7 +46,7 @@ const ThreadView = lazyComponent((all) => all.ThreadView);
 interface ConversationViewProps {
   readonly name: string;
   /** The route, which may name a line to show. */
-  readonly place: Route;
+  readonly route: Route;
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly drafts: Drafts;
@@ -57,7 +57,7 @@ interface ConversationViewProps {
 
 /** The open conversation, with its header, messages and composer. An open thread is shown beside it. */
 export function ConversationView(props: ConversationViewProps): JSX.Element {
-  const { name, place, state, session, drafts, recentEmoji, onSeen } = props;
+  const { name, route, state, session, drafts, recentEmoji, onSeen } = props;
   const conversation = state.conversations.get(keyOf(name)) ?? newConversation(name);
   const room = state.rooms.get(keyOf(name));
   const me = state.account?.name ?? '';
@@ -124,14 +124,14 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       const first = line?.isComment === true ? await firstOf(session, line) : null;
       if (first === null || !isWanted) return;
       thread.open(first.id, { sought: id });
-      setRedirect({ from: place, to: { conversation: name, line: first.isComment === true ? null : first.id } });
+      setRedirect({ from: route, to: { conversation: name, line: first.isComment === true ? null : first.id } });
       if (first.isComment !== true) await history.open(name, first.id);
     };
-    if (place.line !== null) void show(place.line);
+    if (route.line !== null) void show(route.line);
     return () => {
       isWanted = false;
     };
-  }, [place]);
+  }, [route]);
   // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
   const { pages } = conversation.excerpt ?? conversation;
   const answers = useMemo(() => summarizeReplies(pages), [pages]);
@@ -217,7 +217,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 changes={changes}
                 refusals={refusals}
                 beginning={<Beginning name={name} state={state} />}
-                sought={redirect?.from === place ? redirect.to : place}
+                sought={redirect?.from === route ? redirect.to : route}
                 quoted={state.quoted}
                 onMenu={actions.onMenu}
                 onOlder={onOlder}

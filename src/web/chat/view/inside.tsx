@@ -106,7 +106,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
             <ConversationView
               key={keyOf(open)}
               name={open}
-              place={place}
+              route={place}
               state={state}
               session={session}
               drafts={drafts}
