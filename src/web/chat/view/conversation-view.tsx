@@ -66,7 +66,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const { answering, editing } = subject;
   const [problem, setProblem] = useState('');
   // The tab on which the details dialog opens; null while it is closed.
-  const [asks, setAsks] = useState<'about' | 'people' | null>(null);
+  const [detailsTab, setDetailsTab] = useState<'about' | 'people' | null>(null);
   const isOther = !isRoom(name) && keyOf(name) !== keyOf(me);
   // Commands keep their order, so the user can write while the cluster still creates or joins the room.
   const [isEntering, setIsEntering] = useState(false);
@@ -192,7 +192,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         conversation={conversation}
         state={state}
         session={session}
-        onMore={isInside(room?.role) || isOther ? setAsks : null}
+        onMore={isInside(room?.role) || isOther ? setDetailsTab : null}
       />
       {isOutside ? (
         <JoinRoom
@@ -252,18 +252,18 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           {sheet}
         </MessageActionsContext.Provider>
       )}
-      {asks !== null && isOther && (
-        <PersonDialog conversation={conversation} state={state} session={session} onClose={() => setAsks(null)} />
+      {detailsTab !== null && isOther && (
+        <PersonDialog conversation={conversation} state={state} session={session} onClose={() => setDetailsTab(null)} />
       )}
-      {asks !== null && room !== undefined && (
+      {detailsTab !== null && room !== undefined && (
         <RoomDialog
           room={room}
           conversation={conversation}
           state={state}
           session={session}
           drafts={drafts}
-          begins={asks}
-          onClose={() => setAsks(null)}
+          begins={detailsTab}
+          onClose={() => setDetailsTab(null)}
         />
       )}
     </section>
