@@ -86,9 +86,9 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
   const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
   const people = useCallback(() => session.mentionable(name), [session, name]);
-  const tell = (outcome: Outcome): void =>
+  const showOutcome = (outcome: Outcome): void =>
     setProblem(outcome.kind === 'done' ? '' : say('notChangedWhy', { why: outcome.why }));
-  const subjectProps = useSubjectProps(subject, conversation.name, session, tell);
+  const subjectProps = useSubjectProps(subject, conversation.name, session, showOutcome);
   const thread = useOpenThread();
   const replyInThread = useCallback(
     (line: ConversationLine): void =>
@@ -178,7 +178,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     if (earlier !== undefined) subject.edit(earlier);
   };
   const mayPin = isDirectOrGroup(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
-  const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(tell);
+  const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(showOutcome);
 
   const panel = (
     <section

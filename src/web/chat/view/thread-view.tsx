@@ -79,12 +79,12 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const isHere = ({ about }: { readonly about: number }): boolean => ids.has(about);
   const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
   const [problem, setProblem] = useState('');
-  const tell = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
+  const showOutcome = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
   // The thread has its own draft key, so that its draft and files are separate from the conversation's.
   const place = `/${first}`;
   const subject = useSubject({ ...conversation, name: place }, session, drafts);
   const { answering } = subject;
-  const subjectProps = useSubjectProps(subject, conversation.name, session, tell);
+  const subjectProps = useSubjectProps(subject, conversation.name, session, showOutcome);
   const files = useFiles(place, session, state.hasVersion5, setProblem);
   // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the room.
   const mayStay = useHasComments(first, conversation.name, state);
@@ -112,7 +112,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     onAnswer: subject.answer,
     onEdit: subject.edit,
     onThread: null,
-    onOutcome: tell,
+    onOutcome: showOutcome,
   });
   useEffect(() => {
     // The reactions of a page are requested only once, so this waits until the whole thread is loaded.
