@@ -82,7 +82,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const isReadOnly = room !== undefined && (isEntering ? room.writes !== 'all' : !room.mayWrite);
   const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
   const { history, annotations } = session;
-  const stop = useReadPosition(conversation, history, me, state.isLoaded);
+  const readPosition = useReadPosition(conversation, history, me, state.isLoaded);
   const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
   const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
   const people = useCallback(() => session.mentionable(name), [session, name]);
@@ -107,8 +107,8 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   });
   // Runs only on opening. A conversation that is marked as unread while it is open must stay unread.
   useLayoutEffect(() => {
-    if (stop.isKnown) session.marks.setOpen(conversation);
-  }, [stop.isKnown]);
+    if (readPosition.isKnown) session.marks.setOpen(conversation);
+  }, [readPosition.isKnown]);
   const toUnread = async (): Promise<void> => {
     const here = location.hash;
     const id = await history.findUnread(name);
@@ -212,7 +212,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
               <Messages
                 conversation={conversation}
                 me={me}
-                stop={stop}
+                readPos={readPosition}
                 waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
                 changes={changes}
                 refusals={refusals}

@@ -42,7 +42,7 @@ export function highlight(row: Element): void {
 interface MessagesProps {
   readonly conversation: Conversation;
   readonly me: string;
-  readonly stop: ReadPosition;
+  readonly readPos: ReadPosition;
   /** The user's messages that the cluster has not confirmed yet. */
   readonly waiting: readonly Outgoing[];
   /** The new texts of pending edits, by message ID. */
@@ -71,9 +71,9 @@ interface MessagesProps {
  * user at the bottom stays there.
  */
 export function Messages(props: MessagesProps): JSX.Element {
-  const { conversation, me, stop, waiting, changes, refusals, beginning, sought } = props;
+  const { conversation, me, readPos, waiting, changes, refusals, beginning, sought } = props;
   const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
-  const { firstUnread } = stop;
+  const { firstUnread } = readPos;
   const { shown: shownName } = useContext(NamesContext);
   // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
   const { pages, older } = conversation.excerpt ?? conversation;
@@ -151,14 +151,14 @@ export function Messages(props: MessagesProps): JSX.Element {
     sight.from !== null &&
     (hasUnreadBefore(conversation, sight.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
   // On opening, the view scrolls to the first unread message, unless the route names a line.
-  const seeksUnread = stop.isKnown && !isPlaced && firstUnread > 0 && sought.line === null;
+  const seeksUnread = readPos.isKnown && !isPlaced && firstUnread > 0 && sought.line === null;
   useLayoutEffect(() => {
-    if (!stop.isKnown || seeksUnread) return;
+    if (!readPos.isKnown || seeksUnread) return;
     // While the user is away, the view stays at the first unread message.
     if (isPlaced && isAway()) showUnread(scroller.current);
     look();
     setIsPlaced(true);
-  }, [stop.isKnown, seeksUnread, firstUnread, pages]);
+  }, [readPos.isKnown, seeksUnread, firstUnread, pages]);
   const toEnd = (): void => {
     move();
     onNewest();
