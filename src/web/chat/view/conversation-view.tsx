@@ -216,7 +216,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
                 changes={changes}
                 refusals={refusals}
-                beginning={<Beginning name={name} state={state} />}
+                beginning={<ConversationIntro name={name} state={state} />}
                 sought={redirect?.from === route ? redirect.to : route}
                 quoted={state.quoted}
                 onMenu={actions.onMenu}
@@ -296,10 +296,10 @@ async function firstOf(session: ChatSession, line: ConversationLine): Promise<Co
 }
 
 /** Whether the page came from a loopback address, which other people cannot open. */
-const isOnlyHere = /^(localhost|127\.|\[::1\])/.test(location.hostname);
+const isLoopback = /^(localhost|127\.|\[::1\])/.test(location.hostname);
 
 /** The introduction above the first message. It names the conversation, and suggests next steps while the user is alone. */
-function Beginning({ name, state }: Pick<ConversationViewProps, 'name' | 'state'>): JSX.Element {
+function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' | 'state'>): JSX.Element {
   const isAlone = state.people.size < 2 && state.online.size < 2;
   // Earlier lines may exist but be hidden, if the room does not show its history to new members.
   const hasHidden = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
@@ -311,7 +311,7 @@ function Beginning({ name, state }: Pick<ConversationViewProps, 'name' | 'state'
       <p>
         {!isAlone
           ? say(hasHidden ? 'fromJoining' : 'noEarlier')
-          : isOnlyHere
+          : isLoopback
             ? say('tryAlone')
             : sayWith('nobodyElse', { address: <b>{location.origin}</b> })}
       </p>
@@ -370,7 +370,7 @@ function ConversationHeader({
               {say('members', { n: room.members - bots })}
             </button>
           )}
-          {isNobody ? say('nobodyCalled') : aboutConversation(name, state)}
+          {isNobody ? say('nobodyCalled') : subtitleOf(name, state)}
         </p>
       </div>
       {onMore !== null && (
@@ -384,7 +384,7 @@ function ConversationHeader({
 }
 
 /** Returns the text below the title, which is a room's topic or a person's presence and status. */
-function aboutConversation(name: string, { account, rooms, people, online, blocked }: ChatState): string {
+function subtitleOf(name: string, { account, rooms, people, online, blocked }: ChatState): string {
   const key = keyOf(name);
   const topic = rooms.get(key)?.topic ?? '';
   if (isRoom(name)) return topic === '' ? '' : ` · ${topic}`;
