@@ -67,19 +67,19 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   const [problem, setProblem] = useState('');
   // The tab on which the details dialog opens; null while it is closed.
   const [detailsTab, setDetailsTab] = useState<'about' | 'people' | null>(null);
-  const isOther = !isRoom(name) && keyOf(name) !== keyOf(me);
+  const isOtherPerson = !isRoom(name) && keyOf(name) !== keyOf(me);
   // Commands keep their order, so the user can write while the cluster still creates or joins the room.
-  const [isEntering, setIsEntering] = useState(false);
+  const [isJoining, setIsJoining] = useState(false);
   const enter = async (command: string): Promise<void> => {
     setProblem('');
-    setIsEntering(true);
+    setIsJoining(true);
     const outcome = await session.command(command);
-    setIsEntering(false);
+    setIsJoining(false);
     if (outcome.kind === 'refused') setProblem(outcome.why);
   };
   // A user who is not a member sees a prompt to join instead of the messages.
-  const isOutside = isRoom(name) && state.isLoaded && !isInside(room?.role) && !isEntering;
-  const isReadOnly = room !== undefined && (isEntering ? room.writes !== 'all' : !room.mayWrite);
+  const isNonMember = isRoom(name) && state.isLoaded && !isMember(room?.role) && !isJoining;
+  const isReadOnly = room !== undefined && (isJoining ? room.writes !== 'all' : !room.mayWrite);
   const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
   const { history, annotations } = session;
   const readPosition = useReadPosition(conversation, history, me, state.isLoaded);
@@ -141,7 +141,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   }, [session, name, pages, state.features]);
   // After leaving the conversation, it opens with the newest lines again.
   useEffect(() => () => history.showNewest(name), [history, name]);
-  const files = useFiles(conversation.name, session, state.features === 'all' && !isOutside, setProblem);
+  const files = useFiles(conversation.name, session, state.features === 'all' && !isNonMember, setProblem);
   const send = (text: string): void => {
     history.showNewest(name);
     subject.answer(null);
@@ -192,9 +192,9 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         conversation={conversation}
         state={state}
         session={session}
-        onMore={isInside(room?.role) || isOther ? setDetailsTab : null}
+        onMore={isMember(room?.role) || isOtherPerson ? setDetailsTab : null}
       />
-      {isOutside ? (
+      {isNonMember ? (
         <JoinRoom
           name={name}
           state={state}
@@ -252,7 +252,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           {sheet}
         </MessageActionsContext.Provider>
       )}
-      {detailsTab !== null && isOther && (
+      {detailsTab !== null && isOtherPerson && (
         <PersonDialog conversation={conversation} state={state} session={session} onClose={() => setDetailsTab(null)} />
       )}
       {detailsTab !== null && room !== undefined && (
@@ -271,7 +271,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   return (
     <>
       {panel}
-      {thread.first > 0 && !isOutside && (
+      {thread.first > 0 && !isNonMember && (
         <ThreadView
           key={thread.first}
           first={thread.first}
@@ -319,7 +319,7 @@ function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' |
   );
 }
 
-const isInside = (role: string | undefined): boolean => role === 'owner' || role === 'member';
+const isMember = (role: string | undefined): boolean => role === 'owner' || role === 'member';
 
 interface ConversationHeaderProps {
   readonly conversation: Conversation;
@@ -398,15 +398,15 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
 /** Returns the number of a room's webhooks. The header subtracts it, because the cluster counts webhooks as members. */
 function useWebhooks(room: Room | undefined, session: ChatSession): number {
   const [bots, setBots] = useState(0);
-  const isInside = room?.role === 'owner' || room?.role === 'member';
+  const isMember = room?.role === 'owner' || room?.role === 'member';
   useEffect(() => {
-    let isWanted = isInside;
-    if (isInside)
+    let isWanted = isMember;
+    if (isMember)
       void session.linesOf(`hooks|${room.name}`).then((all) => isWanted && setBots(all?.length ?? 0));
     return () => {
       isWanted = false;
     };
-  }, [room?.name, room?.members, isInside, session]);
+  }, [room?.name, room?.members, isMember, session]);
   return Math.min(bots, (room?.members ?? 1) - 1);
 }
 
