@@ -344,9 +344,9 @@ function ConversationHeader({
   const more = isRoom(name)
     ? say(others === null ? 'aboutRoom' : 'aboutTalk')
     : say('aboutPerson', { name: shown });
-  const isNobody = useIsNobody(conversation, session);
+  const isUnknown = useIsUnknownAccount(conversation, session);
   const room = state.rooms.get(keyOf(name));
-  const bots = useWebhooks(room, session);
+  const bots = useWebhookCount(room, session);
   return (
     <header>
       <a class="back" href="#" aria-label={say('allTalks')}>
@@ -370,7 +370,7 @@ function ConversationHeader({
               {say('members', { n: room.members - bots })}
             </button>
           )}
-          {isNobody ? say('nobodyCalled') : subtitleOf(name, state)}
+          {isUnknown ? say('nobodyCalled') : subtitleOf(name, state)}
         </p>
       </div>
       {onMore !== null && (
@@ -396,7 +396,7 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
 }
 
 /** Returns the number of a room's webhooks. The header subtracts it, because the cluster counts webhooks as members. */
-function useWebhooks(room: Room | undefined, session: ChatSession): number {
+function useWebhookCount(room: Room | undefined, session: ChatSession): number {
   const [bots, setBots] = useState(0);
   const isMember = room?.role === 'owner' || room?.role === 'member';
   useEffect(() => {
@@ -411,18 +411,18 @@ function useWebhooks(room: Room | undefined, session: ChatSession): number {
 }
 
 /** Whether no account has this name, because it was mistyped or the link is outdated. */
-function useIsNobody({ name, last }: Conversation, session: ChatSession): boolean {
-  const [isNobody, setIsNobody] = useState(false);
+function useIsUnknownAccount({ name, last }: Conversation, session: ChatSession): boolean {
+  const [isUnknown, setIsUnknown] = useState(false);
   useEffect(() => {
     let isWanted = true;
-    if (last > 0) setIsNobody(false);
-    else if (!isRoom(name)) void session.exists(name).then((exists) => isWanted && setIsNobody(!exists));
+    if (last > 0) setIsUnknown(false);
+    else if (!isRoom(name)) void session.exists(name).then((exists) => isWanted && setIsUnknown(!exists));
     // Ignores a late result, for example if a message has arrived meanwhile.
     return () => {
       isWanted = false;
     };
   }, [name, last, session]);
-  return isNobody;
+  return isUnknown;
 }
 
 const PinnedList = lazyDialog((all) => all.PinnedList);
