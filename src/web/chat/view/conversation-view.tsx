@@ -134,7 +134,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   }, [route]);
   // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
   const { pages } = conversation.excerpt ?? conversation;
-  const answers = useMemo(() => summarizeReplies(pages), [pages]);
+  const replies = useMemo(() => summarizeReplies(pages), [pages]);
   useEffect(() => {
     annotations.load(name);
     void session.people.ensure(pages.flatMap(({ lines }) => lines.map(({ from }) => from)));
@@ -147,13 +147,13 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     subject.answer(null);
     subject.stop('done');
     const hasFiles = files.field?.hasFiles === true;
-    const answered = answering === null ? null : { id: answering.id, to: conversation.name };
-    if (hasFiles && (answered === null || state.hasVersion5))
-      return session.files.attachments?.send(conversation.name, text, answered);
+    const replyTo = answering === null ? null : { id: answering.id, to: conversation.name };
+    if (hasFiles && (replyTo === null || state.hasVersion5))
+      return session.files.attachments?.send(conversation.name, text, replyTo);
     // Before version 5 of the rules, a file cannot be a reply. The text is then sent as the reply, and the files follow.
-    const isAnswer = answered !== null && text.trim() !== '';
-    if (!hasFiles || isAnswer) session.send({ to: conversation.name, text, about: answered?.id ?? 0 });
-    if (hasFiles) session.files.attachments?.send(conversation.name, isAnswer ? '' : text);
+    const isReply = replyTo !== null && text.trim() !== '';
+    if (!hasFiles || isReply) session.send({ to: conversation.name, text, about: replyTo?.id ?? 0 });
+    if (hasFiles) session.files.attachments?.send(conversation.name, isReply ? '' : text);
   };
   const refusals: Refusals = {
     all: state.refused.filter(({ to }) => keyOf(to) === keyOf(name)),
@@ -172,7 +172,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     onDismiss: (message) => session.dismiss(message),
   };
   /** Starts editing the user's last message, or the one before the message that is being edited. */
-  const editEarlier = (): void => {
+  const editPrevious = (): void => {
     const mine = linesOf(conversation).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
     const earlier = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
     if (earlier !== undefined) subject.edit(earlier);
@@ -208,7 +208,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         <MessageActionsContext.Provider value={actions}>
           <Pinned pins={conversation.pins} onUnpin={mayPin ? unpin : null} />
           <Gallery lines={linesOf(conversation).filter(({ isComment }) => isComment !== true)}>
-            <RepliesContext.Provider value={answers}>
+            <RepliesContext.Provider value={replies}>
               <Messages
                 conversation={conversation}
                 me={me}
@@ -246,7 +246,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
               files={files.field}
               {...subjectProps}
               onSend={send}
-              onEarlier={editEarlier}
+              onEarlier={editPrevious}
             />
           )}
           {sheet}

@@ -75,9 +75,9 @@ interface MessagePageProps {
 export function MessagePage(props: MessagePageProps): JSX.Element {
   const { page, before, me, receivedUpTo, firstUnread, awaited, watch, onFound } = props;
   const { keptId, isThread, quoted, changes, reactions } = props;
-  const answers = useContext(RepliesContext);
+  const replies = useContext(RepliesContext);
   const lines = page.lines.filter(
-    (line) => (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, answers)),
+    (line) => (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, replies)),
   );
   const element = useRef<HTMLOListElement>(null);
   const [height, setHeight] = useState<number | null>(null);
@@ -386,10 +386,10 @@ export const RepliesContext = createContext<ReplySummaries>(new Map());
 
 /** The button below a message that opens its replies. */
 function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null {
-  const answers = useContext(RepliesContext).get(id);
+  const replies = useContext(RepliesContext).get(id);
   const { onThread } = useContext(MessageActionsContext);
-  if (answers === undefined) return null;
-  const { count, time } = answers;
+  if (replies === undefined) return null;
+  const { count, time } = replies;
   return (
     <button class="answered" type="button" onClick={() => onThread(id)}>
       {isSameDay(time, new Date().toISOString())

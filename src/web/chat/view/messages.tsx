@@ -77,8 +77,8 @@ export function Messages(props: MessagesProps): JSX.Element {
   const { shown: shownName } = useContext(NamesContext);
   // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
   const { pages, older } = conversation.excerpt ?? conversation;
-  const answers = useContext(RepliesContext);
-  const lastLine = lineBefore(pages, pages.length, answers);
+  const replies = useContext(RepliesContext);
+  const lastLine = lineBefore(pages, pages.length, replies);
   const isExcerpt = conversation.excerpt !== null;
   const scroller = useRef<HTMLDivElement>(null);
   const [isAtEnd, setIsAtEnd] = useState(sought.line === null);
@@ -234,7 +234,7 @@ export function Messages(props: MessagesProps): JSX.Element {
             <MessagePage
               key={page.key}
               page={page}
-              before={lineBefore(pages, place, answers)}
+              before={lineBefore(pages, place, replies)}
               me={me}
               receivedUpTo={conversation.receivedUpTo}
               firstUnread={firstUnread}

@@ -47,7 +47,7 @@ interface ThreadViewProps {
   readonly onClose: () => void;
 }
 
-const NO_ANSWERS = new Map();
+const NO_REPLIES = new Map();
 /** A `Watch` that does nothing. A thread is always rendered in full, because few threads are long. */
 const watchNothing = () => (): void => undefined;
 
@@ -72,7 +72,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     [known, pages, excerpt],
   );
   const page = useMemo(
-    (): Page => ({ key: -first, lines: lines.map((line) => asAnswer(line, first)) }),
+    (): Page => ({ key: -first, lines: lines.map((line) => withoutRootQuote(line, first)) }),
     [lines],
   );
   const ids = new Set([first, ...lines.map(({ id }) => id)]);
@@ -98,7 +98,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     setIsToRoom(false);
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   };
-  const editEarlier = (): void => {
+  const editPrevious = (): void => {
     const mine = lines.filter((line) => isText(line) && !line.isContinued && keyOf(line.from) === keyOf(me));
     const earlier = mine.findLast(({ id }) => id < (subject.editing?.id ?? Infinity));
     if (earlier !== undefined) subject.edit(earlier);
@@ -172,7 +172,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
         </button>
       </header>
       <MessageActionsContext.Provider value={actions}>
-        <RepliesContext.Provider value={NO_ANSWERS}>
+        <RepliesContext.Provider value={NO_REPLIES}>
           <Gallery lines={lines}>
             <div class="messages">
               <div
@@ -251,7 +251,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
             files={files.field}
             {...subjectProps}
             onSend={send}
-            onEarlier={editEarlier}
+            onEarlier={editPrevious}
           >
             {mayStay && subject.editing === null && (
               <label class="also">
@@ -277,7 +277,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
 }
 
 /** Removes the quote from a direct reply to the thread's first message. */
-const asAnswer = (line: ConversationLine, first: number): ConversationLine =>
+const withoutRootQuote = (line: ConversationLine, first: number): ConversationLine =>
   line.about === first ? { ...line, about: 0 } : line;
 
 /**
