@@ -27,12 +27,12 @@ interface RoomDialogProps {
   readonly drafts: Drafts;
   readonly onClose: () => void;
   /** Which section is shown first. */
-  readonly begins: 'about' | 'people';
+  readonly section: 'about' | 'people';
 }
 
 /** The details dialog of a room or group conversation. Room operators also get tabs for settings and webhooks. */
 export function RoomDialog(props: RoomDialogProps): JSX.Element {
-  const { room, conversation, state, session, drafts, begins, onClose } = props;
+  const { room, conversation, state, session, drafts, section, onClose } = props;
   const [isAdding, setIsAdding] = useState(false);
   // `room.talk` lists the members of a group conversation, and is null for a named room. Adding people starts a new group conversation.
   if (isAdding)
@@ -71,7 +71,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
     );
   return (
     <Dialog title={conversationName(state, room.name)} onClose={onClose}>
-      <Sections sections={sections} first={begins === 'people' ? 1 : 0} />
+      <Sections sections={sections} first={section === 'people' ? 1 : 0} />
     </Dialog>
   );
 }

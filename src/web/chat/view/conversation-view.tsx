@@ -262,7 +262,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
           state={state}
           session={session}
           drafts={drafts}
-          begins={detailsTab}
+          section={detailsTab}
           onClose={() => setDetailsTab(null)}
         />
       )}
