@@ -38,7 +38,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
   if (isAdding)
     return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
   const me = state.account?.name ?? '';
-  const has = state.features === 'all' ? 'everything' : 'basics';
+  const tier = state.features === 'all' ? 'everything' : 'basics';
   const isOperator = isOperatorIn(room);
   const sections: Section[] = [
     {
@@ -48,7 +48,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
           room={room}
           conversation={conversation}
           session={session}
-          has={has}
+          tier={tier}
           hasStars={state.hasVersion5}
           onClose={onClose}
         />
@@ -61,7 +61,7 @@ export function RoomDialog(props: RoomDialogProps): JSX.Element {
       ),
     },
   ];
-  if (isOperator && has === 'everything')
+  if (isOperator && tier === 'everything')
     sections.push(
       {
         title: say('settings'),
@@ -83,7 +83,7 @@ interface RoomAboutProps {
   readonly conversation: Conversation;
   readonly session: ChatSession;
   /** `basics` if the cluster is too old for notification levels. */
-  readonly has: 'everything' | 'basics';
+  readonly tier: 'everything' | 'basics';
   /** Whether the cluster supports favourites. */
   readonly hasStars: boolean;
   readonly onClose: () => void;
@@ -94,7 +94,7 @@ function RoomAbout({
   room,
   conversation,
   session,
-  has,
+  tier,
   hasStars,
   onClose,
 }: RoomAboutProps): JSX.Element {
@@ -122,7 +122,7 @@ function RoomAbout({
         topic !== '' && <p dir="auto">{topic}</p>
       )}
       {hasStars && <StarChoice conversation={conversation} session={session} />}
-      {has === 'everything' && <NotifyChoice conversation={conversation} session={session} />}
+      {tier === 'everything' && <NotifyChoice conversation={conversation} session={session} />}
       {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
       {room.entry === 'open' && (
         <p class="soft address">

@@ -33,7 +33,7 @@ interface MessageMenuProps {
   /** Whether the message is pinned; null if the user may not pin messages here. */
   readonly pin: 'pinned' | 'not-pinned' | null;
   /** `basics` if the cluster is too old for replies, reactions and pins. */
-  readonly has: 'everything' | 'basics';
+  readonly tier: 'everything' | 'basics';
   readonly onReact: (emoji: string) => void;
   readonly onPickEmoji: () => void;
   /** Starts a reply; null if the user may not write here. */
@@ -53,7 +53,7 @@ interface MessageMenuProps {
 
 /** The popup menu with all actions for a message. */
 export function MessageMenu(props: MessageMenuProps): JSX.Element {
-  const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, has, onReact, onPickEmoji } =
+  const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, tier, onReact, onPickEmoji } =
     props;
   const { onAnswer, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
   const [copied, setCopied] = useState('');
@@ -82,7 +82,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   return (
     <Popup label={say('whatToDo')} anchor={anchor} onClose={onClose}>
       <div class="menu" onKeyDown={moveInGrid}>
-        {has === 'everything' && (
+        {tier === 'everything' && (
           <div class="quick" role="group" aria-label={say('react')}>
             {recentEmoji.last.slice(0, MAX_EMOJI).map((emoji) => (
               <button
@@ -100,19 +100,19 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
             </button>
           </div>
         )}
-        {has === 'everything' && onAnswer !== null && (
+        {tier === 'everything' && onAnswer !== null && (
           <Item icon="answer" says={say('reply')} onUse={then(onAnswer)} />
         )}
         {onThread !== null && <Item icon="list" says={say('showAllAnswers')} onUse={then(onThread)} />}
         <Item icon="copy" says={say('copyText')} onUse={() => copy(say('copied'), line.text)} />
-        {has === 'everything' && (
+        {tier === 'everything' && (
           <Item
             icon="link"
             says={say('copyLink')}
             onUse={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
           />
         )}
-        {has === 'everything' && (
+        {tier === 'everything' && (
           <>
             <Item icon="forward" says={say('forward')} onUse={onForward} />
             <Item icon="bookmark" says={say('saveToNotes')} onUse={save} />

@@ -281,7 +281,7 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
         )}
       </span>
       {line.kind !== 'deleted' && (isOver || !CAN_HOVER) && (
-        <MessageTools line={line} has={CAN_HOVER ? 'everything' : 'menu'} />
+        <MessageTools line={line} tier={CAN_HOVER ? 'everything' : 'menu'} />
       )}
     </li>
   );
@@ -402,7 +402,7 @@ function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null
 /** What the user can do with a message. */
 export interface MessageActions {
   /** `basics` if the cluster is too old for replies, reactions and pins. */
-  readonly has: 'everything' | 'basics';
+  readonly tier: 'everything' | 'basics';
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
   /** Starts a reply; null if the user may not write here. */
   readonly onAnswer: ((line: ConversationLine) => void) | null;
@@ -415,7 +415,7 @@ export interface MessageActions {
 const nothing = (): void => undefined;
 
 export const MessageActionsContext = createContext<MessageActions>({
-  has: 'basics',
+  tier: 'basics',
   onMenu: nothing,
   onAnswer: nothing,
   onThread: nothing,
@@ -426,15 +426,15 @@ export const MessageActionsContext = createContext<MessageActions>({
 /** The toolbar with the most common actions, shown on hover. On touch screens, it has only the button for the menu. */
 function MessageTools({
   line,
-  has,
+  tier,
 }: {
   readonly line: ConversationLine;
-  readonly has: 'menu' | 'everything';
+  readonly tier: 'menu' | 'everything';
 }): JSX.Element {
   const actions = useContext(MessageActionsContext);
   return (
     <span class="tools">
-      {has === 'everything' && actions.has === 'everything' && (
+      {tier === 'everything' && actions.tier === 'everything' && (
         <>
           <Tool icon="smile" says={say('react')} onUse={(anchor) => actions.onPickEmoji(line, anchor)} />
           {actions.onAnswer !== null && (

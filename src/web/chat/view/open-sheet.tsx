@@ -20,7 +20,7 @@ export function OpenSheet(props: OpenSheetProps): JSX.Element {
   const { conversation, state, session, recentEmoji, onAnswer, onEdit, onThread, onOutcome } = props;
   const { onReact, onSwitch, onClose } = props;
   const { kind, line, anchor } = props.sheet;
-  const has = state.features === 'all' ? 'everything' : 'basics';
+  const tier = state.features === 'all' ? 'everything' : 'basics';
   const me = state.account?.name ?? '';
   if (kind === 'forward')
     return <ForwardDialog line={line} state={state} session={session} onClose={onClose} />;
@@ -40,7 +40,7 @@ export function OpenSheet(props: OpenSheetProps): JSX.Element {
   const { rank, mayWrite = true } = state.rooms.get(keyOf(conversation.name)) ?? {};
   const isOperator = rank === 'owner' || rank === 'operator';
   const isMine = keyOf(line.from) === keyOf(me);
-  const mayPin = has === 'everything' && (isDirectOrGroup(state, conversation.name) || isOperator);
+  const mayPin = tier === 'everything' && (isDirectOrGroup(state, conversation.name) || isOperator);
   return (
     <MessageMenu
       line={line}
@@ -51,7 +51,7 @@ export function OpenSheet(props: OpenSheetProps): JSX.Element {
       recentEmoji={recentEmoji}
       reactions={conversation.reactions.get(line.id) ?? []}
       pin={mayPin ? (isPinned ? 'pinned' : 'not-pinned') : null}
-      has={has}
+      tier={tier}
       onReact={(emoji) => void onReact(line, emoji)}
       onPickEmoji={() => onSwitch({ kind: 'emoji', line, anchor })}
       onAnswer={mayWrite ? () => onAnswer(line) : null}
