@@ -134,7 +134,7 @@ function RoomAbout({
       )}
       <AskFirst
         look="button danger"
-        question={room.talk === null ? whatLeavingMeans(room) : say('leavingTalk')}
+        question={room.talk === null ? leaveWarning(room) : say('leavingTalk')}
         yes={say('leave')}
         no={say('stay')}
         onYes={() => void leave()}
@@ -149,7 +149,7 @@ function RoomAbout({
 }
 
 /** Returns the warning that the user must confirm before leaving a room. */
-export function whatLeavingMeans(room: Room): string {
+export function leaveWarning(room: Room): string {
   const { members, entry, role, past } = room;
   const name = roomTitle(room);
   if (members === 1) return say('leavingAlone', { room: name });
@@ -243,7 +243,7 @@ interface RoomHooksProps {
 function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
   const { shown } = useContext(NamesContext);
   const [hooks, setHooks] = useState<readonly Hook[] | null>(null);
-  const [made, setMade] = useState<{ readonly name: string; readonly address: string } | null>(null);
+  const [created, setCreated] = useState<{ readonly name: string; readonly address: string } | null>(null);
   const [problem, setProblem] = useState('');
   const load = useCallback(async () => {
     setHooks(((await session.linesOf(`hooks|${room.name}`)) ?? []).map(readHook));
@@ -256,10 +256,10 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
     return outcome;
   };
   /** Creates a webhook with a random secret code. For an existing name, the new code replaces the old one. */
-  const make = async (name: string): Promise<Outcome> => {
+  const createHook = async (name: string): Promise<Outcome> => {
     const code = randomName();
     const outcome = await change(`hook|${room.name}|${name}|${code}`);
-    setMade(outcome.kind === 'done' ? { name, address: `${location.origin}/hooks/${code}` } : null);
+    setCreated(outcome.kind === 'done' ? { name, address: `${location.origin}/hooks/${code}` } : null);
     return outcome;
   };
   return (
@@ -270,9 +270,9 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
         button={say('make')}
         about={room.name}
         maxLength={28}
-        onAnswer={(name) => make(name.replaceAll(' ', '-'))}
+        onAnswer={(name) => createHook(name.replaceAll(' ', '-'))}
       />
-      {made !== null && <NewAddress key={made.address} {...made} />}
+      {created !== null && <NewWebhookUrl key={created.address} {...created} />}
       <p class="problem" role="alert">
         {problem}
       </p>
@@ -283,14 +283,14 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
             <span class="soft">
               {hook.used === null
                 ? say('hookNeverUsed', { by: shown(hook.by) })
-                : say('hookLastUsed', { by: shown(hook.by), time: dateOf(hook.used) })}
+                : say('hookLastUsed', { by: shown(hook.by), time: formatDateTime(hook.used) })}
             </span>
             <span class="answers">
               <AskFirst
                 look=""
                 question={say('hookReplaceAsk', { name: hook.name })}
                 yes={say('hookReplaceYes')}
-                onYes={() => void make(hook.name)}
+                onYes={() => void createHook(hook.name)}
               >
                 {say('hookReplace')}
                 <span class="for-readers"> {hook.name}</span>
@@ -312,11 +312,11 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
   );
 }
 
-const dateOf = (time: string): string =>
+const formatDateTime = (time: string): string =>
   new Date(time).toLocaleString(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
 /** Shows a new webhook's URL, which cannot be retrieved later. */
-function NewAddress({ name, address }: { readonly name: string; readonly address: string }): JSX.Element {
+function NewWebhookUrl({ name, address }: { readonly name: string; readonly address: string }): JSX.Element {
   return (
     <div class="new-address" role="status">
       <Copyable label={say('addressFor', { name })} text={address} />

@@ -5,7 +5,7 @@ import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { findRoomByName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useGroups, withAll } from './mentioned.tsx';
-import { whatLeavingMeans } from './conversation-dialogs.tsx';
+import { leaveWarning } from './conversation-dialogs.tsx';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
 
@@ -83,7 +83,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     else if (effect.kind === 'leave') {
       const room = session.state.value.rooms.get(keyOf(conversation));
       setFeedback({
-        text: room?.talk === null ? whatLeavingMeans(room) : say('leavingTalk'),
+        text: room?.talk === null ? leaveWarning(room) : say('leavingTalk'),
         button: [say('leave'), () => void send([`leave|${conversation}`], '')],
       });
     }
