@@ -2,7 +2,7 @@
 export { Attached, Lightbox } from './files/attached.tsx';
 export { Attachments } from './files/attachments.ts';
 export { BrowserNotifications, Notifier, PushNotifications } from './session/notifications.ts';
-export { AskFirst } from './view/dialog-parts.tsx';
+export { ConfirmButton } from './view/dialog-parts.tsx';
 export {
   Completion,
   listenForShortcuts,

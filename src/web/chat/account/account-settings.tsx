@@ -5,7 +5,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatState, OwnAccount } from '../model/chat-state.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { randomName } from '../session/connection.ts';
-import { Ask, AskFirst, Copyable } from '../view/dialog-parts.tsx';
+import { Ask, ConfirmButton, Copyable } from '../view/dialog-parts.tsx';
 import { Field, Icon } from '../view/elements.tsx';
 import { daysAgo, shortDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
@@ -196,10 +196,10 @@ function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
               <span class="grows">{name}</span>
               <span class="soft">{say('appSince', { day: shortDay(created) })}</span>
               <span class="answers">
-                <AskFirst question={say('appEndAsk', { name })} yes={say('end')} onYes={() => void revoke(name)}>
+                <ConfirmButton question={say('appEndAsk', { name })} yes={say('end')} onYes={() => void revoke(name)}>
                   {say('end')}
                   <span class="for-readers"> {name}</span>
-                </AskFirst>
+                </ConfirmButton>
               </span>
             </li>
           ))}

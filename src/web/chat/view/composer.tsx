@@ -15,7 +15,7 @@ import { linesOf, type Conversation } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { say } from '../words/say.ts';
 
-const AskFirst = lazyComponent((all) => all.AskFirst, 'silently');
+const AskFirst = lazyComponent((all) => all.ConfirmButton, 'silently');
 const Completion = lazyComponent((all) => all.Completion, 'silently');
 const MentionedOutsiders = lazyComponent((all) => all.MentionedOutsiders, 'silently');
 const SlashCommands = lazyComponent((all) => all.SlashCommands, 'silently');

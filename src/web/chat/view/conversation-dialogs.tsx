@@ -10,7 +10,7 @@ import { Avatar, Dialog } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { NewMessageDialog } from '../finding/new-message.tsx';
 import { RoomPeople } from './room-people.tsx';
-import { Ask, AskFirst, Copyable, Options, Sections, type Section } from './dialog-parts.tsx';
+import { Ask, ConfirmButton, Copyable, Options, Sections, type Section } from './dialog-parts.tsx';
 import { randomName } from '../session/connection.ts';
 import { Button } from '../../shared/controls.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
@@ -132,7 +132,7 @@ function RoomAbout({
           </a>
         </p>
       )}
-      <AskFirst
+      <ConfirmButton
         look="button danger"
         question={room.talk === null ? leaveWarning(room) : say('leavingTalk')}
         yes={say('leave')}
@@ -140,7 +140,7 @@ function RoomAbout({
         onYes={() => void leave()}
       >
         {room.talk === null ? say('leaveRoom', { room: roomTitle(room) }) : say('leaveTalk')}
-      </AskFirst>
+      </ConfirmButton>
       <p class="problem" role="alert">
         {problem}
       </p>
@@ -286,7 +286,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
                 : say('hookLastUsed', { by: shown(hook.by), time: formatDateTime(hook.used) })}
             </span>
             <span class="answers">
-              <AskFirst
+              <ConfirmButton
                 look=""
                 question={say('hookReplaceAsk', { name: hook.name })}
                 yes={say('hookReplaceYes')}
@@ -294,15 +294,15 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
               >
                 {say('hookReplace')}
                 <span class="for-readers"> {hook.name}</span>
-              </AskFirst>
-              <AskFirst
+              </ConfirmButton>
+              <ConfirmButton
                 question={say('endHookAsk', { name: hook.name })}
                 yes={say('endHook')}
                 onYes={() => void change(`unhook|${room.name}|${hook.name}`)}
               >
                 {say('end')}
                 <span class="for-readers"> {hook.name}</span>
-              </AskFirst>
+              </ConfirmButton>
             </span>
           </li>
         ))}

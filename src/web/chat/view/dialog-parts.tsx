@@ -22,21 +22,21 @@ interface ConfirmButtonProps {
 }
 
 /** A button for something that cannot be undone. It explains the effect, and asks for confirmation. */
-export function AskFirst(props: ConfirmButtonProps): JSX.Element {
+export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
   const { children, question, yes, no = say('cancel'), look = 'danger', onYes } = props;
-  const [isAsking, setIsAsking] = useState(false);
+  const [isConfirming, setIsConfirming] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
-  const safe = useRef<HTMLButtonElement>(null);
-  const hasAsked = useRef(false);
+  const cancelButton = useRef<HTMLButtonElement>(null);
+  const wasConfirming = useRef(false);
   useEffect(() => {
     // The focused button has just been replaced, so the focus must be moved.
-    if (isAsking) safe.current?.focus();
-    else if (hasAsked.current) button.current?.focus();
-    hasAsked.current ||= isAsking;
-  }, [isAsking]);
-  if (!isAsking)
+    if (isConfirming) cancelButton.current?.focus();
+    else if (wasConfirming.current) button.current?.focus();
+    wasConfirming.current ||= isConfirming;
+  }, [isConfirming]);
+  if (!isConfirming)
     return (
-      <button ref={button} type="button" class={look} onClick={() => setIsAsking(true)}>
+      <button ref={button} type="button" class={look} onClick={() => setIsConfirming(true)}>
         {children}
       </button>
     );
@@ -47,13 +47,13 @@ export function AskFirst(props: ConfirmButtonProps): JSX.Element {
         type="button"
         class="button danger"
         onClick={() => {
-          setIsAsking(false);
+          setIsConfirming(false);
           onYes();
         }}
       >
         {yes}
       </button>
-      <button ref={safe} type="button" class="button plain" onClick={() => setIsAsking(false)}>
+      <button ref={cancelButton} type="button" class="button plain" onClick={() => setIsConfirming(false)}>
         {no}
       </button>
     </div>

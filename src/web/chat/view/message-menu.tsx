@@ -11,7 +11,7 @@ import { hasReacted, lineAddress, messageAddress } from '../model/conversation.t
 import { forwardedFiles, forwardedText } from '../model/forward.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { RecentEmoji } from '../session/device-storage.ts';
-import { AskFirst, Popup, moveInGrid } from './dialog-parts.tsx';
+import { ConfirmButton, Popup, moveInGrid } from './dialog-parts.tsx';
 import { Dialog, Icon, type IconName } from './elements.tsx';
 import { NamesContext, Text, shortTime } from './text.tsx';
 import type { PinnedProps } from './conversation-view.tsx';
@@ -128,7 +128,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
         {onUnread !== null && <Item icon="unread" says={say('markUnread')} onUse={then(onUnread)} />}
         {isMine && onEdit !== null && <Item icon="edit" says={say('edit')} onUse={then(onEdit)} />}
         {mayDelete && (
-          <AskFirst
+          <ConfirmButton
             look="item danger"
             question={say('deleteForAll')}
             yes={say('delete')}
@@ -137,7 +137,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
           >
             <Icon name="bin" />
             {say('delete')}
-          </AskFirst>
+          </ConfirmButton>
         )}
         <p class="soft" role="status">
           {copied}
@@ -291,7 +291,7 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
               <button type="button" onClick={() => onRewrite(message)}>
                 {say('rewrite')}
               </button>
-              <AskFirst
+              <ConfirmButton
                 look=""
                 question={say('throwAway')}
                 yes={say('remove')}
@@ -299,7 +299,7 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
                 onYes={() => onDismiss(message)}
               >
                 {say('remove')}
-              </AskFirst>
+              </ConfirmButton>
             </span>
           </div>
         </li>

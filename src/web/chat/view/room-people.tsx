@@ -4,7 +4,7 @@ import type { Member, Outsider, Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import { findNames, roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { AskFirst } from './dialog-parts.tsx';
+import { ConfirmButton } from './dialog-parts.tsx';
 import { AskPerson } from './person-field.tsx';
 import { NamesContext } from './text.tsx';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
@@ -205,30 +205,30 @@ function Deeds({
           >
             {say(rank === 'operator' ? 'makeMember' : 'makeOperator')}
           </button>
-          <AskFirst
+          <ConfirmButton
             look=""
             question={say('makeOwnerAsk', { name: shown, room: roomTitle(room) })}
             yes={say('makeOwner')}
             onYes={() => onChange(`owner|${room.name}|${name}`)}
           >
             {say('makeOwner')}
-          </AskFirst>
+          </ConfirmButton>
         </>
       )}
-      <AskFirst
+      <ConfirmButton
         question={say('removeAsk', { name: shown, room: roomTitle(room) })}
         yes={say('remove')}
         onYes={() => onChange(`remove|${room.name}|${name}`)}
       >
         {say('remove')}
-      </AskFirst>
-      <AskFirst
+      </ConfirmButton>
+      <ConfirmButton
         question={say('banAsk', { name: shown, room: roomTitle(room) })}
         yes={say('ban')}
         onYes={() => onChange(`rank|${room.name}|${name}|banned`)}
       >
         {say('ban')}
-      </AskFirst>
+      </ConfirmButton>
     </div>
   );
 }

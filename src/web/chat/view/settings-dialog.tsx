@@ -8,7 +8,7 @@ import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
 import { LoginSettings } from '../account/account-settings.tsx';
 import { Avatar, Dialog, Field } from './elements.tsx';
 import { shownName } from '../model/names.ts';
-import { AskFirst, Sections, useKeptText, type Section } from './dialog-parts.tsx';
+import { ConfirmButton, Sections, useKeptText, type Section } from './dialog-parts.tsx';
 import { Button } from '../../shared/controls.tsx';
 import { keyOf } from '../model/conversation.ts';
 import { say } from '../words/all.ts';
@@ -225,9 +225,9 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
           {say('signOut')}
         </Button>
       ) : (
-        <AskFirst look="button danger" question={say('lostAsk')} yes={say('signOut')} onYes={onSignOut}>
+        <ConfirmButton look="button danger" question={say('lostAsk')} yes={say('signOut')} onYes={onSignOut}>
           {say('signOut')}
-        </AskFirst>
+        </ConfirmButton>
       )}
     </>
   );
