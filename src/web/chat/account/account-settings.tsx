@@ -5,7 +5,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { ChatState, OwnAccount } from '../model/chat-state.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { randomName } from '../session/connection.ts';
-import { Ask, ConfirmButton, Copyable } from '../view/dialog-parts.tsx';
+import { FieldForm, ConfirmButton, Copyable } from '../view/dialog-parts.tsx';
 import { Field, Icon } from '../view/elements.tsx';
 import { daysAgo, shortDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
@@ -183,7 +183,7 @@ function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
       <summary>{say('appPasswords')}</summary>
       <div class="passwords">
         <p class="soft">{say('appAbout')}</p>
-        <Ask label={say('programName')} button={say('make')} maxLength={64} onAnswer={make} />
+        <FieldForm label={say('programName')} button={say('make')} maxLength={64} onSubmit={make} />
         {made !== null && (
           <div class="new-address" role="status">
             <Copyable label={say('appCode', { name: made.name })} text={made.code} />

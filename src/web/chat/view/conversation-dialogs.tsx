@@ -10,7 +10,7 @@ import { Avatar, Dialog } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { NewMessageDialog } from '../finding/new-message.tsx';
 import { RoomPeople } from './room-people.tsx';
-import { Ask, ConfirmButton, Copyable, Options, Sections, type Section } from './dialog-parts.tsx';
+import { FieldForm, ConfirmButton, Copyable, Options, Sections, type Section } from './dialog-parts.tsx';
 import { randomName } from '../session/connection.ts';
 import { Button } from '../../shared/controls.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
@@ -109,14 +109,14 @@ function RoomAbout({
   return (
     <>
       {(room.topics === 'all' && room.mayWrite) || isOperatorIn(room) ? (
-        <Ask
+        <FieldForm
           label={say('topic')}
           button={say('set')}
           about={name}
           value={topic}
           empty="allowed"
           maxLength={250}
-          onAnswer={(text) => session.command(`topic|${name}|${escapeText(text)}`)}
+          onSubmit={(text) => session.command(`topic|${name}|${escapeText(text)}`)}
         />
       ) : (
         topic !== '' && <p dir="auto">{topic}</p>
@@ -265,12 +265,12 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
   return (
     <>
       <p class="soft">{say('hookAbout')}</p>
-      <Ask
+      <FieldForm
         label={say('programName')}
         button={say('make')}
         about={room.name}
         maxLength={28}
-        onAnswer={(name) => createHook(name.replaceAll(' ', '-'))}
+        onSubmit={(name) => createHook(name.replaceAll(' ', '-'))}
       />
       {created !== null && <NewWebhookUrl key={created.address} {...created} />}
       <p class="problem" role="alert">

@@ -60,7 +60,7 @@ export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
   );
 }
 
-interface AskProps {
+interface FieldFormProps {
   readonly label: string;
   readonly button: string;
   readonly value?: string;
@@ -71,13 +71,13 @@ interface AskProps {
   readonly maxLength?: number;
   /** Returns a hint to show while the user types, or an empty string for none. */
   readonly hintFor?: (text: string) => string;
-  readonly onAnswer: (text: string) => Promise<Outcome>;
+  readonly onSubmit: (text: string) => Promise<Outcome>;
   /** Further controls, shown above the button. With them, the button is styled as the dialog's main action. */
   readonly children?: ComponentChildren;
 }
 
 /** A form with one text field and a submit button. It shows whether the command succeeded. */
-export function Ask({
+export function FieldForm({
   label,
   button,
   value = '',
@@ -85,15 +85,15 @@ export function Ask({
   empty = 'not-sent',
   maxLength,
   hintFor,
-  onAnswer,
+  onSubmit,
   children,
-}: AskProps): JSX.Element {
+}: FieldFormProps): JSX.Element {
   const [text, setText, forget] = useKeptText(`${about} ${label}`, value);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (text.trim() === '' && empty === 'not-sent') return;
-    const answer = await onAnswer(text.trim());
+    const answer = await onSubmit(text.trim());
     setOutcome(answer);
     if (answer.kind === 'refused') return;
     forget();

@@ -151,21 +151,21 @@ export async function resolvePerson(session: ChatSession, typed: string): Promis
   };
 }
 
-interface AskPersonProps extends Pick<PersonFieldProps, 'label' | 'session' | 'exclude'> {
+interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | 'exclude'> {
   readonly button: string;
   /** The room's name, which is part of the key for the field's unsent text. */
   readonly about: string;
   /** Whether the field accepts one name, or several separated by commas. */
   readonly takes: 'one' | 'several';
   /** Called with the account name of each person. */
-  readonly onAnswer: (name: string) => Promise<Outcome>;
+  readonly onSubmit: (name: string) => Promise<Outcome>;
   /** Called after all names have been processed. */
   readonly onDone: () => void;
 }
 
 /** A form that runs a command for each person named in its field. Refused names stay in the field. A partial name is completed, and must be submitted again. */
-export function AskPerson(props: AskPersonProps): JSX.Element {
-  const { label, button, about, takes, session, exclude, onAnswer, onDone } = props;
+export function PersonForm(props: PersonFormProps): JSX.Element {
+  const { label, button, about, takes, session, exclude, onSubmit, onDone } = props;
   const [typed, setTyped] = useKeptText(`${about} ${label}`, '');
   const [said, setSaid] = useState<Outcome | null>(null);
   const { current: form } = useRef({ typed, isBusy: false });
@@ -182,7 +182,7 @@ export function AskPerson(props: AskPersonProps): JSX.Element {
     const problems: string[] = [];
     for (const part of wanted) {
       const named = await resolvePerson(session, part);
-      const outcome = named.kind === 'one' ? await onAnswer(named.name) : named;
+      const outcome = named.kind === 'one' ? await onSubmit(named.name) : named;
       if (outcome.kind === 'done') continue;
       left.push('why' in outcome ? part : inList(outcome.shown, outcome.name));
       if ('why' in outcome) problems.push(outcome.why);

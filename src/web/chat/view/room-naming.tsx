@@ -11,7 +11,7 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { say } from '../words/all.ts';
 import { answer } from '../words/say.ts';
-import { Ask, Options } from './dialog-parts.tsx';
+import { FieldForm, Options } from './dialog-parts.tsx';
 import { useEarlyText } from './early-text.tsx';
 import { Dialog } from './elements.tsx';
 
@@ -75,12 +75,12 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
   };
   return (
     <Dialog title={say('newRoom')} onClose={onClose}>
-      <Ask
+      <FieldForm
         label={say('name')}
         button={say('create')}
         maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
         hintFor={hasVersion6 ? displayNameProblem : nameHint}
-        onAnswer={create}
+        onSubmit={create}
       >
         <Options
           legend={say('whoMayJoin')}
@@ -92,7 +92,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
           onChoose={setEntry}
         />
         {early.field}
-      </Ask>
+      </FieldForm>
     </Dialog>
   );
 }
@@ -122,7 +122,7 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
   };
   return (
     <>
-      <Ask
+      <FieldForm
         label={say('name')}
         button={say('rename')}
         about={name}
@@ -130,10 +130,10 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
         maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
         empty="allowed"
         hintFor={hasVersion6 ? displayNameProblem : nameHint}
-        onAnswer={setName}
+        onSubmit={setName}
       />
       {displayName !== '' && (
-        <Ask
+        <FieldForm
           label={say('shortName')}
           button={say('change')}
           about={name}
@@ -141,7 +141,7 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
           maxLength={MAX_NAME}
           empty="allowed"
           hintFor={nameHint}
-          onAnswer={(typed) => rename(roomName(typed), displayName)}
+          onSubmit={(typed) => rename(roomName(typed), displayName)}
         />
       )}
     </>

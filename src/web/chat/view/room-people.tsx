@@ -5,7 +5,7 @@ import { Button } from '../../shared/controls.tsx';
 import { findNames, roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ConfirmButton } from './dialog-parts.tsx';
-import { AskPerson } from './person-field.tsx';
+import { PersonForm } from './person-field.tsx';
 import { NamesContext } from './text.tsx';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { Avatar } from './elements.tsx';
@@ -61,14 +61,14 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
       {room.talk !== null ? (
         <Button onClick={onAdd}>{say('addPeople')}</Button>
       ) : (
-        <AskPerson
+        <PersonForm
           takes="several"
           label={say('invitePerson')}
           button={say('invite')}
           about={name}
           session={session}
           exclude={[me, ...(members ?? []).map((member) => member.name)]}
-          onAnswer={(who) => session.command(`invite|${name}|${who}`)}
+          onSubmit={(who) => session.command(`invite|${name}|${who}`)}
           onDone={() => void load()}
         />
       )}
@@ -120,14 +120,14 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
         ))}
       </ul>
       {isOperator && (
-        <AskPerson
+        <PersonForm
           takes="one"
           label={say('banPerson')}
           button={say('ban')}
           about={name}
           session={session}
           exclude={[me]}
-          onAnswer={(who) => session.command(`rank|${name}|${who}|banned`)}
+          onSubmit={(who) => session.command(`rank|${name}|${who}|banned`)}
           onDone={() => void load()}
         />
       )}
