@@ -112,7 +112,7 @@ function RoomAbout({
         <FieldForm
           label={say('topic')}
           button={say('set')}
-          about={name}
+          scope={name}
           value={topic}
           empty="allowed"
           maxLength={250}
@@ -268,7 +268,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
       <FieldForm
         label={say('programName')}
         button={say('make')}
-        about={room.name}
+        scope={room.name}
         maxLength={28}
         onSubmit={(name) => createHook(name.replaceAll(' ', '-'))}
       />

@@ -65,7 +65,7 @@ interface FieldFormProps {
   readonly button: string;
   readonly value?: string;
   /** Distinguishes this field from others with the same label. */
-  readonly about?: string;
+  readonly scope?: string;
   /** Whether an empty field is allowed. */
   readonly empty?: 'allowed' | 'not-sent';
   readonly maxLength?: number;
@@ -81,14 +81,14 @@ export function FieldForm({
   label,
   button,
   value = '',
-  about = '',
+  scope = '',
   empty = 'not-sent',
   maxLength,
   hintFor,
   onSubmit,
   children,
 }: FieldFormProps): JSX.Element {
-  const [text, setText, forget] = useKeptText(`${about} ${label}`, value);
+  const [text, setText, forget] = useKeptText(`${scope} ${label}`, value);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();

@@ -154,7 +154,7 @@ export async function resolvePerson(session: ChatSession, typed: string): Promis
 interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | 'exclude'> {
   readonly button: string;
   /** The room's name, which is part of the key for the field's unsent text. */
-  readonly about: string;
+  readonly scope: string;
   /** Whether the field accepts one name, or several separated by commas. */
   readonly takes: 'one' | 'several';
   /** Called with the account name of each person. */
@@ -165,8 +165,8 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
 
 /** A form that runs a command for each person named in its field. Refused names stay in the field. A partial name is completed, and must be submitted again. */
 export function PersonForm(props: PersonFormProps): JSX.Element {
-  const { label, button, about, takes, session, exclude, onSubmit, onDone } = props;
-  const [typed, setTyped] = useKeptText(`${about} ${label}`, '');
+  const { label, button, scope, takes, session, exclude, onSubmit, onDone } = props;
+  const [typed, setTyped] = useKeptText(`${scope} ${label}`, '');
   const [said, setSaid] = useState<Outcome | null>(null);
   const { current: form } = useRef({ typed, isBusy: false });
   form.typed = typed;

@@ -125,7 +125,7 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
       <FieldForm
         label={say('name')}
         button={say('rename')}
-        about={name}
+        scope={name}
         value={displayName === '' ? name : `#${displayName}`}
         maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
         empty="allowed"
@@ -136,7 +136,7 @@ export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.
         <FieldForm
           label={say('shortName')}
           button={say('change')}
-          about={name}
+          scope={name}
           value={name}
           maxLength={MAX_NAME}
           empty="allowed"

@@ -65,7 +65,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
           takes="several"
           label={say('invitePerson')}
           button={say('invite')}
-          about={name}
+          scope={name}
           session={session}
           exclude={[me, ...(members ?? []).map((member) => member.name)]}
           onSubmit={(who) => session.command(`invite|${name}|${who}`)}
@@ -124,7 +124,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
           takes="one"
           label={say('banPerson')}
           button={say('ban')}
-          about={name}
+          scope={name}
           session={session}
           exclude={[me]}
           onSubmit={(who) => session.command(`rank|${name}|${who}|banned`)}
