@@ -10,7 +10,7 @@ import { Avatar, Dialog } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { NewMessageDialog } from '../finding/new-message.tsx';
 import { RoomPeople } from './room-people.tsx';
-import { FieldForm, ConfirmButton, Copyable, Options, Sections, type Section } from './dialog-parts.tsx';
+import { FieldForm, ConfirmButton, Copyable, RadioGroup, Sections, type Section } from './dialog-parts.tsx';
 import { randomName } from '../session/connection.ts';
 import { Button } from '../../shared/controls.tsx';
 import { RoomNameSettings } from './room-naming.tsx';
@@ -184,7 +184,7 @@ function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Ele
   return (
     <>
       <RoomNameSettings room={room} session={session} />
-      <Options
+      <RadioGroup
         legend={say('whoMayJoin')}
         chosen={entry}
         options={[
@@ -194,7 +194,7 @@ function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Ele
         problem={problem.entry}
         onChoose={(value) => void change('entry', value)}
       />
-      <Options
+      <RadioGroup
         legend={say('whatMayTheyRead')}
         chosen={past === 'shown' ? 'all' : 'joining'}
         options={[
@@ -207,7 +207,7 @@ function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Ele
       <p class="soft">{say('staysClosed')}</p>
       {hasWriters && (
         <>
-          <Options
+          <RadioGroup
             legend={say('whoWrites')}
             chosen={room.writes}
             options={[
@@ -218,7 +218,7 @@ function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Ele
             problem={problem.writes}
             onChoose={(value) => void change('writes', value)}
           />
-          <Options
+          <RadioGroup
             legend={say('whoSetsTopic')}
             chosen={room.topics}
             options={[
@@ -422,7 +422,7 @@ function NotifyChoice({ conversation, session }: NotifyChoiceProps): JSX.Element
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
   };
   return (
-    <Options
+    <RadioGroup
       legend={say('notifyMeOf')}
       chosen={conversation.notify}
       options={[

@@ -170,7 +170,7 @@ export function useKeptText(
   return [text, type, () => void kept.delete(name)];
 }
 
-interface OptionsProps<Value extends string> {
+interface RadioGroupProps<Value extends string> {
   readonly legend: string;
   readonly chosen: Value;
   readonly options: readonly (readonly [value: Value, says: string])[];
@@ -180,7 +180,7 @@ interface OptionsProps<Value extends string> {
 }
 
 /** A group of radio buttons. */
-export function Options<Value extends string>(props: OptionsProps<Value>): JSX.Element {
+export function RadioGroup<Value extends string>(props: RadioGroupProps<Value>): JSX.Element {
   const { legend, chosen, options, problem = '', onChoose } = props;
   const name = useId();
   return (

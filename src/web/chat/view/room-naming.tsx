@@ -11,7 +11,7 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { say } from '../words/all.ts';
 import { answer } from '../words/say.ts';
-import { FieldForm, Options } from './dialog-parts.tsx';
+import { FieldForm, RadioGroup } from './dialog-parts.tsx';
 import { useEarlyText } from './early-text.tsx';
 import { Dialog } from './elements.tsx';
 
@@ -82,7 +82,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
         hintFor={hasVersion6 ? displayNameProblem : nameHint}
         onSubmit={create}
       >
-        <Options
+        <RadioGroup
           legend={say('whoMayJoin')}
           chosen={entry}
           options={[
