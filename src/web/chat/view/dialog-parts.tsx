@@ -88,7 +88,7 @@ export function FieldForm({
   onSubmit,
   children,
 }: FieldFormProps): JSX.Element {
-  const [text, setText, forget] = useKeptText(`${scope} ${label}`, value);
+  const [text, setText, forget] = useDraftText(`${scope} ${label}`, value);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -150,24 +150,24 @@ export function Copyable({ label, text }: { readonly label: string; readonly tex
 }
 
 /** The unsent text of dialog fields, by field key. */
-const kept = new Map<string, string>();
+const draftTexts = new Map<string, string>();
 
 /**
  * Text state that survives closing and reopening its dialog.
  * @param name a key that is unique among all fields.
  * @returns the text, its setter, and a function that discards the saved copy.
  */
-export function useKeptText(
+export function useDraftText(
   name: string,
   value: string,
 ): readonly [string, (text: string) => void, () => void] {
-  const [text, setText] = useState(kept.get(name) ?? value);
+  const [text, setText] = useState(draftTexts.get(name) ?? value);
   const type = (typed: string): void => {
     setText(typed);
-    if (typed === value) kept.delete(name);
-    else kept.set(name, typed);
+    if (typed === value) draftTexts.delete(name);
+    else draftTexts.set(name, typed);
   };
-  return [text, type, () => void kept.delete(name)];
+  return [text, type, () => void draftTexts.delete(name)];
 }
 
 interface RadioGroupProps<Value extends string> {

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
-import { useKeptText } from './dialog-parts.tsx';
+import { useDraftText } from './dialog-parts.tsx';
 import { isImeKey, isHardwareKey } from './elements.tsx';
 import { say } from '../words/all.ts';
 
@@ -27,7 +27,7 @@ interface EarlyText {
 export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () => void): EarlyText {
   // Counts the calls of `open`. Each one focuses the field again.
   const [round, setRound] = useState(0);
-  const [text, setText, forget] = useKeptText('first message', '');
+  const [text, setText, forget] = useDraftText('first message', '');
   const element = useRef<HTMLTextAreaElement>(null);
   // The first `sentLength` characters were submitted with Enter. The rest becomes the new conversation's draft.
   const { current: early } = useRef({ text, sentLength: 0, isBusy: false });

@@ -5,7 +5,7 @@ import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { matchPerson } from '../model/match-person.ts';
 import { findNames, type Mentionable } from '../model/names.ts';
 import { Avatar, isImeKey } from './elements.tsx';
-import { useKeptText } from './dialog-parts.tsx';
+import { useDraftText } from './dialog-parts.tsx';
 import { say } from '../words/all.ts';
 
 const MAX_SHOWN = 6;
@@ -166,7 +166,7 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
 /** A form that runs a command for each person named in its field. Refused names stay in the field. A partial name is completed, and must be submitted again. */
 export function PersonForm(props: PersonFormProps): JSX.Element {
   const { label, button, scope, takes, session, exclude, onSubmit, onDone } = props;
-  const [typed, setTyped] = useKeptText(`${scope} ${label}`, '');
+  const [typed, setTyped] = useDraftText(`${scope} ${label}`, '');
   const [said, setSaid] = useState<Outcome | null>(null);
   const { current: form } = useRef({ typed, isBusy: false });
   form.typed = typed;

@@ -8,7 +8,7 @@ import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
 import { LoginSettings } from '../account/account-settings.tsx';
 import { Avatar, Dialog, Field } from './elements.tsx';
 import { shownName } from '../model/names.ts';
-import { ConfirmButton, Sections, useKeptText, type Section } from './dialog-parts.tsx';
+import { ConfirmButton, Sections, useDraftText, type Section } from './dialog-parts.tsx';
 import { Button } from '../../shared/controls.tsx';
 import { keyOf } from '../model/conversation.ts';
 import { say } from '../words/all.ts';
@@ -100,9 +100,9 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
   const known = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
   // Each value is a tuple of the text, its setter, and a function that discards the saved copy.
   const parts = {
-    name: useKeptText('profile name', known.name),
-    status: useKeptText('profile status', known.status),
-    away: useKeptText('profile away', known.away),
+    name: useDraftText('profile name', known.name),
+    status: useDraftText('profile status', known.status),
+    away: useDraftText('profile away', known.away),
   };
   const [end, setEnd] = useState<StatusEnd>('same');
   const until = person?.statusUntil ?? '';
