@@ -280,14 +280,14 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
     const popup = element.current;
     if (popup === null) return;
     popup.showModal();
-    const [at, own] = [anchor.getBoundingClientRect(), popup.getBoundingClientRect()];
-    const isAbove = at.bottom + own.height + MARGIN_PX > innerHeight;
-    const top = isAbove ? at.top - own.height - 4 : at.bottom + 4;
-    const left = at.left + at.width / 2 > innerWidth / 2 ? at.right - own.width : at.left;
-    const within = (place: number, size: number, room: number): string =>
-      `${Math.max(MARGIN_PX, Math.min(place, room - size - MARGIN_PX))}px`;
-    popup.style.setProperty('--top', within(top, own.height, innerHeight));
-    popup.style.setProperty('--left', within(left, own.width, innerWidth));
+    const [at, popupBox] = [anchor.getBoundingClientRect(), popup.getBoundingClientRect()];
+    const isAbove = at.bottom + popupBox.height + MARGIN_PX > innerHeight;
+    const top = isAbove ? at.top - popupBox.height - 4 : at.bottom + 4;
+    const left = at.left + at.width / 2 > innerWidth / 2 ? at.right - popupBox.width : at.left;
+    const clamp = (position: number, size: number, available: number): string =>
+      `${Math.max(MARGIN_PX, Math.min(position, available - size - MARGIN_PX))}px`;
+    popup.style.setProperty('--top', clamp(top, popupBox.height, innerHeight));
+    popup.style.setProperty('--left', clamp(left, popupBox.width, innerWidth));
   }, []);
   return (
     <dialog
@@ -329,11 +329,11 @@ function nextStop(
   const here = from.getBoundingClientRect();
   const rows =
     key === 'ArrowDown' ? stops.slice(at + 1) : key === 'ArrowUp' ? stops.slice(0, at).toReversed() : [];
-  const isInOther = (stop: HTMLElement): boolean =>
+  const isInOtherRow = (stop: HTMLElement): boolean =>
     Math.abs(stop.getBoundingClientRect().top - here.top) > here.height / 2;
-  const first = rows.findIndex(isInOther);
+  const first = rows.findIndex(isInOtherRow);
   const row = rows[first]?.getBoundingClientRect().top;
   const inRow = rows.slice(first).filter((stop) => stop.getBoundingClientRect().top === row);
-  const away = (stop: HTMLElement): number => Math.abs(stop.getBoundingClientRect().left - here.left);
-  return inRow.sort((a, b) => away(a) - away(b))[0];
+  const distance = (stop: HTMLElement): number => Math.abs(stop.getBoundingClientRect().left - here.left);
+  return inRow.sort((a, b) => distance(a) - distance(b))[0];
 }
