@@ -151,7 +151,7 @@ function LoadFailure({ why, load }: { readonly why: LoadError; readonly load: ()
   return why === 'outdated' ? (
     <p class="hint">
       {say('newerPage')}{' '}
-      <Button look="primary" onClick={() => location.reload()}>
+      <Button variant="primary" onClick={() => location.reload()}>
         {say('loadNewerPage')}
       </Button>
     </p>

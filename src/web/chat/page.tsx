@@ -57,7 +57,7 @@ function App({ tab }: { readonly tab: Tab }): JSX.Element {
           {state.refused.map(({ text }) => (
             <pre key={text}>{text}</pre>
           ))}
-          <Button look="primary" onClick={() => location.reload()}>
+          <Button variant="primary" onClick={() => location.reload()}>
             {say('useItHere')}
           </Button>
         </div>

@@ -1,9 +1,9 @@
 import type { ComponentChildren, JSX } from 'preact';
 
-type Look = 'plain' | 'primary' | 'danger';
+type Variant = 'plain' | 'primary' | 'danger';
 
 interface ButtonProps {
-  readonly look?: Look;
+  readonly variant?: Variant;
   readonly type?: 'button' | 'submit';
   readonly disabled?: boolean;
   readonly onClick?: () => void;
@@ -12,14 +12,14 @@ interface ButtonProps {
 
 /** A button with a text label. */
 export function Button({
-  look = 'plain',
+  variant = 'plain',
   type = 'button',
   disabled = false,
   onClick,
   children,
 }: ButtonProps): JSX.Element {
   return (
-    <button class={`button ${look}`} type={type} disabled={disabled} onClick={onClick}>
+    <button class={`button ${variant}`} type={type} disabled={disabled} onClick={onClick}>
       {children}
     </button>
   );

@@ -46,7 +46,7 @@ export function SsoButton({ company: provider, look = 'primary', label }: SsoBut
     void redirectToProvider();
   };
   return (
-    <Button look={look} disabled={isLeaving} onClick={leave}>
+    <Button variant={look} disabled={isLeaving} onClick={leave}>
       {label ?? say('signInWith', { name: provider })}
     </Button>
   );

@@ -189,7 +189,7 @@ function Cropper({ picture, isBusy, onUse, onCancel }: CropperProps): JSX.Elemen
         />
       </label>
       <div class="buttons">
-        <Button look="primary" disabled={isBusy} onClick={() => canvas.current && onUse(canvas.current)}>
+        <Button variant="primary" disabled={isBusy} onClick={() => canvas.current && onUse(canvas.current)}>
           {say(isBusy ? 'oneMoment' : 'usePicture')}
         </Button>
         <Button disabled={isBusy} onClick={onCancel}>

@@ -152,7 +152,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
           </p>
         )}
         {neighbour !== null && (
-          <Button look="primary" disabled={isBusy} onClick={() => void attempt(() => tab.follow(neighbour))}>
+          <Button variant="primary" disabled={isBusy} onClick={() => void attempt(() => tab.follow(neighbour))}>
             {say('continueAs', { name: neighbour.account.name })}
           </Button>
         )}
@@ -253,7 +253,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
             )}
             {isBusy && queue !== null && <Queue {...queue} />}
             <Button
-              look={mode === 'linked' || (neighbour === null && company === null) ? 'primary' : 'plain'}
+              variant={mode === 'linked' || (neighbour === null && company === null) ? 'primary' : 'plain'}
               type="submit"
               disabled={isBusy}
             >
@@ -301,7 +301,7 @@ function ResetRequestForm({ session }: { readonly session: ChatSession }): JSX.E
       <p class={status?.kind === 'done' ? '' : 'problem'} role="status">
         {status?.text}
       </p>
-      <Button look="primary" type="submit" disabled={isBusy}>
+      <Button variant="primary" type="submit" disabled={isBusy}>
         {say(isBusy ? 'oneMoment' : 'sendLink')}
       </Button>
     </form>

@@ -79,7 +79,7 @@ export function JoinRoom(props: JoinRoomProps): JSX.Element {
       {mayJoin && room.topic !== '' && <p dir="auto">{room.topic}</p>}
       <div class="buttons">
         {mayJoin && (
-          <Button look="primary" onClick={() => onEnter(`join|${name}`)}>
+          <Button variant="primary" onClick={() => onEnter(`join|${name}`)}>
             {say('join', { room: title })}
           </Button>
         )}

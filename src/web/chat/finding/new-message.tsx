@@ -85,7 +85,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
             onEnter={typed.trim() === '' ? undefined : () => void addTyped()}
           />
           <Button
-            look={early.field === null ? 'primary' : 'plain'}
+            variant={early.field === null ? 'primary' : 'plain'}
             type="submit"
             disabled={chosen.length === 0 && typed.trim() === ''}
           >
@@ -113,7 +113,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
           {problem}
         </p>
         {early.field !== null && (
-          <Button look="primary" type="submit" onClick={early.send}>
+          <Button variant="primary" type="submit" onClick={early.send}>
             {say('send')}
           </Button>
         )}

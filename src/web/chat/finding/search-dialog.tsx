@@ -118,7 +118,7 @@ export function SearchDialog({ state, session, query: searchText, onSearch, onCl
         <p class="problem" role="alert">
           {problem}
         </p>
-        <Button look="primary" type="submit">
+        <Button variant="primary" type="submit">
           {say('search')}
         </Button>
       </form>

@@ -133,7 +133,7 @@ function RoomAbout({
         </p>
       )}
       <ConfirmButton
-        look="button danger"
+        variant="button danger"
         question={room.talk === null ? leaveWarning(room) : say('leavingTalk')}
         yes={say('leave')}
         no={say('stay')}
@@ -287,7 +287,7 @@ function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
             </span>
             <span class="answers">
               <ConfirmButton
-                look=""
+                variant=""
                 question={say('hookReplaceAsk', { name: hook.name })}
                 yes={say('hookReplaceYes')}
                 onYes={() => void createHook(hook.name)}
@@ -376,7 +376,7 @@ export function PersonDialog({
       <p class="problem" role="alert">
         {problem}
       </p>
-      <Button look={isBlocked ? 'plain' : 'danger'} onClick={() => void change()}>
+      <Button variant={isBlocked ? 'plain' : 'danger'} onClick={() => void change()}>
         {say(isBlocked ? 'unblock' : 'block', { name: shown })}
       </Button>
     </Dialog>

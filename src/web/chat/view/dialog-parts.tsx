@@ -17,13 +17,13 @@ interface ConfirmButtonProps {
   /** The label of the button that cancels. */
   readonly no?: string;
   /** The CSS class of the button before it is pressed. */
-  readonly look?: string;
+  readonly variant?: string;
   readonly onYes: () => void;
 }
 
 /** A button for something that cannot be undone. It explains the effect, and asks for confirmation. */
 export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
-  const { children, question, yes, no = say('cancel'), look = 'danger', onYes } = props;
+  const { children, question, yes, no = say('cancel'), variant = 'danger', onYes } = props;
   const [isConfirming, setIsConfirming] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
   const cancelButton = useRef<HTMLButtonElement>(null);
@@ -36,7 +36,7 @@ export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
   }, [isConfirming]);
   if (!isConfirming)
     return (
-      <button ref={button} type="button" class={look} onClick={() => setIsConfirming(true)}>
+      <button ref={button} type="button" class={variant} onClick={() => setIsConfirming(true)}>
         {children}
       </button>
     );
@@ -120,7 +120,7 @@ export function FieldForm({
         </p>
       )}
       {children}
-      <Button look={children === undefined ? 'plain' : 'primary'} type="submit">
+      <Button variant={children === undefined ? 'plain' : 'primary'} type="submit">
         {button}
       </Button>
       <p class={outcome?.kind === 'refused' ? 'problem' : 'soft'} role="status">

@@ -80,7 +80,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
             onInput={({ currentTarget }) => setComment(currentTarget.value)}
           />
         </label>
-        <Button look="primary" type="submit" disabled={to === undefined}>
+        <Button variant="primary" type="submit" disabled={to === undefined}>
           {say('forward')}
         </Button>
       </form>

@@ -129,7 +129,7 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
         {isMine && onEdit !== null && <Item icon="edit" says={say('edit')} onUse={then(onEdit)} />}
         {mayDelete && (
           <ConfirmButton
-            look="item danger"
+            variant="item danger"
             question={say('deleteForAll')}
             yes={say('delete')}
             no={say('keepIt')}
@@ -292,7 +292,7 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
                 {say('rewrite')}
               </button>
               <ConfirmButton
-                look=""
+                variant=""
                 question={say('throwAway')}
                 yes={say('remove')}
                 no={say('keepIt')}

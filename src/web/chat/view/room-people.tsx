@@ -206,7 +206,7 @@ function Deeds({
             {say(rank === 'operator' ? 'makeMember' : 'makeOperator')}
           </button>
           <ConfirmButton
-            look=""
+            variant=""
             question={say('makeOwnerAsk', { name: shown, room: roomTitle(room) })}
             yes={say('makeOwner')}
             onYes={() => onChange(`owner|${room.name}|${name}`)}

@@ -149,7 +149,7 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
       <p class={said?.kind === 'refused' ? 'problem' : 'soft'} role="status">
         {said?.text}
       </p>
-      <Button look="primary" type="submit">
+      <Button variant="primary" type="submit">
         {say('save')}
       </Button>
       <p class="soft">{say('yourAccountIs', { name: account })}</p>
@@ -221,11 +221,11 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
       <h3>{say('signOut')}</h3>
       <p class="soft">{waiting === 0 ? say('signOutForgets') : say('signOutLoses', { n: waiting })}</p>
       {waiting === 0 ? (
-        <Button look="danger" onClick={onSignOut}>
+        <Button variant="danger" onClick={onSignOut}>
           {say('signOut')}
         </Button>
       ) : (
-        <ConfirmButton look="button danger" question={say('lostAsk')} yes={say('signOut')} onYes={onSignOut}>
+        <ConfirmButton variant="button danger" question={say('lostAsk')} yes={say('signOut')} onYes={onSignOut}>
           {say('signOut')}
         </ConfirmButton>
       )}
@@ -248,7 +248,7 @@ function NotificationSettings({ notifier }: { readonly notifier: Notifier }): JS
       <p>{say(ABOUT[notifications])}</p>
       {(notifications === 'on' || notifications === 'off') && (
         <Button
-          look={notifications === 'on' ? 'plain' : 'primary'}
+          variant={notifications === 'on' ? 'plain' : 'primary'}
           onClick={() =>
             void notifier.toggle(notifications === 'on' ? 'off' : 'on').then((now) => setNotifications(now))
           }
@@ -370,7 +370,7 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
       <h3>{say('whileClosed')}</h3>
       <p>{say(state === null ? 'loading' : PUSH_IS[state])}</p>
       {(state === 'on' || state === 'off') && (
-        <Button look={state === 'on' ? 'plain' : 'primary'} disabled={isBusy} onClick={() => void turn()}>
+        <Button variant={state === 'on' ? 'plain' : 'primary'} disabled={isBusy} onClick={() => void turn()}>
           {say(state === 'on' ? 'pushStop' : 'pushStart')}
         </Button>
       )}
