@@ -26,12 +26,12 @@ interface EarlyText {
 /** Lets the user type the first message in a dialog while the cluster is still creating the conversation. */
 export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () => void): EarlyText {
   // Counts the calls of `open`. Each one focuses the field again.
-  const [round, setRound] = useState(0);
+  const [openCount, setOpenCount] = useState(0);
   const [text, setText, forget] = useDraftText('first message', '');
   const element = useRef<HTMLTextAreaElement>(null);
   // The first `sentLength` characters were submitted with Enter. The rest becomes the new conversation's draft.
   const { current: early } = useRef({ text, sentLength: 0, isBusy: false });
-  useLayoutEffect(() => element.current?.focus(), [round]);
+  useLayoutEffect(() => element.current?.focus(), [openCount]);
   const message = (): string => early.text.slice(0, early.sentLength).trim();
   const send = (): void => {
     early.sentLength = early.text.length;
@@ -39,7 +39,7 @@ export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () =
   const open: EarlyText['open'] = async (prepare) => {
     if (early.isBusy) return;
     early.isBusy = true;
-    setRound((now) => now + 1);
+    setOpenCount((now) => now + 1);
     const conversation = await prepare(() => message() !== '');
     early.isBusy = false;
     const [sent, rest] = [message(), early.text.slice(early.sentLength)];
@@ -72,5 +72,5 @@ export function useEarlyText(session: ChatSession, drafts: Drafts, onClose: () =
       />
     </label>
   );
-  return { field: round === 0 ? null : field, send, open };
+  return { field: openCount === 0 ? null : field, send, open };
 }
