@@ -23,7 +23,7 @@ interface EmojiPickerProps {
 export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPickerProps): JSX.Element {
   const [categories, setCategories] = useState(knownEmoji());
   const [hasFailed, setHasFailed] = useState(false);
-  const [sought, setSought] = useState('');
+  const [query, setQuery] = useState('');
   const search = useRef<HTMLInputElement>(null);
   const load = (): void => {
     setHasFailed(false);
@@ -40,7 +40,7 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
     recentEmoji.use(emoji);
     onPick(emoji);
   };
-  const shown = shownEmoji(categories ?? [], sought, recentEmoji);
+  const shown = shownEmoji(categories ?? [], query, recentEmoji);
   const first = shown[0]?.all[0]?.emoji;
   return (
     <Popup label={say('chooseEmoji')} anchor={anchor} onClose={onClose}>
@@ -50,10 +50,10 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
           type="search"
           aria-label={say('searchEmoji')}
           placeholder={say('searchEmoji')}
-          value={sought}
-          onInput={({ currentTarget }) => setSought(currentTarget.value)}
+          value={query}
+          onInput={({ currentTarget }) => setQuery(currentTarget.value)}
           onKeyDown={({ key }) => {
-            if (key === 'Enter' && sought !== '' && first !== undefined) pick(first);
+            if (key === 'Enter' && query !== '' && first !== undefined) pick(first);
           }}
         />
         <div class="all">
@@ -81,8 +81,8 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
               {say('emojiMissing')} <Button onClick={load}>{say('tryAgain')}</Button>
             </p>
           )}
-          {sought !== '' && categories !== null && first === undefined && (
-            <p class="soft hint">{say('noEmojiCalled', { name: sought })}</p>
+          {query !== '' && categories !== null && first === undefined && (
+            <p class="soft hint">{say('noEmojiCalled', { name: query })}</p>
           )}
         </div>
       </div>
@@ -93,11 +93,11 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
 /** Returns the picker's sections. These are the search results or, without a query, the recent emoji followed by all categories. */
 function shownEmoji(
   categories: readonly EmojiCategory[],
-  sought: string,
+  query: string,
   { last }: RecentEmoji,
 ): readonly EmojiCategory[] {
-  if (sought.trim() !== '') {
-    const all = findEmoji(categories, sought, MAX_FOUND);
+  if (query.trim() !== '') {
+    const all = findEmoji(categories, query, MAX_FOUND);
     return all.length === 0 ? [] : [{ name: say('emojiFound'), all }];
   }
   const known = new Map(categories.flatMap(({ all }) => all.map((one) => [one.emoji, one])));

@@ -37,7 +37,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
   const { shown, isBot } = useContext(NamesContext);
   const [members, setMembers] = useState<readonly Member[] | null>(null);
   const [outsiders, setOutsiders] = useState<readonly Outsider[]>([]);
-  const [sought, setSought] = useState('');
+  const [query, setQuery] = useState('');
   const [problem, setProblem] = useState('');
   const load = useCallback(async () => {
     setMembers(await session.members(name));
@@ -50,11 +50,11 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
     await load();
   };
   const isOperator = rank === 'owner' || rank === 'operator';
-  const found = findNames(members ?? [], sought.trim(), MAX_SHOWN);
+  const found = findNames(members ?? [], query.trim(), MAX_SHOWN);
   // Loads the profiles of listed members who have a picture. In a large cluster, not all profiles are loaded in advance.
   useEffect(
     () => void session.people.ensure(found.flatMap((it) => (it.picture === undefined ? [] : it.name))),
-    [session, members, sought],
+    [session, members, query],
   );
   return (
     <>
@@ -81,8 +81,8 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
           {say('findMember')}
           <input
             type="search"
-            value={sought}
-            onInput={({ currentTarget }) => setSought(currentTarget.value)}
+            value={query}
+            onInput={({ currentTarget }) => setQuery(currentTarget.value)}
           />
         </label>
       )}

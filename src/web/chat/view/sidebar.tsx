@@ -49,12 +49,12 @@ interface SidebarProps {
 /** The list of conversations, with the search. New messages do not reorder the rooms. */
 export function Sidebar(props: SidebarProps): JSX.Element {
   const { state, session, open, showsActivity, drafts, hasStopped, onAccount } = props;
-  const [sought, setSought] = useState('');
+  const [query, setQuery] = useState('');
   /** Whether the search results are hidden. That is the case after a click on a message, until the user returns to the search field. */
   const [isSearchAside, setIsSearchAside] = useState(false);
-  const showsList = sought.trim() === '' || isSearchAside;
-  const seek = (words: string): void => {
-    setSought(words);
+  const showsList = query.trim() === '' || isSearchAside;
+  const changeQuery = (words: string): void => {
+    setQuery(words);
     setIsSearchAside(false);
   };
   const [dialog, setDialog] = useState<SidebarDialog | null>(null);
@@ -135,12 +135,12 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               ref={search}
               type="search"
               placeholder={say('search')}
-              value={sought}
-              onInput={({ currentTarget }) => seek(currentTarget.value)}
+              value={query}
+              onInput={({ currentTarget }) => changeQuery(currentTarget.value)}
               onFocus={() => setIsSearchAside(false)}
             />
           </label>
-          <SwitcherButton isShown={sought === ''} onOpen={setDialog} />
+          <SwitcherButton isShown={query === ''} onOpen={setDialog} />
           <ListButton icon="filter" says={say('findMessages')} onUse={() => setDialog('search')} />
         </div>
         {showsList && (
@@ -200,19 +200,19 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             {!state.isLoaded && conversations.length === 0 && <p class="soft hint">{say('loadingTalks')}</p>}
           </div>
         )}
-        {sought.trim() !== '' && (
+        {query.trim() !== '' && (
           <SearchResults
-            query={sought.trim()}
+            query={query.trim()}
             state={state}
             session={session}
             isHidden={isSearchAside}
-            onOpen={() => seek('')}
+            onOpen={() => changeQuery('')}
             onOpenMessage={() => setIsSearchAside(true)}
           />
         )}
       </nav>
       {dialog === 'search' && (
-        <SearchDialog state={state} session={session} query={sought} onSearch={seek} onClose={close} />
+        <SearchDialog state={state} session={session} query={query} onSearch={changeQuery} onClose={close} />
       )}
       {dialog === 'switcher' && (
         <Switcher
@@ -221,7 +221,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
           visited={visited}
           open={open}
           onSearch={(words) => {
-            seek(words);
+            changeQuery(words);
             // On a narrow screen, the conversation covers the results.
             if (search.current?.offsetParent === null) location.hash = '';
             search.current?.focus();
