@@ -157,7 +157,7 @@ function useChoices(
     return found.sort((a, b) => isExact(b) - isExact(a)).slice(0, MAX_SHOWN);
   }
   if (kind === 'room') return findNames(rooms, word, MAX_SHOWN).map(roomChoice);
-  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, called }) => ({
+  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, label: called }) => ({
     text,
     picture: <span class="emoji">{text}</span>,
     name: `:${names[0] ?? ''}:`,

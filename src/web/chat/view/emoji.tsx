@@ -61,12 +61,12 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
             <section key={name} aria-label={answer(name) ?? name}>
               <h3>{answer(name) ?? name}</h3>
               <div>
-                {all.map(({ emoji, called }) => (
+                {all.map(({ emoji, label }) => (
                   <button
                     key={emoji}
                     type="button"
-                    title={called}
-                    aria-label={called}
+                    title={label}
+                    aria-label={label}
                     onClick={() => pick(emoji)}
                   >
                     {emoji}
@@ -101,7 +101,7 @@ function shownEmoji(
     return all.length === 0 ? [] : [{ name: say('emojiFound'), all }];
   }
   const known = new Map(categories.flatMap(({ all }) => all.map((one) => [one.emoji, one])));
-  const used = last.map((emoji) => known.get(emoji) ?? { emoji, names: [], words: [], called: emoji });
+  const used = last.map((emoji) => known.get(emoji) ?? { emoji, names: [], words: [], label: emoji });
   return [{ name: say('emojiYours'), all: used }, ...categories];
 }
 
@@ -134,7 +134,7 @@ export interface Emoji {
   readonly names: readonly string[];
   readonly words: readonly string[];
   /** Its name in the user's language. */
-  readonly called: string;
+  readonly label: string;
 }
 
 export interface EmojiCategory {
@@ -156,11 +156,11 @@ export type EmojiFile = readonly (readonly [
 export const readEmoji = (file: EmojiFile): readonly EmojiCategory[] =>
   file.map(([name, all]) => ({
     name,
-    all: all.map(([emoji, names, words, called = (names[0] ?? emoji).replaceAll('_', ' ')]) => ({
+    all: all.map(([emoji, names, words, label = (names[0] ?? emoji).replaceAll('_', ' ')]) => ({
       emoji,
       names,
       words,
-      called,
+      label,
     })),
   }));
 
@@ -177,8 +177,8 @@ export function findEmoji(categories: readonly EmojiCategory[], typed: string, m
 }
 
 /** Returns 0 for an exact name, 1 for a name prefix, 2 for any other match, and null for no match. */
-function rankOf({ names, words, called }: Emoji, word: string): number | null {
-  const own = [...names, called.toLowerCase().replaceAll(' ', '_')];
+function rankOf({ names, words, label }: Emoji, word: string): number | null {
+  const own = [...names, label.toLowerCase().replaceAll(' ', '_')];
   if (own.includes(word)) return 0;
   if (own.some((name) => name.startsWith(word))) return 1;
   return [...own, ...words].some((name) => name.replaceAll(' ', '_').includes(word)) ? 2 : null;
