@@ -3,7 +3,7 @@ import {
   findEmoji,
   lastEmoji,
   readEmoji,
-  withEmoji,
+  expandEmojiCodes,
   type EmojiFile,
 } from '../../../src/web/chat/view/emoji.tsx';
 import { RecentEmoji, MemoryStorage } from '../../../src/web/chat/session/device-storage.ts';
@@ -39,7 +39,7 @@ it.each([
   ['https://example.com/:key:/ I`m :tada: it`s', 'https://example.com/:key:/ I`m 🎉 it`s'],
   ['`:tada:` and ```\n:tada:\n``` :TADA:', '`:tada:` and ```\n:tada:\n``` 🎉'],
 ])('%j is sent as %j', (typed, sent) => {
-  expect(withEmoji(typed, all)).toBe(sent);
+  expect(expandEmojiCodes(typed, all)).toBe(sent);
 });
 
 it('remembers which emoji somebody uses, the last one first', () => {

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { findNames, roomTitle, type Mentionable } from '../model/names.ts';
-import { findEmoji, knownEmoji, lastEmoji, loadEmoji, withEmoji, type EmojiCategory } from './emoji.tsx';
+import { findEmoji, cachedEmoji, lastEmoji, loadEmoji, expandEmojiCodes, type EmojiCategory } from './emoji.tsx';
 import { Avatar } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { folded } from '../../../chat/text/search-terms.ts';
@@ -126,7 +126,7 @@ function useChoices(
   { people, conversation, session }: CompletionProps,
 ): readonly Choice[] {
   const [names, setNames] = useState<readonly Mentionable[]>([]);
-  const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(knownEmoji() ?? []);
+  const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
   const { rooms } = useContext(NamesContext);
   const kind = partial?.kind;
   useEffect(() => {
@@ -215,12 +215,12 @@ const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
 });
 
 /** Replaces each `:name:` by its emoji, if the emoji list has been loaded. */
-export const withKnownEmoji = (text: string): string => withEmoji(text, knownEmoji() ?? []);
+export const withKnownEmoji = (text: string): string => expandEmojiCodes(text, cachedEmoji() ?? []);
 
 /** Replaces `:tada:` with its emoji as soon as the second colon is typed. Undo brings the name back. */
 export function writeEmoji(field: HTMLTextAreaElement): void {
   const before = field.value.slice(0, field.selectionEnd);
-  const last = lastEmoji(before, knownEmoji() ?? []);
+  const last = lastEmoji(before, cachedEmoji() ?? []);
   if (last !== null) typeInto(field, last.start, before.length, last.emoji);
 }
 

@@ -21,7 +21,7 @@ interface EmojiPickerProps {
 
 /** The emoji picker. It lists recent emoji first, or the results of a search. */
 export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPickerProps): JSX.Element {
-  const [categories, setCategories] = useState(knownEmoji());
+  const [categories, setCategories] = useState(cachedEmoji());
   const [hasFailed, setHasFailed] = useState(false);
   const [query, setQuery] = useState('');
   const search = useRef<HTMLInputElement>(null);
@@ -112,7 +112,7 @@ let known: readonly EmojiCategory[] | null = null;
 let loading: Promise<readonly EmojiCategory[] | null> | null = null;
 
 /** Returns the emoji list; null until it is loaded. */
-export const knownEmoji = (): readonly EmojiCategory[] | null => known;
+export const cachedEmoji = (): readonly EmojiCategory[] | null => known;
 
 /** Loads the emoji list on first use, from any node that is up. Resolves with null if no node responds, and the next call retries. */
 export function loadEmoji(): Promise<readonly EmojiCategory[] | null> {
@@ -165,7 +165,7 @@ export const readEmoji = (file: EmojiFile): readonly EmojiCategory[] =>
   }));
 
 /** Finds emoji by a word. Exact names come first, then name prefixes, then other matches. */
-export function findEmoji(categories: readonly EmojiCategory[], typed: string, most: number): Emoji[] {
+export function findEmoji(categories: readonly EmojiCategory[], typed: string, limit: number): Emoji[] {
   const word = typed.trim().toLowerCase().replaceAll(/\s+/g, '_');
   const found: Emoji[][] = [[], [], []];
   for (const { all } of categories)
@@ -173,7 +173,7 @@ export function findEmoji(categories: readonly EmojiCategory[], typed: string, m
       const rank = rankOf(one, word);
       if (rank !== null) found[rank]?.push(one);
     }
-  return found.flat().slice(0, most);
+  return found.flat().slice(0, limit);
 }
 
 /** Returns 0 for an exact name, 1 for a name prefix, 2 for any other match, and null for no match. */
@@ -188,14 +188,14 @@ function rankOf({ names, words, label }: Emoji, word: string): number | null {
 const NAMED = /(?::[a-z0-9_+-]+:)+/gi;
 
 /** Replaces each known `:name:` with its emoji. Code, URLs and text like `key:value:more` are left unchanged. */
-export function withEmoji(text: string, categories: readonly EmojiCategory[]): string {
+export function expandEmojiCodes(text: string, categories: readonly EmojiCategory[]): string {
   if (text.search(NAMED) === -1) return text;
   const byName = new Map(
     categories.flatMap(({ all }) => all.flatMap(({ emoji, names }) => names.map((name) => [name, emoji]))),
   );
-  const written = (said: string): string =>
-    said.replaceAll(NAMED, (typed, at: number) => {
-      const [before, after] = [visibleBefore(said, at), visibleAfter(said, at + typed.length)];
+  const replaceCodes = (prose: string): string =>
+    prose.replaceAll(NAMED, (typed, at: number) => {
+      const [before, after] = [visibleBefore(prose, at), visibleAfter(prose, at + typed.length)];
       const isInWord = [before, after].some((char) => char === ':' || isWordChar(char));
       return isInWord
         ? typed
@@ -203,11 +203,11 @@ export function withEmoji(text: string, categories: readonly EmojiCategory[]): s
     });
   // `splitProse` puts code and URLs at odd indexes.
   return splitProse(text)
-    .map((part, place) => (place % 2 === 1 ? part : written(part)))
+    .map((part, index) => (index % 2 === 1 ? part : replaceCodes(part)))
     .join('');
 }
 
-/** The emoji for the `:name:` at the end of a text, and the offset of that name; null if `withEmoji` would leave it as typed. */
+/** The emoji for the `:name:` at the end of a text, and the offset of that name; null if `expandEmojiCodes` would leave it as typed. */
 export function lastEmoji(
   text: string,
   categories: readonly EmojiCategory[],
@@ -215,6 +215,6 @@ export function lastEmoji(
   const typed = /:[a-z0-9_+-]+:$/i.exec(text)?.[0];
   if (typed === undefined) return null;
   // Earlier names may be replaced, too, so offsets in the result differ from those in the text.
-  if (withEmoji(text, categories).endsWith(typed)) return null;
-  return { start: text.length - typed.length, emoji: withEmoji(typed, categories) };
+  if (expandEmojiCodes(text, categories).endsWith(typed)) return null;
+  return { start: text.length - typed.length, emoji: expandEmojiCodes(typed, categories) };
 }
