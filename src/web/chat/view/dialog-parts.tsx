@@ -4,7 +4,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { Outcome } from '../session/chat-session.ts';
-import { FIELDS, hasKeyboard } from './elements.tsx';
+import { TEXT_FIELD_SELECTOR, hasKeyboard } from './elements.tsx';
 import { say } from '../words/all.ts';
 
 interface ConfirmButtonProps {
@@ -219,7 +219,7 @@ export function Sections({
   const isByMouse = useRef(false);
   useEffect(() => {
     // For keyboard users, the focus stays on the tabs.
-    if (isByMouse.current && hasKeyboard()) panel.current?.querySelector<HTMLElement>(FIELDS)?.focus();
+    if (isByMouse.current && hasKeyboard()) panel.current?.querySelector<HTMLElement>(TEXT_FIELD_SELECTOR)?.focus();
   }, [chosen]);
   const move = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];

@@ -2,9 +2,9 @@ import { createContext, type JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import { initialOf } from '../model/names.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
-import { CLOSE, Glyph, hasKeyboard, lookAtHeight } from './first-elements.tsx';
+import { CLOSE, Glyph, hasKeyboard, measureCoveredHeight } from './first-elements.tsx';
 
-export { Dialog, FIELDS, Field, hasKeyboard } from './first-elements.tsx';
+export { Dialog, TEXT_FIELD_SELECTOR, Field, hasKeyboard } from './first-elements.tsx';
 
 /** The SVG path data of each icon. */
 const PATHS = {
@@ -86,11 +86,11 @@ export function Avatar({ name, shown = name, letters = '', presence = 'offline' 
 }
 
 /** On-screen keyboards are taller than this. The accessory bar shown with a hardware keyboard is shorter. */
-const LEAST_COVERED_PX = 150;
+const MIN_KEYBOARD_HEIGHT_PX = 150;
 
 /** Whether a key came from a hardware keyboard, such as an iPad's. On-screen keyboards report no `code`, or cover part of the page. */
 export const isHardwareKey = ({ code }: Pick<KeyboardEvent, 'code'>): boolean =>
-  hasKeyboard() || (code !== '' && code !== 'Unidentified' && lookAtHeight() < LEAST_COVERED_PX);
+  hasKeyboard() || (code !== '' && code !== 'Unidentified' && measureCoveredHeight() < MIN_KEYBOARD_HEIGHT_PX);
 
 /** The `keyCode` of a key that an input method has handled. */
 const IME_KEY_CODE = 229;

@@ -14,7 +14,7 @@ export const Glyph = ({ name, path }: { readonly name: string; readonly path: st
 );
 
 /** Selects text fields. Excludes controls that a stray key would change, such as checkboxes and dates. */
-export const FIELDS =
+export const TEXT_FIELD_SELECTOR =
   'input:not([type=radio], [type=checkbox], [type=datetime-local], [type=time], [type=file], [readonly]), textarea:not([readonly])';
 
 interface DialogProps {
@@ -32,7 +32,7 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
   useLayoutEffect(() => {
     const card = element.current;
     card?.showModal();
-    const field = hasKeyboard() ? card?.querySelector<HTMLElement>(FIELDS) : null;
+    const field = hasKeyboard() ? card?.querySelector<HTMLElement>(TEXT_FIELD_SELECTOR) : null;
     (field ?? card)?.focus();
   }, []);
   return (
@@ -103,7 +103,7 @@ export function Field(props: FieldProps): JSX.Element {
 const heights = new Map<number, number>();
 
 /** Records the viewport's height, and returns how many pixels of it are covered, usually by an on-screen keyboard. */
-export const lookAtHeight = (): number => {
+export const measureCoveredHeight = (): number => {
   const { width, height } = visualViewport ?? { width: innerWidth, height: innerHeight };
   const most = Math.max(height, heights.get(Math.round(width)) ?? 0);
   heights.set(Math.round(width), most);
@@ -112,8 +112,8 @@ export const lookAtHeight = (): number => {
 
 // Tests import this file without a DOM.
 if ('document' in globalThis) {
-  visualViewport?.addEventListener('resize', lookAtHeight);
-  lookAtHeight();
+  visualViewport?.addEventListener('resize', measureCoveredHeight);
+  measureCoveredHeight();
 }
 
 /** Whether the device seems to have a hardware keyboard, so that fields can be focused automatically. An on-screen keyboard would cover the content. */
