@@ -14,7 +14,7 @@ import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
 
 const MAX_SHOWN = 6;
-const ASK_AFTER_MS = 150;
+const DEBOUNCE_MS = 150;
 
 interface ForwardDialogProps {
   readonly line: ConversationLine;
@@ -32,7 +32,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
   const word = typed.trim().replace(/^[@#]/, '');
   useEffect(() => {
     // The search adds the people that it finds to the state.
-    const timer = setTimeout(() => void (word !== '' && session.findPeople(word)), ASK_AFTER_MS);
+    const timer = setTimeout(() => void (word !== '' && session.findPeople(word)), DEBOUNCE_MS);
     return () => clearTimeout(timer);
   }, [word, session]);
   const names = new Map(

@@ -9,7 +9,7 @@ import { useDraftText } from './dialog-parts.tsx';
 import { say } from '../words/all.ts';
 
 const MAX_SHOWN = 6;
-const ASK_AFTER_MS = 150;
+const DEBOUNCE_MS = 150;
 
 interface PersonFieldProps {
   readonly label: string;
@@ -39,7 +39,7 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
     let isWanted = true;
     const timer = setTimeout(
       () => void session.findPeople(word).then((found) => isWanted && setPeople(found)),
-      ASK_AFTER_MS,
+      DEBOUNCE_MS,
     );
     return () => {
       isWanted = false;
