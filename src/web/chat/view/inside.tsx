@@ -36,15 +36,15 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const { session } = tab;
   const alarms = useStore(tab.notifiers);
   // The incoming message to announce to screen readers.
-  const heard = useStore(tab.announced);
+  const announcement = useStore(tab.announced);
   const hasStopped = useStore(tab.hasPushStopped);
-  const place = useRoute();
-  const open = place.conversation;
-  const showsActivity = place === ACTIVITY;
+  const route = useRoute();
+  const open = route.conversation;
+  const showsActivity = route === ACTIVITY;
   const [showsAccount, setShowsAccount] = useState(false);
   const name = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(name), [tab, name]);
-  const link = useMessageLink(place, session, state.account !== null);
+  const link = useMessageLink(route, session, state.account !== null);
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
   const portrait = useCallback(
     (account: string) => {
@@ -54,7 +54,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
     [state.people],
   );
 
-  useStatusEnds(state.people, session);
+  useStatusExpiry(state.people, session);
   useUnreadBadge(unreadTotals(state));
   // If the open room is renamed, the address follows.
   const renamed = open === null ? undefined : state.renamed.get(keyOf(open));
@@ -71,10 +71,10 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
     const last =
       conversations.find((conversation) => keyOf(conversation.name) === keyOf(tab.lastOpen ?? '')) ??
       conversations[0];
-    const hasRoom = matchMedia('(min-width: 46.01rem)').matches;
+    const isWideScreen = matchMedia('(min-width: 46.01rem)').matches;
     // Reads the current address, because the user may have just followed a link.
     const now = parseRoute(location.hash);
-    if (now !== ACTIVITY && now.conversation === null && now.line === null && last !== undefined && hasRoom)
+    if (now !== ACTIVITY && now.conversation === null && now.line === null && last !== undefined && isWideScreen)
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
   // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
@@ -106,7 +106,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
             <ConversationView
               key={keyOf(open)}
               name={open}
-              route={place}
+              route={route}
               state={state}
               session={session}
               drafts={drafts}
@@ -117,10 +117,10 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
         )}
       </main>
       <p class="for-readers" aria-live="polite">
-        {heard !== null && (
+        {announcement !== null && (
           // A new key makes screen readers announce the same text again.
-          <span key={heard.id}>
-            {say('someoneSaid', { name: names.shown(heard.from), text: spokenText(heard.text, names.shown) })}
+          <span key={announcement.id}>
+            {say('someoneSaid', { name: names.shown(announcement.from), text: spokenText(announcement.text, names.shown) })}
           </span>
         )}
       </p>
@@ -148,7 +148,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
 const LONGEST_WAIT_MS = 30_000;
 
 /** Removes each user's status text when it expires. */
-function useStatusEnds(people: ChatState['people'], session: ChatSession): void {
+function useStatusExpiry(people: ChatState['people'], session: ChatSession): void {
   useEffect(() => {
     const endMs = nextStatusEnd(people);
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -202,17 +202,17 @@ function useUnreadBadge({ alerts: calls, others }: UnreadTotals): void {
 
 /** Returns the current route, as a new object whenever a link is followed. The route is kept in the URL, so that a phone's back button leads to the list. */
 function useRoute(): Route {
-  const [place, setPlace] = useState(() => parseRoute(location.hash));
+  const [route, setRoute] = useState(() => parseRoute(location.hash));
   // A normal effect would run too late, and miss a link that is followed just after the first render.
   useLayoutEffect(() => {
-    const look = (): void => setPlace(parseRoute(location.hash));
-    addEventListener('hashchange', look);
-    return () => removeEventListener('hashchange', look);
+    const onHashChange = (): void => setRoute(parseRoute(location.hash));
+    addEventListener('hashchange', onHashChange);
+    return () => removeEventListener('hashchange', onHashChange);
   }, []);
   useEffect(() => {
     // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
-    if (place.conversation !== null && place.line !== null)
-      history.replaceState(null, '', conversationAddress(place.conversation));
-  }, [place]);
-  return place;
+    if (route.conversation !== null && route.line !== null)
+      history.replaceState(null, '', conversationAddress(route.conversation));
+  }, [route]);
+  return route;
 }
