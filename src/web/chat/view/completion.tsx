@@ -11,7 +11,7 @@ import type { Room } from '../../../client/rooms.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { FOR_ALL, groupsIn } from './mentioned.tsx';
+import { ALL_ALIASES, groupsIn } from './mentioned.tsx';
 import { say } from '../words/all.ts';
 
 const MAX_SHOWN = 7;
@@ -171,7 +171,7 @@ export function findMentions(names: readonly Mentionable[], word: string): reado
   const found = findNames(names, word, MAX_SHOWN);
   const all = names.find(({ name }) => name === 'all');
   if (all === undefined || word === '') return found;
-  const aliases = [...FOR_ALL].filter(
+  const aliases = [...ALL_ALIASES].filter(
     (alias) => alias.startsWith(word.toLowerCase()) && !names.some(({ name }) => keyOf(name) === alias),
   );
   if (aliases.length === 0) return found;

@@ -8,7 +8,7 @@ import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog, Field } from './elements.tsx';
-import { withAll } from './mentioned.tsx';
+import { normalizeAllMentions } from './mentioned.tsx';
 import { Quote } from './message.tsx';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
@@ -49,7 +49,7 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
     if (to === undefined) return;
     const text = forwardedText(state, line, {
       to,
-      comment: withAll(comment.trim(), isPerson),
+      comment: normalizeAllMentions(comment.trim(), isPerson),
       origin: location.origin,
     });
     for (const one of [text, ...forwardedFiles(state, line)]) session.send({ to, text: one, about: 0 });

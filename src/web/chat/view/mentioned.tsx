@@ -13,11 +13,11 @@ import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
 import { listed } from '../words/say.ts';
 
-export const FOR_ALL: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
+export const ALL_ALIASES: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
 
 /** Replaces `@here`, `@channel` and `@everyone` with `@all`, the only one that nodes recognize. Code, URLs and accounts with such a name are left unchanged. */
-export const withAll = (text: string, isPerson: (name: string) => boolean): string =>
-  withMentions(text, (name) => (FOR_ALL.has(name) && !isPerson(name) ? '@all' : undefined));
+export const normalizeAllMentions = (text: string, isPerson: (name: string) => boolean): string =>
+  withMentions(text, (name) => (ALL_ALIASES.has(name) && !isPerson(name) ? '@all' : undefined));
 
 /** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
 const MAX_GROUP = 50;
@@ -31,7 +31,7 @@ export function groupsIn({ rooms, people }: ChatState, conversation: string): Re
   for (const [key, room] of isRoom(conversation) ? rooms : []) {
     const name = key.slice(1);
     const isMember = room.role === 'owner' || room.role === 'member';
-    const isTaken = name === 'all' || FOR_ALL.has(name) || people.has(name);
+    const isTaken = name === 'all' || ALL_ALIASES.has(name) || people.has(name);
     // A mention would publish a private room's name and members.
     const isPublic = room.entry === 'open' || key === keyOf(conversation);
     if (isMember && isPublic && room.talk === null && !isTaken) groups.set(name, room);
@@ -58,8 +58,8 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
     if (room !== undefined) named.set(name, room);
     return undefined;
   });
-  const isHere = ({ name }: Room): boolean => keyOf(name) === keyOf(conversation);
-  const others = [...named.values()].filter((room) => !isHere(room));
+  const isCurrentRoom = ({ name }: Room): boolean => keyOf(name) === keyOf(conversation);
+  const others = [...named.values()].filter((room) => !isCurrentRoom(room));
   // The members are loaded again when the mentioned rooms or their sizes change.
   const key = others.map(({ name, members }) => `${name} ${members}`).join();
   const [loaded, setLoaded] = useState({ key: '', members: new Map<string, readonly Member[]>() });
@@ -74,7 +74,7 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
     };
   }, [key, session]);
   const large = others.find(({ members }) => members > MAX_GROUP);
-  const isCalled = (name: string): boolean =>
+  const shouldMention = (name: string): boolean =>
     keyOf(name) !== keyOf(state.account?.name ?? '') && state.people.get(keyOf(name))?.isBot !== true;
   return {
     isLoading: key !== '' && loaded.key !== key,
@@ -82,8 +82,8 @@ export function useGroups(text: string, conversation: string, session: ChatSessi
     expand: (typed) =>
       withMentions(typed, (name) => {
         const room = named.get(name);
-        if (room === undefined || isHere(room)) return room && '@all';
-        const names = (loaded.members.get(room.name) ?? []).map((it) => it.name).filter(isCalled);
+        if (room === undefined || isCurrentRoom(room)) return room && '@all';
+        const names = (loaded.members.get(room.name) ?? []).map((it) => it.name).filter(shouldMention);
         return names.length === 0 ? room.name : `${room.name} (@${names.join(' @')})`;
       }),
   };
@@ -137,12 +137,12 @@ export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersPr
 /** Returns the accounts that a text mentions and that are not members of the room. */
 async function outsidersIn(text: string, room: string, session: ChatSession): Promise<readonly string[]> {
   const named = [...new Set(namesIn(text))].slice(0, MAX_GROUP);
-  const called = named.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
-  if (called.length === 0) return [];
+  const mentioned = named.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
+  if (mentioned.length === 0) return [];
   const members = new Set((await session.members(room)).map(({ name }) => keyOf(name)));
   // The user is a member, so an empty list means that the request failed.
   if (members.size === 0) return [];
-  const others = called.filter((name) => !members.has(name));
+  const others = mentioned.filter((name) => !members.has(name));
   await session.people.ensure(others.slice(0, MAX_NAMES));
   return others.filter((name) => session.state.value.people.has(name));
 }

@@ -4,7 +4,7 @@ import { readSlashCommand, type Effect, type CommandError } from '../model/slash
 import { keyOf, conversationAddress } from '../model/conversation.ts';
 import { findRoomByName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { useGroups, withAll } from './mentioned.tsx';
+import { useGroups, normalizeAllMentions } from './mentioned.tsx';
 import { leaveWarning } from './conversation-dialogs.tsx';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
@@ -51,7 +51,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     if (groups.isLoading) return setWaiting(text);
     if (groups.problem !== null) return setFeedback({ text: groups.problem, about: text });
     setFeedback(null);
-    onPost(withAll(groups.expand(typed), isPerson));
+    onPost(normalizeAllMentions(groups.expand(typed), isPerson));
   };
   const fail = (why: string): void => {
     onGiveBack(text);
@@ -70,7 +70,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     const { rooms, conversations } = session.state.value;
     const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
     if (!isKnown && !(await session.exists(to))) return fail(say('noSuchTalk', { name: to }));
-    if (words !== '') session.send({ to, text: withAll(words, isPerson), about: 0 });
+    if (words !== '') session.send({ to, text: normalizeAllMentions(words, isPerson), about: 0 });
     location.hash = conversationAddress(to);
   };
   const run = (effect: Effect): void => {
