@@ -101,32 +101,32 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
           </div>
         )}
         {tier === 'everything' && onAnswer !== null && (
-          <Item icon="answer" says={say('reply')} onUse={then(onAnswer)} />
+          <Item icon="answer" label={say('reply')} onUse={then(onAnswer)} />
         )}
-        {onThread !== null && <Item icon="list" says={say('showAllAnswers')} onUse={then(onThread)} />}
-        <Item icon="copy" says={say('copyText')} onUse={() => copy(say('copied'), line.text)} />
+        {onThread !== null && <Item icon="list" label={say('showAllAnswers')} onUse={then(onThread)} />}
+        <Item icon="copy" label={say('copyText')} onUse={() => copy(say('copied'), line.text)} />
         {tier === 'everything' && (
           <Item
             icon="link"
-            says={say('copyLink')}
+            label={say('copyLink')}
             onUse={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
           />
         )}
         {tier === 'everything' && (
           <>
-            <Item icon="forward" says={say('forward')} onUse={onForward} />
-            <Item icon="bookmark" says={say('saveToNotes')} onUse={save} />
+            <Item icon="forward" label={say('forward')} onUse={onForward} />
+            <Item icon="bookmark" label={say('saveToNotes')} onUse={save} />
           </>
         )}
         {pin !== null && (
           <Item
             icon="pin"
-            says={say(pin === 'pinned' ? 'unpin' : 'pin')}
+            label={say(pin === 'pinned' ? 'unpin' : 'pin')}
             onUse={then(() => onCommand(`${pin === 'pinned' ? 'unpin' : 'pin'}|${line.id}`))}
           />
         )}
-        {onUnread !== null && <Item icon="unread" says={say('markUnread')} onUse={then(onUnread)} />}
-        {isMine && onEdit !== null && <Item icon="edit" says={say('edit')} onUse={then(onEdit)} />}
+        {onUnread !== null && <Item icon="unread" label={say('markUnread')} onUse={then(onUnread)} />}
+        {isMine && onEdit !== null && <Item icon="edit" label={say('edit')} onUse={then(onEdit)} />}
         {mayDelete && (
           <ConfirmButton
             variant="item danger"
@@ -149,14 +149,14 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
 
 interface ItemProps {
   readonly icon: IconName;
-  readonly says: string;
+  readonly label: string;
   readonly onUse: () => void;
 }
 
-const Item = ({ icon, says, onUse }: ItemProps): JSX.Element => (
+const Item = ({ icon, label, onUse }: ItemProps): JSX.Element => (
   <button class="item" type="button" onClick={onUse}>
     <Icon name={icon} />
-    {says}
+    {label}
   </button>
 );
 

@@ -436,33 +436,33 @@ function MessageTools({
     <span class="tools">
       {tier === 'everything' && actions.tier === 'everything' && (
         <>
-          <Tool icon="smile" says={say('react')} onUse={(anchor) => actions.onPickEmoji(line, anchor)} />
+          <Tool icon="smile" label={say('react')} onUse={(anchor) => actions.onPickEmoji(line, anchor)} />
           {actions.onAnswer !== null && (
-            <Tool icon="answer" says={say('reply')} onUse={() => actions.onAnswer?.(line)} />
+            <Tool icon="answer" label={say('reply')} onUse={() => actions.onAnswer?.(line)} />
           )}
         </>
       )}
-      <Tool icon="more" says={say('more')} onUse={(anchor) => actions.onMenu(line, anchor)} />
+      <Tool icon="more" label={say('more')} onUse={(anchor) => actions.onMenu(line, anchor)} />
     </span>
   );
 }
 
 interface ToolProps {
   readonly icon: 'smile' | 'answer' | 'more';
-  readonly says: string;
+  readonly label: string;
   readonly onUse: (anchor: Element) => void;
 }
 
-const Tool = ({ icon, says, onUse }: ToolProps): JSX.Element => (
+const Tool = ({ icon, label, onUse }: ToolProps): JSX.Element => (
   <button
     type="button"
     // Not a tab stop, because Enter on the message opens a menu with the same actions.
     tabIndex={-1}
-    title={says}
+    title={label}
     onClick={({ currentTarget }) => onUse(currentTarget)}
   >
     <Icon name={icon} />
-    <span class="for-readers">{says}</span>
+    <span class="for-readers">{label}</span>
   </button>
 );
 

@@ -141,7 +141,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             />
           </label>
           <SwitcherButton isShown={query === ''} onOpen={setDialog} />
-          <ListButton icon="filter" says={say('findMessages')} onUse={() => setDialog('search')} />
+          <ListButton icon="filter" label={say('findMessages')} onUse={() => setDialog('search')} />
         </div>
         {showsList && (
           <div class="above">
@@ -176,13 +176,13 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               isOpen={isOpen}
               link={link}
             >
-              <ListButton icon="list" says={say('allRooms')} onUse={() => setDialog('rooms')} />
-              <ListButton icon="plus" says={say('newRoom')} onUse={() => setDialog('new-room')} />
+              <ListButton icon="list" label={say('allRooms')} onUse={() => setDialog('rooms')} />
+              <ListButton icon="plus" label={say('newRoom')} onUse={() => setDialog('new-room')} />
             </ConversationList>
             <ConversationList name="People" title={say('people')} conversations={people} isOpen={isOpen} link={link}>
-              <ListButton icon="person" says={say('allPeople')} onUse={() => setDialog('people')} />
+              <ListButton icon="person" label={say('allPeople')} onUse={() => setDialog('people')} />
               {state.hasVersion5 && (
-                <ListButton icon="plus" says={say('newMessage')} onUse={() => setDialog('new-message')} />
+                <ListButton icon="plus" label={say('newMessage')} onUse={() => setDialog('new-message')} />
               )}
             </ConversationList>
             {archived.length > 0 && (
@@ -360,14 +360,14 @@ function ConversationList({
 
 interface ListButtonProps {
   readonly icon: IconName;
-  readonly says: string;
+  readonly label: string;
   readonly onUse: () => void;
 }
 
-const ListButton = ({ icon, says, onUse }: ListButtonProps): JSX.Element => (
-  <button class="round" type="button" title={says} onClick={onUse}>
+const ListButton = ({ icon, label, onUse }: ListButtonProps): JSX.Element => (
+  <button class="round" type="button" title={label} onClick={onUse}>
     <Icon name={icon} />
-    <span class="for-readers">{says}</span>
+    <span class="for-readers">{label}</span>
   </button>
 );
 
