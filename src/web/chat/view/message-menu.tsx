@@ -101,32 +101,32 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
           </div>
         )}
         {tier === 'everything' && onAnswer !== null && (
-          <Item icon="answer" label={say('reply')} onUse={then(onAnswer)} />
+          <Item icon="answer" label={say('reply')} onClick={then(onAnswer)} />
         )}
-        {onThread !== null && <Item icon="list" label={say('showAllAnswers')} onUse={then(onThread)} />}
-        <Item icon="copy" label={say('copyText')} onUse={() => copy(say('copied'), line.text)} />
+        {onThread !== null && <Item icon="list" label={say('showAllAnswers')} onClick={then(onThread)} />}
+        <Item icon="copy" label={say('copyText')} onClick={() => copy(say('copied'), line.text)} />
         {tier === 'everything' && (
           <Item
             icon="link"
             label={say('copyLink')}
-            onUse={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
+            onClick={() => copy(say('linkCopied'), location.origin + messageAddress(line.id))}
           />
         )}
         {tier === 'everything' && (
           <>
-            <Item icon="forward" label={say('forward')} onUse={onForward} />
-            <Item icon="bookmark" label={say('saveToNotes')} onUse={save} />
+            <Item icon="forward" label={say('forward')} onClick={onForward} />
+            <Item icon="bookmark" label={say('saveToNotes')} onClick={save} />
           </>
         )}
         {pin !== null && (
           <Item
             icon="pin"
             label={say(pin === 'pinned' ? 'unpin' : 'pin')}
-            onUse={then(() => onCommand(`${pin === 'pinned' ? 'unpin' : 'pin'}|${line.id}`))}
+            onClick={then(() => onCommand(`${pin === 'pinned' ? 'unpin' : 'pin'}|${line.id}`))}
           />
         )}
-        {onUnread !== null && <Item icon="unread" label={say('markUnread')} onUse={then(onUnread)} />}
-        {isMine && onEdit !== null && <Item icon="edit" label={say('edit')} onUse={then(onEdit)} />}
+        {onUnread !== null && <Item icon="unread" label={say('markUnread')} onClick={then(onUnread)} />}
+        {isMine && onEdit !== null && <Item icon="edit" label={say('edit')} onClick={then(onEdit)} />}
         {mayDelete && (
           <ConfirmButton
             variant="item danger"
@@ -150,11 +150,11 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
 interface ItemProps {
   readonly icon: IconName;
   readonly label: string;
-  readonly onUse: () => void;
+  readonly onClick: () => void;
 }
 
-const Item = ({ icon, label, onUse }: ItemProps): JSX.Element => (
-  <button class="item" type="button" onClick={onUse}>
+const Item = ({ icon, label, onClick }: ItemProps): JSX.Element => (
+  <button class="item" type="button" onClick={onClick}>
     <Icon name={icon} />
     {label}
   </button>

@@ -436,13 +436,13 @@ function MessageTools({
     <span class="tools">
       {tier === 'everything' && actions.tier === 'everything' && (
         <>
-          <Tool icon="smile" label={say('react')} onUse={(anchor) => actions.onPickEmoji(line, anchor)} />
+          <Tool icon="smile" label={say('react')} onClick={(anchor) => actions.onPickEmoji(line, anchor)} />
           {actions.onAnswer !== null && (
-            <Tool icon="answer" label={say('reply')} onUse={() => actions.onAnswer?.(line)} />
+            <Tool icon="answer" label={say('reply')} onClick={() => actions.onAnswer?.(line)} />
           )}
         </>
       )}
-      <Tool icon="more" label={say('more')} onUse={(anchor) => actions.onMenu(line, anchor)} />
+      <Tool icon="more" label={say('more')} onClick={(anchor) => actions.onMenu(line, anchor)} />
     </span>
   );
 }
@@ -450,16 +450,16 @@ function MessageTools({
 interface ToolProps {
   readonly icon: 'smile' | 'answer' | 'more';
   readonly label: string;
-  readonly onUse: (anchor: Element) => void;
+  readonly onClick: (anchor: Element) => void;
 }
 
-const Tool = ({ icon, label, onUse }: ToolProps): JSX.Element => (
+const Tool = ({ icon, label, onClick }: ToolProps): JSX.Element => (
   <button
     type="button"
     // Not a tab stop, because Enter on the message opens a menu with the same actions.
     tabIndex={-1}
     title={label}
-    onClick={({ currentTarget }) => onUse(currentTarget)}
+    onClick={({ currentTarget }) => onClick(currentTarget)}
   >
     <Icon name={icon} />
     <span class="for-readers">{label}</span>

@@ -141,7 +141,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             />
           </label>
           <SwitcherButton isShown={query === ''} onOpen={setDialog} />
-          <ListButton icon="filter" label={say('findMessages')} onUse={() => setDialog('search')} />
+          <ListButton icon="filter" label={say('findMessages')} onClick={() => setDialog('search')} />
         </div>
         {showsList && (
           <div class="above">
@@ -176,13 +176,13 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               isOpen={isOpen}
               link={link}
             >
-              <ListButton icon="list" label={say('allRooms')} onUse={() => setDialog('rooms')} />
-              <ListButton icon="plus" label={say('newRoom')} onUse={() => setDialog('new-room')} />
+              <ListButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
+              <ListButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
             </ConversationList>
             <ConversationList name="People" title={say('people')} conversations={people} isOpen={isOpen} link={link}>
-              <ListButton icon="person" label={say('allPeople')} onUse={() => setDialog('people')} />
+              <ListButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
               {state.hasVersion5 && (
-                <ListButton icon="plus" label={say('newMessage')} onUse={() => setDialog('new-message')} />
+                <ListButton icon="plus" label={say('newMessage')} onClick={() => setDialog('new-message')} />
               )}
             </ConversationList>
             {archived.length > 0 && (
@@ -361,11 +361,11 @@ function ConversationList({
 interface ListButtonProps {
   readonly icon: IconName;
   readonly label: string;
-  readonly onUse: () => void;
+  readonly onClick: () => void;
 }
 
-const ListButton = ({ icon, label, onUse }: ListButtonProps): JSX.Element => (
-  <button class="round" type="button" title={label} onClick={onUse}>
+const ListButton = ({ icon, label, onClick }: ListButtonProps): JSX.Element => (
+  <button class="round" type="button" title={label} onClick={onClick}>
     <Icon name={icon} />
     <span class="for-readers">{label}</span>
   </button>
