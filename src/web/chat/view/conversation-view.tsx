@@ -100,7 +100,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
     state,
     session,
     recentEmoji,
-    onAnswer: hasComments(state, name) ? replyInThread : subject.answer,
+    onReply: hasComments(state, name) ? replyInThread : subject.answer,
     onEdit: subject.edit,
     onThread: thread.open,
     onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),

@@ -37,7 +37,7 @@ interface MessageMenuProps {
   readonly onReact: (emoji: string) => void;
   readonly onPickEmoji: () => void;
   /** Starts a reply; null if the user may not write here. */
-  readonly onAnswer: (() => void) | null;
+  readonly onReply: (() => void) | null;
   /** Opens the thread that this reply belongs to; null if the message is not a reply, or the thread is already open. */
   readonly onThread: (() => void) | null;
   readonly onEdit: (() => void) | null;
@@ -55,7 +55,7 @@ interface MessageMenuProps {
 export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, tier, onReact, onPickEmoji } =
     props;
-  const { onAnswer, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
+  const { onReply, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
   const [copied, setCopied] = useState('');
   const copy = (what: string, text: string): void => {
     void copyText(text).then((isDone) => {
@@ -100,8 +100,8 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
             </button>
           </div>
         )}
-        {tier === 'everything' && onAnswer !== null && (
-          <Item icon="answer" label={say('reply')} onClick={then(onAnswer)} />
+        {tier === 'everything' && onReply !== null && (
+          <Item icon="answer" label={say('reply')} onClick={then(onReply)} />
         )}
         {onThread !== null && <Item icon="list" label={say('showAllAnswers')} onClick={then(onThread)} />}
         <Item icon="copy" label={say('copyText')} onClick={() => copy(say('copied'), line.text)} />

@@ -17,7 +17,7 @@ export interface MessageSheetsProps {
   readonly state: ChatState;
   readonly session: ChatSession;
   readonly recentEmoji: RecentEmoji;
-  readonly onAnswer: (line: ConversationLine) => void;
+  readonly onReply: (line: ConversationLine) => void;
   readonly onEdit: (line: ConversationLine) => void;
   /** Opens the thread that begins with this message ID; null inside the thread panel. */
   readonly onThread: ((first: number) => void) | null;
@@ -37,7 +37,7 @@ export function useMessageSheets(props: MessageSheetsProps): {
   readonly actions: MessageActions;
   readonly sheet: JSX.Element | null;
 } {
-  const { conversation, state, session, recentEmoji, onAnswer, onThread, onOutcome } = props;
+  const { conversation, state, session, recentEmoji, onReply, onThread, onOutcome } = props;
   const [open, setOpen] = useState<Sheet | null>(null);
   const tier = state.features === 'all' ? 'everything' : 'basics';
   const me = state.account?.name ?? '';
@@ -53,10 +53,10 @@ export function useMessageSheets(props: MessageSheetsProps): {
       onMenu: (line, anchor) => setOpen({ kind: 'menu', line, anchor }),
       onPickEmoji: (line, anchor) => setOpen({ kind: 'emoji', line, anchor }),
       onReact: (line, emoji) => void react(line, emoji),
-      onAnswer: state.rooms.get(keyOf(conversation.name))?.mayWrite === false ? null : onAnswer,
+      onReply: state.rooms.get(keyOf(conversation.name))?.mayWrite === false ? null : onReply,
       onThread: onThread ?? (() => undefined),
     }),
-    [tier, conversation.name, me, onAnswer, onThread, state.rooms],
+    [tier, conversation.name, me, onReply, onThread, state.rooms],
   );
   if (open === null) return { actions, sheet: null };
   // Leaves the state alone if another sheet has already replaced this one.

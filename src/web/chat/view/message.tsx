@@ -405,7 +405,7 @@ export interface MessageActions {
   readonly tier: 'everything' | 'basics';
   readonly onMenu: (line: ConversationLine, anchor: Element) => void;
   /** Starts a reply; null if the user may not write here. */
-  readonly onAnswer: ((line: ConversationLine) => void) | null;
+  readonly onReply: ((line: ConversationLine) => void) | null;
   /** Opens the thread of a message. */
   readonly onThread: (id: number) => void;
   readonly onReact: (line: ConversationLine, emoji: string) => void;
@@ -417,7 +417,7 @@ const nothing = (): void => undefined;
 export const MessageActionsContext = createContext<MessageActions>({
   tier: 'basics',
   onMenu: nothing,
-  onAnswer: nothing,
+  onReply: nothing,
   onThread: nothing,
   onReact: nothing,
   onPickEmoji: nothing,
@@ -437,8 +437,8 @@ function MessageTools({
       {tier === 'everything' && actions.tier === 'everything' && (
         <>
           <Tool icon="smile" label={say('react')} onClick={(anchor) => actions.onPickEmoji(line, anchor)} />
-          {actions.onAnswer !== null && (
-            <Tool icon="answer" label={say('reply')} onClick={() => actions.onAnswer?.(line)} />
+          {actions.onReply !== null && (
+            <Tool icon="answer" label={say('reply')} onClick={() => actions.onReply?.(line)} />
           )}
         </>
       )}

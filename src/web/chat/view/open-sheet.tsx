@@ -17,7 +17,7 @@ interface OpenSheetProps extends MessageSheetsProps {
 
 /** Renders the sheet that is open for a message, which is its menu, the emoji picker or the forward dialog. */
 export function OpenSheet(props: OpenSheetProps): JSX.Element {
-  const { conversation, state, session, recentEmoji, onAnswer, onEdit, onThread, onOutcome } = props;
+  const { conversation, state, session, recentEmoji, onReply, onEdit, onThread, onOutcome } = props;
   const { onReact, onSwitch, onClose } = props;
   const { kind, line, anchor } = props.sheet;
   const tier = state.features === 'all' ? 'everything' : 'basics';
@@ -54,7 +54,7 @@ export function OpenSheet(props: OpenSheetProps): JSX.Element {
       tier={tier}
       onReact={(emoji) => void onReact(line, emoji)}
       onPickEmoji={() => onSwitch({ kind: 'emoji', line, anchor })}
-      onAnswer={mayWrite ? () => onAnswer(line) : null}
+      onReply={mayWrite ? () => onReply(line) : null}
       onThread={
         line.about > 0 && onThread !== null
           ? () => void threadRootOf(session, line).then((first) => onThread(first.id))

@@ -109,7 +109,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     state,
     session,
     recentEmoji,
-    onAnswer: subject.answer,
+    onReply: subject.answer,
     onEdit: subject.edit,
     onThread: null,
     onOutcome: showOutcome,
