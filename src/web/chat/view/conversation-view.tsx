@@ -157,11 +157,11 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
   };
   const refusals: Refusals = {
     all: state.refused.filter(({ to }) => keyOf(to) === keyOf(name)),
-    onAgain: (message) => {
+    onRetry: (message) => {
       session.dismiss(message);
       session.send(message);
     },
-    onRewrite: (message) => {
+    onEdit: (message) => {
       session.dismiss(message);
       const text = fileIn(message.text)?.caption ?? message.text;
       // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's first message.

@@ -266,14 +266,14 @@ export function PinnedList({
 /** The messages of a conversation that the cluster refused, with callbacks to retry, edit or discard them. */
 export interface Refusals {
   readonly all: readonly Refused[];
-  readonly onAgain: (message: Refused) => void;
+  readonly onRetry: (message: Refused) => void;
   /** Puts the text back into the composer. */
-  readonly onRewrite: (message: Refused) => void;
+  readonly onEdit: (message: Refused) => void;
   readonly onDismiss: (message: Refused) => void;
 }
 
 export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): JSX.Element {
-  const { all, onAgain, onRewrite, onDismiss } = refusals;
+  const { all, onRetry, onEdit, onDismiss } = refusals;
   return (
     <>
       {all.map((message, place) => (
@@ -285,10 +285,10 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
               {say(message.changes === undefined ? 'notSent' : 'notChanged', { why: message.why })}
             </p>
             <span class="answers">
-              <button type="button" onClick={() => onAgain(message)}>
+              <button type="button" onClick={() => onRetry(message)}>
                 {say('tryAgain')}
               </button>
-              <button type="button" onClick={() => onRewrite(message)}>
+              <button type="button" onClick={() => onEdit(message)}>
                 {say('rewrite')}
               </button>
               <ConfirmButton
