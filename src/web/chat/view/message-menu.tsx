@@ -56,29 +56,29 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
   const { line, anchor, isMine, mayDelete, me, recentEmoji, reactions, pin, tier, onReact, onPickEmoji } =
     props;
   const { onReply, onThread, onEdit, onForward, onDelete, onUnread, onCommand, session, onClose } = props;
-  const [copied, setCopied] = useState('');
+  const [notice, setNotice] = useState('');
   const copy = (what: string, text: string): void => {
     void copyText(text).then((isDone) => {
-      setCopied(isDone ? what : say('cannotCopy'));
+      setNotice(isDone ? what : say('cannotCopy'));
       if (isDone) setTimeout(onClose, 700);
     });
   };
   /** Saves the message to the user's notes, which are their conversation with themselves. */
   const save = (): void => {
-    if (copied === say('savedToNotes')) return;
+    if (notice === say('savedToNotes')) return;
     const state = session.state.value;
     const quote = forwardedText(state, line, { to: me, comment: '', origin: location.origin });
     for (const text of [quote, ...forwardedFiles(state, line)]) session.send({ to: me, text, about: 0 });
-    setCopied(say('savedToNotes'));
+    setNotice(say('savedToNotes'));
     setTimeout(onClose, 700);
   };
   /** Returns a click handler that closes the menu and then runs the action. */
-  const then = (act: () => void) => (): void => {
+  const closeAndRun = (action: () => void) => (): void => {
     onClose();
     // Waits until the popup has released the focus.
-    setTimeout(act);
+    setTimeout(action);
   };
-  const given = new Set(reactions.filter((one) => hasReacted(one, me)).map(({ emoji }) => emoji));
+  const ownReactions = new Set(reactions.filter((one) => hasReacted(one, me)).map(({ emoji }) => emoji));
   return (
     <Popup label={say('whatToDo')} anchor={anchor} onClose={onClose}>
       <div class="menu" onKeyDown={moveInGrid}>
@@ -88,22 +88,22 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
               <button
                 key={emoji}
                 type="button"
-                aria-pressed={given.has(emoji)}
-                onClick={then(() => onReact(emoji))}
+                aria-pressed={ownReactions.has(emoji)}
+                onClick={closeAndRun(() => onReact(emoji))}
               >
                 {emoji}
               </button>
             ))}
-            <button type="button" title={say('otherEmoji')} onClick={then(onPickEmoji)}>
+            <button type="button" title={say('otherEmoji')} onClick={closeAndRun(onPickEmoji)}>
               <Icon name="plus" />
               <span class="for-readers">{say('otherEmoji')}</span>
             </button>
           </div>
         )}
         {tier === 'everything' && onReply !== null && (
-          <Item icon="answer" label={say('reply')} onClick={then(onReply)} />
+          <Item icon="answer" label={say('reply')} onClick={closeAndRun(onReply)} />
         )}
-        {onThread !== null && <Item icon="list" label={say('showAllAnswers')} onClick={then(onThread)} />}
+        {onThread !== null && <Item icon="list" label={say('showAllAnswers')} onClick={closeAndRun(onThread)} />}
         <Item icon="copy" label={say('copyText')} onClick={() => copy(say('copied'), line.text)} />
         {tier === 'everything' && (
           <Item
@@ -122,25 +122,25 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
           <Item
             icon="pin"
             label={say(pin === 'pinned' ? 'unpin' : 'pin')}
-            onClick={then(() => onCommand(`${pin === 'pinned' ? 'unpin' : 'pin'}|${line.id}`))}
+            onClick={closeAndRun(() => onCommand(`${pin === 'pinned' ? 'unpin' : 'pin'}|${line.id}`))}
           />
         )}
-        {onUnread !== null && <Item icon="unread" label={say('markUnread')} onClick={then(onUnread)} />}
-        {isMine && onEdit !== null && <Item icon="edit" label={say('edit')} onClick={then(onEdit)} />}
+        {onUnread !== null && <Item icon="unread" label={say('markUnread')} onClick={closeAndRun(onUnread)} />}
+        {isMine && onEdit !== null && <Item icon="edit" label={say('edit')} onClick={closeAndRun(onEdit)} />}
         {mayDelete && (
           <ConfirmButton
             variant="item danger"
             question={say('deleteForAll')}
             yes={say('delete')}
             no={say('keepIt')}
-            onYes={then(onDelete)}
+            onYes={closeAndRun(onDelete)}
           >
             <Icon name="bin" />
             {say('delete')}
           </ConfirmButton>
         )}
         <p class="soft" role="status">
-          {copied}
+          {notice}
         </p>
       </div>
     </Popup>
@@ -177,7 +177,7 @@ async function copyText(text: string): Promise<boolean> {
   }
 }
 
-const WHEN = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
+const DATE_TIME = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
 /**
  * Copies a selection of several messages with their authors and times. A selection within one message is left to the browser.
@@ -193,7 +193,7 @@ export function copyMessages(
   );
   if (rows.length < 2) return;
   const texts = rows.map((row) => {
-    const when = WHEN.format(new Date(row.querySelector('time')?.dateTime ?? ''));
+    const when = DATE_TIME.format(new Date(row.querySelector('time')?.dateTime ?? ''));
     const who = row.querySelector('.author:not(.quote *)')?.firstChild?.textContent ?? me;
     const said = [...row.querySelectorAll<HTMLElement>('.text, .file .name, .picture img')].map((part) =>
       part instanceof HTMLImageElement ? (part.closest('button')?.title ?? part.alt) : part.innerText,
@@ -276,8 +276,8 @@ export function RefusedMessages({ refusals }: { readonly refusals: Refusals }): 
   const { all, onRetry, onEdit, onDismiss } = refusals;
   return (
     <>
-      {all.map((message, place) => (
-        <li key={`${place} ${message.text}`} class="message me first refused">
+      {all.map((message, index) => (
+        <li key={`${index} ${message.text}`} class="message me first refused">
           <span class="gutter" />
           <div class="body">
             <Text text={message.text} />
