@@ -56,7 +56,7 @@ interface MessagePageProps {
   /** ID of the first line that was unread when the conversation was opened; 0 if none. */
   readonly firstUnread: number;
   /** ID of the line to scroll to; null once that is done. */
-  readonly awaited: number | null;
+  readonly targetId: number | null;
   /** ID of a line that is shown even if it was deleted: the target of a link, or the start of a thread. */
   readonly keptId: number | null;
   /** Set in the thread panel. Comments (replies that were not also sent to the room) are shown only there. */
@@ -73,7 +73,7 @@ interface MessagePageProps {
 
 /** One page of a conversation's lines. While it is far from the viewport, only an empty placeholder of the same height is rendered. */
 export function MessagePage(props: MessagePageProps): JSX.Element {
-  const { page, before, me, receivedUpTo, firstUnread, awaited, watch, onFound } = props;
+  const { page, before, me, receivedUpTo, firstUnread, targetId, watch, onFound } = props;
   const { keptId, isThread, quoted, changes, reactions } = props;
   const replies = useContext(RepliesContext);
   const lines = page.lines.filter(
@@ -114,7 +114,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
           )),
     [isFar, page.lines, lines.length, before, me, received, unread, quoted, changes, reactions, arrived],
   );
-  const found = page.lines.find(({ id }) => id === awaited);
+  const found = page.lines.find(({ id }) => id === targetId);
   useLayoutEffect(() => {
     if (found === undefined) return;
     const row = element.current?.querySelector(`[data-id="${found.id}"]`) ?? null;

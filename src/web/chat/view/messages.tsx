@@ -193,7 +193,7 @@ export function Messages(props: MessagesProps): JSX.Element {
     setFound({ place: sought, id: line.id });
     look();
   };
-  const awaited = seeksUnread ? firstUnread : found?.place === sought ? null : sought.line;
+  const targetId = seeksUnread ? firstUnread : found?.place === sought ? null : sought.line;
   // Looks up the target line again for screen readers, because it may have been edited or deleted.
   const shown = found && pages.flatMap(({ lines }) => lines).find(({ id }) => id === found.id);
 
@@ -238,7 +238,7 @@ export function Messages(props: MessagesProps): JSX.Element {
               me={me}
               receivedUpTo={conversation.receivedUpTo}
               firstUnread={firstUnread}
-              awaited={awaited}
+              targetId={targetId}
               keptId={sought.line}
               watch={watch}
               quoted={quoted}
