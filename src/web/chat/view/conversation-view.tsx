@@ -214,7 +214,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 me={me}
                 readPos={readPosition}
                 waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
-                changes={changes}
+                edits={changes}
                 refusals={refusals}
                 beginning={<ConversationIntro name={name} state={state} />}
                 sought={redirect?.from === route ? redirect.to : route}

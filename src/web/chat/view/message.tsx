@@ -65,7 +65,7 @@ interface MessagePageProps {
   /** The messages that replies quote. */
   readonly quoted: ChatState['quoted'];
   /** The new texts of pending edits, by message ID. */
-  readonly changes: ReadonlyMap<number, string>;
+  readonly edits: ReadonlyMap<number, string>;
   readonly reactions: Conversation['reactions'];
   /** Called when the row of `awaited` has been rendered. */
   readonly onFound: (row: Element, line: ConversationLine) => void;
@@ -74,7 +74,7 @@ interface MessagePageProps {
 /** One page of a conversation's lines. While it is far from the viewport, only an empty placeholder of the same height is rendered. */
 export function MessagePage(props: MessagePageProps): JSX.Element {
   const { page, before, me, receivedUpTo, firstUnread, targetId, watch, onFound } = props;
-  const { keptId, isThread, quoted, changes, reactions } = props;
+  const { keptId, isThread, quoted, edits, reactions } = props;
   const replies = useContext(RepliesContext);
   const lines = page.lines.filter(
     (line) => (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, replies)),
@@ -109,10 +109,10 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
               isFirstUnread={run[0].id === unread}
               isFirstReply={isThread === true && place === 1}
               arrived={arrived.get(run[0].id)}
-              known={{ me, received, changes, quoted, reactions }}
+              known={{ me, received, edits, quoted, reactions }}
             />
           )),
-    [isFar, page.lines, lines.length, before, me, received, unread, quoted, changes, reactions, arrived],
+    [isFar, page.lines, lines.length, before, me, received, unread, quoted, edits, reactions, arrived],
   );
   const found = page.lines.find(({ id }) => id === targetId);
   useLayoutEffect(() => {
@@ -137,7 +137,7 @@ interface RowProps {
   readonly isFirstReply: boolean;
   /** The text for a join event; null if it is merged into a later one, and undefined for other lines. */
   readonly arrived: string | null | undefined;
-  readonly known: Pick<MessagePageProps, 'me' | 'changes' | 'quoted' | 'reactions'> & {
+  readonly known: Pick<MessagePageProps, 'me' | 'edits' | 'quoted' | 'reactions'> & {
     /** Messages up to this ID have been delivered. */
     readonly received: number;
   };
@@ -151,9 +151,9 @@ function Row({ run, before, isFirstUnread, isFirstReply, arrived, known }: RowPr
   const by = keyOf(first.from) === keyOf(known.me) ? 'me' : 'other';
   const place = follows ? 'follows' : 'first';
   const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
-  const caption = run.length > 1 ? (fileIn(known.changes.get(first.id) ?? first.text)?.caption ?? '') : '';
+  const caption = run.length > 1 ? (fileIn(known.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
   const messages = run.map((line) => {
-    const change = known.changes.get(line.id);
+    const change = known.edits.get(line.id);
     return (
       <Message
         key={line.id}

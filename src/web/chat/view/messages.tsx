@@ -46,7 +46,7 @@ interface MessagesProps {
   /** The user's messages that the cluster has not confirmed yet. */
   readonly waiting: readonly Outgoing[];
   /** The new texts of pending edits, by message ID. */
-  readonly changes: ReadonlyMap<number, string>;
+  readonly edits: ReadonlyMap<number, string>;
   readonly refusals: Refusals;
   /** The element above the first message. */
   readonly beginning: JSX.Element;
@@ -71,7 +71,7 @@ interface MessagesProps {
  * user at the bottom stays there.
  */
 export function Messages(props: MessagesProps): JSX.Element {
-  const { conversation, me, readPos, waiting, changes, refusals, beginning, sought } = props;
+  const { conversation, me, readPos, waiting, edits, refusals, beginning, sought } = props;
   const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
   const { firstUnread } = readPos;
   const { shown: shownName } = useContext(NamesContext);
@@ -242,7 +242,7 @@ export function Messages(props: MessagesProps): JSX.Element {
               keptId={sought.line}
               watch={watch}
               quoted={quoted}
-              changes={changes}
+              edits={edits}
               reactions={conversation.reactions}
               onFound={onFound}
             />

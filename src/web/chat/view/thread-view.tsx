@@ -205,7 +205,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     keptId={first}
                     watch={watchNothing}
                     quoted={state.quoted}
-                    changes={changes}
+                    edits={changes}
                     reactions={conversation.reactions}
                     onFound={(row) => {
                       highlight(row);
