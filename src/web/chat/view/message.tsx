@@ -95,7 +95,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
   const unread = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
   const isFar = height !== null;
   const { shown } = useContext(NamesContext);
-  const arrived = useMemo(() => arrivals(page.lines, shown), [page.lines, shown]);
+  const joinText = useMemo(() => arrivals(page.lines, shown), [page.lines, shown]);
   // Memoized rows let Preact skip diffing them.
   const rows = useMemo(
     () =>
@@ -108,11 +108,11 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
               before={runs[place - 1]?.at(-1) ?? before}
               isFirstUnread={run[0].id === unread}
               isFirstReply={isThread === true && place === 1}
-              arrived={arrived.get(run[0].id)}
-              known={{ me, received, edits, quoted, reactions }}
+              joinText={joinText.get(run[0].id)}
+              shared={{ me, received, edits, quoted, reactions }}
             />
           )),
-    [isFar, page.lines, lines.length, before, me, received, unread, quoted, edits, reactions, arrived],
+    [isFar, page.lines, lines.length, before, me, received, unread, quoted, edits, reactions, joinText],
   );
   const found = page.lines.find(({ id }) => id === targetId);
   useLayoutEffect(() => {
@@ -136,34 +136,34 @@ interface RowProps {
   /** Whether this is a thread's first reply, which is never grouped with the message above it. */
   readonly isFirstReply: boolean;
   /** The text for a join event; null if it is merged into a later one, and undefined for other lines. */
-  readonly arrived: string | null | undefined;
-  readonly known: Pick<MessagePageProps, 'me' | 'edits' | 'quoted' | 'reactions'> & {
+  readonly joinText: string | null | undefined;
+  readonly shared: Pick<MessagePageProps, 'me' | 'edits' | 'quoted' | 'reactions'> & {
     /** Messages up to this ID have been delivered. */
     readonly received: number;
   };
 }
 
-function Row({ run, before, isFirstUnread, isFirstReply, arrived, known }: RowProps): JSX.Element {
+function Row({ run, before, isFirstUnread, isFirstReply, joinText, shared }: RowProps): JSX.Element {
   const [first] = run;
   const isNewDay = before === undefined || !isSameDay(before.time, first.time);
   const follows =
     !isNewDay && !isFirstUnread && !isFirstReply && isTogether(before, first.from, Date.parse(first.time));
-  const by = keyOf(first.from) === keyOf(known.me) ? 'me' : 'other';
+  const by = keyOf(first.from) === keyOf(shared.me) ? 'me' : 'other';
   const place = follows ? 'follows' : 'first';
   const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
-  const caption = run.length > 1 ? (fileIn(known.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
+  const caption = run.length > 1 ? (fileIn(shared.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
   const messages = run.map((line) => {
-    const change = known.edits.get(line.id);
+    const change = shared.edits.get(line.id);
     return (
       <Message
         key={line.id}
         line={change === undefined ? line : { ...line, text: change }}
         by={by}
         place={run.length > 1 ? 'tile' : place}
-        state={change !== undefined ? 'sending' : line.id <= known.received ? 'delivered' : 'saved'}
-        quoted={known.quoted.get(line.about)}
+        state={change !== undefined ? 'sending' : line.id <= shared.received ? 'delivered' : 'saved'}
+        quoted={shared.quoted.get(line.about)}
         repeatsQuote={repeatsQuote}
-        reactions={known.reactions}
+        reactions={shared.reactions}
       />
     );
   });
@@ -183,16 +183,16 @@ function Row({ run, before, isFirstUnread, isFirstReply, arrived, known }: RowPr
         <li class={`tiles ${place}`}>
           <Gutter line={first} place={place} />
           <div class={first.about > 0 ? 'body reply' : 'body'}>
-            {place === 'first' && <Head line={first} isShown />}
-            {first.about > 0 && !repeatsQuote && <Quote line={known.quoted.get(first.about)} />}
+            {place === 'first' && <MessageHeader line={first} isShown />}
+            {first.about > 0 && !repeatsQuote && <Quote line={shared.quoted.get(first.about)} />}
             {caption !== '' && <Text text={caption} from={first.from} />}
             <ol>{messages}</ol>
           </div>
         </li>
-      ) : arrived === undefined ? (
+      ) : joinText === undefined ? (
         messages
       ) : (
-        arrived !== null && <li class="event">{arrived}</li>
+        joinText !== null && <li class="event">{joinText}</li>
       )}
     </>
   );
@@ -233,7 +233,7 @@ const Message = (props: MessageProps): JSX.Element => (
 );
 
 function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: MessageProps): JSX.Element {
-  const [isOver, setIsOver] = useState(false);
+  const [isHovered, setIsHovered] = useState(false);
   const { shown } = useContext(NamesContext);
   if (!isText(line) && line.kind !== 'deleted')
     return (
@@ -250,12 +250,12 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
       class={`message ${by} ${place}`}
       data-id={line.id}
       tabIndex={-1}
-      onMouseEnter={() => setIsOver(CAN_HOVER)}
-      onMouseLeave={() => setIsOver(false)}
+      onMouseEnter={() => setIsHovered(CAN_HOVER)}
+      onMouseLeave={() => setIsHovered(false)}
     >
       {place !== 'tile' && <Gutter line={line} place={place} />}
       <div class={isReply ? 'body reply' : 'body'}>
-        <Head line={line} isShown={place === 'first'} />
+        <MessageHeader line={line} isShown={place === 'first'} />
         {isReply && !repeatsQuote && <Quote line={quoted} />}
         {line.kind === 'deleted' ? (
           <p class="text deleted">
@@ -280,7 +280,7 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
           <MessageState name={inRoom && state === 'delivered' ? 'saved' : state} />
         )}
       </span>
-      {line.kind !== 'deleted' && (isOver || !CAN_HOVER) && (
+      {line.kind !== 'deleted' && (isHovered || !CAN_HOVER) && (
         <MessageTools line={line} tier={CAN_HOVER ? 'everything' : 'menu'} />
       )}
     </li>
@@ -303,7 +303,7 @@ function Gutter({ line: { from, time }, place }: GutterProps): JSX.Element {
 }
 
 /** The author and time of a message. Unless `isShown`, only screen readers get them. */
-function Head({
+function MessageHeader({
   line: { from, time },
   isShown,
 }: Pick<MessageProps, 'line'> & { readonly isShown: boolean }): JSX.Element {
@@ -364,18 +364,18 @@ function Reactions({
           key={reaction.emoji}
           type="button"
           aria-pressed={hasReacted(reaction, names.me)}
-          title={givers(reaction, names)}
+          title={reactorNames(reaction, names)}
           onClick={() => onReact(line, reaction.emoji)}
         >
           <span class="emoji">{reaction.emoji}</span> {reaction.count}
-          <span class="for-readers">, {givers(reaction, names)}</span>
+          <span class="for-readers">, {reactorNames(reaction, names)}</span>
         </button>
       ))}
     </span>
   );
 }
 
-function givers({ by, count }: Reaction, { me, shown }: Names): string {
+function reactorNames({ by, count }: Reaction, { me, shown }: Names): string {
   const names = by.map((name) => (keyOf(name) === keyOf(me) ? say('you') : shown(name)));
   const others = count - names.length;
   return listed(others > 0 ? [...names, say('others', { n: others })] : names);
