@@ -101,13 +101,13 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
     () =>
       isFar
         ? null
-        : runsOf(lines, unread).map((run, place, runs) => (
+        : runsOf(lines, unread).map((run, position, runs) => (
             <Row
               key={run[0].id}
               run={run}
-              before={runs[place - 1]?.at(-1) ?? before}
+              before={runs[position - 1]?.at(-1) ?? before}
               isFirstUnread={run[0].id === unread}
-              isFirstReply={isThread === true && place === 1}
+              isFirstReply={isThread === true && position === 1}
               joinText={joinText.get(run[0].id)}
               shared={{ me, received, edits, quoted, reactions }}
             />
@@ -149,7 +149,7 @@ function Row({ run, before, isFirstUnread, isFirstReply, joinText, shared }: Row
   const follows =
     !isNewDay && !isFirstUnread && !isFirstReply && isTogether(before, first.from, Date.parse(first.time));
   const by = keyOf(first.from) === keyOf(shared.me) ? 'me' : 'other';
-  const place = follows ? 'follows' : 'first';
+  const position = follows ? 'follows' : 'first';
   const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
   const caption = run.length > 1 ? (fileIn(shared.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
   const messages = run.map((line) => {
@@ -159,7 +159,7 @@ function Row({ run, before, isFirstUnread, isFirstReply, joinText, shared }: Row
         key={line.id}
         line={change === undefined ? line : { ...line, text: change }}
         by={by}
-        place={run.length > 1 ? 'tile' : place}
+        position={run.length > 1 ? 'tile' : position}
         state={change !== undefined ? 'sending' : line.id <= shared.received ? 'delivered' : 'saved'}
         quoted={shared.quoted.get(line.about)}
         repeatsQuote={repeatsQuote}
@@ -180,10 +180,10 @@ function Row({ run, before, isFirstUnread, isFirstReply, joinText, shared }: Row
         </li>
       )}
       {run.length > 1 ? (
-        <li class={`tiles ${place}`}>
-          <Gutter line={first} place={place} />
+        <li class={`tiles ${position}`}>
+          <Gutter line={first} position={position} />
           <div class={first.about > 0 ? 'body reply' : 'body'}>
-            {place === 'first' && <MessageHeader line={first} isShown />}
+            {position === 'first' && <MessageHeader line={first} isShown />}
             {first.about > 0 && !repeatsQuote && <Quote line={shared.quoted.get(first.about)} />}
             {caption !== '' && <Text text={caption} from={first.from} />}
             <ol>{messages}</ol>
@@ -205,7 +205,7 @@ interface MessageProps {
   readonly line: WholeMessage;
   readonly by: 'me' | 'other';
   /** `follows` omits the author, because the message above has the same one. A `tile` is shown in a grid with other files. */
-  readonly place: 'first' | 'follows' | 'tile';
+  readonly position: 'first' | 'follows' | 'tile';
   readonly state: 'sending' | 'saved' | 'delivered';
   /** The message that this one replies to; undefined while it is loading, and null if the account cannot see it. */
   readonly quoted: ConversationLine | null | undefined;
@@ -232,7 +232,7 @@ const Message = (props: MessageProps): JSX.Element => (
   </ErrorBoundary>
 );
 
-function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: MessageProps): JSX.Element {
+function Line({ line, by, position, state, quoted, repeatsQuote, reactions }: MessageProps): JSX.Element {
   const [isHovered, setIsHovered] = useState(false);
   const { shown } = useContext(NamesContext);
   if (!isText(line) && line.kind !== 'deleted')
@@ -242,20 +242,20 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
       </li>
     );
   const inRoom = isRoom(line.conversation);
-  const isReply = line.about > 0 && line.kind !== 'deleted' && place !== 'tile';
+  const isReply = line.about > 0 && line.kind !== 'deleted' && position !== 'tile';
   const parts = [line, ...(line.further ?? [])];
   const text = parts.length > 1 ? captionOf(parts) : shownText(line);
   return (
     <li
-      class={`message ${by} ${place}`}
+      class={`message ${by} ${position}`}
       data-id={line.id}
       tabIndex={-1}
       onMouseEnter={() => setIsHovered(CAN_HOVER)}
       onMouseLeave={() => setIsHovered(false)}
     >
-      {place !== 'tile' && <Gutter line={line} place={place} />}
+      {position !== 'tile' && <Gutter line={line} position={position} />}
       <div class={isReply ? 'body reply' : 'body'}>
-        <MessageHeader line={line} isShown={place === 'first'} />
+        <MessageHeader line={line} isShown={position === 'first'} />
         {isReply && !repeatsQuote && <Quote line={quoted} />}
         {line.kind === 'deleted' ? (
           <p class="text deleted">
@@ -288,13 +288,13 @@ function Line({ line, by, place, state, quoted, repeatsQuote, reactions }: Messa
 }
 
 interface GutterProps extends Pick<MessageProps, 'line'> {
-  readonly place: 'first' | 'follows';
+  readonly position: 'first' | 'follows';
 }
 
 /** The gutter beside a message. It shows the author's avatar or, for follow-up messages, the time on hover. */
-function Gutter({ line: { from, time }, place }: GutterProps): JSX.Element {
+function Gutter({ line: { from, time }, position }: GutterProps): JSX.Element {
   const { shown } = useContext(NamesContext);
-  if (place === 'first') return <Avatar name={from} shown={shown(from)} />;
+  if (position === 'first') return <Avatar name={from} shown={shown(from)} />;
   return (
     <span class="gutter" aria-hidden="true">
       {clock(time)}
