@@ -217,7 +217,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 edits={changes}
                 refusals={refusals}
                 beginning={<ConversationIntro name={name} state={state} />}
-                sought={redirect?.from === route ? redirect.to : route}
+                route={redirect?.from === route ? redirect.to : route}
                 quoted={state.quoted}
                 onMenu={actions.onMenu}
                 onOlder={onOlder}

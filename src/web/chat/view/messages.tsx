@@ -51,7 +51,7 @@ interface MessagesProps {
   /** The element above the first message. */
   readonly beginning: JSX.Element;
   /** The route. If it names a line, that line is shown and briefly highlighted. */
-  readonly sought: Route;
+  readonly route: Route;
   readonly onOlder: () => void;
   readonly onNewer: () => void;
   /** The user wants to return to the newest lines. */
@@ -71,7 +71,7 @@ interface MessagesProps {
  * user at the bottom stays there.
  */
 export function Messages(props: MessagesProps): JSX.Element {
-  const { conversation, me, readPos, waiting, edits, refusals, beginning, sought } = props;
+  const { conversation, me, readPos, waiting, edits, refusals, beginning, route } = props;
   const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
   const { firstUnread } = readPos;
   const { shown: shownName } = useContext(NamesContext);
@@ -81,7 +81,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const lastLine = lineBefore(pages, pages.length, replies);
   const isExcerpt = conversation.excerpt !== null;
   const scroller = useRef<HTMLDivElement>(null);
-  const [isAtEnd, setIsAtEnd] = useState(sought.line === null);
+  const [isAtEnd, setIsAtEnd] = useState(route.line === null);
   const watch = useNearness(scroller);
   const top = useRef<HTMLDivElement>(null);
   const bottom = useRef<HTMLDivElement>(null);
@@ -128,8 +128,8 @@ export function Messages(props: MessagesProps): JSX.Element {
     hasMoved.current = true;
   };
   /** The route whose target line has been scrolled to, and that line's ID. */
-  const [found, setFound] = useState<{ readonly place: Route; readonly id: number } | null>(null);
-  const isOnItsWay = sought.line !== null && found?.place !== sought;
+  const [found, setFound] = useState<{ readonly route: Route; readonly id: number } | null>(null);
+  const isOnItsWay = route.line !== null && found?.route !== route;
   // The view stays at the bottom until the target line is loaded.
   const isSettled = isPlaced && (!isOnItsWay || hasMoved.current);
   // Reports the visible lines. At the end, all lines count as seen. Elsewhere, `from: Infinity` keeps them unread until the user scrolls.
@@ -151,7 +151,7 @@ export function Messages(props: MessagesProps): JSX.Element {
     sight.from !== null &&
     (hasUnreadBefore(conversation, sight.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
   // On opening, the view scrolls to the first unread message, unless the route names a line.
-  const seeksUnread = readPos.isKnown && !isPlaced && firstUnread > 0 && sought.line === null;
+  const seeksUnread = readPos.isKnown && !isPlaced && firstUnread > 0 && route.line === null;
   useLayoutEffect(() => {
     if (!readPos.isKnown || seeksUnread) return;
     // While the user is away, the view stays at the first unread message.
@@ -190,10 +190,10 @@ export function Messages(props: MessagesProps): JSX.Element {
     }
     sight.jumped();
     highlight(row);
-    setFound({ place: sought, id: line.id });
+    setFound({ route, id: line.id });
     look();
   };
-  const targetId = seeksUnread ? firstUnread : found?.place === sought ? null : sought.line;
+  const targetId = seeksUnread ? firstUnread : found?.route === route ? null : route.line;
   // Looks up the target line again for screen readers, because it may have been edited or deleted.
   const shown = found && pages.flatMap(({ lines }) => lines).find(({ id }) => id === found.id);
 
@@ -230,16 +230,16 @@ export function Messages(props: MessagesProps): JSX.Element {
           <div ref={top} class="top">
             {older === 'nothing' ? beginning : more}
           </div>
-          {pages.map((page, place) => (
+          {pages.map((page, index) => (
             <MessagePage
               key={page.key}
               page={page}
-              before={lineBefore(pages, place, replies)}
+              before={lineBefore(pages, index, replies)}
               me={me}
               receivedUpTo={conversation.receivedUpTo}
               firstUnread={firstUnread}
               targetId={targetId}
-              keptId={sought.line}
+              keptId={route.line}
               watch={watch}
               quoted={quoted}
               edits={edits}
@@ -252,15 +252,15 @@ export function Messages(props: MessagesProps): JSX.Element {
           </div>
           {!isExcerpt && (
             <ol class="lines">
-              {waiting.map(({ text, about }, place) => (
+              {waiting.map(({ text, about }, index) => (
                 <WaitingMessage
-                  key={place}
+                  key={index}
                   text={text}
                   quoted={quoted.get(about)}
                   repeatsQuote={
-                    place > 0 ? waiting[place - 1]?.about === about : sharesQuote(lastLine, about)
+                    index > 0 ? waiting[index - 1]?.about === about : sharesQuote(lastLine, about)
                   }
-                  follows={place > 0 || isTogether(lastLine, me, Date.now())}
+                  follows={index > 0 || isTogether(lastLine, me, Date.now())}
                 />
               ))}
               {refusals.all.length > 0 && <RefusedMessages refusals={refusals} />}
