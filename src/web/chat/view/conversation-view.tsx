@@ -216,7 +216,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
                 waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
                 edits={changes}
                 refusals={refusals}
-                beginning={<ConversationIntro name={name} state={state} />}
+                intro={<ConversationIntro name={name} state={state} />}
                 route={redirect?.from === route ? redirect.to : route}
                 quoted={state.quoted}
                 onMenu={actions.onMenu}

@@ -49,7 +49,7 @@ interface MessagesProps {
   readonly edits: ReadonlyMap<number, string>;
   readonly refusals: Refusals;
   /** The element above the first message. */
-  readonly beginning: JSX.Element;
+  readonly intro: JSX.Element;
   /** The route. If it names a line, that line is shown and briefly highlighted. */
   readonly route: Route;
   readonly onOlder: () => void;
@@ -71,7 +71,7 @@ interface MessagesProps {
  * user at the bottom stays there.
  */
 export function Messages(props: MessagesProps): JSX.Element {
-  const { conversation, me, readPos, waiting, edits, refusals, beginning, route } = props;
+  const { conversation, me, readPos, waiting, edits, refusals, intro, route } = props;
   const { quoted, onMenu, onOlder, onNewer, onNewest, onSeen, onUnread, onReadAll } = props;
   const { firstUnread } = readPos;
   const { shown: shownName } = useContext(NamesContext);
@@ -228,7 +228,7 @@ export function Messages(props: MessagesProps): JSX.Element {
       >
         <div class="content">
           <div ref={top} class="top">
-            {older === 'nothing' ? beginning : more}
+            {older === 'nothing' ? intro : more}
           </div>
           {pages.map((page, index) => (
             <MessagePage
