@@ -114,35 +114,35 @@ export function Messages(props: MessagesProps): JSX.Element {
   }, [isBottomNear, isExcerpt, newest, mayLoad]);
   useScrollAnchor(scroller, isExcerpt, pages);
 
-  const look = useCallback(() => {
+  const update = useCallback(() => {
     const distance = Math.abs(scroller.current?.scrollTop ?? 0);
     setIsAtEnd(distance < AT_END_PX);
   }, []);
   const isAtNewest = isAtEnd && !isExcerpt;
   /** Whether the view has been scrolled to where the user stopped reading. */
-  const [isPlaced, setIsPlaced] = useState(false);
+  const [isPositioned, setIsPositioned] = useState(false);
   /** Whether the user has scrolled, or is about to. Only then are lines marked as read, so reopening shows the same position. */
-  const hasMoved = useRef(false);
-  const placedAtMs = useRef(0);
-  const move = (): void => {
-    hasMoved.current = true;
+  const hasScrolled = useRef(false);
+  const positionedAtMs = useRef(0);
+  const markScrolled = (): void => {
+    hasScrolled.current = true;
   };
   /** The route whose target line has been scrolled to, and that line's ID. */
   const [found, setFound] = useState<{ readonly route: Route; readonly id: number } | null>(null);
-  const isOnItsWay = route.line !== null && found?.route !== route;
+  const isTargetPending = route.line !== null && found?.route !== route;
   // The view stays at the bottom until the target line is loaded.
-  const isSettled = isPlaced && (!isOnItsWay || hasMoved.current);
+  const isSettled = isPositioned && (!isTargetPending || hasScrolled.current);
   // Reports the visible lines. At the end, all lines count as seen. Elsewhere, `from: Infinity` keeps them unread until the user scrolls.
   const sight = useVisibleRows(scroller, isSettled, (seen) => {
     const isFollowing = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
     if (isFollowing && seen !== NOTHING_VISIBLE) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
-    else onSeen(hasMoved.current ? seen : { ...seen, from: Infinity });
+    else onSeen(hasScrolled.current ? seen : { ...seen, from: Infinity });
   });
-  useEffect(sight.check, [isSettled, isOnItsWay, isAtNewest, onSeen]);
+  useEffect(sight.check, [isSettled, isTargetPending, isAtNewest, onSeen]);
   useEffect(sight.checkSoon, [pages, older]);
   const onScroll = (): void => {
-    look();
-    if (placedAtMs.current > 0 && Date.now() - placedAtMs.current > SETTLED_MS) move();
+    update();
+    if (positionedAtMs.current > 0 && Date.now() - positionedAtMs.current > SETTLED_MS) markScrolled();
     sight.checkSoon();
   };
   // Whether to offer a jump to the first unread message. It is above the range seen, or the user has marked a message as unread.
@@ -151,16 +151,16 @@ export function Messages(props: MessagesProps): JSX.Element {
     sight.from !== null &&
     (hasUnreadBefore(conversation, sight.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
   // On opening, the view scrolls to the first unread message, unless the route names a line.
-  const seeksUnread = readPos.isKnown && !isPlaced && firstUnread > 0 && route.line === null;
+  const seeksUnread = readPos.isKnown && !isPositioned && firstUnread > 0 && route.line === null;
   useLayoutEffect(() => {
     if (!readPos.isKnown || seeksUnread) return;
     // While the user is away, the view stays at the first unread message.
-    if (isPlaced && isAway()) showUnread(scroller.current);
-    look();
-    setIsPlaced(true);
+    if (isPositioned && isAway()) showUnread(scroller.current);
+    update();
+    setIsPositioned(true);
   }, [readPos.isKnown, seeksUnread, firstUnread, pages]);
   const toEnd = (): void => {
-    move();
+    markScrolled();
     onNewest();
     // In Safari, pages rendered on the way would interrupt a long smooth scroll.
     const isFar = isExcerpt || Math.abs(scroller.current?.scrollTop ?? 0) > MAX_SMOOTH_PX;
@@ -180,18 +180,18 @@ export function Messages(props: MessagesProps): JSX.Element {
   const onFound = (row: Element, line: ConversationLine): void => {
     if (seeksUnread) {
       showUnread(scroller.current);
-      look();
+      update();
       // Stops repeating once the user scrolls or a line arrives, so that the view is not pulled back to the unread divider.
-      const isUnchanged = (): boolean => !hasMoved.current && newestId.current === conversation.last;
+      const isUnchanged = (): boolean => !hasScrolled.current && newestId.current === conversation.last;
       for (const afterMs of SETTLING_MS)
         setTimeout(() => isUnchanged() && showUnread(scroller.current), afterMs);
-      placedAtMs.current = Date.now();
-      return setIsPlaced(true);
+      positionedAtMs.current = Date.now();
+      return setIsPositioned(true);
     }
     sight.jumped();
     highlight(row);
     setFound({ route, id: line.id });
-    look();
+    update();
   };
   const targetId = seeksUnread ? firstUnread : found?.route === route ? null : route.line;
   // Looks up the target line again for screen readers, because it may have been edited or deleted.
@@ -211,10 +211,10 @@ export function Messages(props: MessagesProps): JSX.Element {
         role="region"
         aria-label={say('messages')}
         onScroll={onScroll}
-        onWheel={move}
-        onPointerDown={move}
+        onWheel={markScrolled}
+        onPointerDown={markScrolled}
         onKeyDown={(event) => {
-          move();
+          markScrolled();
           loadedPieces()?.moveAmongMessages(event, openMenu);
         }}
         onCopy={(event) => loadedPieces()?.copyMessages(event, shownName(me))}
@@ -332,7 +332,7 @@ function useNearness(scroller: { readonly current: HTMLElement | null }): Watch 
   useEffect(() => {
     // Renders all pages for printing.
     const drawAll = (): void => {
-      for (const tell of watched.values()) tell(true, 0);
+      for (const notify of watched.values()) notify(true, 0);
     };
     addEventListener('beforeprint', drawAll);
     return () => {
@@ -390,13 +390,13 @@ export function useReadPosition(
   useEffect(() => {
     if (!isLoaded || isKnown) return undefined;
     let isWanted = true;
-    const look = async (): Promise<void> => {
+    const update = async (): Promise<void> => {
       const now = hasUnread ? await history.loadUnread(name) : null;
       if (!isWanted) return;
       if (now !== null) setReadUpTo(lastReadId(now, me));
       setIsKnown(true);
     };
-    void look();
+    void update();
     return () => {
       isWanted = false;
     };
@@ -420,16 +420,16 @@ export function useReadPosition(
 /** After this long without input, the user counts as away, even if the page is visible. */
 const IDLE_MS = 5 * 60_000;
 
-let movedAtMs = Date.now();
-for (const sign of ['pointermove', 'pointerdown', 'keydown', 'wheel', 'focus'])
+let lastInputMs = Date.now();
+for (const eventType of ['pointermove', 'pointerdown', 'keydown', 'wheel', 'focus'])
   addEventListener(
-    sign,
+    eventType,
     () => {
-      movedAtMs = Date.now();
+      lastInputMs = Date.now();
     },
     { capture: true, passive: true },
   );
 
 /** Whether the user is away, and so does not see new messages. */
 const isAway = (): boolean =>
-  document.visibilityState === 'hidden' || (!document.hasFocus() && Date.now() - movedAtMs > IDLE_MS);
+  document.visibilityState === 'hidden' || (!document.hasFocus() && Date.now() - lastInputMs > IDLE_MS);
