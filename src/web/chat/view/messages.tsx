@@ -133,23 +133,23 @@ export function Messages(props: MessagesProps): JSX.Element {
   // The view stays at the bottom until the target line is loaded.
   const isSettled = isPositioned && (!isTargetPending || hasScrolled.current);
   // Reports the visible lines. At the end, all lines count as seen. Elsewhere, `from: Infinity` keeps them unread until the user scrolls.
-  const sight = useVisibleRows(scroller, isSettled, (seen) => {
+  const visibleRows = useVisibleRows(scroller, isSettled, (seen) => {
     const isFollowing = !isExcerpt && Math.abs(scroller.current?.scrollTop ?? 0) < AT_END_PX;
     if (isFollowing && seen !== NOTHING_VISIBLE) onSeen({ ...seen, last: lastId(pages) ?? 0, isAtEnd: true });
     else onSeen(hasScrolled.current ? seen : { ...seen, from: Infinity });
   });
-  useEffect(sight.check, [isSettled, isTargetPending, isAtNewest, onSeen]);
-  useEffect(sight.checkSoon, [pages, older]);
+  useEffect(visibleRows.check, [isSettled, isTargetPending, isAtNewest, onSeen]);
+  useEffect(visibleRows.checkSoon, [pages, older]);
   const onScroll = (): void => {
     update();
     if (positionedAtMs.current > 0 && Date.now() - positionedAtMs.current > SETTLED_MS) markScrolled();
-    sight.checkSoon();
+    visibleRows.checkSoon();
   };
   // Whether to offer a jump to the first unread message. It is above the range seen, or the user has marked a message as unread.
   const hasSkipped =
     conversation.unread > 0 &&
-    sight.from !== null &&
-    (hasUnreadBefore(conversation, sight.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
+    visibleRows.from !== null &&
+    (hasUnreadBefore(conversation, visibleRows.from, me) || (conversation.unreadFrom > 0 && isAtNewest));
   // On opening, the view scrolls to the first unread message, unless the route names a line.
   const seeksUnread = readPos.isKnown && !isPositioned && firstUnread > 0 && route.line === null;
   useLayoutEffect(() => {
@@ -164,14 +164,14 @@ export function Messages(props: MessagesProps): JSX.Element {
     onNewest();
     // In Safari, pages rendered on the way would interrupt a long smooth scroll.
     const isFar = isExcerpt || Math.abs(scroller.current?.scrollTop ?? 0) > MAX_SMOOTH_PX;
-    if (isFar) sight.jumped();
+    if (isFar) visibleRows.onJump();
     scroller.current?.scrollTo({ top: 0, behavior: isFar ? 'instant' : 'smooth' });
   };
   useLayoutEffect(() => {
     // Scrolls to the user's own new message, unless it was written in the thread panel.
     const isBeside = document.activeElement?.closest('.thread') instanceof Element;
     if (waiting.length === 0 || isBeside) return;
-    sight.jumped();
+    visibleRows.onJump();
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   }, [waiting.length]);
 
@@ -188,7 +188,7 @@ export function Messages(props: MessagesProps): JSX.Element {
       positionedAtMs.current = Date.now();
       return setIsPositioned(true);
     }
-    sight.jumped();
+    visibleRows.onJump();
     highlight(row);
     setFound({ route, id: line.id });
     update();

@@ -11,32 +11,32 @@ interface VisibleRows {
   readonly check: () => void;
   readonly checkSoon: () => void;
   /** Call this before scrolling programmatically, so that the skipped lines do not count as seen. */
-  readonly jumped: () => void;
+  readonly onJump: () => void;
 }
 
 /** Reports which messages of a scroller are on the screen. It reports none while a dialog or a thread covers them. */
 export function useVisibleRows(
   scroller: { readonly current: HTMLElement | null },
-  isOn: boolean,
+  isEnabled: boolean,
   onSeen: (seen: VisibleRange) => void,
 ): VisibleRows {
   const [from, setFrom] = useState<number | null>(null);
-  const { current: own } = useRef({
+  const { current: tracker } = useRef({
     before: NOTHING_VISIBLE,
     scrollTop: 0,
     timer: undefined as ReturnType<typeof setTimeout> | undefined,
     check: (): void => undefined,
   });
   const checkSoon = (): void => {
-    own.timer ??= setTimeout(() => {
-      own.timer = undefined;
-      own.check();
+    tracker.timer ??= setTimeout(() => {
+      tracker.timer = undefined;
+      tracker.check();
     }, CHECK_AFTER_MS);
   };
-  own.check = (): void => {
-    if (!isOn || scroller.current === null) return;
+  tracker.check = (): void => {
+    if (!isEnabled || scroller.current === null) return;
     if (isCovered(scroller.current)) {
-      own.before = NOTHING_VISIBLE;
+      tracker.before = NOTHING_VISIBLE;
       checkSoon();
       return onSeen(NOTHING_VISIBLE);
     }
@@ -44,26 +44,26 @@ export function useVisibleRows(
     // The seen range continues if the user scrolled, or if the top row is the same. It restarts if new lines pushed the rows up, which does not
     // change the scroll position (measured from the bottom).
     const { scrollTop } = scroller.current;
-    const continues = scrollTop !== own.scrollTop || first === own.before.first;
-    own.before = { first, last, from: Math.min(first, continues ? own.before.from : first), isAtEnd: false };
-    own.scrollTop = scrollTop;
-    setFrom(own.before.from);
-    onSeen(own.before);
+    const continues = scrollTop !== tracker.scrollTop || first === tracker.before.first;
+    tracker.before = { first, last, from: Math.min(first, continues ? tracker.before.from : first), isAtEnd: false };
+    tracker.scrollTop = scrollTop;
+    setFrom(tracker.before.from);
+    onSeen(tracker.before);
   };
   useLayoutEffect(
     () => () => {
       // Checks once more on unmounting, because the user may leave right after a message has arrived.
-      own.check();
-      clearTimeout(own.timer);
+      tracker.check();
+      clearTimeout(tracker.timer);
     },
     [],
   );
   return {
     from,
-    check: () => own.check(),
+    check: () => tracker.check(),
     checkSoon,
-    jumped: () => {
-      own.before = NOTHING_VISIBLE;
+    onJump: () => {
+      tracker.before = NOTHING_VISIBLE;
     },
   };
 }

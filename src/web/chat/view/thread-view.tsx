@@ -121,13 +121,13 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   }, [session, page, isLoaded]);
   const scroller = useRef<HTMLDivElement>(null);
   // Marks the visible replies as seen in Activity. They stay unread in the room, whose read mark cannot skip other messages.
-  const sight = useVisibleRows(scroller, true, ({ first: top, last }) => {
+  const visibleRows = useVisibleRows(scroller, true, ({ first: top, last }) => {
     if (hasUserFocus()) session.activity.markRead(({ id }) => ids.has(id) && id >= top && id <= last);
   });
   useEffect(() => {
-    sight.checkSoon();
-    addEventListener('focus', sight.checkSoon);
-    return () => removeEventListener('focus', sight.checkSoon);
+    visibleRows.checkSoon();
+    addEventListener('focus', visibleRows.checkSoon);
+    return () => removeEventListener('focus', visibleRows.checkSoon);
   }, [lines, state.activity?.lines]);
   const card = useRef<HTMLElement>(null);
   // Records the focused element before the field takes the focus, to restore it on closing.
@@ -178,7 +178,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
               <div
                 class="scroller"
                 ref={scroller}
-                onScroll={sight.checkSoon}
+                onScroll={visibleRows.checkSoon}
                 tabIndex={0}
                 role="region"
                 aria-label={say('answers')}
