@@ -123,7 +123,7 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       const line = loadedLine(session.state.value, name, id);
       const first = line?.isComment === true ? await firstOf(session, line) : null;
       if (first === null || !isWanted) return;
-      thread.open(first.id, { sought: id });
+      thread.open(first.id, { replyId: id });
       setRedirect({ from: route, to: { conversation: name, line: first.isComment === true ? null : first.id } });
       if (first.isComment !== true) await history.open(name, first.id);
     };

@@ -3,7 +3,7 @@ import { useCallback, useEffect, useState } from 'preact/hooks';
 /** Why a thread was opened, if not just for reading. */
 export interface ThreadPurpose {
   /** The ID of the reply to scroll to. */
-  readonly sought?: number;
+  readonly replyId?: number;
   /** The user wants to reply, so the field takes the focus on a phone, too. */
   readonly isToWrite?: true;
 }
@@ -26,21 +26,21 @@ export interface ThreadEntry {
 
 export const threadEntry = (): ThreadEntry => (history.state as ThreadEntry | null) ?? {};
 
-const threadHere = (): Pick<OpenThread, 'first' | 'purpose'> => ({
+const currentThread = (): Pick<OpenThread, 'first' | 'purpose'> => ({
   first: threadEntry().thread ?? 0,
   purpose: {},
 });
 
 /** Tracks the thread that is open beside the conversation. The thread has its own browser history entry, so that a phone's back button closes it. */
 export function useOpenThread(): OpenThread {
-  const [thread, setThread] = useState(threadHere);
+  const [thread, setThread] = useState(currentThread);
   useEffect(() => {
-    const look = (): void => setThread(threadHere());
-    addEventListener('popstate', look);
-    return () => removeEventListener('popstate', look);
+    const onPopState = (): void => setThread(currentThread());
+    addEventListener('popstate', onPopState);
+    return () => removeEventListener('popstate', onPopState);
   }, []);
   const open = useCallback((first: number, purpose: ThreadPurpose = {}): void => {
-    if (threadHere().first > 0) history.replaceState({ ...threadEntry(), thread: first }, '');
+    if (currentThread().first > 0) history.replaceState({ ...threadEntry(), thread: first }, '');
     else history.pushState({ thread: first }, '');
     setThread({ first, purpose });
   }, []);

@@ -200,7 +200,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     me={me}
                     receivedUpTo={conversation.receivedUpTo}
                     firstUnread={0}
-                    targetId={isLoaded && served !== purpose ? (purpose.sought ?? null) : null}
+                    targetId={isLoaded && served !== purpose ? (purpose.replyId ?? null) : null}
                     isThread
                     keptId={first}
                     watch={watchNothing}
