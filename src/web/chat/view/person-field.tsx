@@ -21,7 +21,7 @@ interface PersonFieldProps {
   /** People who are not suggested. */
   readonly exclude: readonly string[];
   /** Called when a suggestion is chosen. The second argument is the display name if that is unique, and otherwise the account name. */
-  readonly onChoose: (person: Mentionable, clear: string) => void;
+  readonly onChoose: (person: Mentionable, uniqueName: string) => void;
   /** Called on Enter if no suggestion is highlighted, and the text is a full name or matches nobody. Without it, the form is submitted. */
   readonly onEnter?: (() => void) | undefined;
 }
@@ -30,7 +30,7 @@ interface PersonFieldProps {
 export function PersonField(props: PersonFieldProps): JSX.Element {
   const { label, typed, current = typed, onType, session, exclude, onChoose, onEnter } = props;
   const [people, setPeople] = useState<readonly Mentionable[]>([]);
-  const [marked, setMarked] = useState(-1);
+  const [highlighted, setHighlighted] = useState(-1);
   const [isOpen, setIsOpen] = useState(false);
   const id = useId();
   const word = wordIn(current);
@@ -58,19 +58,19 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
   const best = onEnter !== undefined && matchPerson(people, word).kind === 'nobody' ? shown[0] : undefined;
   const choose = (person: Mentionable): void => {
     // Two people may have the same display name.
-    const isClear = matchPerson(people, person.displayName).kind === 'one';
+    const isUnique = matchPerson(people, person.displayName).kind === 'one';
     setIsOpen(false);
-    onChoose(person, person.displayName !== '' && isClear ? person.displayName : person.name);
+    onChoose(person, person.displayName !== '' && isUnique ? person.displayName : person.name);
   };
   const press = (event: KeyboardEvent): void => {
     if (isImeKey(event)) return;
     const { key } = event;
-    const person = shown[marked] ?? (key === 'Enter' ? best : undefined);
+    const person = shown[highlighted] ?? (key === 'Enter' ? best : undefined);
     if (key === 'Enter' && person !== undefined) choose(person);
     else if (key === 'Enter' && onEnter !== undefined) onEnter();
     else if (shown.length === 0) return;
-    else if (key === 'ArrowDown') setMarked((marked + 1) % shown.length);
-    else if (key === 'ArrowUp') setMarked((Math.max(marked, 0) + shown.length - 1) % shown.length);
+    else if (key === 'ArrowDown') setHighlighted((highlighted + 1) % shown.length);
+    else if (key === 'ArrowUp') setHighlighted((Math.max(highlighted, 0) + shown.length - 1) % shown.length);
     else if (key === 'Escape') setIsOpen(false);
     else return;
     event.preventDefault();
@@ -89,23 +89,23 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
           aria-autocomplete="list"
           aria-expanded={shown.length > 0}
           aria-controls={id}
-          aria-activedescendant={shown[marked] === undefined ? undefined : `${id}-${marked}`}
+          aria-activedescendant={shown[highlighted] === undefined ? undefined : `${id}-${highlighted}`}
           value={typed}
           onInput={({ currentTarget }) => {
             onType(currentTarget.value);
-            setMarked(-1);
+            setHighlighted(-1);
             setIsOpen(true);
           }}
           onKeyDown={press}
         />
       </label>
       <ul id={id} class="meant" role="listbox" aria-label={say('peopleCalled')} hidden={shown.length === 0}>
-        {shown.map((person, place) => (
+        {shown.map((person, index) => (
           <li
             key={person.name}
-            id={`${id}-${place}`}
+            id={`${id}-${index}`}
             role="option"
-            aria-selected={place === marked}
+            aria-selected={index === highlighted}
             // Keeps the focus in the field.
             onMouseDown={(event) => event.preventDefault()}
             onClick={() => choose(person)}
@@ -124,18 +124,18 @@ export function PersonField(props: PersonFieldProps): JSX.Element {
 const wordIn = (typed: string): string => typed.trim().replace(/^@/, '');
 
 /** The person that a typed name resolves to. `one` is an exact match, and `perhaps` a partial one. */
-type Named =
+type ResolvedPerson =
   | { readonly kind: 'one' | 'perhaps'; readonly name: string; readonly shown: string }
   | { readonly kind: 'unclear'; readonly why: string };
 
 /** Resolves a typed account name or display name to an account. */
-export async function resolvePerson(session: ChatSession, typed: string): Promise<Named> {
+export async function resolvePerson(session: ChatSession, typed: string): Promise<ResolvedPerson> {
   const word = wordIn(typed);
   const people = await session.findPeople(word);
-  const meant = matchPerson(people, word);
-  if (meant.kind === 'several')
-    return { kind: 'unclear', why: say('severalCalled', { name: word, names: meant.names.join(', ') }) };
-  if (meant.kind === 'one') return { ...meant, shown: word };
+  const match = matchPerson(people, word);
+  if (match.kind === 'several')
+    return { kind: 'unclear', why: say('severalCalled', { name: word, names: match.names.join(', ') }) };
+  if (match.kind === 'one') return { ...match, shown: word };
   const [only, other] = people;
   if (only !== undefined && other === undefined)
     return { kind: 'perhaps', name: only.name, shown: only.displayName || only.name };
@@ -167,7 +167,7 @@ interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | '
 export function PersonForm(props: PersonFormProps): JSX.Element {
   const { label, button, scope, takes, session, exclude, onSubmit, onDone } = props;
   const [typed, setTyped] = useDraftText(`${scope} ${label}`, '');
-  const [said, setSaid] = useState<Outcome | null>(null);
+  const [result, setResult] = useState<Outcome | null>(null);
   const { current: form } = useRef({ typed, isBusy: false });
   form.typed = typed;
   const parts = takes === 'one' ? [typed] : typed.split(',').map((part) => part.trim());
@@ -178,21 +178,21 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
     const wanted = [...new Set(parts.map(wordIn))].filter((part) => part !== '');
     if (wanted.length === 0 || form.isBusy) return;
     form.isBusy = true;
-    const left: string[] = [];
+    const remaining: string[] = [];
     const problems: string[] = [];
     for (const part of wanted) {
       const named = await resolvePerson(session, part);
       const outcome = named.kind === 'one' ? await onSubmit(named.name) : named;
       if (outcome.kind === 'done') continue;
-      left.push('why' in outcome ? part : inList(outcome.shown, outcome.name));
+      remaining.push('why' in outcome ? part : inList(outcome.shown, outcome.name));
       if ('why' in outcome) problems.push(outcome.why);
     }
     form.isBusy = false;
     // The user may have begun another name meanwhile.
     const since = form.typed.startsWith(typed) ? form.typed.slice(typed.length) : form.typed;
-    setTyped([...left, since].filter((part) => part !== '').join(', '));
-    if (problems.length > 0) setSaid({ kind: 'refused', why: problems.join(' ') });
-    else setSaid(left.length === 0 ? { kind: 'done' } : null);
+    setTyped([...remaining, since].filter((part) => part !== '').join(', '));
+    if (problems.length > 0) setResult({ kind: 'refused', why: problems.join(' ') });
+    else setResult(remaining.length === 0 ? { kind: 'done' } : null);
     onDone();
   };
   return (
@@ -203,17 +203,17 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
         current={parts.at(-1) ?? ''}
         onType={(next) => {
           setTyped(next);
-          setSaid(null);
+          setResult(null);
         }}
         session={session}
         exclude={exclude}
-        onChoose={({ name }, clear) =>
-          setTyped(takes === 'one' ? clear : [...parts.slice(0, -1), inList(clear, name), ''].join(', '))
+        onChoose={({ name }, uniqueName) =>
+          setTyped(takes === 'one' ? uniqueName : [...parts.slice(0, -1), inList(uniqueName, name), ''].join(', '))
         }
       />
       <Button type="submit">{button}</Button>
-      <p class={said?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-        {said === null ? '' : said.kind === 'done' ? say('done') : said.why}
+      <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
+        {result === null ? '' : result.kind === 'done' ? say('done') : result.why}
       </p>
     </form>
   );
