@@ -106,12 +106,12 @@ interface RoomNameSettingsProps {
 export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.Element {
   const { name, displayName = '' } = room;
   const { hasVersion6 } = session.state.value;
-  /** @param keeps the display name to set again, because a rename clears it. */
-  const rename = async (next: string, keeps = ''): Promise<Outcome> => {
+  /** @param keptDisplayName the display name to set again, because a rename clears it. */
+  const rename = async (next: string, keptDisplayName = ''): Promise<Outcome> => {
     const outcome = await session.command(`room|${name}|name|${next}`);
     if (outcome.kind === 'refused') return outcome;
     location.replace(conversationAddress(next));
-    return keeps === '' ? outcome : session.command(`room|${next}|display|${keeps}`);
+    return keptDisplayName === '' ? outcome : session.command(`room|${next}|display|${keptDisplayName}`);
   };
   const setName = async (typed: string): Promise<Outcome> => {
     if (!hasVersion6) return rename(roomName(typed));
