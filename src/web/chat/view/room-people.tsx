@@ -24,7 +24,7 @@ interface RoomPeopleProps {
   readonly onClose: () => void;
 }
 
-function counted(members: readonly Member[], isBot: (name: string) => boolean): string {
+function memberCountText(members: readonly Member[], isBot: (name: string) => boolean): string {
   const bots = members.filter(({ name }) => isBot(name)).length;
   const people = members.length - bots;
   const all = say('members', { n: people });
@@ -75,7 +75,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
       <p class="problem" role="alert">
         {problem}
       </p>
-      <h3>{members === null ? say('loading') : counted(members, isBot)}</h3>
+      <h3>{members === null ? say('loading') : memberCountText(members, isBot)}</h3>
       {(members?.length ?? 0) > MANY && (
         <label class="field">
           {say('findMember')}
@@ -151,7 +151,7 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
   const mayManage =
     keyOf(name) !== keyOf(me) && (room.rank === 'owner' || (room.rank === 'operator' && rank === 'member'));
   const { isBot } = useContext(NamesContext);
-  const facts = [
+  const labels = [
     isBot(name) ? say('bot') : '',
     displayName === '' ? '' : name,
     rank === 'member' ? (member.isSpeaker && room.writes === 'operators' ? say('speaker') : '') : say(rank),
@@ -163,7 +163,7 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
       <a href={conversationAddress(name)} onClick={onOpen}>
         {displayName || name}
       </a>
-      <span class="soft">{facts.filter(Boolean).join(', ')}</span>
+      <span class="soft">{labels.filter(Boolean).join(', ')}</span>
       {mayManage && (
         <span class="answers">
           <button type="button" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
@@ -172,13 +172,13 @@ function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.
           </button>
         </span>
       )}
-      {isOpen && <Deeds member={member} room={room} onChange={onChange} />}
+      {isOpen && <MemberActions member={member} room={room} onChange={onChange} />}
     </li>
   );
 }
 
 /** The buttons that change a member's rank, or remove or ban them. A speaker may write in a room where otherwise only operators can. */
-function Deeds({
+function MemberActions({
   member,
   room,
   onChange,
