@@ -97,37 +97,37 @@ interface ProfileFormProps {
 function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
   const account = state.account?.name ?? '';
   const person = state.people.get(keyOf(account));
-  const known = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
+  const saved = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
   // Each value is a tuple of the text, its setter, and a function that discards the saved copy.
   const parts = {
-    name: useDraftText('profile name', known.name),
-    status: useDraftText('profile status', known.status),
-    away: useDraftText('profile away', known.away),
+    name: useDraftText('profile name', saved.name),
+    status: useDraftText('profile status', saved.status),
+    away: useDraftText('profile away', saved.away),
   };
   const [end, setEnd] = useState<StatusEnd>('same');
   const until = person?.statusUntil ?? '';
   const status = parts.status[0].trim();
-  const [said, setSaid] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(null);
+  const [result, setResult] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(null);
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
-    setSaid(null);
+    setResult(null);
     for (const part of PARTS) {
       const [typed, , forget] = parts[part];
       const text = typed.trim();
       const outcome: Outcome =
-        text === known[part] ? { kind: 'done' } : await session.command(`profile|${part}|${text}`);
-      if (outcome.kind === 'refused') return setSaid({ kind: 'refused', text: outcome.why });
+        text === saved[part] ? { kind: 'done' } : await session.command(`profile|${part}|${text}`);
+      if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
       forget();
     }
     const next = status === '' ? '' : expiryTime(end, until);
     // Changing the status clears its expiry time. A command is needed only if the chosen time differs from what is stored now.
-    if (next !== (status === known.status ? until : '')) {
+    if (next !== (status === saved.status ? until : '')) {
       const outcome = await session.command(`profile|until|${next}`);
-      if (outcome.kind === 'refused') return setSaid({ kind: 'refused', text: outcome.why });
+      if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
     }
     await session.people.refresh(account);
     setEnd('same');
-    setSaid({ kind: 'done', text: say('savedNow') });
+    setResult({ kind: 'done', text: say('savedNow') });
   };
   const field = (part: (typeof PARTS)[number], label: string, maxLength: number): JSX.Element => (
     <Field
@@ -146,8 +146,8 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
         <StatusEndChoice chosen={end} current={until} onChoose={setEnd} />
       )}
       {field('away', say('awayField'), 100)}
-      <p class={said?.kind === 'refused' ? 'problem' : 'soft'} role="status">
-        {said?.text}
+      <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
+        {result?.text}
       </p>
       <Button variant="primary" type="submit">
         {say('save')}
@@ -208,7 +208,7 @@ interface AccountSettingsProps {
 /** The user's password, devices, and signing out. */
 function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsProps): JSX.Element {
   // The number of unsent texts that signing out would discard.
-  const waiting = state.outgoing.length + state.refused.length + drafts + session.unsentElsewhere;
+  const unsentCount = state.outgoing.length + state.refused.length + drafts + session.unsentElsewhere;
   const { link } = state;
   return (
     <>
@@ -219,8 +219,8 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
         <a href="/cluster">{say('seeCluster')}</a>
       </p>
       <h3>{say('signOut')}</h3>
-      <p class="soft">{waiting === 0 ? say('signOutForgets') : say('signOutLoses', { n: waiting })}</p>
-      {waiting === 0 ? (
+      <p class="soft">{unsentCount === 0 ? say('signOutForgets') : say('signOutLoses', { n: unsentCount })}</p>
+      {unsentCount === 0 ? (
         <Button variant="danger" onClick={onSignOut}>
           {say('signOut')}
         </Button>
@@ -233,7 +233,7 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
   );
 }
 
-const ABOUT = {
+const NOTIFICATION_TEXTS = {
   on: 'noticesOn',
   off: 'noticesOff',
   blocked: 'noticesBlocked',
@@ -245,7 +245,7 @@ function NotificationSettings({ notifier }: { readonly notifier: Notifier }): JS
   const [notifications, setNotifications] = useState(notifier.state);
   return (
     <>
-      <p>{say(ABOUT[notifications])}</p>
+      <p>{say(NOTIFICATION_TEXTS[notifications])}</p>
       {(notifications === 'on' || notifications === 'off') && (
         <Button
           variant={notifications === 'on' ? 'plain' : 'primary'}
@@ -262,16 +262,16 @@ function NotificationSettings({ notifier }: { readonly notifier: Notifier }): JS
 }
 
 const HOUR_MS = 3_600_000;
-const MORNING = 8;
+const MORNING_HOUR = 8;
 
 /** Returns the next morning in the user's time zone. */
-function morning(): Date {
+function nextMorning(): Date {
   const now = new Date();
   return new Date(
     now.getFullYear(),
     now.getMonth(),
-    now.getDate() + (now.getHours() < MORNING ? 0 : 1),
-    MORNING,
+    now.getDate() + (now.getHours() < MORNING_HOUR ? 0 : 1),
+    MORNING_HOUR,
   );
 }
 
@@ -297,7 +297,7 @@ function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
         <>
           <div class="buttons">
             <Button onClick={() => void until(new Date(Date.now() + HOUR_MS))}>{say('quietHour')}</Button>
-            <Button onClick={() => void until(morning())}>{say('quietMorning')}</Button>
+            <Button onClick={() => void until(nextMorning())}>{say('quietMorning')}</Button>
           </div>
           <form
             class="ask"
@@ -337,7 +337,7 @@ function ReadAll({ state, session }: ProfileFormProps): JSX.Element | null {
   return <Button onClick={read}>{say('readAll')}</Button>;
 }
 
-const PUSH_IS = {
+const PUSH_TEXTS = {
   on: 'pushOn',
   off: 'pushOff',
   blocked: 'noticesBlocked',
@@ -358,7 +358,7 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
   const [problem, setProblem] = useState('');
   const [isBusy, setIsBusy] = useState(false);
   useEffect(() => void push.state(account).then(setState), [push, account]);
-  const turn = async (): Promise<void> => {
+  const toggle = async (): Promise<void> => {
     setIsBusy(true);
     const outcome = state === 'on' ? await push.turnOff() : await push.turnOn(account);
     setProblem(outcome?.kind === 'refused' ? outcome.why : '');
@@ -368,9 +368,9 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
   return (
     <>
       <h3>{say('whileClosed')}</h3>
-      <p>{say(state === null ? 'loading' : PUSH_IS[state])}</p>
+      <p>{say(state === null ? 'loading' : PUSH_TEXTS[state])}</p>
       {(state === 'on' || state === 'off') && (
-        <Button variant={state === 'on' ? 'plain' : 'primary'} disabled={isBusy} onClick={() => void turn()}>
+        <Button variant={state === 'on' ? 'plain' : 'primary'} disabled={isBusy} onClick={() => void toggle()}>
           {say(state === 'on' ? 'pushStop' : 'pushStart')}
         </Button>
       )}
