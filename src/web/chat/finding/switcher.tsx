@@ -6,7 +6,7 @@ import { keyOf, listedConversations } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { openConversation } from '../view/early-text.tsx';
 import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../view/elements.tsx';
-import { Count } from '../view/sidebar.tsx';
+import { UnreadCount } from '../view/sidebar.tsx';
 import { say } from '../words/all.ts';
 import { conversationsMatching } from './directory.tsx';
 
@@ -157,7 +157,7 @@ export function Switcher(props: SwitcherProps): JSX.Element {
             <li key={name} {...option(index)}>
               <Avatar name={name} shown={shown} letters={groupInitials(state, name)} />
               <span class="name">{shown}</span>
-              {conversation !== undefined && <Count conversation={conversation} />}
+              {conversation !== undefined && <UnreadCount conversation={conversation} />}
             </li>
           );
         })}

@@ -51,18 +51,18 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const { state, session, open, showsActivity, drafts, hasStopped, onAccount } = props;
   const [query, setQuery] = useState('');
   /** Whether the search results are hidden. That is the case after a click on a message, until the user returns to the search field. */
-  const [isSearchAside, setIsSearchAside] = useState(false);
-  const showsList = query.trim() === '' || isSearchAside;
+  const [isSearchHidden, setIsSearchHidden] = useState(false);
+  const showsList = query.trim() === '' || isSearchHidden;
   const changeQuery = (words: string): void => {
     setQuery(words);
-    setIsSearchAside(false);
+    setIsSearchHidden(false);
   };
   const [dialog, setDialog] = useState<SidebarDialog | null>(null);
   const visited = useVisited(open);
   const conversations = listedConversations(state);
   const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
-  const waiting = useWaiting(conversations, isOpen);
-  const others = conversations.filter((conversation) => !waiting.includes(conversation));
+  const mentioned = useMentioned(conversations, isOpen);
+  const others = conversations.filter((conversation) => !mentioned.includes(conversation));
   const starred = others.filter(({ isStarred }) => isStarred);
   const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
   const rooms = others
@@ -80,7 +80,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
   const hasBegun = useRef(false);
   useEffect(() => {
     // At startup, the unread mentions at the top take priority over scrolling to the open conversation.
-    if (hasBegun.current || waiting.length === 0)
+    if (hasBegun.current || mentioned.length === 0)
       list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
     hasBegun.current ||= state.isLoaded && open !== null;
   }, [open, state.isLoaded]);
@@ -137,7 +137,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               placeholder={say('search')}
               value={query}
               onInput={({ currentTarget }) => changeQuery(currentTarget.value)}
-              onFocus={() => setIsSearchAside(false)}
+              onFocus={() => setIsSearchHidden(false)}
             />
           </label>
           <SwitcherButton isShown={query === ''} onOpen={setDialog} />
@@ -157,10 +157,10 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             )}
             <CompanyReminder state={state} session={session} />
             <Invitations state={state} />
-            {waiting.length > 0 && (
+            {mentioned.length > 0 && (
               <>
                 <h2>{say('forYou')}</h2>
-                <ul>{waiting.map(link)}</ul>
+                <ul>{mentioned.map(link)}</ul>
               </>
             )}
             {starred.length > 0 && (
@@ -205,9 +205,9 @@ export function Sidebar(props: SidebarProps): JSX.Element {
             query={query.trim()}
             state={state}
             session={session}
-            isHidden={isSearchAside}
+            isHidden={isSearchHidden}
             onOpen={() => changeQuery('')}
-            onOpenMessage={() => setIsSearchAside(true)}
+            onOpenMessage={() => setIsSearchHidden(true)}
           />
         )}
       </nav>
@@ -253,18 +253,18 @@ function useVisited(open: string | null): readonly string[] {
 }
 
 /** Returns the conversations for the "For you" section, which have unread mentions. The open one stays there until the user leaves it. */
-function useWaiting(
+function useMentioned(
   conversations: readonly Conversation[],
   isOpen: (conversation: Conversation) => boolean,
 ): readonly Conversation[] {
   const before = useRef<ReadonlySet<string>>(new Set());
-  const waiting = conversations.filter((conversation) =>
+  const mentioned = conversations.filter((conversation) =>
     isOpen(conversation) ? before.current.has(keyOf(conversation.name)) : notifiedCount(conversation) > 0,
   );
   useEffect(() => {
-    before.current = new Set(waiting.map(({ name }) => keyOf(name)));
+    before.current = new Set(mentioned.map(({ name }) => keyOf(name)));
   });
-  return waiting;
+  return mentioned;
 }
 
 /** Moves from the search field through the list with the arrow keys. Enter in the search field opens the first result. */
@@ -273,11 +273,11 @@ function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement
   const stops = [
     ...currentTarget.querySelectorAll<HTMLElement>('input, .list:not([hidden]) a.entry, .above a.entry'),
   ];
-  const place = stops.indexOf(target as HTMLElement);
-  if (place === -1 || isImeKey(event)) return;
-  if (key === 'ArrowDown') stops[place + 1]?.focus();
-  else if (key === 'ArrowUp') stops[place - 1]?.focus();
-  else if (key === 'Enter' && place === 0 && stops[0]?.matches(':placeholder-shown') === false)
+  const index = stops.indexOf(target as HTMLElement);
+  if (index === -1 || isImeKey(event)) return;
+  if (key === 'ArrowDown') stops[index + 1]?.focus();
+  else if (key === 'ArrowUp') stops[index - 1]?.focus();
+  else if (key === 'Enter' && index === 0 && stops[0]?.matches(':placeholder-shown') === false)
     stops[1]?.click();
   else return;
   event.preventDefault();
@@ -338,9 +338,9 @@ function ConversationList({
     browserStorage('localStorage').setItem(FOLDED + name, isFolded ? 'no' : 'yes');
     setIsFolded(!isFolded);
   };
-  const hasNews = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
+  const hasUnread = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
   const shown = isFolded
-    ? conversations.filter((conversation) => isOpen(conversation) || hasNews(conversation))
+    ? conversations.filter((conversation) => isOpen(conversation) || hasUnread(conversation))
     : conversations;
   return (
     <>
@@ -402,7 +402,7 @@ const RoomLink = memo(
         <span class="name">{shown.slice(1)}</span>
         {isPrivate && <span class="for-readers">, {say('private')}</span>}
         {hasDraft && <DraftSign />}
-        <Count conversation={conversation} />
+        <UnreadCount conversation={conversation} />
       </a>
     );
   },
@@ -449,7 +449,7 @@ const PersonLink = memo(
         {hasDraft && <DraftSign />}
         <span class="aside">
           <time dateTime={time}>{shortTime(time)}</time>
-          <Count conversation={conversation} />
+          <UnreadCount conversation={conversation} />
         </span>
       </a>
     );
@@ -476,15 +476,15 @@ const stateOf = ({ unread, notify }: Conversation): string =>
   notify === 'none' ? 'muted' : unread > 0 ? 'unread' : '';
 
 /** The number of unread messages: coloured for mentions, grey for others. */
-export function Count({ conversation }: { readonly conversation: Conversation }): JSX.Element | null {
-  const calls = notifiedCount(conversation);
+export function UnreadCount({ conversation }: { readonly conversation: Conversation }): JSX.Element | null {
+  const mentions = notifiedCount(conversation);
   const { unread, notify } = conversation;
   if (unread === 0 || notify === 'none') return null;
-  const shown = calls > 0 ? calls : unread;
+  const shown = mentions > 0 ? mentions : unread;
   return (
-    <span class={`count ${calls > 0 ? 'calls' : ''}`}>
+    <span class={`count ${mentions > 0 ? 'calls' : ''}`}>
       {shown >= 100 ? '99+' : shown}
-      <span class="for-readers"> {say(calls > 0 && calls < unread ? 'forYouCounted' : 'unreadCounted')}</span>
+      <span class="for-readers"> {say(mentions > 0 && mentions < unread ? 'forYouCounted' : 'unreadCounted')}</span>
     </span>
   );
 }
