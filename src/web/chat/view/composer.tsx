@@ -166,7 +166,7 @@ export function Composer(props: ComposerProps): JSX.Element {
           type(typed);
           setCaret(typed.length);
         }}
-        onGiveBack={(typed) => drafts.restore(draftKey, typed)}
+        onRestore={(typed) => drafts.restore(draftKey, typed)}
       />
       {isStuck && (
         <p class="hint" role="status">

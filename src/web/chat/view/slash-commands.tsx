@@ -22,7 +22,7 @@ interface SlashCommandsProps {
   /** Replaces the text in the field. */
   readonly onType: (text: string) => void;
   /** Puts a text back into the draft, above anything typed since. */
-  readonly onGiveBack: (text: string) => void;
+  readonly onRestore: (text: string) => void;
 }
 
 /** The status line above the composer, with an optional button. */
@@ -30,12 +30,12 @@ interface Feedback {
   readonly text: string;
   readonly button?: readonly [label: string, onUse: () => void];
   /** If set, the feedback is shown only while the field contains exactly this text. */
-  readonly about?: string;
+  readonly forText?: string;
 }
 
 /** Submits the composer's text as a message or a slash command, and shows the outcome. The text of a failed command is put back into the field. */
 export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
-  const { submit, text, isEdit, conversation, session, onPost, onType, onGiveBack } = props;
+  const { submit, text, isEdit, conversation, session, onPost, onType, onRestore } = props;
   const { isPerson } = useContext(NamesContext);
   const groups = useGroups(text, conversation, session);
   const [feedback, setFeedback] = useState<Feedback | null>(null);
@@ -49,13 +49,13 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
 
   const post = (typed: string): void => {
     if (groups.isLoading) return setWaiting(text);
-    if (groups.problem !== null) return setFeedback({ text: groups.problem, about: text });
+    if (groups.problem !== null) return setFeedback({ text: groups.problem, forText: text });
     setFeedback(null);
     onPost(normalizeAllMentions(groups.expand(typed), isPerson));
   };
-  const fail = (why: string): void => {
-    onGiveBack(text);
-    setFeedback({ text: why });
+  const fail = (reason: string): void => {
+    onRestore(text);
+    setFeedback({ text: reason });
   };
   const send = async (lines: readonly string[], open?: string): Promise<void> => {
     setFeedback({ text: say('oneMoment') });
@@ -63,7 +63,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     const refusals = new Set(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])));
     if (refusals.size > 0) return fail([...refusals].join(' '));
     if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
-    setFeedback({ text: say('done'), about: '' });
+    setFeedback({ text: say('done'), forText: '' });
     if (open !== undefined) location.hash = conversationAddress(open);
   };
   const message = async (to: string, words: string): Promise<void> => {
@@ -98,12 +98,12 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
       setFeedback({
         text: mistakeText(command),
         button: [say('sendAsMessage'), () => post(text)],
-        about: text,
+        forText: text,
       });
   };
 
   const shown: Feedback | null = waiting === null ? feedback : { text: say('oneMoment') };
-  if (shown === null || (shown.about ?? text) !== text) return null;
+  if (shown === null || (shown.forText ?? text) !== text) return null;
   return (
     <div class="editing" role="status">
       <span>{shown.text}</span>
