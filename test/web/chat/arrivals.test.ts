@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
-import { arrivals } from '../../../src/web/chat/view/text.tsx';
+import { joinTexts } from '../../../src/web/chat/view/text.tsx';
 
 const told = (...who: readonly string[]): readonly (string | null)[] => {
   const lines = who.map((from, place): ConversationLine => ({
@@ -12,7 +12,7 @@ const told = (...who: readonly string[]): readonly (string | null)[] => {
     about: 0,
     text: '',
   }));
-  return [...arrivals(lines).values()];
+  return [...joinTexts(lines).values()];
 };
 
 it('people who join one after the other are told of in one sentence', () => {

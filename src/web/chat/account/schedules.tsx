@@ -4,7 +4,7 @@ import type { Person } from '../../../client/people.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { clock, isSameDay } from '../view/text.tsx';
+import { formatTime, isSameDay } from '../view/text.tsx';
 import { say } from '../words/all.ts';
 import { locale } from '../words/say.ts';
 
@@ -68,7 +68,7 @@ export const StatusEndChoice = ({ chosen, current, onChoose }: StatusEndChoicePr
 );
 
 /** Formats a time such as `22:00` for the user's locale. The date is an arbitrary one without a daylight saving change. */
-const timeText = (time: string): string => clock(`2001-01-15T${time}`);
+const timeText = (time: string): string => formatTime(`2001-01-15T${time}`);
 
 interface QuietHoursProps {
   readonly state: ChatState;

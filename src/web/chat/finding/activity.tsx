@@ -11,7 +11,7 @@ import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../mo
 import type { EntryPage } from '../session/activity-loader.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon } from '../view/elements.tsx';
-import { clock, dayName, isSameDay, spokenText } from '../view/text.tsx';
+import { formatTime, dayName, isSameDay, spokenText } from '../view/text.tsx';
 import { say, sayWith } from '../words/all.ts';
 import { listed } from '../words/say.ts';
 
@@ -220,7 +220,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
           </span>
         ))}
       </span>
-      <time dateTime={time}>{clock(time)}</time>
+      <time dateTime={time}>{formatTime(time)}</time>
       {isNew && <span class="for-readers"> {say('unreadCounted')}</span>}
     </a>
   );

@@ -14,15 +14,15 @@ import {
   type Conversation,
 } from '../model/conversation.ts';
 import {
-  AsTyped,
+  RawText,
   ErrorBoundary,
   NamesContext,
   Text,
-  arrivals,
-  clock,
+  joinTexts,
+  formatTime,
   dayName,
   isSameDay,
-  isTogether,
+  continuesGroup,
   shortDay,
   spokenText,
   type Names,
@@ -95,7 +95,7 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
   const unread = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
   const isFar = height !== null;
   const { shown } = useContext(NamesContext);
-  const joinText = useMemo(() => arrivals(page.lines, shown), [page.lines, shown]);
+  const joinText = useMemo(() => joinTexts(page.lines, shown), [page.lines, shown]);
   // Memoized rows let Preact skip diffing them.
   const rows = useMemo(
     () =>
@@ -147,7 +147,7 @@ function Row({ run, before, isFirstUnread, isFirstReply, joinText, shared }: Row
   const [first] = run;
   const isNewDay = before === undefined || !isSameDay(before.time, first.time);
   const follows =
-    !isNewDay && !isFirstUnread && !isFirstReply && isTogether(before, first.from, Date.parse(first.time));
+    !isNewDay && !isFirstUnread && !isFirstReply && continuesGroup(before, first.from, Date.parse(first.time));
   const by = keyOf(first.from) === keyOf(shared.me) ? 'me' : 'other';
   const position = follows ? 'follows' : 'first';
   const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
@@ -223,7 +223,7 @@ const Message = (props: MessageProps): JSX.Element => (
         <span class="gutter" />
         <div class="body">
           <span class="author">{props.line.from}</span>
-          <AsTyped text={props.line.text} />
+          <RawText text={props.line.text} />
         </div>
       </li>
     }
@@ -297,7 +297,7 @@ function Gutter({ line: { from, time }, position }: GutterProps): JSX.Element {
   if (position === 'first') return <Avatar name={from} shown={shown(from)} />;
   return (
     <span class="gutter" aria-hidden="true">
-      {clock(time)}
+      {formatTime(time)}
     </span>
   );
 }
@@ -320,7 +320,7 @@ function MessageHeader({
         {shown(from)}
         {isBot(from) && <span class="bot">{say('bot')}</span>}
       </a>{' '}
-      <time dateTime={time}>{clock(time)}</time>
+      <time dateTime={time}>{formatTime(time)}</time>
     </p>
   );
 }
@@ -393,7 +393,7 @@ function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null
   return (
     <button class="answered" type="button" onClick={() => onThread(id)}>
       {isSameDay(time, new Date().toISOString())
-        ? say('answersToday', { n: count, time: clock(time) })
+        ? say('answersToday', { n: count, time: formatTime(time) })
         : say('answersOn', { n: count, day: shortDay(time) })}
     </button>
   );

@@ -13,7 +13,7 @@ import { RepliesContext, MessagePage, type Watch } from './message.tsx';
 import { WaitingMessage } from './waiting-message.tsx';
 import type { Refusals } from './message-menu.tsx';
 import { useVisibleRows } from './sight.ts';
-import { NamesContext, isTogether, spokenText } from './text.tsx';
+import { NamesContext, continuesGroup, spokenText } from './text.tsx';
 import type { HistoryLoader } from '../session/loaders.ts';
 import { say } from '../words/say.ts';
 
@@ -260,7 +260,7 @@ export function Messages(props: MessagesProps): JSX.Element {
                   repeatsQuote={
                     index > 0 ? waiting[index - 1]?.about === about : sharesQuote(lastLine, about)
                   }
-                  follows={index > 0 || isTogether(lastLine, me, Date.now())}
+                  follows={index > 0 || continuesGroup(lastLine, me, Date.now())}
                 />
               ))}
               {refusals.all.length > 0 && <RefusedMessages refusals={refusals} />}

@@ -23,11 +23,11 @@ const MENTIONED_NAME = /(^|[^\w.-])@(\w[\w.-]*)/g;
  * @param shown returns an account's display name.
  */
 export const withNames = (text: string, shown: (name: string) => string): string =>
-  text.replaceAll(MENTIONED_NAME, (_, before: string, called: string) => {
+  text.replaceAll(MENTIONED_NAME, (_, before: string, mentioned: string) => {
     // Trailing dots and hyphens are punctuation, and not part of the name.
-    let end = called.length;
-    while ('.-'.includes(called.charAt(end - 1))) end -= 1;
-    return `${before}@${shown(called.slice(0, end))}${called.slice(end)}`;
+    let end = mentioned.length;
+    while ('.-'.includes(mentioned.charAt(end - 1))) end -= 1;
+    return `${before}@${shown(mentioned.slice(0, end))}${mentioned.slice(end)}`;
   });
 
 /** Returns a message as one line of plain text, with display names in its mentions. */
@@ -65,27 +65,27 @@ interface TextProps {
 
 /** A message's text with its markup. If rendering fails, the raw text is shown. */
 export const Text = ({ text, from }: TextProps): JSX.Element => (
-  <ErrorBoundary of={text} fallback={<AsTyped text={text} />}>
-    <Marked text={text} from={from} />
+  <ErrorBoundary of={text} fallback={<RawText text={text} />}>
+    <FormattedText text={text} from={from} />
   </ErrorBoundary>
 );
 
-export const AsTyped = ({ text }: { readonly text: string }): JSX.Element => (
+export const RawText = ({ text }: { readonly text: string }): JSX.Element => (
   <div class="text" dir="auto">
     {text}
   </div>
 );
 
-function Marked({ text: whole, from }: TextProps): JSX.Element {
-  const brought = useMemo(() => fileIn(whole), [whole]);
-  const text = brought?.caption ?? whole;
+function FormattedText({ text: whole, from }: TextProps): JSX.Element {
+  const attachment = useMemo(() => fileIn(whole), [whole]);
+  const text = attachment?.caption ?? whole;
   const isAction = text.startsWith(ME);
   const parts = useMemo(() => markup(isAction ? text.slice(ME.length) : text), [text]);
-  if (brought !== null)
+  if (attachment !== null)
     return (
       <>
-        {text !== '' && <Marked text={text} from={from} />}
-        <FileView file={{ ...brought.file, caption: text }} />
+        {text !== '' && <FormattedText text={text} from={from} />}
+        <FileView file={{ ...attachment.file, caption: text }} />
       </>
     );
   return (
@@ -125,8 +125,8 @@ const WithRoomLinks = ({ parts }: PartsProps): JSX.Element => (
 
 const EachPart = ({ parts }: PartsProps): JSX.Element => (
   <>
-    {parts.map((part, place) => (
-      <Part key={place} part={part} />
+    {parts.map((part, index) => (
+      <Part key={index} part={part} />
     ))}
   </>
 );
@@ -177,8 +177,8 @@ function Part({ part }: { readonly part: Markup }): JSX.Element {
     case 'list':
       return (
         <ul>
-          {part.items.map(({ number, content }, place) => (
-            <li key={place}>
+          {part.items.map(({ number, content }, index) => (
+            <li key={index}>
               <span class="bullet">{number === null ? '•' : `${number}.`}</span>
               <div>
                 <Parts parts={content} />
@@ -191,7 +191,7 @@ function Part({ part }: { readonly part: Markup }): JSX.Element {
       return <Table {...part} />;
     case 'link':
       return (
-        <a title={part.url} {...targetOf(part.url)}>
+        <a title={part.url} {...linkAttributes(part.url)}>
           <EachPart parts={part.content} />
         </a>
       );
@@ -228,7 +228,7 @@ function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): 
 }
 
 /** Returns a link's attributes. A link to a conversation or message opens in this page even if it names another node, where the user may not be signed in. */
-function targetOf(url: string): { readonly href: string; readonly target?: string; readonly rel?: string } {
+function linkAttributes(url: string): { readonly href: string; readonly target?: string; readonly rel?: string } {
   const hash = clusterLinkHash(url) ?? '';
   const { conversation, line } = parseRoute(hash);
   return conversation === null && line === null
@@ -330,7 +330,7 @@ const DAY_AND_YEAR = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'l
 const SHORT_DAY = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'short' });
 const DAY_MS = 86_400_000;
 
-export const clock = (time: string): string => CLOCK.format(new Date(time));
+export const formatTime = (time: string): string => CLOCK.format(new Date(time));
 
 export const shortDay = (time: string): string => SHORT_DAY.format(new Date(time));
 
@@ -356,13 +356,13 @@ export function dayName(time: string, now = new Date()): string {
 export function shortTime(time: string): string {
   if (time === '') return '';
   const ago = daysAgo(time, new Date());
-  if (ago === 0) return clock(time);
+  if (ago === 0) return formatTime(time);
   if (ago === 1) return say('yesterday');
   return ago < 7 ? WEEKDAY.format(new Date(time)) : shortDay(time);
 }
 
 /** Whether the previous line is a recent message by the same author, so that the name is not repeated. */
-export const isTogether = (before: ConversationLine | undefined, from: string, atMs: number): boolean =>
+export const continuesGroup = (before: ConversationLine | undefined, from: string, atMs: number): boolean =>
   before !== undefined &&
   isText(before) &&
   keyOf(before.from) === keyOf(from) &&
@@ -374,26 +374,26 @@ const MAX_NAMED = 3;
  * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`. Returns a map by line ID, with the sentence for the
  * last line of each run and null for the others.
  */
-export function arrivals(
+export function joinTexts(
   lines: readonly ConversationLine[],
   shown: (name: string) => string = (name) => name,
 ): ReadonlyMap<number, string | null> {
-  const told = new Map<number, string | null>();
+  const texts = new Map<number, string | null>();
   let names: string[] = [];
-  for (const [place, { id, kind, from, time }] of lines.entries()) {
+  for (const [index, { id, kind, from, time }] of lines.entries()) {
     if (kind !== 'joined') continue;
     names.push(shown(from));
-    const next = lines[place + 1];
+    const next = lines[index + 1];
     const isLast = next?.kind !== 'joined' || !isSameDay(next.time, time);
-    told.set(id, isLast ? arrivedNames(names) : null);
+    texts.set(id, isLast ? joinSentence(names) : null);
     if (isLast) names = [];
   }
-  return told;
+  return texts;
 }
 
-function arrivedNames(names: readonly string[]): string {
-  const once = [...new Set(names)];
-  const left = once.length - MAX_NAMED;
-  const shown = left > 1 ? [...once.slice(0, MAX_NAMED), say('others', { n: left })] : once;
-  return say('joined', { n: once.length, names: listed(shown) });
+function joinSentence(names: readonly string[]): string {
+  const unique = [...new Set(names)];
+  const left = unique.length - MAX_NAMED;
+  const shown = left > 1 ? [...unique.slice(0, MAX_NAMED), say('others', { n: left })] : unique;
+  return say('joined', { n: unique.length, names: listed(shown) });
 }

@@ -31,7 +31,7 @@ import { MuteThread } from '../finding/activity.tsx';
 import { ReadOnlyNotice } from '../finding/join-room.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
 import { useVisibleRows } from './sight.ts';
-import { NamesContext, isTogether } from './text.tsx';
+import { NamesContext, continuesGroup } from './text.tsx';
 import { say } from '../words/all.ts';
 
 interface ThreadViewProps {
@@ -223,7 +223,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                           quoted={about === first ? null : state.quoted.get(about)}
                           repeatsQuote={at === 0 && sharesQuote(lines.at(-1), about)}
                           follows={
-                            at > 0 || (lines.at(-1)?.about !== 0 && isTogether(lines.at(-1), me, Date.now()))
+                            at > 0 || (lines.at(-1)?.about !== 0 && continuesGroup(lines.at(-1), me, Date.now()))
                           }
                         />
                       ))}
