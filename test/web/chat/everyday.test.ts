@@ -7,7 +7,7 @@ import { findNames } from '../../../src/web/chat/model/names.ts';
 import { withHistory, withLine } from '../../../src/web/chat/model/history.ts';
 import { newConversation } from '../../../src/web/chat/model/conversation.ts';
 import { isLineShown, runsOf, sharesQuote } from '../../../src/web/chat/model/rows.ts';
-import { spokenText } from '../../../src/web/chat/view/text.tsx';
+import { plainTextWithNames } from '../../../src/web/chat/view/text.tsx';
 
 describe('a person is found by the names that people read', () => {
   const people = [
@@ -202,7 +202,7 @@ it('a picture that moves is sent as it is', async () => {
 
 it('previews and notifications call people by the names that one reads', () => {
   const shown = (name: string): string => (name.toLowerCase() === 'ben.yilmaz' ? 'Ben Yılmaz' : name);
-  expect(spokenText('**Ask** @ben.yilmaz. Or @Ben.Yilmaz, @eva, mail@ben.yilmaz', shown)).toBe(
+  expect(plainTextWithNames('**Ask** @ben.yilmaz. Or @Ben.Yilmaz, @eva, mail@ben.yilmaz', shown)).toBe(
     'Ask @Ben Yılmaz. Or @Ben Yılmaz, @eva, mail@ben.yilmaz',
   );
 });

@@ -11,7 +11,7 @@ import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../mo
 import type { EntryPage } from '../session/activity-loader.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon } from '../view/elements.tsx';
-import { formatTime, dayName, isSameDay, spokenText } from '../view/text.tsx';
+import { formatTime, dayName, isSameDay, plainTextWithNames } from '../view/text.tsx';
 import { say, sayWith } from '../words/all.ts';
 import { listed } from '../words/say.ts';
 
@@ -178,7 +178,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   const withAuthor = (line: ConversationLine): string =>
     say(isMe(line.from) ? 'youSaid' : 'someoneSaid', {
       name: shown(line.from),
-      text: spokenText(line.text, shown),
+      text: plainTextWithNames(line.text, shown),
     });
   const writers = [...new Set(lines.map((line) => line.from).toReversed())].filter((name) => !isMe(name));
   const hasOneAuthor = lines.every((line) => line.from === from);
@@ -216,7 +216,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
         )}
         {lines.slice(-MAX_REPLIES).map((line) => (
           <span key={line.id} class="preview" dir="auto">
-            {hasOneAuthor ? spokenText(line.text, shown) : withAuthor(line)}
+            {hasOneAuthor ? plainTextWithNames(line.text, shown) : withAuthor(line)}
           </span>
         ))}
       </span>

@@ -13,7 +13,7 @@ import {
 } from '../model/conversation.ts';
 import { displayName, findNames, groupInitials, roomTitle, shownName, conversationName } from '../model/names.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
-import { shortTime, spokenText } from '../view/text.tsx';
+import { shortTime, plainTextWithNames } from '../view/text.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
 import { search } from './search-dialog.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
@@ -205,7 +205,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
                     name: shownName(state.people, from),
                     text: (
                       <HighlightedText
-                        text={spokenText(text, (name) => shownName(state.people, name))}
+                        text={plainTextWithNames(text, (name) => shownName(state.people, name))}
                         query={query}
                       />
                     ),

@@ -15,7 +15,7 @@ import {
 } from '../model/conversation.ts';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { conversationName, shownName } from '../model/names.ts';
-import { spokenText } from '../view/text.tsx';
+import { plainTextWithNames } from '../view/text.tsx';
 import type { BrowserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';
 import type { Outcome } from './chat-session.ts';
@@ -165,7 +165,7 @@ export class Notifier {
           : who;
     return this.#display.show(title, {
       body: firstGraphemes(
-        spokenText(text, (name) => shownName(this.#state.value.people, name)),
+        plainTextWithNames(text, (name) => shownName(this.#state.value.people, name)),
         MAX_CHARACTERS,
       ),
       // Several tabs may show it. With the same tag, the browser shows one notification.

@@ -7,7 +7,7 @@ import { useFiles } from '../files/file-field.tsx';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
 import { summarizeReplies } from '../model/history.ts';
 import { displayName, groupInitials, conversationName } from '../model/names.ts';
-import { NamesContext, spokenText } from './text.tsx';
+import { NamesContext, plainTextWithNames } from './text.tsx';
 import {
   hasComments,
   isCountable,
@@ -445,7 +445,7 @@ function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
         <Icon name="pin" />
         <span class="for-readers">{say('pinnedLast', { n: pins.length })} </span>
         <span class="said" dir="auto">
-          <strong>{shown(last.from)}</strong> {spokenText(last.text, shown)}
+          <strong>{shown(last.from)}</strong> {plainTextWithNames(last.text, shown)}
         </span>
         {pins.length > 1 && <span class="soft">{say('pinnedOf', { n: pins.length })}</span>}
       </button>

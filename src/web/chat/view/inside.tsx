@@ -10,7 +10,7 @@ import {
   conversationAddress,
   type Route,
 } from '../model/conversation.ts';
-import { NamesContext, namesOf, spokenText } from './text.tsx';
+import { NamesContext, namesOf, plainTextWithNames } from './text.tsx';
 import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import type { Tab } from '../session/tab.ts';
@@ -120,7 +120,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
         {announcement !== null && (
           // A new key makes screen readers announce the same text again.
           <span key={announcement.id}>
-            {say('someoneSaid', { name: names.shown(announcement.from), text: spokenText(announcement.text, names.shown) })}
+            {say('someoneSaid', { name: names.shown(announcement.from), text: plainTextWithNames(announcement.text, names.shown) })}
           </span>
         )}
       </p>

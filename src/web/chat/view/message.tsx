@@ -24,7 +24,7 @@ import {
   isSameDay,
   continuesGroup,
   shortDay,
-  spokenText,
+  plainTextWithNames,
   type Names,
 } from './text.tsx';
 import {
@@ -340,7 +340,7 @@ export function Quote({ line }: { readonly line: ConversationLine | null | undef
       <span class="said" dir="auto">
         {line.kind === 'deleted'
           ? say('deletedMessage')
-          : firstGraphemes(spokenText(line.text, shown), MAX_CHARACTERS)}
+          : firstGraphemes(plainTextWithNames(line.text, shown), MAX_CHARACTERS)}
       </span>
     </a>
   );

@@ -13,7 +13,7 @@ import { RepliesContext, MessagePage, type Watch } from './message.tsx';
 import { WaitingMessage } from './waiting-message.tsx';
 import type { Refusals } from './message-menu.tsx';
 import { useVisibleRows } from './sight.ts';
-import { NamesContext, continuesGroup, spokenText } from './text.tsx';
+import { NamesContext, continuesGroup, plainTextWithNames } from './text.tsx';
 import type { HistoryLoader } from '../session/loaders.ts';
 import { say } from '../words/say.ts';
 
@@ -273,7 +273,7 @@ export function Messages(props: MessagesProps): JSX.Element {
           shown.kind !== 'deleted' &&
           say('someoneSaid', {
             name: shownName(shown.from),
-            text: spokenText(shown.text, shownName),
+            text: plainTextWithNames(shown.text, shownName),
           })}
       </p>
       {hasSkipped && (

@@ -31,7 +31,7 @@ export const withNames = (text: string, shown: (name: string) => string): string
   });
 
 /** Returns a message as one line of plain text, with display names in its mentions. */
-export const spokenText = (text: string, shown: (name: string) => string): string =>
+export const plainTextWithNames = (text: string, shown: (name: string) => string): string =>
   withNames(plainText(text), shown);
 
 /** Returns the newest loaded message of a conversation. */
