@@ -76,23 +76,23 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     [lines],
   );
   const ids = new Set([first, ...lines.map(({ id }) => id)]);
-  const isHere = ({ about }: { readonly about: number }): boolean => ids.has(about);
+  const isInThread = ({ about }: { readonly about: number }): boolean => ids.has(about);
   const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
   const [problem, setProblem] = useState('');
   const showOutcome = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
   // The thread has its own draft key, so that its draft and files are separate from the conversation's.
-  const place = `/${first}`;
-  const subject = useSubject({ ...conversation, name: place }, session, drafts);
+  const draftKey = `/${first}`;
+  const subject = useSubject({ ...conversation, name: draftKey }, session, drafts);
   const { answering } = subject;
   const subjectProps = useSubjectProps(subject, conversation.name, session, showOutcome);
-  const files = useFiles(place, session, state.hasVersion5, setProblem);
+  const files = useFiles(draftKey, session, state.hasVersion5, setProblem);
   // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the room.
-  const mayStay = useHasComments(first, conversation.name, state);
+  const staysInThread = useHasComments(first, conversation.name, state);
   const [isToRoom, setIsToRoom] = useState(false);
   const send = (text: string): void => {
     const about = answering?.id ?? first;
-    const target = { to: conversation.name, ...(mayStay && !isToRoom && ({ isComment: true } as const)) };
-    if (files.field?.hasFiles === true) session.files.attachments?.send(place, text, { ...target, id: about });
+    const target = { to: conversation.name, ...(staysInThread && !isToRoom && ({ isComment: true } as const)) };
+    if (files.field?.hasFiles === true) session.files.attachments?.send(draftKey, text, { ...target, id: about });
     else session.send({ ...target, text, about });
     subject.answer(null);
     setIsToRoom(false);
@@ -142,7 +142,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
     if (purpose.isToWrite === true) card.current?.querySelector('textarea')?.focus();
   }, [purpose]);
   /** The last `purpose` whose target reply has been scrolled to, so that it is scrolled to only once. */
-  const [served, setServed] = useState<ThreadPurpose | null>(null);
+  const [scrolledFor, setScrolledFor] = useState<ThreadPurpose | null>(null);
   const openMenu = (row: HTMLElement): void => {
     const line = lines.find(({ id }) => id === Number(row.dataset['id']));
     if (line !== undefined && line.kind !== 'deleted')
@@ -200,7 +200,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     me={me}
                     receivedUpTo={conversation.receivedUpTo}
                     firstUnread={0}
-                    targetId={isLoaded && served !== purpose ? (purpose.replyId ?? null) : null}
+                    targetId={isLoaded && scrolledFor !== purpose ? (purpose.replyId ?? null) : null}
                     isThread
                     keptId={first}
                     watch={watchNothing}
@@ -209,12 +209,12 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                     reactions={conversation.reactions}
                     onFound={(row) => {
                       highlight(row);
-                      setServed(purpose);
+                      setScrolledFor(purpose);
                     }}
                   />
                   <ol class="lines">
                     {unconfirmedIn(state, conversation)
-                      .filter(isHere)
+                      .filter(isInThread)
                       .map(({ text, about }, at) => (
                         // A direct reply to the first message does not quote it.
                         <WaitingMessage
@@ -227,7 +227,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                           }
                         />
                       ))}
-                    <RefusedMessages refusals={{ ...refusals, all: refusals.all.filter(isHere) }} />
+                    <RefusedMessages refusals={{ ...refusals, all: refusals.all.filter(isInThread) }} />
                   </ol>
                 </div>
               </div>
@@ -238,10 +238,10 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
           {problem}
         </p>
         {room?.mayWrite === false ? (
-          <ReadOnlyNotice room={room} draft={drafts.of(place)} />
+          <ReadOnlyNotice room={room} draft={drafts.of(draftKey)} />
         ) : (
           <Composer
-            draftKey={place}
+            draftKey={draftKey}
             room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
             session={session}
             label={say('yourAnswer')}
@@ -253,7 +253,7 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
             onSend={send}
             onEarlier={editPrevious}
           >
-            {mayStay && subject.editing === null && (
+            {staysInThread && subject.editing === null && (
               <label class="also">
                 <input
                   type="checkbox"
@@ -286,11 +286,11 @@ const withoutRootQuote = (line: ConversationLine, first: number): ConversationLi
  */
 function useHasComments(first: number, name: string, state: ChatState): boolean {
   const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
-  const mayStay = stored ?? hasComments(state, name);
+  const staysInThread = stored ?? hasComments(state, name);
   useLayoutEffect(() => {
-    if (threadEntry().thread === first) history.replaceState({ thread: first, hasComments: mayStay }, '');
-  }, [mayStay]);
-  return mayStay;
+    if (threadEntry().thread === first) history.replaceState({ thread: first, hasComments: staysInThread }, '');
+  }, [staysInThread]);
+  return staysInThread;
 }
 
 /** Loads a thread from the cluster, page by page. Until then, returns its first message if that is loaded. */
