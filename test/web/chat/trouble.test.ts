@@ -9,9 +9,9 @@ import {
 } from '../../../src/transport/pipe/failure-reasons.ts';
 import { troubleOf } from '../../../src/web/chat/session/notices.ts';
 import { englishAnswers } from '../../../src/web/chat/words/answers.ts';
-import { learnEnglish } from '../../../src/web/chat/words/say.ts';
+import { addEnglishTexts } from '../../../src/web/chat/words/say.ts';
 
-learnEnglish({}, englishAnswers);
+addEnglishTexts({}, englishAnswers);
 
 const log = (leader: string | null) => ({ leader: () => leader }) as unknown as OrderedLog;
 

@@ -16,7 +16,7 @@ import { es as esFirst } from '../../../src/web/chat/words/first/es.ts';
 import { fr as frFirst } from '../../../src/web/chat/words/first/fr.ts';
 import { first } from '../../../src/web/chat/words/first/en.ts';
 import { fr } from '../../../src/web/chat/words/fr.ts';
-import { listed, say } from '../../../src/web/chat/words/say.ts';
+import { formatList, say } from '../../../src/web/chat/words/say.ts';
 
 const LANGUAGES = {
   de: { ...de, first: deFirst },
@@ -118,7 +118,7 @@ it('a text without a name is said as it stands there, with its places filled', (
 it('sentences are filled in, with numbers, lists and what was done to a room', () => {
   expect(say('members', { n: 1 })).toBe('1 member');
   expect(say('members', { n: 1200 })).toBe('1,200 members');
-  expect(say('joined', { n: 3, names: listed(['ann', 'ben', 'carla']) })).toBe('ann, ben and carla joined');
+  expect(say('joined', { n: 3, names: formatList(['ann', 'ben', 'carla']) })).toBe('ann, ben and carla joined');
   const event = (text: string): string => roomEventText('Ann', text, (name) => name.toUpperCase());
   expect(event('renamed #a to #b')).toBe('Ann renamed #a to #b');
   expect(event('made ben an operator')).toBe('Ann made BEN an operator');

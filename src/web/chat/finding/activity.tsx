@@ -13,7 +13,7 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon } from '../view/elements.tsx';
 import { formatTime, dayName, isSameDay, plainTextWithNames } from '../view/text.tsx';
 import { say, sayWith } from '../words/all.ts';
-import { listed } from '../words/say.ts';
+import { formatList } from '../words/say.ts';
 
 interface ActivityEntryProps {
   readonly state: ChatState;
@@ -185,7 +185,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   const others = writers.length - MAX_NAMED;
   const names = writers.slice(0, MAX_NAMED).map(shown);
   const name = (
-    <span class="name">{listed(others > 0 ? [...names, say('others', { n: others })] : names)}</span>
+    <span class="name">{formatList(others > 0 ? [...names, say('others', { n: others })] : names)}</span>
   );
   const room = conversationName(state, conversation);
   const open = (event: MouseEvent): void => {

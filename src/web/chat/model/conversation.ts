@@ -5,7 +5,7 @@ import type { Excerpt, Page } from './history.ts';
 import type { ChatState } from './chat-state.ts';
 import { mentions } from '../../../chat/text/links.ts';
 import { reasonText, refusalIn } from '../../../chat/text/refusals.ts';
-import { answer } from '../words/say.ts';
+import { answerText } from '../words/say.ts';
 
 /** A conversation, as far as this tab has loaded it. */
 export interface Conversation {
@@ -192,7 +192,7 @@ const HAS_NAMED_SUBJECT =
 export function refusalSentence(text: string, shown = (name: string): string => name): string {
   const refusal = refusalIn(text);
   const named = refusal && HAS_NAMED_SUBJECT.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
-  const own = refusal && answer(refusal.reason, { ...refusal, ...named });
+  const own = refusal && answerText(refusal.reason, { ...refusal, ...named });
   if (own !== null) return own;
   const plain = reasonText(text);
   return `${plain.charAt(0).toUpperCase()}${plain.slice(1)}${/[.!?]$/.test(plain) ? '' : '.'}`;

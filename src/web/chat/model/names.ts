@@ -1,7 +1,7 @@
 import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, groupMembersOf } from './conversation.ts';
-import { listed } from '../words/say.ts';
+import { formatList } from '../words/say.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 
@@ -41,7 +41,7 @@ export function conversationName(state: Pick<ChatState, 'people' | 'rooms'>, nam
   const others = groupMembersOf(state, name) ?? [];
   return others.length === 0
     ? shownName(state.people, name)
-    : listed(others.map((one) => shownName(state.people, one)));
+    : formatList(others.map((one) => shownName(state.people, one)));
 }
 
 /** The first letter of a name. */

@@ -20,7 +20,7 @@ import type { BrowserStorage } from './device-storage.ts';
 import type { Store } from './store.ts';
 import type { Outcome } from './chat-session.ts';
 import { say } from '../words/all.ts';
-import { listed } from '../words/say.ts';
+import { formatList } from '../words/say.ts';
 
 const ENABLED_KEY = 'conclave.notifications';
 const MAX_CHARACTERS = 200;
@@ -159,7 +159,7 @@ export class Notifier {
     const others = groupMembersOf(this.#state.value, conversation)?.filter((name) => keyOf(name) !== keyOf(from));
     const title =
       others !== undefined && others.length > 0
-        ? say('saidToSeveral', { name: who, others: listed(others.map((name) => shownName(people, name))) })
+        ? say('saidToSeveral', { name: who, others: formatList(others.map((name) => shownName(people, name))) })
         : isRoom(conversation)
           ? say('saidIn', { name: who, room: conversationName(this.#state.value, conversation) })
           : who;

@@ -8,7 +8,7 @@ import { jsonFromAny } from '../../shared/connections/open-connection.ts';
 import { splitProse } from '../../../chat/text/links.ts';
 import { isWordChar, visibleAfter, visibleBefore } from '../../../chat/text/letters.ts';
 import { say } from '../words/all.ts';
-import { answer, language, type LanguageCode } from '../words/say.ts';
+import { answerText, language, type LanguageCode } from '../words/say.ts';
 
 const MAX_FOUND = 80;
 
@@ -58,8 +58,8 @@ export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPicke
         />
         <div class="all">
           {shown.map(({ name, all }) => (
-            <section key={name} aria-label={answer(name) ?? name}>
-              <h3>{answer(name) ?? name}</h3>
+            <section key={name} aria-label={answerText(name) ?? name}>
+              <h3>{answerText(name) ?? name}</h3>
               <div>
                 {all.map(({ emoji, label }) => (
                   <button

@@ -11,7 +11,7 @@ import { roomTitle } from '../model/names.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
-import { listed } from '../words/say.ts';
+import { formatList } from '../words/say.ts';
 
 export const ALL_ALIASES: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
 
@@ -123,7 +123,7 @@ export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersPr
   if (names.length === 0) return null;
   return (
     <div class="editing" role="status">
-      <span>{problem || say('notInThisRoom', { n: names.length, names: listed(names.map(shown)) })}</span>
+      <span>{problem || say('notInThisRoom', { n: names.length, names: formatList(names.map(shown)) })}</span>
       <button type="button" onClick={() => void invite()}>
         {say('invite')}
       </button>

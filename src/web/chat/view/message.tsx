@@ -41,7 +41,7 @@ import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
 import { FileTiles } from '../files/files.tsx';
 import { EventText } from './event-text.tsx';
-import { listed, say } from '../words/say.ts';
+import { formatList, say } from '../words/say.ts';
 
 /** Observes whether an element is near the viewport. Returns a function that stops observing. */
 export type Watch = (element: Element, onMove: (near: boolean, height: number) => void) => () => void;
@@ -378,7 +378,7 @@ function Reactions({
 function reactorNames({ by, count }: Reaction, { me, shown }: Names): string {
   const names = by.map((name) => (keyOf(name) === keyOf(me) ? say('you') : shown(name)));
   const others = count - names.length;
-  return listed(others > 0 ? [...names, say('others', { n: others })] : names);
+  return formatList(others > 0 ? [...names, say('others', { n: others })] : names);
 }
 
 /** The reply summaries of the messages that are shown. */

@@ -10,7 +10,7 @@ import { roomName, typedName } from '../model/room-name.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { say } from '../words/all.ts';
-import { answer } from '../words/say.ts';
+import { answerText } from '../words/say.ts';
 import { FieldForm, RadioGroup } from './dialog-parts.tsx';
 import { useEarlyText } from './early-text.tsx';
 import { Dialog } from './elements.tsx';
@@ -22,7 +22,7 @@ const MAX_DISPLAY_NAME = 65;
 /** Returns a hint if the typed text is invalid as a room name, or will be changed to become one. Used where display names do not apply. */
 function nameHint(typed: string): string {
   const room = roomName(typed);
-  if (nameFault(room.slice(1)) !== null) return room === '#' ? '' : (answer('bad-room-name') ?? '');
+  if (nameFault(room.slice(1)) !== null) return room === '#' ? '' : (answerText('bad-room-name') ?? '');
   return [room, room.slice(1)].includes(typed.trim()) ? '' : say('roomWillBe', { room });
 }
 
@@ -30,7 +30,7 @@ function nameHint(typed: string): string {
 function displayNameProblem(typed: string): string {
   const name = typedName(typed);
   if (name.includes('~')) return say('noTilde');
-  return name.includes('|') ? (answer('profile-bar') ?? '') : '';
+  return name.includes('|') ? (answerText('profile-bar') ?? '') : '';
 }
 
 /** Validates a display name, and returns a refusal or null. The page must check it, because a `|` would end the field in the command. */

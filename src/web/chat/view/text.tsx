@@ -3,7 +3,7 @@
 import { Component, createContext, type ComponentChildren, type JSX } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
 import { ME, markup, plainText } from '../../../chat/text/markup.ts';
-import { listed, locale, say } from '../words/say.ts';
+import { formatList, locale, say } from '../words/say.ts';
 import { isText, keyOf, parseRoute, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { clusterLinkHash } from '../session/connection.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
@@ -395,5 +395,5 @@ function joinSentence(names: readonly string[]): string {
   const unique = [...new Set(names)];
   const left = unique.length - MAX_NAMED;
   const shown = left > 1 ? [...unique.slice(0, MAX_NAMED), say('others', { n: left })] : unique;
-  return say('joined', { n: unique.length, names: listed(shown) });
+  return say('joined', { n: unique.length, names: formatList(shown) });
 }

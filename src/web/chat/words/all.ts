@@ -7,7 +7,7 @@ import type { first } from './first/en.ts';
 import type { Say, InlineText } from './say.ts';
 import * as page from './say.ts';
 
-page.learnEnglish(rest, englishAnswers);
+page.addEnglishTexts(rest, englishAnswers);
 
 type All = typeof first & typeof rest;
 

@@ -29,12 +29,12 @@ export const LANGUAGES = { en: 'English', de: 'Deutsch', fr: 'Français', es: 'E
 export type LanguageCode = keyof typeof LANGUAGES;
 
 /** The `localStorage` key of the chosen language. */
-const CHOSEN = 'conclave.language';
+const LANGUAGE_KEY = 'conclave.language';
 
 /** Returns the language chosen in the settings; null to use the browser's. */
 export function chosenLanguage(): LanguageCode | null {
   try {
-    return codeOf(globalThis.localStorage?.getItem(CHOSEN) ?? '');
+    return codeOf(globalThis.localStorage?.getItem(LANGUAGE_KEY) ?? '');
   } catch {
     // The browser's storage is unavailable.
     return null;
@@ -43,8 +43,8 @@ export function chosenLanguage(): LanguageCode | null {
 
 /** Stores the language. It takes effect on the next page load. */
 export function chooseLanguage(code: LanguageCode | null): void {
-  if (code === null) localStorage.removeItem(CHOSEN);
-  else localStorage.setItem(CHOSEN, code);
+  if (code === null) localStorage.removeItem(LANGUAGE_KEY);
+  else localStorage.setItem(LANGUAGE_KEY, code);
 }
 
 /** Returns the supported language of a tag, such as `de` for `de-AT`; null if there is none. */
@@ -75,13 +75,13 @@ const numbers = new Intl.NumberFormat(locale);
 /** The English texts, which are the fallback. */
 let english: Texts = first;
 /** The texts in the user's language. */
-let own: Texts = {};
+let localTexts: Texts = {};
 /** The texts for refusals and emoji groups (`answers.ts`), in the user's language if available. */
-let said: Readonly<Record<string, string>> = {};
+let answerTexts: Readonly<Record<string, string>> = {};
 
 /** Adds the lazily loaded English texts. */
-export const learnEnglish = (texts: Texts, answers: typeof said): void => {
-  said = { ...answers, ...said };
+export const addEnglishTexts = (texts: Texts, answers: typeof answerTexts): void => {
+  answerTexts = { ...answers, ...answerTexts };
   english = { ...english, ...texts };
 };
 
@@ -96,54 +96,54 @@ export async function loadWords(part: 'first' | 'rest'): Promise<void> {
     readonly texts: Texts;
     readonly said?: Readonly<Record<string, string>>;
   } | null;
-  own = { ...own, ...found?.texts };
-  said = { ...said, ...found?.said };
+  localTexts = { ...localTexts, ...found?.texts };
+  answerTexts = { ...answerTexts, ...found?.said };
 }
 
 /** The union of the placeholder names in a text, such as `'name'` for `'Hello {name}'`. */
-type PlaceholdersIn<Text> = Text extends `${string}{${infer Place}}${infer Rest}`
-  ? Place | PlaceholdersIn<Rest>
+type PlaceholdersIn<Text> = Text extends `${string}{${infer Placeholder}}${infer Rest}`
+  ? Placeholder | PlaceholdersIn<Rest>
   : never;
 type PlaceholdersOf<Text> = Text extends string
   ? PlaceholdersIn<Text>
   : 'n' | PlaceholdersIn<Text[keyof Text]>;
 
 /** The type of `say`. A missing placeholder value is a compile error. `Free` is the type of the inline texts allowed. */
-export type Say<English, Value = string | number, Said = string, Free extends string = never> = <
+export type Say<English, Value = string | number, Result = string, Free extends string = never> = <
   const Name extends (keyof English & string) | Free,
 >(
   name: Name,
-  ...places: [PlaceholdersOf<Name extends keyof English ? English[Name] : Name>] extends [never]
+  ...values: [PlaceholdersOf<Name extends keyof English ? English[Name] : Name>] extends [never]
     ? []
     : [Readonly<Record<PlaceholdersOf<Name extends keyof English ? English[Name] : Name>, Value>>]
-) => Said;
+) => Result;
 
 const PLACEHOLDER = /\{(\w+)\}/;
 
 /** Looks up a text and fills its placeholders. The value `n` selects the plural form. */
-function filled(
+function fillText(
   name: string,
-  places: Readonly<Record<string, ComponentChildren>> = {},
+  values: Readonly<Record<string, ComponentChildren>> = {},
 ): readonly ComponentChildren[] {
-  const text = own[name] ?? english[name] ?? name;
-  const form = typeof text === 'string' ? text : (text[rules.select(Number(places['n']))] ?? text.other);
+  const text = localTexts[name] ?? english[name] ?? name;
+  const form = typeof text === 'string' ? text : (text[rules.select(Number(values['n']))] ?? text.other);
   return form.split(PLACEHOLDER).map((part, at) => {
-    const value = at % 2 === 0 ? part : places[part];
+    const value = at % 2 === 0 ? part : values[part];
     return typeof value === 'number' ? numbers.format(value) : value;
   });
 }
 
 /** Returns a translated text with elements, such as links, in its placeholders. */
-export const sayWith = filled as Say<typeof first, ComponentChildren, ComponentChildren[]>;
+export const sayWith = fillText as Say<typeof first, ComponentChildren, ComponentChildren[]>;
 
 /** Returns a text in the user's language, with its placeholders filled. */
-export const say = ((name: string, places?: Readonly<Record<string, string | number>>) =>
-  filled(name, places).map(String).join('')) as Say<typeof first>;
+export const say = ((name: string, values?: Readonly<Record<string, string | number>>) =>
+  fillText(name, values).map(String).join('')) as Say<typeof first>;
 
 /** Joins names, as in `ann, ben and carla`. English uses `en-GB`, which has no comma before `and`. */
 const list = new Intl.ListFormat(language === 'en' ? 'en-GB' : language);
-export const listed = (names: readonly string[]): string => list.format(names);
+export const formatList = (names: readonly string[]): string => list.format(names);
 
 /** Returns the translated refusal or emoji group name for a key of `answers.ts`; null if there is none, or it is not loaded. */
-export const answer = (key: string, places: Readonly<Record<string, string>> = {}): string | null =>
-  said[key]?.replaceAll(/\{(\w+)\}/g, (_, name: string) => places[name] ?? '').trim() ?? null;
+export const answerText = (key: string, values: Readonly<Record<string, string>> = {}): string | null =>
+  answerTexts[key]?.replaceAll(/\{(\w+)\}/g, (_, name: string) => values[name] ?? '').trim() ?? null;
