@@ -50,7 +50,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
         <section class="card picture" aria-label="The nodes">
           <Stage
             actors={playing === null ? live : replayScene(playing, ids, nowMs)}
-            flightsAt={(ms) => (playing === null ? store.flights.at(ms) : replayFlights(playing, ms))}
+            flightsAt={(ms) => (playing === null ? store.flights.activeAt(ms) : replayFlights(playing, ms))}
           />
           {playing === null ? (
             <Legend />
@@ -139,7 +139,7 @@ function useButtons(): ButtonsState {
 const root = document.getElementById('page');
 if (root !== null) {
   const store = new Store();
-  readFeeds((message) => store.hear(message));
+  readFeeds((message) => store.receive(message));
   render(<ClusterPage store={store} />, root);
 }
 

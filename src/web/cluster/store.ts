@@ -33,10 +33,10 @@ export class Store {
   #shownAtMs = 0;
   #guide: GuideStage = 'kill';
 
-  hear(message: PageMessage): void {
+  receive(message: PageMessage): void {
     const nowMs = pageNowMs();
     this.#view = applyMessage(this.#view, message, nowMs);
-    this.flights.hear(message, nowMs);
+    this.flights.receive(message, nowMs);
     if (message.kind === 'sample') this.history.add(message, nowMs);
   }
 

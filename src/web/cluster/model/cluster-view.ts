@@ -281,7 +281,7 @@ export class Flights {
   #made = 0;
 
   /** Starts animations for the Raft messages that a node reports. */
-  hear(message: PageMessage, nowMs: number): void {
+  receive(message: PageMessage, nowMs: number): void {
     if (message.kind === 'sample')
       for (const { to, what, entries } of message.sent) {
         const look = what === 'append' && entries === 0 ? 'heartbeat' : TRAFFIC_LOOK[what];
@@ -295,7 +295,7 @@ export class Flights {
   }
 
   /** Drops the finished animations, and returns the others. */
-  at(nowMs: number): readonly Flight[] {
+  activeAt(nowMs: number): readonly Flight[] {
     this.#flights = this.#flights.filter(({ endMs }) => endMs > nowMs);
     return this.#flights;
   }
