@@ -43,7 +43,7 @@ export class Store {
   /** Updates the verdict and the tutorial step, and returns the state to render. */
   show(): Shown {
     const nowMs = pageNowMs();
-    if (nowMs - this.#shownAtMs > BUSY_MS) this.#view = { ...this.#view, listensSinceMs: nowMs };
+    if (nowMs - this.#shownAtMs > BUSY_MS) this.#view = { ...this.#view, awakeSinceMs: nowMs };
     this.#shownAtMs = nowMs;
     const verdict = summarizeHealth(this.#view, this.#ledAtMs, nowMs);
     if (verdict.kind === 'led') this.#ledAtMs = nowMs;

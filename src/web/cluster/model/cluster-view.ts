@@ -20,7 +20,7 @@ export interface ClusterView {
   /** The process state of each node, for the buttons; null on a page without buttons. */
   readonly controls: readonly ControlledNode[] | null;
   /** The time since which the page has been running without a stall. Nodes are not blamed for silence before it. */
-  readonly listensSinceMs: number;
+  readonly awakeSinceMs: number;
 }
 
 export interface NodeView {
@@ -49,7 +49,7 @@ export interface ClusterEvent {
 
 export type PageMessage = StreamMessage | ControlsMessage;
 
-export const EMPTY_VIEW: ClusterView = { nodes: [], events: [], controls: null, listensSinceMs: 0 };
+export const EMPTY_VIEW: ClusterView = { nodes: [], events: [], controls: null, awakeSinceMs: 0 };
 
 /** Beyond this limit, the oldest events are dropped. */
 const MAX_EVENTS = 2_000;
@@ -133,15 +133,15 @@ function withEvent(
   const key = `${id} ${pid} ${seq}`;
   const { events } = view;
   if (events.some((other) => other.key === key)) return events;
-  const news: ClusterEvent = {
+  const added: ClusterEvent = {
     node: id,
     atMs: pageTimeOf(node?.clock ?? UNKNOWN_CLOCK, atMs),
     what,
     pid,
     key,
   };
-  const place = events.findLastIndex((other) => other.atMs <= news.atMs) + 1;
-  return [...events.slice(0, place), news, ...events.slice(place)].slice(-MAX_EVENTS);
+  const index = events.findLastIndex((other) => other.atMs <= added.atMs) + 1;
+  return [...events.slice(0, index), added, ...events.slice(index)].slice(-MAX_EVENTS);
 }
 
 /** How far a node's clock is behind the page's; null while unknown. */
@@ -150,7 +150,7 @@ type Clock = { readonly behindMs: number } | null;
 const UNKNOWN_CLOCK: Clock = null;
 
 /** Smaller clock offsets are ignored. On one machine they only mean that a busy page received messages late. */
-const SAME_MS = 500;
+const MIN_CLOCK_OFFSET_MS = 500;
 
 /** Updates the estimate of a node's clock offset. It keeps the smallest difference seen, which includes the least network delay. */
 function clockFrom(before: Clock, sentAtMs: number, heardAtMs: number): Clock {
@@ -160,7 +160,7 @@ function clockFrom(before: Clock, sentAtMs: number, heardAtMs: number): Clock {
 
 /** Converts a node's timestamp to the page's clock. */
 function pageTimeOf(clock: Clock, atMs: number): number {
-  return clock === null || Math.abs(clock.behindMs) < SAME_MS ? atMs : atMs + clock.behindMs;
+  return clock === null || Math.abs(clock.behindMs) < MIN_CLOCK_OFFSET_MS ? atMs : atMs + clock.behindMs;
 }
 
 /** The state of a node, as the page sees it. `silent`: the stream is open, but no messages arrive. */
@@ -179,7 +179,7 @@ export function presenceOf(view: ClusterView, node: NodeView, nowMs: number): Pr
   if (control?.state === 'paused' || control?.state === 'cut-off') return control.state;
   if (node.heardAtMs === null || node.sample === null) return 'opening';
   // Silence is counted only since the browser's last stall, because messages from that time may still be queued.
-  return nowMs - Math.max(node.heardAtMs, view.listensSinceMs) > SILENT_AFTER_MS ? 'silent' : 'up';
+  return nowMs - Math.max(node.heardAtMs, view.awakeSinceMs) > SILENT_AFTER_MS ? 'silent' : 'up';
 }
 
 /** A node as the diagram draws it. */
@@ -247,7 +247,7 @@ export interface Flight {
 const FLIGHT_MS = 600;
 const VOTE_FLIGHT_MS = 900;
 /** The minimum interval between animated messages of one kind from one node to another. */
-const EVERY_MS: Readonly<Record<FlightLook, number>> = {
+const MIN_INTERVAL_MS: Readonly<Record<FlightLook, number>> = {
   heartbeat: 600,
   answer: 600,
   entries: 250,
@@ -278,7 +278,7 @@ export const VOTE_LOOK: Readonly<Record<VoteMessage, FlightLook>> = {
 export class Flights {
   #flights: readonly Flight[] = [];
   readonly #lastMs = new Map<string, number>();
-  #made = 0;
+  #count = 0;
 
   /** Starts animations for the Raft messages that a node reports. */
   receive(message: PageMessage, nowMs: number): void {
@@ -300,13 +300,13 @@ export class Flights {
     return this.#flights;
   }
 
-  #send(flight: Pick<Flight, 'from' | 'to' | 'look' | 'count'>, nowMs: number, tookMs: number): void {
+  #send(flight: Pick<Flight, 'from' | 'to' | 'look' | 'count'>, nowMs: number, durationMs: number): void {
     const kind = `${flight.from} ${flight.to} ${flight.look}`;
-    if (nowMs - (this.#lastMs.get(kind) ?? 0) < EVERY_MS[flight.look]) return;
+    if (nowMs - (this.#lastMs.get(kind) ?? 0) < MIN_INTERVAL_MS[flight.look]) return;
     this.#lastMs.set(kind, nowMs);
-    this.#made += 1;
-    const news = { ...flight, key: `${this.#made}`, startMs: nowMs, endMs: nowMs + tookMs };
-    this.#flights = [...this.#flights, news];
+    this.#count += 1;
+    const added = { ...flight, key: `${this.#count}`, startMs: nowMs, endMs: nowMs + durationMs };
+    this.#flights = [...this.#flights, added];
   }
 }
 

@@ -59,7 +59,7 @@ it('accuses no node that it may only not have heard', () => {
     'no response from any node for 5.0 s. Is this machine busy?',
   );
   // The browser had no time for the page until a moment ago.
-  expect(summarizeHealth({ ...heard, listensSinceMs: OVER_MS - 100 }, null, OVER_MS).kind).toBe('led');
+  expect(summarizeHealth({ ...heard, awakeSinceMs: OVER_MS - 100 }, null, OVER_MS).kind).toBe('led');
   const away = viewOf([...ABOUT, n1, n2, n3, down('n1'), down('n2'), down('n3')]);
   expect(summarizeHealth(away, null, OVER_MS).text).toBe('no node can be reached from this browser');
 });
