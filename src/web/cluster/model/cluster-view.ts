@@ -229,14 +229,14 @@ export function stateLabel({ presence, role }: Pick<DiagramNode, 'presence' | 'r
 }
 
 /** The shape of an animated message. Each kind has its own shape, so they can be told apart without colour. */
-export type FlightLook = 'heartbeat' | 'entries' | 'answer' | 'request' | 'yes' | 'no';
+export type FlightShape = 'heartbeat' | 'entries' | 'answer' | 'request' | 'yes' | 'no';
 
 /** An animated message from one node to another. It may stand for several that were sent together. */
 export interface Flight {
   readonly key: string;
   readonly from: string;
   readonly to: string;
-  readonly look: FlightLook;
+  readonly shape: FlightShape;
   /** The number of log entries that it carries. */
   readonly count: number;
   readonly startMs: number;
@@ -247,7 +247,7 @@ export interface Flight {
 const FLIGHT_MS = 600;
 const VOTE_FLIGHT_MS = 900;
 /** The minimum interval between animated messages of one kind from one node to another. */
-const MIN_INTERVAL_MS: Readonly<Record<FlightLook, number>> = {
+const MIN_INTERVAL_MS: Readonly<Record<FlightShape, number>> = {
   heartbeat: 600,
   answer: 600,
   entries: 250,
@@ -256,7 +256,7 @@ const MIN_INTERVAL_MS: Readonly<Record<FlightLook, number>> = {
   no: 0,
 };
 
-const TRAFFIC_LOOK: Readonly<Record<StreamTraffic['what'], FlightLook>> = {
+const TRAFFIC_SHAPE: Readonly<Record<StreamTraffic['what'], FlightShape>> = {
   heartbeat: 'heartbeat',
   append: 'entries',
   answer: 'answer',
@@ -264,7 +264,7 @@ const TRAFFIC_LOOK: Readonly<Record<StreamTraffic['what'], FlightLook>> = {
   other: 'answer',
 };
 
-export const VOTE_LOOK: Readonly<Record<VoteMessage, FlightLook>> = {
+export const VOTE_SHAPE: Readonly<Record<VoteMessage, FlightShape>> = {
   'pre-vote': 'request',
   'request-vote': 'request',
   'timeout-now': 'request',
@@ -284,13 +284,13 @@ export class Flights {
   receive(message: PageMessage, nowMs: number): void {
     if (message.kind === 'sample')
       for (const { to, what, entries } of message.sent) {
-        const look = what === 'append' && entries === 0 ? 'heartbeat' : TRAFFIC_LOOK[what];
-        this.#send({ from: message.node, to, look, count: entries }, nowMs, FLIGHT_MS);
+        const shape = what === 'append' && entries === 0 ? 'heartbeat' : TRAFFIC_SHAPE[what];
+        this.#send({ from: message.node, to, shape, count: entries }, nowMs, FLIGHT_MS);
       }
     // Skips votes older than a second, which were sent before the page was loaded.
     else if (message.kind === 'happened' && message.what.kind === 'vote' && nowMs - message.atMs < 1_000) {
       const { to, what } = message.what;
-      this.#send({ from: message.node, to, look: VOTE_LOOK[what], count: 0 }, nowMs, VOTE_FLIGHT_MS);
+      this.#send({ from: message.node, to, shape: VOTE_SHAPE[what], count: 0 }, nowMs, VOTE_FLIGHT_MS);
     }
   }
 
@@ -300,9 +300,9 @@ export class Flights {
     return this.#flights;
   }
 
-  #send(flight: Pick<Flight, 'from' | 'to' | 'look' | 'count'>, nowMs: number, durationMs: number): void {
-    const kind = `${flight.from} ${flight.to} ${flight.look}`;
-    if (nowMs - (this.#lastMs.get(kind) ?? 0) < MIN_INTERVAL_MS[flight.look]) return;
+  #send(flight: Pick<Flight, 'from' | 'to' | 'shape' | 'count'>, nowMs: number, durationMs: number): void {
+    const kind = `${flight.from} ${flight.to} ${flight.shape}`;
+    if (nowMs - (this.#lastMs.get(kind) ?? 0) < MIN_INTERVAL_MS[flight.shape]) return;
     this.#lastMs.set(kind, nowMs);
     this.#count += 1;
     const added = { ...flight, key: `${this.#count}`, startMs: nowMs, endMs: nowMs + durationMs };

@@ -1,6 +1,6 @@
 /* Reconstructs leader changes from the nodes' events, for the cluster page's failover cards, timeline and slow-motion replay. */
 
-import { VOTE_LOOK, type DiagramNode, type Flight, type ClusterEvent } from './cluster-view.ts';
+import { VOTE_SHAPE, type DiagramNode, type Flight, type ClusterEvent } from './cluster-view.ts';
 
 /** The period in which one node was leader, starting at its election. */
 export interface LeaderTerm {
@@ -264,7 +264,7 @@ export function replayFlights(replay: Replay, nowMs: number): readonly Flight[] 
         key,
         from: node,
         to: what.to,
-        look: VOTE_LOOK[what.what],
+        shape: VOTE_SHAPE[what.what],
         count: 0,
         startMs,
         endMs: startMs + FLIGHT_MS,

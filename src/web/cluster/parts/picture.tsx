@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { stateLabel, type DiagramNode, type Flight, type FlightLook } from '../model/cluster-view.ts';
+import { stateLabel, type DiagramNode, type Flight, type FlightShape } from '../model/cluster-view.ts';
 import { pageNowMs } from '../store.ts';
 
 interface StageProps {
@@ -88,11 +88,11 @@ function FlightLayer({ places, actors, flightsAt }: FlightLayerProps): JSX.Eleme
         return (
           <g
             key={flight.key}
-            class={`flight ${flight.look}`}
+            class={`flight ${flight.shape}`}
             transform={`translate(${x} ${y})`}
             opacity={isLost ? 1 - share : 1}
           >
-            <Shape look={flight.look} />
+            <Shape shape={flight.shape} />
             {flight.count > 1 && (
               <text y="-9">{flight.count > 999 ? `${Math.round(flight.count / 1_000)}k` : flight.count}</text>
             )}
@@ -104,8 +104,8 @@ function FlightLayer({ places, actors, flightsAt }: FlightLayerProps): JSX.Eleme
 }
 
 /** The shape of a message, in the diagram and in the legend. */
-function Shape({ look }: { readonly look: FlightLook }): JSX.Element {
-  switch (look) {
+function Shape({ shape }: { readonly shape: FlightShape }): JSX.Element {
+  switch (shape) {
     case 'heartbeat':
       return <circle r="3.5" />;
     case 'answer':
@@ -119,7 +119,7 @@ function Shape({ look }: { readonly look: FlightLook }): JSX.Element {
     case 'no':
       return <path class="stroke" d="M -5 -5 L 5 5 M 5 -5 L -5 5" />;
     default:
-      return look satisfies never;
+      return shape satisfies never;
   }
 }
 
@@ -139,7 +139,7 @@ function useFrames(): number | null {
   return nowMs;
 }
 
-const WORDS: readonly (readonly [FlightLook, string])[] = [
+const WORDS: readonly (readonly [FlightShape, string])[] = [
   ['heartbeat', 'heartbeat'],
   ['entries', 'log entries'],
   ['answer', 'answer'],
@@ -152,10 +152,10 @@ const WORDS: readonly (readonly [FlightLook, string])[] = [
 export function Legend(): JSX.Element {
   return (
     <ul class="legend" aria-hidden="true">
-      {WORDS.map(([look, word]) => (
-        <li key={look}>
-          <svg viewBox="-10 -10 20 20" class={`flight ${look}`}>
-            <Shape look={look} />
+      {WORDS.map(([shape, word]) => (
+        <li key={shape}>
+          <svg viewBox="-10 -10 20 20" class={`flight ${shape}`}>
+            <Shape shape={shape} />
           </svg>
           {word}
         </li>
