@@ -24,7 +24,7 @@ export interface Failover {
    */
   readonly startsWith: 'last-message' | 'broken-connection' | 'first-doubt';
   /** When the new leader first committed an entry, and so could acknowledge commands; null if that has not been seen. */
-  readonly answersMs: number | null;
+  readonly recoveredMs: number | null;
   /** `died`: a connection to the old leader broke. `silent`: it only stopped responding. `planned`: it handed over leadership. */
   readonly cause: 'died' | 'silent' | 'planned';
   /** The events during the failover, oldest first. */
@@ -82,8 +82,8 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
       atMs >= doubtMs - BEFORE_DOUBT_MS,
   );
   const lastHeardMs = heard.length > 0 ? Math.max(...heard) : (broken?.atMs ?? doubtMs);
-  const answers = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
-  const endMs = (answers ?? won).atMs + AFTERMATH_MS;
+  const firstCommit = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
+  const endMs = (firstCommit ?? won).atMs + AFTERMATH_MS;
   const isPlanned = ownChanges.some(({ what }) => what.reason === 'asked-to-take-over');
   return {
     old: { leader: old.node, term: old.what.term },
@@ -92,7 +92,7 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
     lastHeardMs: Math.min(lastHeardMs, doubtMs),
     startsWith:
       heard.length > 0 ? 'last-message' : broken === undefined ? 'first-doubt' : 'broken-connection',
-    answersMs: answers?.atMs ?? null,
+    recoveredMs: firstCommit?.atMs ?? null,
     cause: isPlanned ? 'planned' : broken === undefined ? 'silent' : 'died',
     events: events.filter(({ atMs }) => atMs >= lastHeardMs && atMs <= endMs),
   };
@@ -139,7 +139,7 @@ interface Step {
 
 /** The steps from one leader to the next, without failed attempts. Pure. */
 export function stepsOf(failover: Failover): readonly Step[] {
-  const { old, lastHeardMs, startsWith, answersMs, events } = failover;
+  const { old, lastHeardMs, startsWith, recoveredMs, events } = failover;
   const beginning: Step = {
     afterMs: 0,
     node: old.leader,
@@ -153,7 +153,7 @@ export function stepsOf(failover: Failover): readonly Step[] {
   };
   const seen = new Set<string>();
   const steps = events.flatMap((event) => {
-    const words = answersMs !== null && event.atMs > answersMs ? null : describeEvent(event, failover);
+    const words = recoveredMs !== null && event.atMs > recoveredMs ? null : describeEvent(event, failover);
     if (words === null || seen.has(words.text)) return [];
     seen.add(words.text);
     return [{ afterMs: Math.max(0, event.atMs - lastHeardMs), node: event.node, ...words }];

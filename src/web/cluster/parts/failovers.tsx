@@ -54,9 +54,9 @@ export function Failovers(props: FailoversProps): JSX.Element {
               <time>{new Date(failover.lastHeardMs).toLocaleTimeString('en-GB')}</time>
               <span>{titleOf(failover)}</span>
               <strong>
-                {failover.answersMs === null
+                {failover.recoveredMs === null
                   ? '…'
-                  : formatDuration(failover.answersMs - failover.lastHeardMs)}
+                  : formatDuration(failover.recoveredMs - failover.lastHeardMs)}
               </strong>
             </li>
           ))}
@@ -76,11 +76,11 @@ interface FailoverCardProps {
 
 /** Shows how long clients got no response during a failover, and the steps of the election. */
 function FailoverCard({ failover, playing, stepsUrl, onReplay }: FailoverCardProps): JSX.Element {
-  const { lastHeardMs, answersMs } = failover;
+  const { lastHeardMs, recoveredMs } = failover;
   return (
     <article class="card failover">
       <header>
-        <p class="gap">{answersMs === null ? '…' : formatDuration(answersMs - lastHeardMs)}</p>
+        <p class="gap">{recoveredMs === null ? '…' : formatDuration(recoveredMs - lastHeardMs)}</p>
         <p>
           <strong>{titleOf(failover)}</strong>
           <br />

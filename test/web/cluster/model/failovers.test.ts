@@ -16,7 +16,7 @@ it('a failover lasts from the last word of the old leader to the first commit of
     cause: 'died',
     startsWith: 'last-message',
   });
-  expect(Math.round((failover?.answersMs ?? 0) - (failover?.lastHeardMs ?? 0))).toBe(245);
+  expect(Math.round((failover?.recoveredMs ?? 0) - (failover?.lastHeardMs ?? 0))).toBe(245);
 });
 
 it('tells its steps in the words of the paper, in their order, each once', () => {
@@ -74,7 +74,7 @@ it('an outage that nobody watched lasts from the death of the leader, though who
     happened('n2', 3, OUTAGE_MS + 93, { kind: 'first-commit', term: 5, index: 17 }),
   ]);
   const [failover] = failoversIn(outage);
-  expect(Math.round(failover!.answersMs! - failover!.lastHeardMs)).toBe(OUTAGE_MS + 88);
+  expect(Math.round(failover!.recoveredMs! - failover!.lastHeardMs)).toBe(OUTAGE_MS + 88);
 });
 
 it('says who led when, and that the last one still does', () => {
