@@ -13,7 +13,7 @@ import {
   replayFlights,
   replayScene,
   replayStep,
-  slownessOf,
+  slowdownOf,
   type Replay,
 } from './model/failovers.ts';
 import { guideText, withoutDuration, type Verdict } from './model/verdict.ts';
@@ -56,7 +56,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
             <Legend />
           ) : (
             <p class="caption">
-              <strong>{Math.round(slownessOf(playing.failover))} times slower:</strong>{' '}
+              <strong>{Math.round(slowdownOf(playing.failover))} times slower:</strong>{' '}
               {captionOf(playing, nowMs)}
             </p>
           )}

@@ -35,7 +35,7 @@ export interface Failover {
  * The largest expected difference between the times at which two nodes last heard from a leader. Events this long before the first node lost the
  * leader are ignored.
  */
-const BEFORE_DOUBT_MS = 3_000;
+const MAX_CONTACT_SPREAD_MS = 3_000;
 /** Events up to this long after a failover still belong to it, such as the last votes and new followers. */
 const AFTERMATH_MS = 100;
 
@@ -45,13 +45,13 @@ const isRole = (event: ClusterEvent): event is RoleChange => event.what.kind ===
 /** Every election that was won, the oldest first. Pure. */
 function electionsIn(events: readonly ClusterEvent[]): readonly RoleChange[] {
   const won = events.filter(isRole).filter(({ what }) => what.role === 'leader');
-  return won.filter(({ what }, place) => won.findIndex((other) => other.what.term === what.term) === place);
+  return won.filter(({ what }, index) => won.findIndex((other) => other.what.term === what.term) === index);
 }
 
 /** Returns the leader changes that the page has seen from their start, oldest first. Pure. */
 export function failoversIn(events: readonly ClusterEvent[]): readonly Failover[] {
   const elections = electionsIn(events);
-  return elections.slice(1).map((won, place) => failoverTo(won, elections[place] ?? won, events));
+  return elections.slice(1).map((won, index) => failoverTo(won, elections[index] ?? won, events));
 }
 
 /** Reconstructs a failover from the events between two won elections, `old` and `won`. */
@@ -63,10 +63,10 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
   const followed = roles.findLastIndex(({ node, what }) => node === won.node && what.leader === old.node);
   const ownChanges = roles.slice(followed + 1).filter(({ node }) => node === won.node);
   // When the first node stopped following the old leader.
-  const doubtMs = leaderLostAt(roles, old.node) ?? ownChanges[0]?.atMs ?? won.atMs;
+  const leaderLostMs = leaderLostAt(roles, old.node) ?? ownChanges[0]?.atMs ?? won.atMs;
   // The times at which the other nodes last received a message from the old leader.
-  const heard = roles.flatMap(({ node, what, atMs }) =>
-    node !== old.node && what.leaderHeardAtMs !== null && atMs >= doubtMs - BEFORE_DOUBT_MS
+  const contactTimes = roles.flatMap(({ node, what, atMs }) =>
+    node !== old.node && what.leaderHeardAtMs !== null && atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS
       ? [what.leaderHeardAtMs]
       : [],
   );
@@ -79,9 +79,9 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
         : node !== old.node && what.kind === 'peer' && what.peer === old.node) &&
       what.kind === 'peer' &&
       what.what === 'disconnected' &&
-      atMs >= doubtMs - BEFORE_DOUBT_MS,
+      atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS,
   );
-  const lastHeardMs = heard.length > 0 ? Math.max(...heard) : (broken?.atMs ?? doubtMs);
+  const lastHeardMs = contactTimes.length > 0 ? Math.max(...contactTimes) : (broken?.atMs ?? leaderLostMs);
   const firstCommit = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
   const endMs = (firstCommit ?? won).atMs + AFTERMATH_MS;
   const isPlanned = ownChanges.some(({ what }) => what.reason === 'asked-to-take-over');
@@ -89,9 +89,9 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
     old: { leader: old.node, term: old.what.term },
     leader: won.node,
     term,
-    lastHeardMs: Math.min(lastHeardMs, doubtMs),
+    lastHeardMs: Math.min(lastHeardMs, leaderLostMs),
     startsWith:
-      heard.length > 0 ? 'last-message' : broken === undefined ? 'first-doubt' : 'broken-connection',
+      contactTimes.length > 0 ? 'last-message' : broken === undefined ? 'first-doubt' : 'broken-connection',
     recoveredMs: firstCommit?.atMs ?? null,
     cause: isPlanned ? 'planned' : broken === undefined ? 'silent' : 'died',
     events: events.filter(({ atMs }) => atMs >= lastHeardMs && atMs <= endMs),
@@ -100,30 +100,30 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
 
 /**
  * Returns when the first node stopped following the old leader; undefined if no node had followed it. It ignores nodes that restarted, and nodes that
- * lost the leader `BEFORE_DOUBT_MS` or more before the last one did.
+ * lost the leader `MAX_CONTACT_SPREAD_MS` or more before the last one did.
  */
 function leaderLostAt(roles: readonly RoleChange[], old: string): number | undefined {
   const nodes = new Set(roles.map(({ node }) => node).filter((node) => node !== old));
-  const given = [...nodes].flatMap((node) => {
+  const lostTimes = [...nodes].flatMap((node) => {
     const own = roles.filter((event) => event.node === node);
     const followed = own.findLastIndex(({ what }) => what.leader === old);
     const next = own[followed + 1];
     return followed === -1 || next?.pid !== own[followed]?.pid ? [] : [next?.atMs ?? 0];
   });
-  const lastMs = Math.max(...given);
-  return given.length === 0
+  const lastMs = Math.max(...lostTimes);
+  return lostTimes.length === 0
     ? undefined
-    : Math.min(...given.filter((atMs) => atMs > lastMs - BEFORE_DOUBT_MS));
+    : Math.min(...lostTimes.filter((atMs) => atMs > lastMs - MAX_CONTACT_SPREAD_MS));
 }
 
 /** Returns the period of each leader. Pure. */
 export function leaderTermsIn(events: readonly ClusterEvent[]): readonly LeaderTerm[] {
   const failovers = failoversIn(events);
-  return electionsIn(events).map(({ node, what, atMs }, place) => ({
+  return electionsIn(events).map(({ node, what, atMs }, index) => ({
     leader: node,
     term: what.term,
     fromMs: atMs,
-    toMs: failovers[place]?.lastHeardMs ?? null,
+    toMs: failovers[index]?.lastHeardMs ?? null,
   }));
 }
 
@@ -206,7 +206,7 @@ function describeEvent(
 }
 
 /** The duration of a replay. The real failover takes a fraction of a second. */
-const PLAYS_MS = 9_000;
+const REPLAY_MS = 9_000;
 const BEFORE_MS = 800;
 const AFTER_MS = 1_500;
 const FLIGHT_MS = 900;
@@ -218,24 +218,24 @@ export interface Replay {
 }
 
 /** Returns the real duration of a failover. */
-const lastsMs = ({ lastHeardMs, events }: Failover): number =>
+const durationOf = ({ lastHeardMs, events }: Failover): number =>
   Math.max(1, (events.at(-1)?.atMs ?? lastHeardMs) - lastHeardMs);
 
 /** The replay's slowdown factor. */
-export const slownessOf = (failover: Failover): number => PLAYS_MS / lastsMs(failover);
+export const slowdownOf = (failover: Failover): number => REPLAY_MS / durationOf(failover);
 
 /** Converts an event's time to the time at which the replay shows it. */
-function seenAtMs({ failover, startedAtMs }: Replay, atMs: number): number {
-  return startedAtMs + BEFORE_MS + (atMs - failover.lastHeardMs) * slownessOf(failover);
+function replayTimeOf({ failover, startedAtMs }: Replay, atMs: number): number {
+  return startedAtMs + BEFORE_MS + (atMs - failover.lastHeardMs) * slowdownOf(failover);
 }
 
 export const isOver = ({ startedAtMs }: Replay, nowMs: number): boolean =>
-  nowMs > startedAtMs + BEFORE_MS + PLAYS_MS + AFTER_MS;
+  nowMs > startedAtMs + BEFORE_MS + REPLAY_MS + AFTER_MS;
 
 /** Returns the state of each node at a moment of the replay. Pure. */
 export function replayScene(replay: Replay, nodes: readonly string[], nowMs: number): readonly DiagramNode[] {
   const { old, events, cause, term } = replay.failover;
-  const happened = events.filter(({ atMs }) => seenAtMs(replay, atMs) <= nowMs);
+  const happened = events.filter(({ atMs }) => replayTimeOf(replay, atMs) <= nowMs);
   const isLost = nowMs >= replay.startedAtMs + BEFORE_MS && cause !== 'planned';
   return nodes.map((id): DiagramNode => {
     const role = happened
@@ -257,7 +257,7 @@ export function replayScene(replay: Replay, nodes: readonly string[], nowMs: num
 /** Returns the vote messages in flight at a moment of the replay. Pure. */
 export function replayFlights(replay: Replay, nowMs: number): readonly Flight[] {
   return replay.failover.events.flatMap(({ key, node, atMs, what }) => {
-    const startMs = seenAtMs(replay, atMs);
+    const startMs = replayTimeOf(replay, atMs);
     if (what.kind !== 'vote' || nowMs < startMs || nowMs > startMs + FLIGHT_MS) return [];
     return [
       {
@@ -276,5 +276,5 @@ export function replayFlights(replay: Replay, nowMs: number): readonly Flight[] 
 /** Returns the last step that the replay has reached. Pure. */
 export function replayStep(replay: Replay, nowMs: number): Step | undefined {
   const { lastHeardMs } = replay.failover;
-  return stepsOf(replay.failover).findLast(({ afterMs }) => seenAtMs(replay, lastHeardMs + afterMs) <= nowMs);
+  return stepsOf(replay.failover).findLast(({ afterMs }) => replayTimeOf(replay, lastHeardMs + afterMs) <= nowMs);
 }
