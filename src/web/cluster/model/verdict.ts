@@ -23,7 +23,7 @@ export function summarizeHealth(view: ClusterView, ledAtMs: number | null, nowMs
   const voters = view.nodes.filter(({ member }) => member === 'voter');
   const up = voters.filter((node) => presenceOf(view, node, nowMs) === 'up');
   const term = Math.max(0, ...up.map(({ sample }) => sample?.term ?? 0));
-  const without = (kind: Verdict['kind'], text: string): Verdict => ({
+  const leaderless = (kind: Verdict['kind'], text: string): Verdict => ({
     kind,
     text,
     leader: null,
@@ -31,7 +31,7 @@ export function summarizeHealth(view: ClusterView, ledAtMs: number | null, nowMs
     spare: 0,
   });
   if (voters.every((node) => presenceOf(view, node, nowMs) === 'opening'))
-    return without('opening', 'connecting to the nodes');
+    return leaderless('opening', 'connecting to the nodes');
   const quorum = quorumOf(voters.length);
   const leader = leaderAmong(up);
   // The followers include the leader itself.
@@ -42,23 +42,23 @@ export function summarizeHealth(view: ClusterView, ledAtMs: number | null, nowMs
     const spare = Math.min(spareVotes, copies.spare ?? spareVotes);
     const loss =
       spare === 0 ? "can't lose another node" : `can lose ${spare} more ${spare === 1 ? 'node' : 'nodes'}`;
-    const why = spare < spareVotes ? `: ${lackingText(copies)}` : '';
-    const text = `leader ${leader.id}, term ${leader.sample.term}, ${loss}${why}`;
+    const reason = spare < spareVotes ? `: ${lackingText(copies)}` : '';
+    const text = `leader ${leader.id}, term ${leader.sample.term}, ${loss}${reason}`;
     return { kind: 'led', text, leader: leader.id, term: leader.sample.term, spare };
   }
   const forMs = ledAtMs === null ? null : nowMs - ledAtMs;
   if (up.length < quorum) {
-    const unheard = whyUnheard(view, voters, { missing: quorum - up.length, nowMs });
-    if (unheard !== null) return without('unheard', unheard);
+    const unheard = uncertaintyReason(view, voters, { missing: quorum - up.length, nowMs });
+    if (unheard !== null) return leaderless('unheard', unheard);
     const soFar = forMs === null ? '' : ` for ${formatDuration(forMs)}`;
-    return without(
+    return leaderless(
       'no-quorum',
       `no majority${soFar}: ${up.length} of ${voters.length} nodes up, need ${quorum}`,
     );
   }
   if (up.some(({ sample }) => sample?.role === 'starting'))
-    return without('starting', 'the cluster is starting');
-  return without('electing', forMs === null ? 'electing' : `electing, ${formatDuration(forMs)}`);
+    return leaderless('starting', 'the cluster is starting');
+  return leaderless('electing', forMs === null ? 'electing' : `electing, ${formatDuration(forMs)}`);
 }
 
 /** Returns the verdict's text without its duration, so that screen readers do not announce every tick. */
@@ -76,14 +76,14 @@ const copiesAmong = (view: ClusterView, nowMs: number): Copies =>
   );
 
 /** Returns why the page cannot determine whether there is a majority, or null if it can. `missing` is the number of further nodes that a majority needs. */
-function whyUnheard(
+function uncertaintyReason(
   view: ClusterView,
   voters: readonly NodeView[],
   { missing, nowMs }: { readonly missing: number; readonly nowMs: number },
 ): string | null {
-  const are = (presence: string): readonly NodeView[] =>
+  const votersWith = (presence: string): readonly NodeView[] =>
     voters.filter((node) => presenceOf(view, node, nowMs) === presence);
-  const silent = are('silent');
+  const silent = votersWith('silent');
   if (silent.length >= missing) {
     const sinceMs = nowMs - Math.max(...silent.map(({ heardAtMs }) => heardAtMs ?? 0));
     const who = silent.length === voters.length ? 'any node' : silent.map(({ id }) => id).join(' and ');
@@ -91,7 +91,7 @@ function whyUnheard(
   }
   // If `conclave up` reports stopped processes, the outage is real and not a problem of the browser.
   const isKnown = view.controls?.some(({ state }) => state !== 'running') === true;
-  return are('down').length === voters.length && !isKnown ? 'no node can be reached from this browser' : null;
+  return votersWith('down').length === voters.length && !isKnown ? 'no node can be reached from this browser' : null;
 }
 
 /** Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet. */
