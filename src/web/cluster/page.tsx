@@ -65,7 +65,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
           <Failovers
             failovers={failoversIn(view.events)}
             playing={playing?.failover.term ?? null}
-            outage={outageMs > LONG_MS ? <OutageCard verdict={verdict} forMs={outageMs} /> : null}
+            outage={outageMs > MIN_OUTAGE_MS ? <OutageCard verdict={verdict} forMs={outageMs} /> : null}
             stepsUrl={hasButtons ? buttons.replay : null}
             onReplay={(failover) => setReplay(failover === null ? null : { failover, startedAtMs: nowMs })}
           />
@@ -76,8 +76,8 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
         </div>
       </div>
       <section class="nodes" aria-label="Each node">
-        {view.nodes.map((node, place) => {
-          const actor = live[place];
+        {view.nodes.map((node, index) => {
+          const actor = live[index];
           return actor === undefined ? null : (
             <NodeCard
               key={node.id}
@@ -85,7 +85,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
               node={node}
               actor={actor}
               nowMs={nowMs}
-              buttons={pressable(buttons, () => setReplay(null))}
+              buttons={withPressHook(buttons, () => setReplay(null))}
             />
           );
         })}
@@ -107,17 +107,17 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
 }
 
 /** Shorter outages get no card. A normal election ends sooner, and its failover card appears instead. */
-const LONG_MS = 1_500;
+const MIN_OUTAGE_MS = 1_500;
 
 const isOutage = ({ kind }: Verdict): boolean => kind === 'no-quorum' || kind === 'electing';
 
 /** Wraps the buttons so that each press first calls `pressed`. The page uses this to stop a replay and show the effect. */
-function pressable(buttons: ButtonsState, pressed: () => void): Buttons | null {
+function withPressHook(buttons: ButtonsState, onPress: () => void): Buttons | null {
   if (buttons === null || buttons === 'link-was-used') return null;
   return {
     ...buttons,
     press: (node, action) => {
-      pressed();
+      onPress();
       return buttons.press(node, action);
     },
   };
@@ -183,8 +183,8 @@ function readFeeds(onMessage: MessageHandler): void {
     }
   };
   const onOtherMessage = (message: PageMessage): void => {
-    const isNews = message.kind === 'about' && message.members.some(({ id }) => !followed.has(id));
-    if (isNews && others === 'read') void refreshNodes().then(readOthers);
+    const hasNewMember = message.kind === 'about' && message.members.some(({ id }) => !followed.has(id));
+    if (hasNewMember && others === 'read') void refreshNodes().then(readOthers);
     onMessage(message);
   };
   const onFirstMessage = (message: PageMessage): void => {
@@ -207,24 +207,24 @@ function follow(
   url: string,
   nodes: Iterable<string>,
   onMessage: MessageHandler,
-  broken: () => void,
-  credential: 'socket' | 'events' = 'socket',
+  onBroken: () => void,
+  transport: 'socket' | 'events' = 'socket',
 ): void {
-  const heard = new Set(nodes);
-  let hasHeard = false;
-  const source = credential === 'socket' ? openSocket(url.replace(/^http/, 'ws')) : openEvents(url);
+  const coveredNodes = new Set(nodes);
+  let hasReceived = false;
+  const source = transport === 'socket' ? openSocket(url.replace(/^http/, 'ws')) : openEvents(url);
   source.addEventListener('message', (event) => {
     const message = JSON.parse((event as MessageEvent<string>).data) as PageMessage;
-    hasHeard = true;
-    if (message.kind === 'about') heard.add(message.node);
+    hasReceived = true;
+    if (message.kind === 'about') coveredNodes.add(message.node);
     onMessage(message);
   });
   const end = (): void => {
     source.close();
-    for (const node of heard) onMessage({ kind: 'link', node, state: 'closed' });
-    broken();
-    const next = credential === 'socket' && !hasHeard ? 'events' : 'socket';
-    setTimeout(() => follow(url, heard, onMessage, broken, next), RETRY_AFTER_MS);
+    for (const node of coveredNodes) onMessage({ kind: 'link', node, state: 'closed' });
+    onBroken();
+    const next = transport === 'socket' && !hasReceived ? 'events' : 'socket';
+    setTimeout(() => follow(url, coveredNodes, onMessage, onBroken, next), RETRY_AFTER_MS);
   };
-  source.addEventListener(credential === 'socket' ? 'close' : 'error', end, { once: true });
+  source.addEventListener(transport === 'socket' ? 'close' : 'error', end, { once: true });
 }
