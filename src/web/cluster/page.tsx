@@ -20,7 +20,7 @@ import { guideText, withoutDuration, type Verdict } from './model/verdict.ts';
 import { liveScene, formatDuration, type PageMessage } from './model/cluster-view.ts';
 import { Charts, LogEnds, Timeline } from './parts/charts.tsx';
 import { Failovers, OutageCard } from './parts/failovers.tsx';
-import { Legend, Stage } from './parts/picture.tsx';
+import { Legend, Diagram } from './parts/picture.tsx';
 import { Store, useShown } from './store.ts';
 import { refreshNodes, openEvents, openSocket, siteNodes } from '../shared/connections/open-connection.ts';
 
@@ -48,8 +48,8 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
       {advice !== null && <p class="guide">{advice}</p>}
       <div class="top">
         <section class="card picture" aria-label="The nodes">
-          <Stage
-            actors={playing === null ? live : replayScene(playing, ids, nowMs)}
+          <Diagram
+            nodes={playing === null ? live : replayScene(playing, ids, nowMs)}
             flightsAt={(ms) => (playing === null ? store.flights.activeAt(ms) : replayFlights(playing, ms))}
           />
           {playing === null ? (
@@ -83,7 +83,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
               key={node.id}
               view={view}
               node={node}
-              actor={actor}
+              state={actor}
               nowMs={nowMs}
               buttons={withPressHook(buttons, () => setReplay(null))}
             />
@@ -101,7 +101,7 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
         <Charts history={store.history} />
       </section>
       <TermsList />
-      <FactsTable view={view} actors={live} nowMs={nowMs} />
+      <FactsTable view={view} states={live} nowMs={nowMs} />
     </main>
   );
 }

@@ -13,19 +13,19 @@ import type { ControlAction, ControlledNode, ProcessState } from '../../../trans
 interface NodeCardProps {
   readonly view: ClusterView;
   readonly node: NodeView;
-  readonly actor: DiagramNode;
+  readonly state: DiagramNode;
   readonly nowMs: number;
   readonly buttons: Buttons | null;
 }
 
 /** The card of a node: its role, its log, and its buttons. */
-export function NodeCard({ view, node, actor, nowMs, buttons }: NodeCardProps): JSX.Element {
+export function NodeCard({ view, node, state, nowMs, buttons }: NodeCardProps): JSX.Element {
   const controlled = view.controls?.find(({ id }) => id === node.id);
   return (
-    <article class={`card node-card ${actor.presence} ${actor.role}`} aria-labelledby={`name-${node.id}`}>
+    <article class={`card node-card ${state.presence} ${state.role}`} aria-labelledby={`name-${node.id}`}>
       <header>
         <h3 id={`name-${node.id}`}>{node.id}</h3>
-        <p class="badge">{stateLabel(actor)}</p>
+        <p class="badge">{stateLabel(state)}</p>
       </header>
       {buttons !== null && controlled !== undefined && (
         <NodeButtons node={node} controlled={controlled} buttons={buttons} />
@@ -153,12 +153,12 @@ async function post(
 
 interface FactsTableProps {
   readonly view: ClusterView;
-  readonly actors: readonly DiagramNode[];
+  readonly states: readonly DiagramNode[];
   readonly nowMs: number;
 }
 
 /** The contents of the cards and the diagram, as a table. */
-export function FactsTable({ view, actors, nowMs }: FactsTableProps): JSX.Element {
+export function FactsTable({ view, states, nowMs }: FactsTableProps): JSX.Element {
   const names = view.nodes[0] === undefined ? [] : factsOf(view.nodes[0], nowMs).map(({ name }) => name);
   return (
     <details class="card">
@@ -180,7 +180,7 @@ export function FactsTable({ view, actors, nowMs }: FactsTableProps): JSX.Elemen
             {view.nodes.map((node, place) => (
               <tr key={node.id}>
                 <th scope="row">{node.id}</th>
-                <td>{actors[place] === undefined ? '–' : stateLabel(actors[place])}</td>
+                <td>{states[place] === undefined ? '–' : stateLabel(states[place])}</td>
                 {factsOf(node, nowMs).map(({ name, value }) => (
                   <td key={name}>{value}</td>
                 ))}

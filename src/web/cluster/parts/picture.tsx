@@ -3,31 +3,31 @@ import { useEffect, useState } from 'preact/hooks';
 import { stateLabel, type DiagramNode, type Flight, type FlightShape } from '../model/cluster-view.ts';
 import { pageNowMs } from '../store.ts';
 
-interface StageProps {
-  readonly actors: readonly DiagramNode[];
+interface DiagramProps {
+  readonly nodes: readonly DiagramNode[];
   readonly flightsAt: (nowMs: number) => readonly Flight[];
 }
 
 /** The SVG diagram of the nodes in a circle, with their election timers and the messages between them. Everything in it is also available as text. */
-export function Stage({ actors, flightsAt }: StageProps): JSX.Element {
-  const places = new Map(actors.map(({ id }, place) => [id, positionOf(place, actors.length)]));
+export function Diagram({ nodes, flightsAt }: DiagramProps): JSX.Element {
+  const places = new Map(nodes.map(({ id }, place) => [id, positionOf(place, nodes.length)]));
   return (
     <svg class="stage" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} aria-hidden="true" focusable="false">
       <g class="lines">
-        {pairs(actors).map(([one, other]) => (
+        {pairs(nodes).map(([one, other]) => (
           <Line key={`${one.id} ${other.id}`} one={one} other={other} places={places} />
         ))}
       </g>
-      <FlightLayer places={places} actors={actors} flightsAt={flightsAt} />
-      {actors.map((actor) => (
-        <NodeMark key={actor.id} actor={actor} at={places.get(actor.id) ?? positionOf(0, 1)} />
+      <FlightLayer places={places} nodes={nodes} flightsAt={flightsAt} />
+      {nodes.map((node) => (
+        <NodeMark key={node.id} node={node} at={places.get(node.id) ?? positionOf(0, 1)} />
       ))}
     </svg>
   );
 }
 
-function pairs(actors: readonly DiagramNode[]): readonly (readonly [DiagramNode, DiagramNode])[] {
-  return actors.flatMap((one, place) => actors.slice(place + 1).map((other) => [one, other] as const));
+function pairs(nodes: readonly DiagramNode[]): readonly (readonly [DiagramNode, DiagramNode])[] {
+  return nodes.flatMap((one, place) => nodes.slice(place + 1).map((other) => [one, other] as const));
 }
 
 interface LineProps {
@@ -42,8 +42,8 @@ function Line({ one, other, places }: LineProps): JSX.Element {
   return <line class={isWhole ? 'whole' : 'broken'} x1={from?.x} y1={from?.y} x2={to?.x} y2={to?.y} />;
 }
 
-function NodeMark({ actor, at }: { readonly actor: DiagramNode; readonly at: Point }): JSX.Element {
-  const { id, presence, role, term, timer } = actor;
+function NodeMark({ node, at }: { readonly node: DiagramNode; readonly at: Point }): JSX.Element {
+  const { id, presence, role, term, timer } = node;
   return (
     <g class={`node ${role} ${presence}`}>
       <circle class="track" cx={at.x} cy={at.y} r={TIMER_RADIUS} />
@@ -56,7 +56,7 @@ function NodeMark({ actor, at }: { readonly actor: DiagramNode; readonly at: Poi
         {id}
       </text>
       <text class="state" x={at.x} y={at.y + 13}>
-        {stateLabel(actor)}
+        {stateLabel(node)}
       </text>
       <text class="term" x={at.x} y={at.y + 29}>
         {presence === 'down' || term === 0 ? '' : `term ${term}`}
@@ -67,16 +67,16 @@ function NodeMark({ actor, at }: { readonly actor: DiagramNode; readonly at: Poi
 
 interface FlightLayerProps {
   readonly places: ReadonlyMap<string, Point>;
-  readonly actors: readonly DiagramNode[];
+  readonly nodes: readonly DiagramNode[];
   readonly flightsAt: (nowMs: number) => readonly Flight[];
 }
 
 /** Animates the messages in flight. Hidden for users who prefer reduced motion, as the cards have the same facts. */
-function FlightLayer({ places, actors, flightsAt }: FlightLayerProps): JSX.Element {
+function FlightLayer({ places, nodes, flightsAt }: FlightLayerProps): JSX.Element {
   const nowMs = useFrames();
   if (nowMs === null) return <g />;
   // A message from or to one of these nodes fades out halfway.
-  const cannotHear = new Set(actors.filter(({ presence }) => presence !== 'up').map(({ id }) => id));
+  const cannotHear = new Set(nodes.filter(({ presence }) => presence !== 'up').map(({ id }) => id));
   return (
     <g class="flights">
       {flightsAt(nowMs).map((flight) => {
