@@ -10,36 +10,36 @@ interface DiagramProps {
 
 /** The SVG diagram of the nodes in a circle, with their election timers and the messages between them. Everything in it is also available as text. */
 export function Diagram({ nodes, flightsAt }: DiagramProps): JSX.Element {
-  const places = new Map(nodes.map(({ id }, place) => [id, positionOf(place, nodes.length)]));
+  const points = new Map(nodes.map(({ id }, index) => [id, positionOf(index, nodes.length)]));
   return (
     <svg class="stage" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} aria-hidden="true" focusable="false">
       <g class="lines">
         {pairs(nodes).map(([one, other]) => (
-          <Line key={`${one.id} ${other.id}`} one={one} other={other} places={places} />
+          <Line key={`${one.id} ${other.id}`} one={one} other={other} points={points} />
         ))}
       </g>
-      <FlightLayer places={places} nodes={nodes} flightsAt={flightsAt} />
+      <FlightLayer points={points} nodes={nodes} flightsAt={flightsAt} />
       {nodes.map((node) => (
-        <NodeMark key={node.id} node={node} at={places.get(node.id) ?? positionOf(0, 1)} />
+        <NodeMark key={node.id} node={node} at={points.get(node.id) ?? positionOf(0, 1)} />
       ))}
     </svg>
   );
 }
 
 function pairs(nodes: readonly DiagramNode[]): readonly (readonly [DiagramNode, DiagramNode])[] {
-  return nodes.flatMap((one, place) => nodes.slice(place + 1).map((other) => [one, other] as const));
+  return nodes.flatMap((one, index) => nodes.slice(index + 1).map((other) => [one, other] as const));
 }
 
 interface LineProps {
   readonly one: DiagramNode;
   readonly other: DiagramNode;
-  readonly places: ReadonlyMap<string, Point>;
+  readonly points: ReadonlyMap<string, Point>;
 }
 
-function Line({ one, other, places }: LineProps): JSX.Element {
-  const [from, to] = [places.get(one.id), places.get(other.id)];
-  const isWhole = one.presence === 'up' && other.presence === 'up';
-  return <line class={isWhole ? 'whole' : 'broken'} x1={from?.x} y1={from?.y} x2={to?.x} y2={to?.y} />;
+function Line({ one, other, points }: LineProps): JSX.Element {
+  const [from, to] = [points.get(one.id), points.get(other.id)];
+  const isConnected = one.presence === 'up' && other.presence === 'up';
+  return <line class={isConnected ? 'whole' : 'broken'} x1={from?.x} y1={from?.y} x2={to?.x} y2={to?.y} />;
 }
 
 function NodeMark({ node, at }: { readonly node: DiagramNode; readonly at: Point }): JSX.Element {
@@ -66,31 +66,31 @@ function NodeMark({ node, at }: { readonly node: DiagramNode; readonly at: Point
 }
 
 interface FlightLayerProps {
-  readonly places: ReadonlyMap<string, Point>;
+  readonly points: ReadonlyMap<string, Point>;
   readonly nodes: readonly DiagramNode[];
   readonly flightsAt: (nowMs: number) => readonly Flight[];
 }
 
 /** Animates the messages in flight. Hidden for users who prefer reduced motion, as the cards have the same facts. */
-function FlightLayer({ places, nodes, flightsAt }: FlightLayerProps): JSX.Element {
+function FlightLayer({ points, nodes, flightsAt }: FlightLayerProps): JSX.Element {
   const nowMs = useFrames();
   if (nowMs === null) return <g />;
   // A message from or to one of these nodes fades out halfway.
-  const cannotHear = new Set(nodes.filter(({ presence }) => presence !== 'up').map(({ id }) => id));
+  const unreachable = new Set(nodes.filter(({ presence }) => presence !== 'up').map(({ id }) => id));
   return (
     <g class="flights">
       {flightsAt(nowMs).map((flight) => {
-        const [from, to] = [places.get(flight.from), places.get(flight.to)];
+        const [from, to] = [points.get(flight.from), points.get(flight.to)];
         if (from === undefined || to === undefined) return null;
-        const share = (nowMs - flight.startMs) / (flight.endMs - flight.startMs);
-        const isLost = cannotHear.has(flight.to) || cannotHear.has(flight.from);
-        const { x, y } = pointBetween(from, to, isLost ? share / 2 : share);
+        const fraction = (nowMs - flight.startMs) / (flight.endMs - flight.startMs);
+        const isLost = unreachable.has(flight.to) || unreachable.has(flight.from);
+        const { x, y } = pointBetween(from, to, isLost ? fraction / 2 : fraction);
         return (
           <g
             key={flight.key}
             class={`flight ${flight.shape}`}
             transform={`translate(${x} ${y})`}
-            opacity={isLost ? 1 - share : 1}
+            opacity={isLost ? 1 - fraction : 1}
           >
             <Shape shape={flight.shape} />
             {flight.count > 1 && (
@@ -127,10 +127,10 @@ function Shape({ shape }: { readonly shape: FlightShape }): JSX.Element {
 function useFrames(): number | null {
   const [nowMs, setNowMs] = useState<number | null>(null);
   useEffect(() => {
-    const calm = matchMedia('(prefers-reduced-motion: reduce)');
+    const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
     let frame = 0;
     const show = (): void => {
-      setNowMs(calm.matches ? null : pageNowMs());
+      setNowMs(reducedMotion.matches ? null : pageNowMs());
       frame = requestAnimationFrame(show);
     };
     frame = requestAnimationFrame(show);
@@ -179,29 +179,29 @@ const TIMER_RADIUS = 60;
 const MIDDLE: Point = { x: WIDTH / 2, y: HEIGHT / 2 };
 
 /** Returns the position of node number `place` among `of` nodes. They lie on an ellipse, the first at the top. Three nodes are shifted down to look centred. */
-function positionOf(place: number, of: number): Point {
+function positionOf(index: number, of: number): Point {
   if (of === 1) return MIDDLE;
-  const angle = (2 * Math.PI * place) / of - Math.PI / 2;
+  const angle = (2 * Math.PI * index) / of - Math.PI / 2;
   const lift = of === 3 ? 46 : 0;
-  const across = of === 3 ? 225 : 240;
-  const up = of === 3 ? 181 : 145;
-  return { x: MIDDLE.x + across * Math.cos(angle), y: MIDDLE.y + lift + up * Math.sin(angle) };
+  const radiusX = of === 3 ? 225 : 240;
+  const radiusY = of === 3 ? 181 : 145;
+  return { x: MIDDLE.x + radiusX * Math.cos(angle), y: MIDDLE.y + lift + radiusY * Math.sin(angle) };
 }
 
 /** Returns the point at fraction `share` of the path between the edges of two nodes. It is offset to the right, so that opposite messages do not overlap. */
-function pointBetween(from: Point, to: Point, share: number): Point {
+function pointBetween(from: Point, to: Point, fraction: number): Point {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy);
   const [ux, uy] = [dx / length, dy / length];
   const gap = TIMER_RADIUS + 6;
-  const far = gap + (length - 2 * gap) * share;
-  const aside = 7;
-  return { x: from.x + ux * far - uy * aside, y: from.y + uy * far + ux * aside };
+  const far = gap + (length - 2 * gap) * fraction;
+  const sideOffset = 7;
+  return { x: from.x + ux * far - uy * sideOffset, y: from.y + uy * far + ux * sideOffset };
 }
 
 /** Returns the SVG path data of an arc that runs clockwise from the top. */
-function arc({ x, y }: Point, radius: number, share: number): string {
-  const part = Math.min(Math.max(share, 0), 0.9999);
+function arc({ x, y }: Point, radius: number, fraction: number): string {
+  const part = Math.min(Math.max(fraction, 0), 0.9999);
   const angle = 2 * Math.PI * part - Math.PI / 2;
   const end = { x: x + radius * Math.cos(angle), y: y + radius * Math.sin(angle) };
   return `M ${x} ${y - radius} A ${radius} ${radius} 0 ${part > 0.5 ? 1 : 0} 1 ${end.x} ${end.y}`;
