@@ -97,7 +97,7 @@ function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
       <figcaption>
         <strong>{title}</strong>
         <ul>
-          {lines.map(({ name, values }, place) => (
+          {lines.map(({ name, values }, index) => (
             <li key={name}>
               <svg viewBox="0 0 20 4" aria-hidden="true">
                 <line
@@ -105,8 +105,8 @@ function Chart({ title, unit, seconds, lines }: ChartProps): JSX.Element {
                   x2="20"
                   y1="2"
                   y2="2"
-                  class={`line-${place}`}
-                  stroke-dasharray={DASHES[place]?.join(' ')}
+                  class={`line-${index}`}
+                  stroke-dasharray={DASHES[index]?.join(' ')}
                 />
               </svg>
               {name} <span class="newest">{newestOf(values, unit)}</span>
@@ -167,10 +167,10 @@ function optionsFor(element: HTMLElement, names: readonly string[]): UPlot.Optio
     ],
     series: [
       {},
-      ...names.map((label, place) => ({
+      ...names.map((label, index) => ({
         label,
-        stroke: colour(COLOURS[place % COLOURS.length] ?? '--text'),
-        dash: DASHES[place % DASHES.length] ?? [],
+        stroke: colour(COLOURS[index % COLOURS.length] ?? '--text'),
+        dash: DASHES[index % DASHES.length] ?? [],
         width: 1.5,
         points: { size: 4, filter: (plot: UPlot, line: number) => isolatedIndexes(plot.data[line] ?? []) },
       })),
@@ -191,7 +191,7 @@ interface TimelineProps {
 interface Bar {
   readonly fromMs: number;
   readonly toMs: number;
-  readonly words: string;
+  readonly label: string;
   readonly title: string;
 }
 
@@ -200,9 +200,9 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
   const leaderTerms = leaderTermsIn(view.events);
   const ends = leaderTerms.map(({ toMs }) => toMs ?? endedAtMs ?? nowMs);
   const span = spanFor((nowMs - (leaderTerms[0]?.fromMs ?? nowMs)) / 1_000);
-  const nobody = leaderTerms.map((_reign, place) => ({
-    fromMs: ends[place] ?? nowMs,
-    toMs: leaderTerms[place + 1]?.fromMs ?? nowMs,
+  const gaps = leaderTerms.map((_term, index) => ({
+    fromMs: ends[index] ?? nowMs,
+    toMs: leaderTerms[index + 1]?.fromMs ?? nowMs,
   }));
   const lane = (name: string, kind: string, bars: readonly Bar[]): JSX.Element => (
     <Lane key={name} name={name} kind={kind} bars={bars} nowMs={nowMs} spanMs={span.seconds * 1_000} />
@@ -213,19 +213,19 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
         lane(
           id,
           'reign',
-          leaderTerms.flatMap((leaderTerm, place) =>
-            leaderTerm.leader === id ? [barOf(leaderTerm, ends[place] ?? nowMs)] : [],
+          leaderTerms.flatMap((leaderTerm, index) =>
+            leaderTerm.leader === id ? [barOf(leaderTerm, ends[index] ?? nowMs)] : [],
           ),
         ),
       )}
       {lane(
         'none',
         'nobody',
-        nobody
+        gaps
           .filter(({ fromMs, toMs }) => toMs > fromMs)
           .map((gap) => {
-            const words = formatDuration(gap.toMs - gap.fromMs);
-            return { ...gap, words, title: `no leader for ${words}` };
+            const label = formatDuration(gap.toMs - gap.fromMs);
+            return { ...gap, label, title: `no leader for ${label}` };
           }),
       )}
       <div class="lane axis">
@@ -245,7 +245,7 @@ export function Timeline({ view, endedAtMs, nowMs }: TimelineProps): JSX.Element
 const barOf = ({ term, fromMs }: LeaderTerm, toMs: number): Bar => ({
   fromMs,
   toMs,
-  words: `term ${term}`,
+  label: `term ${term}`,
   title: `term ${term}, for ${formatDuration(toMs - fromMs)}`,
 });
 
@@ -258,15 +258,15 @@ interface LaneProps {
 }
 
 function Lane({ name, kind, bars, nowMs, spanMs }: LaneProps): JSX.Element {
-  const share = (atMs: number): number => Math.min(1, Math.max(0, 1 - (nowMs - atMs) / spanMs));
+  const fractionAt = (atMs: number): number => Math.min(1, Math.max(0, 1 - (nowMs - atMs) / spanMs));
   return (
     <div class="lane">
       <span class="lane-name">{name}</span>
       <div class="lane-bars">
         {bars
           .filter(({ toMs }) => nowMs - toMs < spanMs)
-          .map(({ fromMs, toMs, words, title }) => {
-            const [from, width] = [share(fromMs), share(toMs) - share(fromMs)];
+          .map(({ fromMs, toMs, label, title }) => {
+            const [from, width] = [fractionAt(fromMs), fractionAt(toMs) - fractionAt(fromMs)];
             return (
               <span
                 key={fromMs}
@@ -274,7 +274,7 @@ function Lane({ name, kind, bars, nowMs, spanMs }: LaneProps): JSX.Element {
                 style={{ left: `${from * 100}%`, width: `${width * 100}%` }}
                 title={title}
               >
-                {width > MIN_LABEL_WIDTH ? words : ''}
+                {width > MIN_LABEL_WIDTH ? label : ''}
               </span>
             );
           })}
@@ -290,7 +290,7 @@ const TERM_COLOURS = 6;
 export function LogEnds({ view }: { readonly view: ClusterView }): JSX.Element {
   const last = Math.max(0, ...view.nodes.map(({ sample }) => sample?.lastIndex ?? 0));
   const first = Math.max(1, last - SHOWN + 1);
-  const indexes = Array.from({ length: last - first + 1 }, (_, place) => first + place);
+  const indexes = Array.from({ length: last - first + 1 }, (_, index) => first + index);
   return (
     <div class="log-ends" aria-hidden="true">
       <div class="log-row indexes">
