@@ -44,28 +44,28 @@ export function NodeCard({ view, node, state, nowMs, buttons }: NodeCardProps): 
 
 interface Choice {
   readonly action: ControlAction;
-  readonly word: string;
+  readonly label: string;
   readonly title: string;
 }
 
 const FAULTS: readonly Choice[] = [
-  { action: 'kill', word: 'Kill', title: 'Kills its process, like kill -9' },
-  { action: 'pause', word: 'Pause', title: 'Freezes its process, like kill -STOP' },
+  { action: 'kill', label: 'Kill', title: 'Kills its process, like kill -9' },
+  { action: 'pause', label: 'Pause', title: 'Freezes its process, like kill -STOP' },
   {
     action: 'cut-off',
-    word: 'Cut off',
+    label: 'Cut off',
     title: 'Disconnects it from the other nodes and from clients',
   },
 ];
 
 const CHOICES: Readonly<Record<ProcessState, readonly Choice[]>> = {
   running: FAULTS,
-  paused: [{ action: 'bring-back', word: 'Resume', title: 'Unfreezes its process, like kill -CONT' }],
-  'cut-off': [{ action: 'bring-back', word: 'Reconnect', title: 'Reconnects it to the network' }],
+  paused: [{ action: 'bring-back', label: 'Resume', title: 'Unfreezes its process, like kill -CONT' }],
+  'cut-off': [{ action: 'bring-back', label: 'Reconnect', title: 'Reconnects it to the network' }],
   ended: [
     {
       action: 'bring-back',
-      word: 'Bring back',
+      label: 'Bring back',
       title: 'Restarts its process with its data',
     },
   ],
@@ -79,28 +79,28 @@ interface NodeButtonsProps {
 
 /** The buttons for the actions that the node's current state allows. */
 function NodeButtons({ node, controlled, buttons }: NodeButtonsProps): JSX.Element {
-  const [trouble, setTrouble] = useState<string | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
   // The process that `conclave up` started has ended, but the node responds. It was started elsewhere, so `up` cannot stop it or cut it off.
   if (controlled.state === 'ended' && node.link === 'open')
     return <p class="note">No buttons, because this node was started in another terminal.</p>;
-  const press = (action: ControlAction): void => void buttons.press(node.id, action).then(setTrouble);
+  const press = (action: ControlAction): void => void buttons.press(node.id, action).then(setProblem);
   return (
     <div class="buttons" role="group" aria-label={`Stop or restart ${node.id}`}>
-      {CHOICES[controlled.state].map(({ action, word, title }) => (
+      {CHOICES[controlled.state].map(({ action, label, title }) => (
         <button
           key={action}
           type="button"
           class={`button ${action === 'bring-back' ? 'primary' : action === 'kill' ? 'danger' : ''}`}
           title={title}
-          aria-label={`${word}: ${node.id}`}
+          aria-label={`${label}: ${node.id}`}
           onClick={() => press(action)}
         >
-          {word}
+          {label}
         </button>
       ))}
-      {trouble !== null && (
+      {problem !== null && (
         <p class="note" role="alert">
-          {trouble}
+          {problem}
         </p>
       )}
     </div>
@@ -122,8 +122,8 @@ export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
   const token = location.hash.slice(1);
   if (token !== '') {
     history.replaceState(null, '', location.pathname);
-    const answer = await post('/session', {}, JSON.stringify({ token }));
-    if (answer.ok) sessionStorage.setItem(KEY, await answer.text());
+    const response = await post('/session', {}, JSON.stringify({ token }));
+    if (response.ok) sessionStorage.setItem(KEY, await response.text());
   }
   const stored = sessionStorage.getItem(KEY);
   if (stored === null) return token === '' ? null : 'link-was-used';
@@ -131,8 +131,8 @@ export async function openButtons(): Promise<Buttons | 'link-was-used' | null> {
   return {
     replay,
     press: async (node, action) => {
-      const answer = await post(`/nodes/${node}/${action}`, { authorization: `Bearer ${session}` });
-      return answer.ok ? null : ((await answer.json()) as { message: string }).message;
+      const response = await post(`/nodes/${node}/${action}`, { authorization: `Bearer ${session}` });
+      return response.ok ? null : ((await response.json()) as { message: string }).message;
     },
   };
 }
@@ -177,10 +177,10 @@ export function FactsTable({ view, states, nowMs }: FactsTableProps): JSX.Elemen
             </tr>
           </thead>
           <tbody>
-            {view.nodes.map((node, place) => (
+            {view.nodes.map((node, index) => (
               <tr key={node.id}>
                 <th scope="row">{node.id}</th>
-                <td>{states[place] === undefined ? '–' : stateLabel(states[place])}</td>
+                <td>{states[index] === undefined ? '–' : stateLabel(states[index])}</td>
                 {factsOf(node, nowMs).map(({ name, value }) => (
                   <td key={name}>{value}</td>
                 ))}
@@ -200,7 +200,7 @@ export interface Fact {
 }
 
 /** Shorter times are shown as "now", because they change constantly and mean nothing. */
-const AT_ONCE_MS = 200;
+const JUST_NOW_MS = 200;
 
 /** Returns a node's facts, in an order that is the same for every node. Pure. */
 function factsOf(node: NodeView, nowMs: number): readonly Fact[] {
@@ -230,7 +230,7 @@ function lastContact({ sample, heardAtMs }: NodeView, nowMs: number): string {
     .flatMap(({ heardMs }) => (heardMs === null ? [] : [heardMs]));
   if (heard.length === 0) return '–';
   const latestMs = Math.min(...heard);
-  return latestMs < AT_ONCE_MS ? 'now' : `${formatDuration(latestMs)} ago`;
+  return latestMs < JUST_NOW_MS ? 'now' : `${formatDuration(latestMs)} ago`;
 }
 
 /** The glossary of this page. */
@@ -239,9 +239,9 @@ export function TermsList(): JSX.Element {
     <details class="card">
       <summary>Glossary</summary>
       <dl class="terms">
-        {TERMS.map(([word, meaning]) => (
-          <div key={word}>
-            <dt>{word}</dt>
+        {TERMS.map(([label, meaning]) => (
+          <div key={label}>
+            <dt>{label}</dt>
             <dd>{meaning}</dd>
           </div>
         ))}
@@ -270,4 +270,4 @@ const TERMS: readonly (readonly [word: string, meaning: string])[] = [
 ];
 
 /** Looks up a term in the glossary. */
-const meaningOf = (word: string): string | undefined => TERMS.find(([one]) => one === word)?.[1];
+const meaningOf = (label: string): string | undefined => TERMS.find(([one]) => one === label)?.[1];
