@@ -21,13 +21,13 @@ import { liveScene, formatDuration, type PageMessage } from './model/cluster-vie
 import { Charts, LogEnds, Timeline } from './parts/charts.tsx';
 import { Failovers, OutageCard } from './parts/failovers.tsx';
 import { Legend, Diagram } from './parts/picture.tsx';
-import { Store, useShown } from './store.ts';
+import { Store, usePageState } from './store.ts';
 import { refreshNodes, openEvents, openSocket, siteNodes } from '../shared/connections/open-connection.ts';
 
 type ButtonsState = Awaited<ReturnType<typeof openButtons>>;
 
 function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
-  const { view, verdict, ledAtMs, nowMs, guide } = useShown(store);
+  const { view, verdict, ledAtMs, nowMs, guide } = usePageState(store);
   const buttons = useButtons();
   const [replay, setReplay] = useState<Replay | null>(null);
   const playing = replay === null || isOver(replay, nowMs) ? null : replay;

@@ -10,7 +10,7 @@ import { summarizeHealth, stageAfter, type GuideStage, type Verdict } from './mo
 import type { Sample } from '../../transport/http/stream-message.ts';
 
 /** The state for one render of the page. */
-export interface Shown {
+export interface PageState {
   readonly view: ClusterView;
   readonly verdict: Verdict;
   /** When there last was a leader; null if the page has seen none. */
@@ -41,7 +41,7 @@ export class Store {
   }
 
   /** Updates the verdict and the tutorial step, and returns the state to render. */
-  show(): Shown {
+  update(): PageState {
     const nowMs = pageNowMs();
     if (nowMs - this.#shownAtMs > BUSY_MS) this.#view = { ...this.#view, awakeSinceMs: nowMs };
     this.#shownAtMs = nowMs;
@@ -55,10 +55,10 @@ export class Store {
 /** Milliseconds since 1970, on a monotonic clock. */
 export const pageNowMs = (): number => performance.timeOrigin + performance.now();
 
-export function useShown(store: Store): Shown {
-  const [shown, setShown] = useState(() => store.show());
+export function usePageState(store: Store): PageState {
+  const [shown, setShown] = useState(() => store.update());
   useEffect(() => {
-    const timer = setInterval(() => setShown(store.show()), SHOW_EVERY_MS);
+    const timer = setInterval(() => setShown(store.update()), SHOW_EVERY_MS);
     return () => clearInterval(timer);
   }, [store]);
   return shown;
@@ -97,14 +97,14 @@ interface Point {
 export class History {
   readonly #points: Point[] = [];
   /** The last log index of each node. */
-  readonly #ends = new Map<string, number>();
+  readonly #lastIndexes = new Map<string, number>();
 
   add(sample: Sample, atMs: number): void {
     const { node, role, meters, peers, lastIndex } = sample;
-    this.#ends.set(node, lastIndex);
+    this.#lastIndexes.set(node, lastIndex);
     const point = this.#pointAt(Math.floor(atMs / STEP_MS));
     if (point === undefined) return;
-    if (meters.syncMs !== null) raise(point.syncMs, node, meters.syncMs.most);
+    if (meters.syncMs !== null) keepMax(point.syncMs, node, meters.syncMs.most);
     if (role !== 'leader') return;
     point.commands += meters.commands;
     point.leaderMs += meters.overMs;
@@ -112,11 +112,11 @@ export class History {
       point.commitMs = Math.max(point.commitMs ?? 0, meters.commitMs.median);
       point.slowestCommitMs = Math.max(point.slowestCommitMs ?? 0, meters.commitMs.most);
     }
-    raise(point.lag, node, 0);
+    keepMax(point.lag, node, 0);
     for (const { id, matchIndex } of peers) {
       // A new leader has no match index for a follower until that follower responds.
-      const end = matchIndex === null || matchIndex === 0 ? this.#ends.get(id) : matchIndex;
-      if (end !== undefined) raise(point.lag, id, Math.max(0, lastIndex - end));
+      const end = matchIndex === null || matchIndex === 0 ? this.#lastIndexes.get(id) : matchIndex;
+      if (end !== undefined) keepMax(point.lag, id, Math.max(0, lastIndex - end));
     }
   }
 
@@ -125,7 +125,7 @@ export class History {
     const last = Math.floor(nowMs / STEP_MS) - 1;
     const first = Math.max(last - POINTS + 1, this.#points[0]?.step ?? last);
     const byStep = new Map(this.#points.map((point) => [point.step, point]));
-    const steps = Array.from({ length: Math.max(0, last - first + 1) }, (_, place) => first + place);
+    const steps = Array.from({ length: Math.max(0, last - first + 1) }, (_, index) => first + index);
     const column = (value: (point: Point) => number | null): readonly (number | null)[] =>
       steps.map((step) => {
         const point = byStep.get(step);
@@ -165,6 +165,6 @@ export class History {
 }
 
 /** Stores the value if it is the largest so far for this name. */
-function raise(values: Map<string, number>, name: string, value: number): void {
+function keepMax(values: Map<string, number>, name: string, value: number): void {
   values.set(name, Math.max(values.get(name) ?? 0, value));
 }
