@@ -10,7 +10,7 @@ import { render, type JSX } from 'preact';
 import { browserStorage } from './session/device-storage.ts';
 import { Tab } from './session/tab.ts';
 import { followTheme } from './session/theme.ts';
-import { ownScript } from '../shared/connections/open-connection.ts';
+import { trustedScriptUrl } from '../shared/connections/open-connection.ts';
 import { language, loadWords, say } from './words/say.ts';
 import { useEffect } from 'preact/hooks';
 import { Button } from '../shared/controls.tsx';
@@ -33,7 +33,7 @@ void registerServiceWorker();
 async function registerServiceWorker(): Promise<void> {
   if (!('serviceWorker' in navigator)) return;
   try {
-    await navigator.serviceWorker.register(ownScript('/service-worker.js'));
+    await navigator.serviceWorker.register(trustedScriptUrl('/service-worker.js'));
   } catch {
     // Private windows may not allow service workers.
   }

@@ -4,7 +4,7 @@ import { Button } from '../../shared/controls.tsx';
 import type { RecentEmoji } from '../session/device-storage.ts';
 import { hasKeyboard } from './elements.tsx';
 import { Popup, moveInGrid } from './dialog-parts.tsx';
-import { jsonFromAny } from '../../shared/connections/open-connection.ts';
+import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
 import { splitProse } from '../../../chat/text/links.ts';
 import { isWordChar, visibleAfter, visibleBefore } from '../../../chat/text/letters.ts';
 import { say } from '../words/all.ts';
@@ -123,7 +123,7 @@ export function loadEmoji(): Promise<readonly EmojiCategory[] | null> {
 }
 
 async function load(): Promise<readonly EmojiCategory[] | null> {
-  const found = (await jsonFromAny(EMOJI[language])) as EmojiFile | null;
+  const found = (await fetchJsonFromAnyNode(EMOJI[language])) as EmojiFile | null;
   known = found && readEmoji(found);
   return known;
 }

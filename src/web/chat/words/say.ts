@@ -4,7 +4,7 @@
  */
 
 import type { ComponentChildren } from 'preact';
-import { jsonFromAny } from '../../shared/connections/open-connection.ts';
+import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
 import type { rest } from './en.ts';
 import { first } from './first/en.ts';
 
@@ -92,7 +92,7 @@ declare const WORDS: Readonly<Record<string, Readonly<Record<'first' | 'rest', s
 export async function loadWords(part: 'first' | 'rest'): Promise<void> {
   const address = language === 'en' ? undefined : WORDS[language]?.[part];
   if (address === undefined) return;
-  const found = (await jsonFromAny(address)) as {
+  const found = (await fetchJsonFromAnyNode(address)) as {
     readonly texts: Texts;
     readonly said?: Readonly<Record<string, string>>;
   } | null;

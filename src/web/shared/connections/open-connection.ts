@@ -9,18 +9,18 @@ const CLOSED = { socket: 3, events: 2 } as const;
 /** Relays connections to nodes that were added after the page loaded; null while there are none. */
 let worker: Worker | null = null;
 /** The node URLs that the worker may connect to. */
-let reached: ReadonlySet<string> = new Set();
+let workerUrls: ReadonlySet<string> = new Set();
 
 /** Refreshes the list of nodes. New nodes are reachable from then on, even if the node that served this page goes down. */
 export async function refreshNodes(): Promise<void> {
-  await askForNodes();
+  await fetchNodes();
   const urls = siteNodes().map(({ url }) => url);
-  if (urls.every((url) => isAllowed(url) || reached.has(url))) return;
-  reached = new Set(urls);
-  worker = new Worker(ownScript('/connections.js'), { type: 'module' });
+  if (urls.every((url) => isAllowed(url) || workerUrls.has(url))) return;
+  workerUrls = new Set(urls);
+  worker = new Worker(trustedScriptUrl('/connections.js'), { type: 'module' });
   // If the worker fails to load, the next call tries again.
   worker.addEventListener('error', () => {
-    reached = new Set();
+    workerUrls = new Set();
   });
 }
 
@@ -37,7 +37,7 @@ export const openEvents = (url: string): EventSource =>
 /** Whether the page's Content Security Policy allows a direct connection to this URL. */
 function isAllowed(url: string): boolean {
   const { origin } = new URL(url, location.href);
-  return origin === location.origin || firstNodes().some((node) => new URL(node.url).origin === origin);
+  return origin === location.origin || embeddedNodes().some((node) => new URL(node.url).origin === origin);
 }
 
 /** Opens a connection through the worker. The result imitates a WebSocket or an EventSource. */
@@ -48,15 +48,15 @@ function relayed(opening: OpenRequest): EventTarget {
     send: (text: string) => port.postMessage(text satisfies RelayCommand),
     close: () => port.postMessage(null satisfies RelayCommand),
   });
-  const tell = ({ type, data, readyState }: RelayEvent): void => {
+  const dispatch = ({ type, data, readyState }: RelayEvent): void => {
     connection.readyState = readyState;
     connection.dispatchEvent(type === 'message' ? new MessageEvent(type, { data }) : new Event(type));
   };
   const end = (): void => {
     for (const type of ['error', 'close'] as const)
-      tell({ type, data: null, readyState: CLOSED[opening.kind] });
+      dispatch({ type, data: null, readyState: CLOSED[opening.kind] });
   };
-  port.addEventListener('message', ({ data }: MessageEvent<RelayEvent>) => tell(data));
+  port.addEventListener('message', ({ data }: MessageEvent<RelayEvent>) => dispatch(data));
   port.start();
   // Closes the connection if the worker's script fails to load.
   worker?.addEventListener('error', end);
@@ -91,27 +91,27 @@ export interface SiteNode {
 const TIMEOUT_MS = 3_000;
 
 /** The most recently fetched list of nodes; null before the first one. */
-let learned: readonly SiteNode[] | null = null;
+let fetchedNodes: readonly SiteNode[] | null = null;
 
 /** Returns all nodes of the cluster. The page embeds the list, because the node that served it may fail at any time. */
-export const siteNodes = (): readonly SiteNode[] => learned ?? firstNodes();
+export const siteNodes = (): readonly SiteNode[] => fetchedNodes ?? embeddedNodes();
 
 /** Returns the nodes that were embedded in the page when it was served. */
-function firstNodes(): readonly SiteNode[] {
+function embeddedNodes(): readonly SiteNode[] {
   const content = document.querySelector('meta[name="conclave-nodes"]')?.getAttribute('content');
   const nodes = content === null || content === undefined ? [] : (JSON.parse(content) as SiteNode[]);
   return nodes.length > 0 ? nodes : [{ id: location.host, url: location.origin }];
 }
 
 /** Fetches the current list of nodes. */
-async function askForNodes(): Promise<void> {
-  learned =
-    ((await jsonFromAny('/nodes', (nodes) => (nodes as SiteNode[]).length > 0)) as SiteNode[] | null) ??
-    learned;
+async function fetchNodes(): Promise<void> {
+  fetchedNodes =
+    ((await fetchJsonFromAnyNode('/nodes', (nodes) => (nodes as SiteNode[]).length > 0)) as SiteNode[] | null) ??
+    fetchedNodes;
 }
 
 /** Fetches JSON from the node that served this page, or else from each other node in turn. Returns null if all fail. */
-export async function jsonFromAny(
+export async function fetchJsonFromAnyNode(
   address: string,
   isWanted: (found: unknown) => boolean = () => true,
 ): Promise<unknown> {
@@ -132,7 +132,7 @@ interface Policy {
 }
 
 /** Returns the URL of one of our scripts as a Trusted Types value, which the page's Content Security Policy requires. */
-export function ownScript(address: '/service-worker.js' | '/connections.js'): string {
+export function trustedScriptUrl(address: '/service-worker.js' | '/connections.js'): string {
   const { trustedTypes } = globalThis as {
     trustedTypes?: { createPolicy(name: string, rules: Policy): Policy };
   };
