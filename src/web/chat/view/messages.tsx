@@ -12,7 +12,7 @@ import { Icon, hasKeyboard } from './elements.tsx';
 import { RepliesContext, MessagePage, type Watch } from './message.tsx';
 import { WaitingMessage } from './waiting-message.tsx';
 import type { Refusals } from './message-menu.tsx';
-import { useVisibleRows } from './sight.ts';
+import { useVisibleRows } from './visible-rows.ts';
 import { NamesContext, continuesGroup, plainTextWithNames } from './text.tsx';
 import type { HistoryLoader } from '../session/loaders.ts';
 import { say } from '../words/say.ts';

@@ -30,7 +30,7 @@ import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './mess
 import { MuteThread } from '../finding/activity.tsx';
 import { ReadOnlyNotice } from '../finding/join-room.tsx';
 import { Gallery, useMessageSheets } from './message-sheets.tsx';
-import { useVisibleRows } from './sight.ts';
+import { useVisibleRows } from './visible-rows.ts';
 import { NamesContext, continuesGroup } from './text.tsx';
 import { say } from '../words/all.ts';
 
