@@ -134,7 +134,9 @@ export function preloadPieces(): Promise<Pieces | null> {
 }
 
 /** Loads a bundle. The result is its exports, the reason for a failure, or null while it is loading. */
-function useBundle<Exports>(part: Part<Exports>): readonly [found: Exports | LoadError | null, load: () => void] {
+function useBundle<Exports>(
+  part: Part<Exports>,
+): readonly [found: Exports | LoadError | null, load: () => void] {
   const [found, setFound] = useState<Exports | LoadError | null>(part.cached);
   const load = (): void => {
     setFound(null);

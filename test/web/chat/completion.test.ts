@@ -40,7 +40,8 @@ it.each([
 it.each([':D', ':DD', ':DDD', ':P', ':-D', ':-P', ':-p', ':xD', ':XD', ':oO', ':Oo', ':oo', ':pp', ':33'])(
   '%s is a smiley, and no search',
   (smiley) => {
-    for (const typed of [smiley, `Well done ${smiley}`]) expect(partialWordAt(typed, typed.length)).toBeNull();
+    for (const typed of [smiley, `Well done ${smiley}`])
+      expect(partialWordAt(typed, typed.length)).toBeNull();
   },
 );
 

@@ -27,7 +27,9 @@ it('emoji are found by what they are called in the language of the page, and sti
   expect(found('konfettib')[0]).toBe('🎉');
   expect(found('tada')).toEqual(['🎉']);
   expect(found('juhu')).toContain('🎉');
-  const same = german.flatMap(({ all: some }) => some.filter(({ label: called, names }) => called === names[0]));
+  const same = german.flatMap(({ all: some }) =>
+    some.filter(({ label: called, names }) => called === names[0]),
+  );
   expect(same.map(({ emoji }) => emoji)).toEqual(['🕉️']);
 });
 

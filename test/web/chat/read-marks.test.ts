@@ -36,7 +36,8 @@ function room(change: (talk: Conversation) => Conversation = (talk) => talk, lin
     marks,
     sent,
     talk: () => state.value.conversations.get('#g') as Conversation,
-    see: (from: number, last: number) => marks.markRead('#g', { first: from, from, last, isAtEnd: last === 30 }),
+    see: (from: number, last: number) =>
+      marks.markRead('#g', { first: from, from, last, isAtEnd: last === 30 }),
   };
 }
 

@@ -189,7 +189,8 @@ describe('a message that waits for its confirmation', () => {
 /** What `ann` has heard, told to her while she looks elsewhere. */
 const hear = (known: ChatState, ...heard: readonly ConversationLine[]): ChatState =>
   heard.reduce((before, one) => withNewLine(before, one, 'elsewhere'), known);
-const talkOf = ({ conversations: talks }: ChatState, name: string): Conversation => talks.get(name) ?? newConversation(name);
+const talkOf = ({ conversations: talks }: ChatState, name: string): Conversation =>
+  talks.get(name) ?? newConversation(name);
 
 describe('what outlives a message nowhere', () => {
   const deletion = line(9, { kind: 'deletion', about: 2, text: '' });

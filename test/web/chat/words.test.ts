@@ -118,7 +118,9 @@ it('a text without a name is said as it stands there, with its places filled', (
 it('sentences are filled in, with numbers, lists and what was done to a room', () => {
   expect(say('members', { n: 1 })).toBe('1 member');
   expect(say('members', { n: 1200 })).toBe('1,200 members');
-  expect(say('joined', { n: 3, names: formatList(['ann', 'ben', 'carla']) })).toBe('ann, ben and carla joined');
+  expect(say('joined', { n: 3, names: formatList(['ann', 'ben', 'carla']) })).toBe(
+    'ann, ben and carla joined',
+  );
   const event = (text: string): string => roomEventText('Ann', text, (name) => name.toUpperCase());
   expect(event('renamed #a to #b')).toBe('Ann renamed #a to #b');
   expect(event('made ben an operator')).toBe('Ann made BEN an operator');

@@ -196,7 +196,11 @@ function AppPasswords({ account, session }: AppPasswordsProps): JSX.Element {
               <span class="grows">{name}</span>
               <span class="soft">{say('appSince', { day: shortDay(created) })}</span>
               <span class="answers">
-                <ConfirmButton question={say('appEndAsk', { name })} yes={say('end')} onYes={() => void revoke(name)}>
+                <ConfirmButton
+                  question={say('appEndAsk', { name })}
+                  yes={say('end')}
+                  onYes={() => void revoke(name)}
+                >
                   {say('end')}
                   <span class="for-readers"> {name}</span>
                 </ConfirmButton>

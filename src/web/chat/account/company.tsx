@@ -59,7 +59,9 @@ async function redirectToProvider(): Promise<void> {
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(code)));
   const text = btoa(String.fromCharCode(...hash));
   const promptParameter = browserStorage('localStorage').getItem(PROMPT_KEY) === null ? '' : '&ask=who';
-  location.assign(`/login?for=${text.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${promptParameter}`);
+  location.assign(
+    `/login?for=${text.replaceAll('+', '-').replaceAll('/', '_').replace(/=$/, '')}${promptParameter}`,
+  );
 }
 
 /** Completes single sign-on with the ticket that the browser returned with. */

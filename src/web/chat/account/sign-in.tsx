@@ -84,7 +84,8 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
 
   const sendRequest = (): Promise<SignInOutcome> => {
     if (mode === 'create') return session.createAccount(newName, password, invitation.trim());
-    if (mode === 'linked' && linked !== null) return session.signIn(linked.name, `${linked.ticket}|${newPassword}`);
+    if (mode === 'linked' && linked !== null)
+      return session.signIn(linked.name, `${linked.ticket}|${newPassword}`);
     return session.signIn(parsedName.account, mode === 'choose' ? `${password}|${newPassword}` : password);
   };
   const submit = (event: Event): void => {
@@ -152,7 +153,11 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
           </p>
         )}
         {neighbour !== null && (
-          <Button variant="primary" disabled={isBusy} onClick={() => void attempt(() => tab.follow(neighbour))}>
+          <Button
+            variant="primary"
+            disabled={isBusy}
+            onClick={() => void attempt(() => tab.follow(neighbour))}
+          >
             {say('continueAs', { name: neighbour.account.name })}
           </Button>
         )}
@@ -261,7 +266,8 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
             </Button>
             {isSlow && queue === null && (
               <p class="soft" role="status">
-                {say('noAnswerYet')} <Button onClick={() => session.abortLogin()}>{say('stopWaiting')}</Button>
+                {say('noAnswerYet')}{' '}
+                <Button onClick={() => session.abortLogin()}>{say('stopWaiting')}</Button>
               </p>
             )}
           </form>
@@ -275,7 +281,9 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
 function ResetRequestForm({ session }: { readonly session: ChatSession }): JSX.Element {
   const [mail, setMail] = useState('');
   const [isBusy, setIsBusy] = useState(false);
-  const [status, setStatus] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(null);
+  const [status, setStatus] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(
+    null,
+  );
   const sendRequest = async (event: Event): Promise<void> => {
     event.preventDefault();
     setIsBusy(true);

@@ -69,7 +69,8 @@ export const currentFile = <File extends Pick<Attachment, 'state'>>(
   files.find(({ state }) => state.kind === 'on-its-way' || state.kind === 'waiting') ??
   files.at(-1);
 
-const isSending = ({ state }: Attachment): boolean => ['waiting', 'on-its-way', 'uploaded'].includes(state.kind);
+const isSending = ({ state }: Attachment): boolean =>
+  ['waiting', 'on-its-way', 'uploaded'].includes(state.kind);
 
 interface AttachmentStateProps {
   readonly conversation: string;

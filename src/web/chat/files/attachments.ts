@@ -162,7 +162,8 @@ export class Attachments {
       );
       if (!running.signal.aborted) setState({ kind: 'uploaded', id });
     } catch (error) {
-      if (!running.signal.aborted) setState({ kind: 'failed', why: (error as Error).message, isFinal: false });
+      if (!running.signal.aborted)
+        setState({ kind: 'failed', why: (error as Error).message, isFinal: false });
     } finally {
       this.#running.delete(key);
     }
@@ -286,7 +287,9 @@ export class Attachments {
   }
 
   #set(conversation: string, next: (all: readonly Attachment[]) => readonly Attachment[]): void {
-    this.#waiting.change((before) => new Map(before).set(keyOf(conversation), next(this.#filesIn(conversation))));
+    this.#waiting.change((before) =>
+      new Map(before).set(keyOf(conversation), next(this.#filesIn(conversation))),
+    );
   }
 }
 

@@ -146,7 +146,8 @@ function useThreads(
   const isFollowing = isShown || threadPage.lines.length === 0;
   useEffect(() => {
     let isCurrent = isFollowing;
-    if (isCurrent) void session.activity.threads().then((found) => isCurrent && found && setThreadPage(found));
+    if (isCurrent)
+      void session.activity.threads().then((found) => isCurrent && found && setThreadPage(found));
     return () => {
       isCurrent = false;
     };
@@ -154,7 +155,9 @@ function useThreads(
   const loadOlder = async (): Promise<void> => {
     const older = await session.activity.threads(threadPage.downTo);
     if (older !== null)
-      setThreadPage((now) => (now === threadPage ? { ...older, lines: [...now.lines, ...older.lines] } : now));
+      setThreadPage((now) =>
+        now === threadPage ? { ...older, lines: [...now.lines, ...older.lines] } : now,
+      );
   };
   return { ...threadPage, loadOlder };
 }

@@ -11,7 +11,14 @@ import {
   conversationAddress,
   type Conversation,
 } from '../model/conversation.ts';
-import { displayName, findNames, groupInitials, roomTitle, shownName, conversationName } from '../model/names.ts';
+import {
+  displayName,
+  findNames,
+  groupInitials,
+  roomTitle,
+  shownName,
+  conversationName,
+} from '../model/names.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { shortTime, plainTextWithNames } from '../view/text.tsx';
 import { InviteColleague } from '../account/invite-colleague.tsx';
@@ -124,10 +131,10 @@ export function bestFirst(
 ): readonly string[] {
   const wanted = folded(query.replace(/^[#@]/, ''));
   const rank = (name: string): number => {
-    const words = [name, conversationName(state, name)].flatMap((label) =>
-      folded(label).split(/[\s_.#-]+/),
+    const words = [name, conversationName(state, name)].flatMap((label) => folded(label).split(/[\s_.#-]+/));
+    return (
+      (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (groupMembersOf(state, name) === null ? 0 : 1)
     );
-    return (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (groupMembersOf(state, name) === null ? 0 : 1);
   };
   return names.toSorted((a, b) => rank(a) - rank(b));
 }

@@ -21,7 +21,13 @@ interface SearchDialogProps {
 }
 
 /** A form for the search filters, such as `from:ann`. It fills the search field, which shows users the syntax. */
-export function SearchDialog({ state, session, query: searchText, onSearch, onClose }: SearchDialogProps): JSX.Element {
+export function SearchDialog({
+  state,
+  session,
+  query: searchText,
+  onSearch,
+  onClose,
+}: SearchDialogProps): JSX.Element {
   const initial = parseSearch(searchText);
   const [fields, setFields] = useState<SearchFields>({
     ...initial,

@@ -154,7 +154,8 @@ export function withNewLine(
     state.outgoing.some(({ to, text }) => text === line.text && keyOf(to) === keyOf(line.conversation));
   const early = isEarly ? new Set([...state.early, line.id]) : state.early;
   const after = withRoomChange(state, line);
-  const found = state.found && applyChange([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
+  const found =
+    state.found && applyChange([{ key: 0, lines: state.found }], line).flatMap(({ lines }) => lines);
   const quoted = withQuotesChanged(state.quoted, line);
   const isMention = isForMe(state, line);
   return withConversation({ ...after, early, found, quoted }, line.conversation, (conversation) => {

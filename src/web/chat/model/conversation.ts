@@ -138,7 +138,8 @@ export function isInMutedThread({ activity, quoted }: ChatState, { id, about }: 
 }
 
 /** Whether this person has added the reaction. The user's own name is always first in `by`. */
-export const hasReacted = ({ by }: Reaction, name: string): boolean => by.some((one) => keyOf(one) === keyOf(name));
+export const hasReacted = ({ by }: Reaction, name: string): boolean =>
+  by.some((one) => keyOf(one) === keyOf(name));
 
 /** The target in the hash of the page's address. */
 export interface Route {
@@ -191,7 +192,8 @@ const HAS_NAMED_SUBJECT =
  */
 export function refusalSentence(text: string, shown = (name: string): string => name): string {
   const refusal = refusalIn(text);
-  const named = refusal && HAS_NAMED_SUBJECT.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
+  const named = refusal &&
+    HAS_NAMED_SUBJECT.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
   const own = refusal && answerText(refusal.reason, { ...refusal, ...named });
   if (own !== null) return own;
   const plain = reasonText(text);

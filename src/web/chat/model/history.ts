@@ -267,7 +267,8 @@ export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
       all.set(first, { count, time: line.time });
       const last = adjacentReplies.get(first);
       const isSame = last?.id === before && last.from === line.from && line.file?.caption === '';
-      if (line.isComment !== true && (isSame || (count === 1 && before === first))) adjacentReplies.set(first, line);
+      if (line.isComment !== true && (isSame || (count === 1 && before === first)))
+        adjacentReplies.set(first, line);
       else adjacentReplies.delete(first);
     }
     if (line.isComment !== true) before = line.id;

@@ -19,7 +19,10 @@ export function roomLinker(rooms: Iterable<Pick<Room, 'name' | 'displayName'>>):
   const choices = longestFirst.map((title) => title.replaceAll(SPECIAL, '\\$&')).join('|');
   // Chinese and Japanese have no spaces, so only a letter of an alphabet continues a word.
   const continuesWord = String.raw`[.-]?[\w\p{M}\p{sc=Latin}\p{sc=Cyrillic}\p{sc=Greek}]`;
-  const pattern = new RegExp(String.raw`(?<![\w&/#])((?:${choices})(?!${continuesWord})|#\w(?:[\w.-]*\w)?)`, 'iu');
+  const pattern = new RegExp(
+    String.raw`(?<![\w&/#])((?:${choices})(?!${continuesWord})|#\w(?:[\w.-]*\w)?)`,
+    'iu',
+  );
   const split = (text: string): Markup[] =>
     text
       .split(pattern)

@@ -382,7 +382,9 @@ export class ChatSession {
       case 'gap':
         this.state.change((state) => ({
           ...state,
-          conversations: new Map([...state.conversations].map(([key, conversation]) => [key, withGap(conversation)])),
+          conversations: new Map(
+            [...state.conversations].map(([key, conversation]) => [key, withGap(conversation)]),
+          ),
           // The missed lines may have edited or deleted quoted messages.
           quoted: new Map(),
         }));
@@ -453,7 +455,15 @@ export class ChatSession {
     if (!(id > 0) || sendsFiles(reply.line)) return;
     const { to: conversation, changes, ...content } = message;
     const kind = changes === undefined ? 'text' : 'edit';
-    const line = { ...content, id, time, conversation, from: account.name, kind, about: changes ?? content.about };
+    const line = {
+      ...content,
+      id,
+      time,
+      conversation,
+      from: account.name,
+      kind,
+      about: changes ?? content.about,
+    };
     this.state.change((state) => {
       const known = withNewLine(state, line, 'seen');
       return { ...known, early: new Set([...known.early].filter((one) => one !== id)) };

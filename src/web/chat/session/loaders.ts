@@ -85,7 +85,8 @@ export class ListLoader {
     const blocked = await this.#request('blocked');
     if (blocked.code === 'ok') this.#state.change((state) => withBlocked(state, byKey(blocked.lines)));
     // Only the reply to `apps` reveals whether the cluster runs version 5 of the rules.
-    if (!this.#state.value.hasVersion5) this.#set({ hasVersion5: (await this.#request('apps')).code === 'ok' });
+    if (!this.#state.value.hasVersion5)
+      this.#set({ hasVersion5: (await this.#request('apps')).code === 'ok' });
     await this.loadOwnAccount();
     void this.#loadPreviews();
   }
@@ -104,7 +105,12 @@ export class ListLoader {
         .find((it) => it.startsWith(`${name}=`))
         ?.slice(name.length + 1) ?? '';
     const password = field('password') === 'none' ? 'none' : 'own';
-    const own = { mail: field('mail'), company: field('company'), lapses: field('lapses'), password } as const;
+    const own = {
+      mail: field('mail'),
+      company: field('company'),
+      lapses: field('lapses'),
+      password,
+    } as const;
     this.#set({ quietUntil: field('quiet'), quietHours: field('hours'), own });
   }
 
@@ -278,7 +284,11 @@ export class HistoryLoader {
     const answer = await load();
     const { account, conversations } = this.#state.value;
     const now = conversations.get(keyOf(name));
-    if (answer === null || account?.id !== stateAtRequest.account?.id || (before !== undefined && now === undefined))
+    if (
+      answer === null ||
+      account?.id !== stateAtRequest.account?.id ||
+      (before !== undefined && now === undefined)
+    )
       return 'no-answer';
     if ((now?.gaps ?? 0) !== (before?.gaps ?? 0)) return 'outdated';
     this.#change(name, (conversation) => change(conversation, answer));

@@ -94,7 +94,9 @@ export class Notifier {
   get state(): Notifications {
     if (!('Notification' in globalThis) || !isSecureContext) return 'unavailable';
     if (Notification.permission === 'denied') return 'blocked';
-    return Notification.permission === 'granted' && this.#storage.getItem(ENABLED_KEY) === 'on' ? 'on' : 'off';
+    return Notification.permission === 'granted' && this.#storage.getItem(ENABLED_KEY) === 'on'
+      ? 'on'
+      : 'off';
   }
 
   async toggle(wanted: 'on' | 'off'): Promise<Notifications> {
@@ -156,10 +158,15 @@ export class Notifier {
   ): Promise<void> {
     const { people } = this.#state.value;
     const who = shownName(people, from);
-    const others = groupMembersOf(this.#state.value, conversation)?.filter((name) => keyOf(name) !== keyOf(from));
+    const others = groupMembersOf(this.#state.value, conversation)?.filter(
+      (name) => keyOf(name) !== keyOf(from),
+    );
     const title =
       others !== undefined && others.length > 0
-        ? say('saidToSeveral', { name: who, others: formatList(others.map((name) => shownName(people, name))) })
+        ? say('saidToSeveral', {
+            name: who,
+            others: formatList(others.map((name) => shownName(people, name))),
+          })
         : isRoom(conversation)
           ? say('saidIn', { name: who, room: conversationName(this.#state.value, conversation) })
           : who;
@@ -185,7 +192,8 @@ export class Notifier {
     while (this.#isOutdated) {
       this.#isOutdated = false;
       for (const notification of await this.#display.shown())
-        if (notification.data !== null && !isStillUnread(this.#state.value, notification.data)) notification.close();
+        if (notification.data !== null && !isStillUnread(this.#state.value, notification.data))
+          notification.close();
     }
     this.#isChecking = false;
   }
@@ -210,7 +218,10 @@ function isWanted(state: ChatState, line: ConversationLine): boolean {
 }
 
 /** Whether the account still needs the notification. True for other accounts, and before the read marks are loaded. */
-export function isStillUnread({ account, conversations, isLoaded, activity }: ChatState, note: NotificationData): boolean {
+export function isStillUnread(
+  { account, conversations, isLoaded, activity }: ChatState,
+  note: NotificationData,
+): boolean {
   if (keyOf(account?.name ?? '') !== note.account || !isLoaded) return true;
   const conversation = conversations.get(keyOf(note.conversation));
   // A reply may have been read in its thread, and a comment is not unread in its room.

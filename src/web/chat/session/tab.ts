@@ -70,7 +70,9 @@ export class Tab {
     // After a sign-out, the tab must not continue as another account whose tab was closed.
     const usable =
       tabStorage.getItem(SIGNED_OUT) === null ? all : all.filter(({ account }) => account === null);
-    const device = devices.claim(chooseDevice(usable, open, tabStorage.getItem(OWN_DEVICE_KEY))?.name ?? randomName());
+    const device = devices.claim(
+      chooseDevice(usable, open, tabStorage.getItem(OWN_DEVICE_KEY))?.name ?? randomName(),
+    );
     tabStorage.setItem(OWN_DEVICE_KEY, device.name);
     const last = device.account ?? all.find(({ account }) => account !== null)?.account;
     return new Tab({ storage, tabStorage }, devices, conversation, device.name, {
@@ -260,7 +262,12 @@ export class Tab {
   async #loadNotifiers(): Promise<Notifiers | null> {
     const pieces = await preloadPieces();
     if (pieces === null) return null;
-    const { BrowserNotifications: BrowserNotices, Notifier, PushNotifications: PushNotices, listenForShortcuts } = pieces;
+    const {
+      BrowserNotifications: BrowserNotices,
+      Notifier,
+      PushNotifications: PushNotices,
+      listenForShortcuts,
+    } = pieces;
     if (this.notifiers.value !== null) return this.notifiers.value;
     listenForShortcuts();
     const notifiers = {

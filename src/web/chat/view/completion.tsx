@@ -1,7 +1,14 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { findNames, roomTitle, type Mentionable } from '../model/names.ts';
-import { findEmoji, cachedEmoji, lastEmoji, loadEmoji, expandEmojiCodes, type EmojiCategory } from './emoji.tsx';
+import {
+  findEmoji,
+  cachedEmoji,
+  lastEmoji,
+  loadEmoji,
+  expandEmojiCodes,
+  type EmojiCategory,
+} from './emoji.tsx';
 import { Avatar } from './elements.tsx';
 import { NamesContext } from './text.tsx';
 import { folded } from '../../../chat/text/search-terms.ts';
@@ -298,7 +305,8 @@ export function typeInto(field: HTMLTextAreaElement, start: number, end: number,
 export function surround(field: HTMLTextAreaElement, marker: string): void {
   const { selectionStart: start, selectionEnd: end, value } = field;
   const [before, after] = [start - marker.length, end + marker.length];
-  const isSurrounded = value.slice(Math.max(0, before), start) === marker && value.slice(end, after) === marker;
+  const isSurrounded =
+    value.slice(Math.max(0, before), start) === marker && value.slice(end, after) === marker;
   const selected = value.slice(start, end);
   if (isSurrounded) {
     typeInto(field, before, after, selected);

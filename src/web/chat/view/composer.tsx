@@ -65,8 +65,19 @@ interface ComposerProps {
 
 /** The field for writing messages. Enter sends. With Shift, or on an on-screen keyboard, it starts a new line. Ctrl+Enter always sends. */
 export function Composer(props: ComposerProps): JSX.Element {
-  const { draftKey, conversation, room, session, label, drafts, recentEmoji, people, answering, editing, files } =
-    props;
+  const {
+    draftKey,
+    conversation,
+    room,
+    session,
+    label,
+    drafts,
+    recentEmoji,
+    people,
+    answering,
+    editing,
+    files,
+  } = props;
   const { onSend, onStopAnswering, onChange, onDelete, onStopEditing, onResume, onEarlier } = props;
   const field = useRef<HTMLTextAreaElement>(null);
   const [text, setText] = useState(() => drafts.of(draftKey));
@@ -80,7 +91,8 @@ export function Composer(props: ComposerProps): JSX.Element {
   const keys = useRef<PressKey | null>(null);
   const isNewOrChanged = editing === null || editing.text !== text;
   const hasFiles = editing === null && files?.hasFiles === true;
-  const bytesLeft = MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
+  const bytesLeft =
+    MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
   const isSendable = (text.trim() !== '' || hasFiles) && bytesLeft >= 0 && isNewOrChanged;
 
   const returned = useStore(drafts.revision);

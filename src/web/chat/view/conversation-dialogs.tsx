@@ -90,14 +90,7 @@ interface RoomAboutProps {
 }
 
 /** The About tab, with the room's topic and link, the user's preferences for the room, and the button for leaving it. */
-function RoomAbout({
-  room,
-  conversation,
-  session,
-  tier,
-  hasStars,
-  onClose,
-}: RoomAboutProps): JSX.Element {
+function RoomAbout({ room, conversation, session, tier, hasStars, onClose }: RoomAboutProps): JSX.Element {
   const { name, topic } = room;
   const [problem, setProblem] = useState('');
   const leave = async (): Promise<void> => {
@@ -334,12 +327,7 @@ interface PersonDialogProps {
 }
 
 /** The details dialog of a direct conversation. It shows the other person's profile, and the user's preferences for them. */
-export function PersonDialog({
-  conversation,
-  state,
-  session,
-  onClose,
-}: PersonDialogProps): JSX.Element {
+export function PersonDialog({ conversation, state, session, onClose }: PersonDialogProps): JSX.Element {
   const { name } = conversation;
   const [problem, setProblem] = useState('');
   const isBlocked = state.blocked.has(keyOf(name));

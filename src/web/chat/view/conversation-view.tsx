@@ -124,7 +124,10 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
       const first = line?.isComment === true ? await firstOf(session, line) : null;
       if (first === null || !isWanted) return;
       thread.open(first.id, { replyId: id });
-      setRedirect({ from: route, to: { conversation: name, line: first.isComment === true ? null : first.id } });
+      setRedirect({
+        from: route,
+        to: { conversation: name, line: first.isComment === true ? null : first.id },
+      });
       if (first.isComment !== true) await history.open(name, first.id);
     };
     if (route.line !== null) void show(route.line);
@@ -253,7 +256,12 @@ export function ConversationView(props: ConversationViewProps): JSX.Element {
         </MessageActionsContext.Provider>
       )}
       {detailsTab !== null && isOtherPerson && (
-        <PersonDialog conversation={conversation} state={state} session={session} onClose={() => setDetailsTab(null)} />
+        <PersonDialog
+          conversation={conversation}
+          state={state}
+          session={session}
+          onClose={() => setDetailsTab(null)}
+        />
       )}
       {detailsTab !== null && room !== undefined && (
         <RoomDialog
@@ -330,12 +338,7 @@ interface ConversationHeaderProps {
 }
 
 /** The header of a conversation, with the name and status of the other person, or the name, member count and topic of the room. */
-function ConversationHeader({
-  conversation,
-  state,
-  session,
-  onMore,
-}: ConversationHeaderProps): JSX.Element {
+function ConversationHeader({ conversation, state, session, onMore }: ConversationHeaderProps): JSX.Element {
   const { name } = conversation;
   const shown = conversationName(state, name);
   const others = groupMembersOf(state, name);

@@ -219,7 +219,8 @@ export function Sections({
   const isByMouse = useRef(false);
   useEffect(() => {
     // For keyboard users, the focus stays on the tabs.
-    if (isByMouse.current && hasKeyboard()) panel.current?.querySelector<HTMLElement>(TEXT_FIELD_SELECTOR)?.focus();
+    if (isByMouse.current && hasKeyboard())
+      panel.current?.querySelector<HTMLElement>(TEXT_FIELD_SELECTOR)?.focus();
   }, [chosen]);
   const move = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
     const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];

@@ -90,7 +90,8 @@ const MIN_KEYBOARD_HEIGHT_PX = 150;
 
 /** Whether a key came from a hardware keyboard, such as an iPad's. On-screen keyboards report no `code`, or cover part of the page. */
 export const isHardwareKey = ({ code }: Pick<KeyboardEvent, 'code'>): boolean =>
-  hasKeyboard() || (code !== '' && code !== 'Unidentified' && measureCoveredHeight() < MIN_KEYBOARD_HEIGHT_PX);
+  hasKeyboard() ||
+  (code !== '' && code !== 'Unidentified' && measureCoveredHeight() < MIN_KEYBOARD_HEIGHT_PX);
 
 /** The `keyCode` of a key that an input method has handled. */
 const IME_KEY_CODE = 229;

@@ -65,7 +65,11 @@ export function ForwardDialog({ line, state, session, onClose }: ForwardDialogPr
           {shown.map((name) => (
             <label key={name}>
               <input type="radio" name="to" checked={name === to} onChange={() => setChosen(name)} />
-              <Avatar name={name} shown={conversationName(state, name)} letters={groupInitials(state, name)} />
+              <Avatar
+                name={name}
+                shown={conversationName(state, name)}
+                letters={groupInitials(state, name)}
+              />
               {conversationName(state, name)}
             </label>
           ))}

@@ -74,7 +74,13 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
     const isWideScreen = matchMedia('(min-width: 46.01rem)').matches;
     // Reads the current address, because the user may have just followed a link.
     const now = parseRoute(location.hash);
-    if (now !== ACTIVITY && now.conversation === null && now.line === null && last !== undefined && isWideScreen)
+    if (
+      now !== ACTIVITY &&
+      now.conversation === null &&
+      now.line === null &&
+      last !== undefined &&
+      isWideScreen
+    )
       location.replace(conversationAddress(last.name));
   }, [state.isLoaded]);
   // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
@@ -120,7 +126,10 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
         {announcement !== null && (
           // A new key makes screen readers announce the same text again.
           <span key={announcement.id}>
-            {say('someoneSaid', { name: names.shown(announcement.from), text: plainTextWithNames(announcement.text, names.shown) })}
+            {say('someoneSaid', {
+              name: names.shown(announcement.from),
+              text: plainTextWithNames(announcement.text, names.shown),
+            })}
           </span>
         )}
       </p>

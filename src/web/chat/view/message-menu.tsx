@@ -103,7 +103,9 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
         {tier === 'everything' && onReply !== null && (
           <Item icon="answer" label={say('reply')} onClick={closeAndRun(onReply)} />
         )}
-        {onThread !== null && <Item icon="list" label={say('showAllAnswers')} onClick={closeAndRun(onThread)} />}
+        {onThread !== null && (
+          <Item icon="list" label={say('showAllAnswers')} onClick={closeAndRun(onThread)} />
+        )}
         <Item icon="copy" label={say('copyText')} onClick={() => copy(say('copied'), line.text)} />
         {tier === 'everything' && (
           <Item
@@ -125,7 +127,9 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
             onClick={closeAndRun(() => onCommand(`${pin === 'pinned' ? 'unpin' : 'pin'}|${line.id}`))}
           />
         )}
-        {onUnread !== null && <Item icon="unread" label={say('markUnread')} onClick={closeAndRun(onUnread)} />}
+        {onUnread !== null && (
+          <Item icon="unread" label={say('markUnread')} onClick={closeAndRun(onUnread)} />
+        )}
         {isMine && onEdit !== null && <Item icon="edit" label={say('edit')} onClick={closeAndRun(onEdit)} />}
         {mayDelete && (
           <ConfirmButton

@@ -147,7 +147,10 @@ function Row({ run, before, isFirstUnread, isFirstReply, joinText, shared }: Row
   const [first] = run;
   const isNewDay = before === undefined || !isSameDay(before.time, first.time);
   const follows =
-    !isNewDay && !isFirstUnread && !isFirstReply && continuesGroup(before, first.from, Date.parse(first.time));
+    !isNewDay &&
+    !isFirstUnread &&
+    !isFirstReply &&
+    continuesGroup(before, first.from, Date.parse(first.time));
   const by = keyOf(first.from) === keyOf(shared.me) ? 'me' : 'other';
   const position = follows ? 'follows' : 'first';
   const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);

@@ -4,7 +4,13 @@ import type { ConversationLine } from '../../../client/server-line.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import type { Outgoing } from '../model/outgoing.ts';
 import { lastId, type Page } from '../model/history.ts';
-import { NOTHING_VISIBLE, hasUnreadBefore, lastReadId, textsAfter, type VisibleRange } from '../model/reading.ts';
+import {
+  NOTHING_VISIBLE,
+  hasUnreadBefore,
+  lastReadId,
+  textsAfter,
+  type VisibleRange,
+} from '../model/reading.ts';
 import { lineBefore, sharesQuote } from '../model/rows.ts';
 import { loadedPieces, lazyComponent } from '../later.tsx';
 import { MAX_COUNTED, type Route, type Conversation } from '../model/conversation.ts';

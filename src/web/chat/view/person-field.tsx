@@ -208,7 +208,9 @@ export function PersonForm(props: PersonFormProps): JSX.Element {
         session={session}
         exclude={exclude}
         onChoose={({ name }, uniqueName) =>
-          setTyped(takes === 'one' ? uniqueName : [...parts.slice(0, -1), inList(uniqueName, name), ''].join(', '))
+          setTyped(
+            takes === 'one' ? uniqueName : [...parts.slice(0, -1), inList(uniqueName, name), ''].join(', '),
+          )
         }
       />
       <Button type="submit">{button}</Button>

@@ -79,11 +79,7 @@ export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProp
       {(members?.length ?? 0) > MANY && (
         <label class="field">
           {say('findMember')}
-          <input
-            type="search"
-            value={query}
-            onInput={({ currentTarget }) => setQuery(currentTarget.value)}
-          />
+          <input type="search" value={query} onInput={({ currentTarget }) => setQuery(currentTarget.value)} />
         </label>
       )}
       <ul class="members">

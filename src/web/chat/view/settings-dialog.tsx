@@ -107,7 +107,9 @@ function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
   const [end, setEnd] = useState<StatusEnd>('same');
   const until = person?.statusUntil ?? '';
   const status = parts.status[0].trim();
-  const [result, setResult] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(null);
+  const [result, setResult] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(
+    null,
+  );
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
     setResult(null);
@@ -219,13 +221,20 @@ function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsP
         <a href="/cluster">{say('seeCluster')}</a>
       </p>
       <h3>{say('signOut')}</h3>
-      <p class="soft">{unsentCount === 0 ? say('signOutForgets') : say('signOutLoses', { n: unsentCount })}</p>
+      <p class="soft">
+        {unsentCount === 0 ? say('signOutForgets') : say('signOutLoses', { n: unsentCount })}
+      </p>
       {unsentCount === 0 ? (
         <Button variant="danger" onClick={onSignOut}>
           {say('signOut')}
         </Button>
       ) : (
-        <ConfirmButton variant="button danger" question={say('lostAsk')} yes={say('signOut')} onYes={onSignOut}>
+        <ConfirmButton
+          variant="button danger"
+          question={say('lostAsk')}
+          yes={say('signOut')}
+          onYes={onSignOut}
+        >
           {say('signOut')}
         </ConfirmButton>
       )}
@@ -370,7 +379,11 @@ function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
       <h3>{say('whileClosed')}</h3>
       <p>{say(state === null ? 'loading' : PUSH_TEXTS[state])}</p>
       {(state === 'on' || state === 'off') && (
-        <Button variant={state === 'on' ? 'plain' : 'primary'} disabled={isBusy} onClick={() => void toggle()}>
+        <Button
+          variant={state === 'on' ? 'plain' : 'primary'}
+          disabled={isBusy}
+          onClick={() => void toggle()}
+        >
           {say(state === 'on' ? 'pushStop' : 'pushStart')}
         </Button>
       )}

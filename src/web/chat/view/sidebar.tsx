@@ -179,7 +179,13 @@ export function Sidebar(props: SidebarProps): JSX.Element {
               <ListButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
               <ListButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
             </ConversationList>
-            <ConversationList name="People" title={say('people')} conversations={people} isOpen={isOpen} link={link}>
+            <ConversationList
+              name="People"
+              title={say('people')}
+              conversations={people}
+              isOpen={isOpen}
+              link={link}
+            >
               <ListButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
               {state.hasVersion5 && (
                 <ListButton icon="plus" label={say('newMessage')} onClick={() => setDialog('new-message')} />
@@ -417,15 +423,7 @@ interface PersonLinkProps extends RoomLinkProps {
 
 /** A person in the list, with a preview of the last message. */
 const PersonLink = memo(
-  ({
-    conversation,
-    shown,
-    letters,
-    isOnline,
-    people,
-    isOpen,
-    hasDraft,
-  }: PersonLinkProps): JSX.Element => {
+  ({ conversation, shown, letters, isOnline, people, isOpen, hasDraft }: PersonLinkProps): JSX.Element => {
     const { name } = conversation;
     const preview = previewOf(conversation);
     const time = lastMessageTime(conversation);
@@ -484,7 +482,10 @@ export function UnreadCount({ conversation }: { readonly conversation: Conversat
   return (
     <span class={`count ${mentions > 0 ? 'calls' : ''}`}>
       {shown >= 100 ? '99+' : shown}
-      <span class="for-readers"> {say(mentions > 0 && mentions < unread ? 'forYouCounted' : 'unreadCounted')}</span>
+      <span class="for-readers">
+        {' '}
+        {say(mentions > 0 && mentions < unread ? 'forYouCounted' : 'unreadCounted')}
+      </span>
     </span>
   );
 }

@@ -228,7 +228,11 @@ function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): 
 }
 
 /** Returns a link's attributes. A link to a conversation or message opens in this page even if it names another node, where the user may not be signed in. */
-function linkAttributes(url: string): { readonly href: string; readonly target?: string; readonly rel?: string } {
+function linkAttributes(url: string): {
+  readonly href: string;
+  readonly target?: string;
+  readonly rel?: string;
+} {
   const hash = clusterLinkHash(url) ?? '';
   const { conversation, line } = parseRoute(hash);
   return conversation === null && line === null

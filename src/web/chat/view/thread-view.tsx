@@ -53,17 +53,7 @@ const watchNothing = () => (): void => undefined;
 
 /** The thread panel beside the conversation. It shows a message, all its replies, and a composer. */
 export function ThreadView(props: ThreadViewProps): JSX.Element {
-  const {
-    first,
-    purpose,
-    conversation,
-    state,
-    session,
-    drafts,
-    recentEmoji,
-    refusals,
-    onClose,
-  } = props;
+  const { first, purpose, conversation, state, session, drafts, recentEmoji, refusals, onClose } = props;
   const { shown, me } = useContext(NamesContext);
   const { known, isLoaded } = useThread(first, conversation, state, session);
   const { pages, excerpt } = conversation;
@@ -91,8 +81,12 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
   const [isToRoom, setIsToRoom] = useState(false);
   const send = (text: string): void => {
     const about = answering?.id ?? first;
-    const target = { to: conversation.name, ...(staysInThread && !isToRoom && ({ isComment: true } as const)) };
-    if (files.field?.hasFiles === true) session.files.attachments?.send(draftKey, text, { ...target, id: about });
+    const target = {
+      to: conversation.name,
+      ...(staysInThread && !isToRoom && ({ isComment: true } as const)),
+    };
+    if (files.field?.hasFiles === true)
+      session.files.attachments?.send(draftKey, text, { ...target, id: about });
     else session.send({ ...target, text, about });
     subject.answer(null);
     setIsToRoom(false);
@@ -223,7 +217,8 @@ export function ThreadView(props: ThreadViewProps): JSX.Element {
                           quoted={about === first ? null : state.quoted.get(about)}
                           repeatsQuote={at === 0 && sharesQuote(lines.at(-1), about)}
                           follows={
-                            at > 0 || (lines.at(-1)?.about !== 0 && continuesGroup(lines.at(-1), me, Date.now()))
+                            at > 0 ||
+                            (lines.at(-1)?.about !== 0 && continuesGroup(lines.at(-1), me, Date.now()))
                           }
                         />
                       ))}
@@ -288,7 +283,8 @@ function useHasComments(first: number, name: string, state: ChatState): boolean 
   const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
   const staysInThread = stored ?? hasComments(state, name);
   useLayoutEffect(() => {
-    if (threadEntry().thread === first) history.replaceState({ thread: first, hasComments: staysInThread }, '');
+    if (threadEntry().thread === first)
+      history.replaceState({ thread: first, hasComments: staysInThread }, '');
   }, [staysInThread]);
   return staysInThread;
 }

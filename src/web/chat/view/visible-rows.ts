@@ -45,7 +45,12 @@ export function useVisibleRows(
     // change the scroll position (measured from the bottom).
     const { scrollTop } = scroller.current;
     const continues = scrollTop !== tracker.scrollTop || first === tracker.before.first;
-    tracker.before = { first, last, from: Math.min(first, continues ? tracker.before.from : first), isAtEnd: false };
+    tracker.before = {
+      first,
+      last,
+      from: Math.min(first, continues ? tracker.before.from : first),
+      isAtEnd: false,
+    };
     tracker.scrollTop = scrollTop;
     setFrom(tracker.before.from);
     onSeen(tracker.before);

@@ -276,5 +276,7 @@ export function replayFlights(replay: Replay, nowMs: number): readonly Flight[] 
 /** Returns the last step that the replay has reached. Pure. */
 export function replayStep(replay: Replay, nowMs: number): Step | undefined {
   const { lastHeardMs } = replay.failover;
-  return stepsOf(replay.failover).findLast(({ afterMs }) => replayTimeOf(replay, lastHeardMs + afterMs) <= nowMs);
+  return stepsOf(replay.failover).findLast(
+    ({ afterMs }) => replayTimeOf(replay, lastHeardMs + afterMs) <= nowMs,
+  );
 }

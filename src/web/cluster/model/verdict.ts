@@ -91,7 +91,9 @@ function uncertaintyReason(
   }
   // If `conclave up` reports stopped processes, the outage is real and not a problem of the browser.
   const isKnown = view.controls?.some(({ state }) => state !== 'running') === true;
-  return votersWith('down').length === voters.length && !isKnown ? 'no node can be reached from this browser' : null;
+  return votersWith('down').length === voters.length && !isKnown
+    ? 'no node can be reached from this browser'
+    : null;
 }
 
 /** Returns the leader with the highest term. Any other node that claims to lead has not seen that term yet. */

@@ -106,8 +106,8 @@ function embeddedNodes(): readonly SiteNode[] {
 /** Fetches the current list of nodes. */
 async function fetchNodes(): Promise<void> {
   fetchedNodes =
-    ((await fetchJsonFromAnyNode('/nodes', (nodes) => (nodes as SiteNode[]).length > 0)) as SiteNode[] | null) ??
-    fetchedNodes;
+    ((await fetchJsonFromAnyNode('/nodes', (nodes) => (nodes as SiteNode[]).length > 0)) as
+      SiteNode[] | null) ?? fetchedNodes;
 }
 
 /** Fetches JSON from the node that served this page, or else from each other node in turn. Returns null if all fail. */
