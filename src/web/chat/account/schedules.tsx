@@ -78,7 +78,7 @@ interface QuietHoursProps {
 /** The form for the daily hours in which notifications are muted on all devices. They are saved in this browser's time zone. */
 export function QuietHoursSettings({ state, session }: QuietHoursProps): JSX.Element {
   const [, savedFrom = '22:00', savedTo = '07:00', savedZone] =
-    /^(.+)-(\d.+) (.+)$/.exec(state.quietHours) ?? [];
+    /^(\d\d:\d\d)-(\d\d:\d\d) (\S+)$/.exec(state.quietHours) ?? [];
   const [typed, setTyped] = useState<{ readonly from?: string; readonly to?: string }>({});
   const [problem, setProblem] = useState('');
   // Reloads the hours, because the node does not report a change that was made on another device.
