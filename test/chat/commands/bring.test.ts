@@ -270,7 +270,7 @@ describe('lines of another chat', () => {
     expect(
       (pins as readonly { text: string }[]).map(({ text }) => Number(text)).sort((a, b) => a - b),
     ).toEqual(Array.from({ length: 20 }, (_, at) => at + 10));
-    expect(chat.machine.whole().text(messageId(31))).toMatchObject({ text: 'last', margin: undefined });
+    expect(chat.machine.whole().text(messageId(31))).toMatchObject({ text: 'last', metadata: undefined });
     expectSound(chat);
   });
 

@@ -21,7 +21,7 @@ class FakeProcess {
     if (signal === 'SIGKILL') this.isOver = true;
   }
 
-  tell({ state }: { readonly state: string }): void {
+  send({ state }: { readonly state: string }): void {
     this.done.push(state);
   }
 }
