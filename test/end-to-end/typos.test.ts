@@ -1,11 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { newSecret } from '../../src/keys/cluster-keys.ts';
+import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
-import { RealCluster } from '../support/real-cluster.ts';
 
 it('node and up start with the last valid settings, and status and doctor name the typo once', async () => {
-  const cluster = await RealCluster.raise({ nodes: 1, secret: newSecret() });
+  // Under version 5 the file decides `openAccounts`, which shows whose settings are in use.
+  const cluster = await raiseUnderVersion5({ secret: newSecret() });
   onTestFinished(() => cluster.remove());
   const { file } = cluster.config;
   const valid = readFileSync(file, 'utf8').replace('{', '{"openAccounts":"nowhere",');

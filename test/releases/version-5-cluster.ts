@@ -4,8 +4,10 @@ import { until } from '../support/until.ts';
 import { unpackProgram } from './stored-release.ts';
 
 /** One node of today's program, in a cluster that 0.5.1 has founded and that has not run `conclave upgrade`. */
-export async function raiseUnderVersion5(): Promise<RealCluster> {
-  const cluster = await RealCluster.prepare({ nodes: 1 });
+export async function raiseUnderVersion5(
+  options: Parameters<typeof RealCluster.prepare>[0] = {},
+): Promise<RealCluster> {
+  const cluster = await RealCluster.prepare({ ...options, nodes: 1 });
   cluster.start('n1', unpackProgram('0.5.1', join(cluster.folder, 'old')));
   await cluster.untilReady();
   await until(
