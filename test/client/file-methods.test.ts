@@ -26,11 +26,11 @@ describe('an upload that the client repeats', () => {
     }
     let next = 0;
     return {
-      done: async (line: string) =>
+      runCommand: async (line: string) =>
         line.startsWith('upload|')
           ? { text: urls[next++ % urls.length] ?? '' }
           : { lines: ['id=17;at=2026-12-21T21:00:00.000Z'] },
-      written: (text: string) => text,
+      escapeField: (text: string) => text,
     } as unknown as CommandSender;
   };
 
@@ -56,7 +56,7 @@ describe('an upload that the client repeats', () => {
     servers.push(server);
     await once(server, 'listening');
     const text = `https://127.0.0.1:${(server.address() as AddressInfo).port}/files?ticket=t`;
-    const carrier = { done: async () => ({ text }) } as unknown as CommandSender;
+    const carrier = { runCommand: async () => ({ text }) } as unknown as CommandSender;
     await expect(fileMethods(carrier).sendFile('#hall', FILE)).rejects.toMatchObject({
       code: 'NOT_DONE',
       message: expect.stringContaining('unknown authority; set NODE_EXTRA_CA_CERTS'),
