@@ -6,7 +6,7 @@ import { unpackFolder } from './archive.ts';
 import type { Contents } from './contents.ts';
 
 /** Every release that was kept, the oldest first. */
-export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.4.1', '0.5.0', '0.5.1'] as const;
+export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.4.1', '0.5.0', '0.5.1', '0.6.0'] as const;
 
 /** The file of a release to run with `node`, from the folder that it was put into. */
 export const PROGRAM = 'bin/conclave.js';
