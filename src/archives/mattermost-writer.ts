@@ -278,12 +278,12 @@ class RecordWriter {
     for (const room of this.#rooms)
       for (const account of this.#chat.membersOf(room)) {
         const roles = this.#chat.isOperator(room, account) ? 'channel_user channel_admin' : 'channel_user';
-        const owns =
+        const rankProps =
           room.owner === account
             ? { conclave: 'owner' }
             : memberOf(room, account)?.speaks === true && { conclave: 'speaker' };
         const known = channels.get(account) ?? [];
-        known.push({ name: this.#channels.get(room.index), roles, ...owns });
+        known.push({ name: this.#channels.get(room.index), roles, ...rankProps });
         channels.set(account, known);
       }
     const mails = new Set<string>();

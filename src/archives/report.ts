@@ -163,12 +163,12 @@ function unsupportedContent(
 }
 
 function malformedRecords({ notes }: Archive): readonly string[] {
-  const { malformedCount: oddCount, malformedSamples: oddities } = notes;
-  if (oddCount === 0) return [];
-  const first = oddCount > oddities.length ? ` The first ${oddities.length}:` : '';
+  const { malformedCount, malformedSamples } = notes;
+  if (malformedCount === 0) return [];
+  const first = malformedCount > malformedSamples.length ? ` The first ${malformedSamples.length}:` : '';
   return [
-    `${counted(oddCount, 'record is', 'records are')} skipped.${first}`,
-    ...oddities.map((it) => `- ${visibleText(it)}`),
+    `${counted(malformedCount, 'record is', 'records are')} skipped.${first}`,
+    ...malformedSamples.map((it) => `- ${visibleText(it)}`),
   ];
 }
 

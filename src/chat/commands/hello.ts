@@ -32,8 +32,9 @@ export const hello = command('hello', {
   /** A client ID is a secret, so no error quotes it, even if it is malformed. */
   read(rest): Hello | Fault {
     const [clientId = '', number = '', device, ...others] = rest?.split('|') ?? [];
-    const isWhole = number !== '' && others.length === 0 && (device === undefined || device === 'device');
-    if (!isWhole || !CLIENT_ID.test(clientId)) return fault(HELLO_USAGE);
+    const isWellFormed =
+      number !== '' && others.length === 0 && (device === undefined || device === 'device');
+    if (!isWellFormed || !CLIENT_ID.test(clientId)) return fault(HELLO_USAGE);
     const floor = Number(number);
     // `EXPIRED_FLOOR` is reserved for expired clients. If a client chose it, snapshots of the state could not be loaded.
     return WHOLE.test(number) && floor < EXPIRED_FLOOR

@@ -15,8 +15,8 @@ export const history = question('history', {
     if (conversation === '') return fault('the conversation is missing, as in history|ann or history|#room');
     const [direction, id] = others;
     const isNewest = direction !== 'before' && direction !== 'after';
-    const counted = isNewest ? direction : others[2];
-    const max = counted === undefined || counted === '' ? PAGE : Number(counted);
+    const countText = isNewest ? direction : others[2];
+    const max = countText === undefined || countText === '' ? PAGE : Number(countText);
     const from = isNewest ? Number.MAX_SAFE_INTEGER : Number(id);
     const isValid = Number.isSafeInteger(from) && from >= 0 && Number.isSafeInteger(max) && max >= 1;
     if (!isValid || others.length > (isNewest ? 1 : 3))

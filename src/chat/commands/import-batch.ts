@@ -137,7 +137,6 @@ export const importBatch = internalCommand('bring', {
   },
 });
 
-/** Appends imported lines after those that users wrote here. Like `importBatch`, it changes nothing unless `after` matches. */
 /** The fields of the command that describe its lines. */
 interface BatchLines {
   readonly after: number;
@@ -146,6 +145,7 @@ interface BatchLines {
   readonly comments?: readonly number[] | undefined;
 }
 
+/** Appends imported lines after those that users wrote here. Like `importBatch`, it changes nothing unless `after` matches. */
 function appendLate(state: ChatState, origin: string, batch: BatchLines): Decision<never> {
   const { after, lines } = batch;
   const { conversations } = state;
@@ -211,16 +211,16 @@ function createConversation(
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', name, rooms);
   const existing = findRoom(state, name);
-  const isFree = aside !== '' && findRoom(state, aside) === null;
-  if (existing !== null && !isFree) return refuse('room-taken', name);
+  const canRenameExisting = aside !== '' && findRoom(state, aside) === null;
+  if (existing !== null && !canRenameExisting) return refuse('room-taken', name);
   // The existing room can be renamed to free its name, but not to free its display name.
   if (existing !== null && nameKey(`#${existing.displayName}`) === nameKey(name))
     return refuse('room-taken', name);
   const shown = `#${displayName}`;
-  const isShown = findRoom(state, shown) === null && nameKey(shown) !== nameKey(aside);
+  const isDisplayNameFree = findRoom(state, shown) === null && nameKey(shown) !== nameKey(aside);
   const room = {
     name,
-    displayName: isShown ? displayName : '',
+    displayName: isDisplayNameFree ? displayName : '',
     topic,
     origin,
     entry: 'invited',
@@ -316,8 +316,8 @@ function completeRoom(
   if ((it?.kind ?? conversationSpec.kind) === 'pair') return [];
   const room = it?.kind === 'room' ? it : undefined;
   const isGroup = room === undefined ? conversationSpec.kind === 'talk' : room.talk !== null;
-  const isOpen = room !== undefined && !isBeingImported(room);
-  if (isOpen && isGroup) return [];
+  const wasCompleted = room !== undefined && !isBeingImported(room);
+  if (wasCompleted && isGroup) return [];
   const { roomMembers } = state.conversations.limits;
   const ranks = new Map(members.map((it) => [it.account, it.rank]));
   const newMembers = [...ranks].filter(
@@ -339,12 +339,12 @@ function completeRoom(
           readUpTo: last,
           rank: rank === 'operator' ? rank : 'member',
           // These members may read the imported history, even if the room hides earlier history from new members.
-          readsFrom: isOpen || settings.shows === 'all' ? 0 : messageId(1),
+          readsFrom: wasCompleted || settings.shows === 'all' ? 0 : messageId(1),
           speaks: rank === 'speaker',
           unreadFrom: 0,
         },
       })),
-    ...(isOpen || isGroup ? [] : [{ kind: 'set-owner', room: index, owner } as const]),
-    ...(isOpen ? [] : [{ kind: 'set-room', room: index, to: settings } as const]),
+    ...(wasCompleted || isGroup ? [] : [{ kind: 'set-owner', room: index, owner } as const]),
+    ...(wasCompleted ? [] : [{ kind: 'set-room', room: index, to: settings } as const]),
   ];
 }

@@ -244,7 +244,7 @@ type AppendEntries = Extract<Message, { kind: 'append-entries' }>;
 /** Failed reads of the same entries before they count as damaged. A disk error may be transient. */
 const MAX_READ_ATTEMPTS = 4;
 /** The size at which the table of failed reads is cleared. */
-const MAX_FAILURES = 100;
+const MAX_TRACKED_FAILURES = 100;
 
 /**
  * Sends AppendEntries whose commands must first be read from disk. Later AppendEntries to the same peer queue behind them, because a follower rejects
@@ -320,7 +320,7 @@ class DiskBackedSends {
     const last = stored.at(-1);
     if (first === undefined || last === undefined) return;
     const times = (this.#failures.get(first.index) ?? 0) + 1;
-    if (this.#failures.size === MAX_FAILURES) this.#failures.clear();
+    if (this.#failures.size === MAX_TRACKED_FAILURES) this.#failures.clear();
     this.#failures.set(first.index, times);
     if (times >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);
   }

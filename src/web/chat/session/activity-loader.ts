@@ -147,7 +147,7 @@ export class ActivityLoader {
     let listed = this.#isPushed ? await this.#list('activity|watch', below, readEntry) : 'invalid';
     if (listed === 'invalid') {
       this.#isPushed = false;
-      listed = await this.#list('activity', below, readOlderEntry);
+      listed = await this.#list('activity', below, parseLegacyEntry);
     }
     // A cluster of an earlier version does not support this request.
     if (typeof listed === 'string' || this.#state.value.account?.id !== stateAtRequest.account?.id) return;
@@ -217,7 +217,7 @@ const merged = (fresh: readonly Entry[], known: readonly Entry[]): readonly Entr
  * Parses an entry from a node of an earlier release, which does not name the thread. It assumes that a reply answers the thread's first message, as
  * most do.
  */
-function readOlderEntry(fields: string): Entry | undefined {
+function parseLegacyEntry(fields: string): Entry | undefined {
   const line = parseConversationLine(fields);
   return line && { ...line, thread: line.about };
 }
