@@ -9,7 +9,7 @@ const n1 = { id: nodeId('n1'), peer: address, client: address, http: address };
 /** A process that notes what is done to it. */
 class FakeProcess {
   readonly done: string[] = [];
-  isOver = false;
+  hasExited = false;
   readonly pid: number;
 
   constructor(pid: number) {
@@ -18,7 +18,7 @@ class FakeProcess {
 
   signal(signal: string): void {
     this.done.push(signal);
-    if (signal === 'SIGKILL') this.isOver = true;
+    if (signal === 'SIGKILL') this.hasExited = true;
   }
 
   send({ state }: { readonly state: string }): void {
