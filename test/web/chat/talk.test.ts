@@ -269,7 +269,7 @@ describe('the list of conversations, answered', () => {
 
   it('before the account read it: it stays read', () => {
     const read = withRead(talkOf(withChats(state, [chat({})], state), 'ben'), 5, 'ann');
-    const known = { ...state, talks: new Map([['ben', read]]) };
+    const known = { ...state, conversations: new Map([['ben', read]]) };
     expect(talkOf(withChats(known, [chat({})], known), 'ben')).toMatchObject({ readUpTo: 5, unread: 0 });
   });
 
