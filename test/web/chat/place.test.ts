@@ -7,13 +7,13 @@ import {
 } from '../../../src/web/chat/model/conversation.ts';
 
 it.each(['ann', '#lobby', 'J.R_R-x', 'ann~17'])('the address of %s leads there', (talk) => {
-  expect(parseRoute(conversationAddress(talk))).toEqual({ talk, line: null });
-  expect(parseRoute(lineAddress(talk, 17))).toEqual({ talk, line: 17 });
+  expect(parseRoute(conversationAddress(talk))).toEqual({ conversation: talk, line: null });
+  expect(parseRoute(lineAddress(talk, 17))).toEqual({ conversation: talk, line: 17 });
 });
 
 it('a link to a message leads to it, wherever it was said', () => {
   const { hash } = new URL(messageAddress(17), 'http://localhost:8001');
-  expect(parseRoute(hash)).toEqual({ talk: null, line: 17 });
+  expect(parseRoute(hash)).toEqual({ conversation: null, line: 17 });
 });
 
 it.each([
@@ -25,5 +25,5 @@ it.each([
   '#%E0%A4%A',
   `#${'a'.repeat(33)}`,
 ])('the address %j leads to the list of conversations', (hash) => {
-  expect(parseRoute(hash)).toEqual({ talk: null, line: null });
+  expect(parseRoute(hash)).toEqual({ conversation: null, line: null });
 });

@@ -69,9 +69,9 @@ it('only what one wants to be notified of counts in the title', () => {
     (now, one) => withNewLine(now, one, 'elsewhere'),
     state,
   );
-  expect(unreadTotals(said)).toEqual({ calls: 2, others: 1 });
-  expect(unreadTotals(withCommandApplied(said, 'notify|#den|none'))).toEqual({ calls: 1, others: 0 });
-  expect(unreadTotals(withCommandApplied(said, 'notify|#den|all'))).toEqual({ calls: 3, others: 0 });
+  expect(unreadTotals(said)).toEqual({ alerts: 2, others: 1 });
+  expect(unreadTotals(withCommandApplied(said, 'notify|#den|none'))).toEqual({ alerts: 1, others: 0 });
+  expect(unreadTotals(withCommandApplied(said, 'notify|#den|all'))).toEqual({ alerts: 3, others: 0 });
 });
 
 it('people are known from the start, and those who speak are asked for', async () => {
