@@ -102,11 +102,14 @@ it(
     const reasons: string[] = [];
     for (const event of ['kick', 'part', 'quit'] as const)
       reader.on(event, ({ message }: { message: string }) => reasons.push(message));
+    // A node ignores JOIN until it has applied the departure itself, which may be later than on eve's node.
+    let departures = 0;
+    for (const event of ['kick', 'part'] as const) bob.on(event, () => (departures += 1));
     owner.raw('KICK #lobby bob :enough for today');
-    await until('eve knows that bob is out', async () => reasons.length === 1 || undefined);
+    await until('both know that bob is out', async () => reasons.length === 1 && departures === 1);
     await inRoom(bob);
     bob.part('#lobby', 'I do not like it here');
-    await until('eve knows that bob has left', async () => reasons.length === 2 || undefined);
+    await until('both know that bob has left', async () => reasons.length === 2 && departures === 2);
     await inRoom(bob);
     bob.quit('see you');
     await until('eve knows that bob is gone', async () => reasons.length === 3 || undefined);
@@ -116,9 +119,10 @@ it(
 
 /** Joins the room, and waits until it has. */
 async function inRoom(client: IrcClient): Promise<void> {
-  const there = new Promise<void>((resolve) => client.on('userlist', () => resolve()));
+  let hasJoined = false;
+  client.on('userlist', () => (hasJoined = true));
   client.join('#lobby');
-  await there;
+  await until('the client is in #lobby', async () => hasJoined);
 }
 
 /** What ann wrote to zoe has arrived, and the cluster knows: then it is not sent again. */
