@@ -73,6 +73,20 @@ export function fileIn(text: string): FileText | null {
   };
 }
 
+/** The most addresses that are read from the end of one text. */
+const MAX_FILES = 10;
+
+/** Parses all file addresses at the end of a text. A forwarded message can have several. */
+export function filesIn(text: string): { readonly caption: string; readonly files: readonly FileAddress[] } {
+  const files: FileAddress[] = [];
+  let caption = text;
+  for (let found = fileIn(text); found !== null && files.length < MAX_FILES; found = fileIn(caption)) {
+    files.unshift(found.file);
+    caption = found.caption;
+  }
+  return { caption, files };
+}
+
 /** Makes the file address in a text absolute, with the origin `site`. */
 export function withAbsoluteFileAddress(text: string, site: string | null): string {
   if (site === null || fileIn(text)?.site !== null) return text;

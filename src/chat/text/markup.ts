@@ -1,5 +1,5 @@
 import { codeIn, type Code } from './links.ts';
-import { fileIn } from './file-address.ts';
+import { filesIn } from './file-address.ts';
 import { CODE, mergeText, readMarks, type Alignment, type Markup } from './marks.ts';
 
 /*
@@ -195,10 +195,11 @@ export const plainText = (text: string): string =>
   text.startsWith(ME) ? `* ${withoutMarkup(text.slice(ME.length))}` : withoutMarkup(text);
 
 function withoutMarkup(text: string): string {
-  const attachment = fileIn(text);
-  if (attachment === null) return inOneLine(plain(markup(text)));
-  const { caption, file } = attachment;
-  return caption === '' ? file.name : `${inOneLine(plain(markup(caption)))} (${file.name})`;
+  const { caption, files } = filesIn(text);
+  const words = inOneLine(plain(markup(caption)));
+  if (files.length === 0) return words;
+  const names = files.map(({ name }) => name).join(', ');
+  return caption === '' ? names : `${words} (${names})`;
 }
 
 /** Collapses whitespace. U+FEFF is kept, because it is not a space although `\s` matches it. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { fileIn } from '../../../src/chat/text/file-address.ts';
+import { fileIn, filesIn } from '../../../src/chat/text/file-address.ts';
 import { mentions } from '../../../src/chat/text/links.ts';
 import { markup, plainText } from '../../../src/chat/text/markup.ts';
 import { readPerson } from '../../../src/client/people.ts';
@@ -7,7 +7,8 @@ import { readRoom } from '../../../src/client/rooms.ts';
 import { fromIrc } from '../../../src/transport/irc/irc-line.ts';
 import { emptyState, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
 import { formatSendLine } from '../../../src/web/chat/model/outgoing.ts';
-import { MAX_COMMENT, forwardedText } from '../../../src/web/chat/model/forward.ts';
+import type { ConversationLine } from '../../../src/client/server-line.ts';
+import { MAX_COMMENT, forwardedFiles, forwardedText } from '../../../src/web/chat/model/forward.ts';
 import { readSlashCommand } from '../../../src/web/chat/model/slash-commands.ts';
 import { linkOver } from '../../../src/web/chat/view/completion.tsx';
 
@@ -133,6 +134,47 @@ describe('a forwarded message', () => {
       file: { name: 'plan.pdf' },
       caption: expect.stringContaining('> plan'),
     });
+  });
+
+  /** The texts that forward a message with these files. */
+  function forwardFiles(names: readonly string[], caption: string, comment = ''): readonly string[] {
+    const origin = 'https://chat.example.com';
+    const lines = names.map((name, at): ConversationLine => ({
+      id: 17 + at,
+      conversation: '#secret',
+      from: 'ben',
+      time: '2026-03-01T12:00:00Z',
+      kind: 'text',
+      about: 0,
+      text: `${at === 0 ? `${caption} ` : ''}/files/${String(at).repeat(32)}/${encodeURIComponent(name)}?bytes=5`,
+      ...(at > 0 && { isContinued: true }),
+    }));
+    const loaded = { ...state, quoted: new Map(lines.map((line) => [line.id, line])) };
+    return lines
+      .slice(0, 1)
+      .flatMap((line) => [
+        forwardedText(loaded, line, { to: '#hall', comment, origin }),
+        ...forwardedFiles(loaded, line, origin),
+      ]);
+  }
+  const namesIn = (text: string): readonly string[] => filesIn(text).files.map(({ name }) => name);
+
+  it('is one message with all its files, also when it is forwarded again', () => {
+    const names = ['a.png', 'b c.pdf', 'd.png', 'e.txt'];
+    const texts = forwardFiles(names, 'plans');
+    expect(texts.map(namesIn)).toEqual([names]);
+    const [text = ''] = texts;
+    expect(plainText(text)).toMatch(/plans\s?” \(a\.png, b c\.pdf, d\.png, e\.txt\)$/);
+    expect(text.match(/https:\/\/chat\.example\.com\/files\//g)).toHaveLength(3);
+    expect(namesIn(forward(text))).toEqual(names);
+  });
+
+  it('continues in further messages if the names of its files do not fit into one command', () => {
+    const names = Array.from({ length: 10 }, (_, at) => `${'好'.repeat(95)}${at}.pdf`);
+    const texts = forwardFiles(names, 'a'.repeat(7_000), '好'.repeat(MAX_COMMENT));
+    expect(texts.flatMap(namesIn)).toEqual(names);
+    for (const text of texts)
+      expect(Buffer.byteLength(formatSendLine({ to: '#hall', text, about: 0 }))).toBeLessThan(8_000);
   });
 
   it.each(['😀', '\n', '@a ', '\\'])('fits into a command, if it is full of %j', (unit) => {

@@ -1,4 +1,4 @@
-import { fileIn, textWithFile } from '../../../chat/text/file-address.ts';
+import { addressOf, filesIn } from '../../../chat/text/file-address.ts';
 import { splitProse } from '../../../chat/text/links.ts';
 import { ME } from '../../../chat/text/markup.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
@@ -9,8 +9,12 @@ import { withMentions } from './mentions.ts';
 import { shownName } from './names.ts';
 import { isText, keyOf, loadedLine, messageAddress, groupMembersOf } from './conversation.ts';
 
-/** A longer quote is cut, so that it fits into a command with a comment and a file. The link leads to the rest. */
+/** A longer quote is cut. The link leads to the rest. */
 const MAX_QUOTE_BYTES = 5_000;
+/** Leaves room for the command and its target in a protocol line of 8,192 bytes. */
+const MAX_TEXT_BYTES = 7_900;
+/** Files with very long names can exceed this, and then continue in another message. */
+const MAX_ADDRESSES_BYTES = 4_000;
 export const MAX_COMMENT = 500;
 
 const DATE_FORMAT = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
@@ -21,19 +25,21 @@ const withoutMentions = (text: string): string =>
     .map((part, at) => (at % 2 === 1 ? part : part.replaceAll(/(?<![\w.-])@(?=\w)/g, '@\u2060')))
     .join('');
 
-/** Formats a text as a block quote, and shortens it until it fits into `MAX_QUOTE_BYTES`. */
-function quoteOf(text: string): string {
+const bytesOf = (text: string): number => new TextEncoder().encode(escapeText(text)).length;
+
+/** Formats a text as a block quote, and shortens it until it fits into `maxBytes`. */
+function quoteOf(text: string, maxBytes: number): string {
   for (let maxLength = text.length; ; maxLength = Math.floor(maxLength * 0.8)) {
     // Does not cut a surrogate pair in half.
     const start = text.slice(0, maxLength).replace(/\p{Cs}$/u, '');
     const lines = (maxLength < text.length ? `${start} …` : text).split('\n');
     const quote = withoutMentions(lines.map((line) => `> ${line}`).join('\n'));
-    if (new TextEncoder().encode(escapeText(quote)).length <= MAX_QUOTE_BYTES) return quote;
+    if (bytesOf(quote) <= maxBytes) return quote;
   }
 }
 
 /**
- * Builds the text that forwards or saves a message: the user's comment, a quote with its author and a link, and its file. The source room is named
+ * Builds the text that forwards or saves a message: the user's comment, a quote with its author and a link, and its files. The source room is named
  * only if it is open, or if the user is the recipient.
  */
 export function forwardedText(
@@ -41,7 +47,7 @@ export function forwardedText(
   line: ConversationLine,
   { to, comment, origin }: { readonly to: string; readonly comment: string; readonly origin: string },
 ): string {
-  const { caption = line.text, file } = fileIn(line.text) ?? {};
+  const { caption } = filesIn(line.text);
   const author = shownName(state.people, line.from);
   // The page does not recognize quoted mentions, so it would show their account names.
   const named = withMentions(caption, (name) =>
@@ -53,9 +59,11 @@ export function forwardedText(
   const isNamed = room?.entry === 'open' || keyOf(to) === keyOf(state.account?.name ?? '');
   const where = room !== undefined && isNamed ? ` · ${room.name}` : '';
   const source = `**${author}**${where} · [${DATE_FORMAT.format(new Date(line.time))}](${origin}${messageAddress(line.id)})`;
-  const quote = quoteOf(body === '' ? source : `${source}\n${body}`);
+  const [files = ''] = fileAddresses(state, line, origin);
+  const maxBytes = Math.min(MAX_QUOTE_BYTES, MAX_TEXT_BYTES - bytesOf(comment + files));
+  const quote = quoteOf(body === '' ? source : `${source}\n${body}`, maxBytes);
   const text = comment === '' ? quote : `${comment}\n${quote}`;
-  return file === undefined ? text : textWithFile(text, file);
+  return files === '' ? text : `${text} ${files}`;
 }
 
 /** Returns the loaded lines with a message's other files. Each file after the first is a line of its own, with the next ID and `isContinued` set. */
@@ -67,6 +75,21 @@ export function furtherFiles(
   return next?.isContinued === true && isText(next) ? [next, ...furtherFiles(state, next)] : [];
 }
 
-/** The texts that forward the other files of a message. A text holds only one file. */
-export const forwardedFiles = (state: ChatState, line: ConversationLine): readonly string[] =>
-  furtherFiles(state, line).flatMap(({ file }) => (file === undefined ? [] : textWithFile('', file)));
+/**
+ * Lists the addresses of a message's files, as one string for each message that forwards them. The command `files` cannot be used, because it refuses
+ * files that were sent before. Nodes add their origin only to a text's last address, so the others get the page's.
+ */
+function fileAddresses(state: ChatState, line: ConversationLine, origin: string): readonly string[] {
+  const groups: string[][] = [];
+  for (const file of [line, ...furtherFiles(state, line)].flatMap(({ text }) => filesIn(text).files)) {
+    const address = addressOf(file);
+    const last = groups.at(-1);
+    if (last && bytesOf([...last, address].join(` ${origin}`)) < MAX_ADDRESSES_BYTES) last.push(address);
+    else groups.push([address]);
+  }
+  return groups.map((all) => all.map((one, at) => (at < all.length - 1 ? origin + one : one)).join(' '));
+}
+
+/** The texts with the files that do not fit into `forwardedText`. Usually there are none. */
+export const forwardedFiles = (state: ChatState, line: ConversationLine, origin: string): readonly string[] =>
+  fileAddresses(state, line, origin).slice(1);

@@ -92,6 +92,8 @@ export function runsOf(lines: readonly ConversationLine[], firstUnread: number):
 function continues(last: WholeMessage, line: WholeMessage, isAdjacent: boolean): boolean {
   if (last.further !== undefined || line.further !== undefined) return false;
   if (!isText(last) || !isText(line) || last.file === undefined || line.file?.caption !== '') return false;
+  // A forwarded message with several files has its own grid.
+  if (fileIn(last.file.caption) !== null) return false;
   const arePictures = last.file.width !== null && line.file.width !== null;
   const withinMs = isAdjacent && arePictures ? GROUPING_MS : ONE_MESSAGE_MS;
   return line.about === last.about && Date.parse(line.time) - Date.parse(last.time) < withinMs;

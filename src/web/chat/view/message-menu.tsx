@@ -68,7 +68,8 @@ export function MessageMenu(props: MessageMenuProps): JSX.Element {
     if (notice === say('savedToNotes')) return;
     const state = session.state.value;
     const quote = forwardedText(state, line, { to: me, comment: '', origin: location.origin });
-    for (const text of [quote, ...forwardedFiles(state, line)]) session.send({ to: me, text, about: 0 });
+    for (const text of [quote, ...forwardedFiles(state, line, location.origin)])
+      session.send({ to: me, text, about: 0 });
     setNotice(say('savedToNotes'));
     setTimeout(onClose, 700);
   };

@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useCallback, useMemo, useState } from 'preact/hooks';
+import { filesIn } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { GalleryContext, isPicture } from '../files/files.tsx';
@@ -79,7 +80,10 @@ interface GalleryProps {
 export function Gallery({ lines, children }: GalleryProps): JSX.Element {
   const [shown, setShown] = useState<SentFile | null>(null);
   const open = useCallback((file: SentFile) => setShown(file), []);
-  const pictures = shown === null ? [] : lines.flatMap(({ file }) => (file && isPicture(file) ? [file] : []));
+  const pictures = (shown === null ? [] : lines).flatMap(({ text }) => {
+    const { caption, files } = filesIn(text);
+    return files.map((file) => ({ ...file, caption })).filter(isPicture);
+  });
   return (
     <GalleryContext.Provider value={open}>
       {children}

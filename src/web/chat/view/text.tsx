@@ -7,7 +7,7 @@ import { formatList, locale, say } from '../words/say.ts';
 import { isText, keyOf, parseRoute, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { clusterLinkHash } from '../session/connection.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
-import { fileIn } from '../../../chat/text/file-address.ts';
+import { filesIn } from '../../../chat/text/file-address.ts';
 import { FileView } from '../files/files.tsx';
 import type { Markup } from '../../../chat/text/marks.ts';
 import type { ChatState } from '../model/chat-state.ts';
@@ -77,15 +77,25 @@ export const RawText = ({ text }: { readonly text: string }): JSX.Element => (
 );
 
 function FormattedText({ text: whole, from }: TextProps): JSX.Element {
-  const attachment = useMemo(() => fileIn(whole), [whole]);
-  const text = attachment?.caption ?? whole;
+  const { caption: text, files } = useMemo(() => filesIn(whole), [whole]);
   const isAction = text.startsWith(ME);
   const parts = useMemo(() => markup(isAction ? text.slice(ME.length) : text), [text]);
-  if (attachment !== null)
+  const [file, second] = files;
+  if (file !== undefined)
     return (
       <>
         {text !== '' && <FormattedText text={text} from={from} />}
-        <FileView file={{ ...attachment.file, caption: text }} />
+        {second === undefined ? (
+          <FileView file={{ ...file, caption: text }} />
+        ) : (
+          <ol class="file-tiles">
+            {files.map((one, at) => (
+              <li key={at} class="tile">
+                <FileView file={{ ...one, caption: '' }} />
+              </li>
+            ))}
+          </ol>
+        )}
       </>
     );
   return (
