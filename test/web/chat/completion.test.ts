@@ -2,9 +2,13 @@ import { expect, it } from 'vitest';
 import {
   completed,
   findMentions,
+  findOutsiders,
   isPrefixMatch,
   partialWordAt,
 } from '../../../src/web/chat/view/completion.tsx';
+import { readPerson } from '../../../src/client/people.ts';
+import { readRoom } from '../../../src/client/rooms.ts';
+import { emptyState, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
 import { findNames } from '../../../src/web/chat/model/names.ts';
 
 it.each([
@@ -88,4 +92,23 @@ it('suggests @here and @channel after people, and only where @all exists', () =>
   expect(found('every')).toEqual(['everyone', 'all']);
   expect(found('')).toEqual(['charles', 'everyone', 'all']);
   expect(found('he', people)).toEqual([]);
+});
+
+it('suggests people outside a conversation, but no bots, and nobody until its members are known', () => {
+  const person = (name: string) => ({ ...readPerson(''), name, displayName: '', isBot: name === 'alerts' });
+  const state: ChatState = {
+    ...emptyState,
+    account: { name: 'ann', id: 'ann123' },
+    people: new Map(['ann', 'Anton', 'anke', 'alerts', 'ben'].map((it) => [it.toLowerCase(), person(it)])),
+    rooms: new Map([
+      ['#den', readRoom('#den|members=2|')],
+      ['#alone', readRoom('#alone|members=1|')],
+    ]),
+  };
+  const found = (conversation: string, ...members: readonly string[]): readonly string[] =>
+    findOutsiders(state, conversation, members.map(person), 'a').map(({ name }) => name);
+  expect(found('#den', 'anton', 'all')).toEqual(['anke']);
+  expect(found('#alone', 'all')).toEqual(['Anton', 'anke']);
+  expect(found('anke', 'anke')).toEqual(['Anton']);
+  expect([found('#den'), found('#den', 'all'), found('anke')]).toEqual([[], [], []]);
 });

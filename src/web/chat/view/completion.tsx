@@ -16,7 +16,8 @@ import { markup } from '../../../chat/text/markup.ts';
 import { splitProse } from '../../../chat/text/links.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { SLASH_COMMANDS } from '../model/slash-commands.ts';
-import { isRoom, keyOf } from '../model/conversation.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { ALL_ALIASES, groupsIn } from './mentioned.tsx';
 import { say } from '../words/all.ts';
@@ -30,6 +31,8 @@ interface Choice {
   readonly picture: JSX.Element | null;
   readonly name: string;
   readonly hint: string;
+  /** A warning at the end of the row. */
+  readonly note?: string;
   /** Names by which it can be typed. */
   readonly names: readonly string[];
 }
@@ -51,6 +54,7 @@ interface CompletionProps {
 
 /** The pause before the emoji list is requested again, while the user is still typing a name. */
 const RETRY_AFTER_MS = 2_000;
+const DEBOUNCE_MS = 200;
 
 /** The autocomplete list above the composer for `@name`, `#room`, `:emoji:` and `/command`. */
 export function Completion(props: CompletionProps): JSX.Element | null {
@@ -122,6 +126,7 @@ export function Completion(props: CompletionProps): JSX.Element | null {
           {choice.picture}
           <span class="name">{choice.name}</span>
           <span class="soft">{choice.hint}</span>
+          {choice.note !== undefined && <span class="soft outside">{choice.note}</span>}
         </li>
       ))}
     </ul>
@@ -151,14 +156,29 @@ function useChoices(
     };
     // `people` is not a dependency. Loading re-renders the page, which may create a new function and load again.
   }, [kind]);
+  const typedName = kind === 'person' ? (partial?.word ?? '') : '';
+  useEffect(() => {
+    // Asks the cluster, because the page may not have loaded all profiles.
+    if (typedName.length < 2) return undefined;
+    const timer = setTimeout(() => void session.findPeople(typedName), DEBOUNCE_MS);
+    return () => clearTimeout(timer);
+  }, [typedName, session]);
   if (partial === null) return [];
   const { word } = partial;
   if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
   if (kind === 'person') {
-    const groups = [...groupsIn(session.state.value, conversation)].filter(
+    const state = session.state.value;
+    const groups = [...groupsIn(state, conversation)].filter(
       ([name]) => word !== '' && name.startsWith(word.toLowerCase()),
     );
-    const found = [...findMentions(names, word).map(personChoice), ...groups.map(groupChoice)];
+    const note = say(isDirectOrGroup(state, conversation) ? 'notInTalk' : 'notInRoom');
+    const found = [
+      ...findMentions(names, word).map(personChoice),
+      ...groups.map(groupChoice),
+      ...findOutsiders(state, conversation, names, word)
+        .map(personChoice)
+        .map((one) => ({ ...one, note })),
+    ];
     // `@devs` means the group, also if a person's name contains it.
     const isExact = ({ text }: Choice): number => Number(text.toLowerCase() === `@${word.toLowerCase()}`);
     return found.sort((a, b) => isExact(b) - isExact(a)).slice(0, MAX_SHOWN);
@@ -183,6 +203,20 @@ export function findMentions(names: readonly Mentionable[], word: string): reado
   );
   if (aliases.length === 0) return found;
   return [...found.filter((one) => one !== all), ...aliases.map((name) => ({ ...all, name }))];
+}
+
+/** Finds the people who are not in a conversation, and so will not see a mention. @param members the result of `ChatSession.mentionable`. */
+export function findOutsiders(
+  { account, people, rooms }: ChatState,
+  conversation: string,
+  members: readonly Mentionable[],
+  word: string,
+): readonly Mentionable[] {
+  // The members are still loading, or the request failed and only `all` is listed.
+  if (members.length < Math.min(2, rooms.get(keyOf(conversation))?.members ?? 1)) return [];
+  const inside = new Set([account?.name ?? '', ...members.map(({ name }) => name)].map(keyOf));
+  const others = [...people.values()].filter(({ name, isBot }) => !isBot && !inside.has(keyOf(name)));
+  return findNames(others, word, MAX_SHOWN);
 }
 
 const personChoice = ({ name, displayName }: Mentionable): Choice => ({

@@ -227,6 +227,7 @@ export const de: Pick<Language, 'rest'> = {
     makeOwnerAsk: '{room} gehört dann {name}, und nur {name} kann dir den Raum zurückgeben.',
     membersAndBots: '{members} und {bots}',
     notInRoom: 'Nicht im Raum',
+    notInTalk: 'Nicht in diesem Gespräch',
     operator: 'leitet ihn mit',
     owner: 'besitzt den Raum',
     removeAsk: '{name} kann {room} dann nicht mehr lesen, und nur mit einer Einladung zurückkommen.',

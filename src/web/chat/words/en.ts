@@ -230,6 +230,7 @@ export const rest = {
   makeOwnerAsk: '{name} will own {room}, and only {name} can give it back to you.',
   membersAndBots: '{members} and {bots}',
   notInRoom: 'Not in the room',
+  notInTalk: 'Not in this conversation',
   operator: 'operator',
   owner: 'owner',
   removeAsk: '{name} will lose access to {room}, and needs an invitation to rejoin.',

@@ -227,6 +227,7 @@ export const es: Pick<Language, 'rest'> = {
     makeOwnerAsk: '{room} será de {name}, y solo {name} podrá devolvértela.',
     membersAndBots: '{members} y {bots}',
     notInRoom: 'Fuera de la sala',
+    notInTalk: 'Fuera de esta conversación',
     operator: 'operador',
     owner: 'propietario',
     removeAsk: '{name} ya no podrá leer {room}, y solo podrá volver con una invitación.',

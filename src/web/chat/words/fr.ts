@@ -227,6 +227,7 @@ export const fr: Pick<Language, 'rest'> = {
     makeOwnerAsk: '{room} appartiendra à {name}, et seul {name} pourra vous le rendre.',
     membersAndBots: '{members} et {bots}',
     notInRoom: 'Hors du salon',
+    notInTalk: 'Hors de cette conversation',
     operator: 'opérateur',
     owner: 'propriétaire',
     removeAsk: '{name} ne pourra plus lire {room}, et ne pourra revenir que sur invitation.',
