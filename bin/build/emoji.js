@@ -7,6 +7,15 @@ const require = createRequire(import.meta.url);
 /** The same emoji with or without the sign that asks for its colours. */
 const plain = (emoji) => emoji.replaceAll('\uFE0F', '');
 
+const gitHubNames = new Set(gemoji.flatMap(({ names }) => names));
+/** Slack's names by emoji, which webhooks send. A name that GitHub also has keeps GitHub's meaning. */
+const slackNames = new Map(
+  Object.entries(require('emojibase-data/en/shortcodes/iamcal.json')).map(([codes, names]) => [
+    plain(String.fromCodePoint(...codes.split('-').map((code) => Number.parseInt(code, 16)))),
+    [names].flat().filter((name) => !gitHubNames.has(name)),
+  ]),
+);
+
 /**
  * All emoji, as `src/web/chat/view/emoji.tsx` reads them: by category, each with the names by which it can be typed, further words that find it, and how
  * people call it in this language.
@@ -27,7 +36,12 @@ export function emojiFile(language = 'en') {
     const words = (found?.tags ?? tags).filter((word) => found?.label.toLowerCase().includes(word) !== true);
     categories.set(category, [
       ...known,
-      [emoji, names, words, ...(found === undefined ? [] : [found.label])],
+      [
+        emoji,
+        [...names, ...(slackNames.get(plain(emoji)) ?? [])],
+        words,
+        ...(found === undefined ? [] : [found.label]),
+      ],
     ]);
   }
   const bytes = Buffer.from(JSON.stringify([...categories]));

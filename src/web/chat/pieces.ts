@@ -17,7 +17,7 @@ export { Directory, SearchResults, Suggestions } from './finding/directory.tsx';
 export { JoinRoom, ReadOnlyNotice } from './finding/join-room.tsx';
 export { ShortcutList, Switcher, SwitcherButton } from './finding/switcher.tsx';
 export { ActivityEntry, ActivityView } from './finding/activity.tsx';
-export { EmojiPicker } from './view/emoji.tsx';
+export { EmojiPicker, loadEmoji } from './view/emoji.tsx';
 export { PersonDialog, RoomDialog } from './view/conversation-dialogs.tsx';
 export { NewRoomDialog } from './view/room-naming.tsx';
 export { NewMessageDialog } from './finding/new-message.tsx';

@@ -62,3 +62,9 @@ it.each([
 ])('typing the end of %j replaces only the last name', (typed, last) => {
   expect(lastEmoji(typed, all)).toEqual(last);
 });
+
+it("expands Slack's codes, which webhooks send", () => {
+  expect(expandEmojiCodes(':large_green_circle: up :robot_face: :+1::skin-tone-4: :own_logo:', all)).toBe(
+    '🟢 up 🤖 👍🏽 :own_logo:',
+  );
+});

@@ -11,6 +11,7 @@ import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../mo
 import type { EntryPage } from '../session/activity-loader.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Icon } from '../view/elements.tsx';
+import { useEmojiCodes } from '../view/emoji-codes.ts';
 import { formatTime, dayName, isSameDay, plainTextWithNames } from '../view/text.tsx';
 import { say, sayWith } from '../words/all.ts';
 import { formatList } from '../words/say.ts';
@@ -178,10 +179,11 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   const { activity } = state;
   const isNew =
     activity !== null && entriesOf(state).some((line) => isInRow(line) && isUnreadEntry(activity.done, line));
+  const textOf = useEmojiCodes([quote, ...lines]);
   const withAuthor = (line: ConversationLine): string =>
     say(isMe(line.from) ? 'youSaid' : 'someoneSaid', {
       name: shown(line.from),
-      text: plainTextWithNames(line.text, shown),
+      text: plainTextWithNames(textOf(line), shown),
     });
   const writers = [...new Set(lines.map((line) => line.from).toReversed())].filter((name) => !isMe(name));
   const hasOneAuthor = lines.every((line) => line.from === from);
@@ -219,7 +221,7 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
         )}
         {lines.slice(-MAX_REPLIES).map((line) => (
           <span key={line.id} class="preview" dir="auto">
-            {hasOneAuthor ? plainTextWithNames(line.text, shown) : withAuthor(line)}
+            {hasOneAuthor ? plainTextWithNames(textOf(line), shown) : withAuthor(line)}
           </span>
         ))}
       </span>

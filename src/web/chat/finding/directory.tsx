@@ -25,6 +25,7 @@ import { InviteColleague } from '../account/invite-colleague.tsx';
 import { search } from './search-dialog.tsx';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog } from '../view/elements.tsx';
+import { useEmojiCodes } from '../view/emoji-codes.ts';
 import { Lock } from '../view/sidebar.tsx';
 import type { Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
@@ -173,6 +174,7 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
   const { query, state, session, isHidden, onOpen, onOpenMessage } = props;
   const [people, setPeople] = useState<readonly string[]>([]);
   const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
+  const textOf = useEmojiCodes(lines ?? []);
   useEffect(() => {
     let isCurrent = true;
     const runSearch = async (): Promise<void> => {
@@ -202,29 +204,31 @@ export function SearchResults(props: SearchResultsProps): JSX.Element {
       {lines === null && <p class="soft hint">{say('searching')}</p>}
       {lines?.length === 0 && <p class="soft hint">{say('nothingFound', { words: query })}</p>}
       <ul>
-        {(lines ?? []).map(({ id, conversation, from, text, time }) => (
-          <li key={id}>
-            <a class="entry found" href={`./${lineAddress(conversation, id)}`} onClick={onOpenMessage}>
-              <span class="about">
-                <span class="name">{conversationName(state, conversation)}</span>
-                <span class="preview" dir="auto">
-                  {sayWith('someoneSaid', {
-                    name: shownName(state.people, from),
-                    text: (
-                      <HighlightedText
-                        text={plainTextWithNames(text, (name) => shownName(state.people, name))}
-                        query={query}
-                      />
-                    ),
-                  })}
+        {(lines ?? [])
+          .map((line) => ({ ...line, text: textOf(line) }))
+          .map(({ id, conversation, from, text, time }) => (
+            <li key={id}>
+              <a class="entry found" href={`./${lineAddress(conversation, id)}`} onClick={onOpenMessage}>
+                <span class="about">
+                  <span class="name">{conversationName(state, conversation)}</span>
+                  <span class="preview" dir="auto">
+                    {sayWith('someoneSaid', {
+                      name: shownName(state.people, from),
+                      text: (
+                        <HighlightedText
+                          text={plainTextWithNames(text, (name) => shownName(state.people, name))}
+                          query={query}
+                        />
+                      ),
+                    })}
+                  </span>
                 </span>
-              </span>
-              <span class="aside">
-                <time dateTime={time}>{shortTime(time)}</time>
-              </span>
-            </a>
-          </li>
-        ))}
+                <span class="aside">
+                  <time dateTime={time}>{shortTime(time)}</time>
+                </span>
+              </a>
+            </li>
+          ))}
       </ul>
       {lines !== null && state.foundDownTo > 0 && (
         <Button onClick={() => void search(session, query, state.foundDownTo)}>{say('searchOn')}</Button>

@@ -33,6 +33,7 @@ import { Messages, useReadPosition } from './messages.tsx';
 import type { Refusals } from './message-menu.tsx';
 import { useOpenThread } from './open-thread.ts';
 import { Avatar, Icon } from './elements.tsx';
+import { useEmojiCodes } from './emoji-codes.ts';
 import { Lock } from './sidebar.tsx';
 import { say, sayWith } from '../words/say.ts';
 
@@ -441,6 +442,7 @@ function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
   const [isOpen, setIsOpen] = useState(false);
   const { shown } = useContext(NamesContext);
   const last = pins.at(-1);
+  const textOf = useEmojiCodes([last]);
   if (last === undefined) return null;
   return (
     <>
@@ -448,7 +450,7 @@ function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
         <Icon name="pin" />
         <span class="for-readers">{say('pinnedLast', { n: pins.length })} </span>
         <span class="said" dir="auto">
-          <strong>{shown(last.from)}</strong> {plainTextWithNames(last.text, shown)}
+          <strong>{shown(last.from)}</strong> {plainTextWithNames(textOf(last), shown)}
         </span>
         {pins.length > 1 && <span class="soft">{say('pinnedOf', { n: pins.length })}</span>}
       </button>

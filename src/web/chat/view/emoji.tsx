@@ -187,12 +187,28 @@ function rankOf({ names, words, label }: Emoji, word: string): number | null {
 /** One or more adjacent `:name:` codes. */
 const NAMED = /(?::[a-z0-9_+-]+:)+/gi;
 
+/** Slack's codes for skin tones, which follow an emoji: `:+1::skin-tone-2:`. */
+const SKIN_TONES = Array.from('🏻🏼🏽🏾🏿', (tone, at) => [`skin-tone-${at + 2}`, tone] as const);
+const indexes = new WeakMap<readonly EmojiCategory[], ReadonlyMap<string, string>>();
+
+/** Indexes the emoji by name. The index is cached, because every message with a code needs it. */
+function emojiByName(categories: readonly EmojiCategory[]): ReadonlyMap<string, string> {
+  const index =
+    indexes.get(categories) ??
+    new Map([
+      ...SKIN_TONES,
+      ...categories.flatMap(({ all }) =>
+        all.flatMap(({ emoji, names }) => names.map((name) => [name, emoji] as const)),
+      ),
+    ]);
+  indexes.set(categories, index);
+  return index;
+}
+
 /** Replaces each known `:name:` with its emoji. Code, URLs and text like `key:value:more` are left unchanged. */
 export function expandEmojiCodes(text: string, categories: readonly EmojiCategory[]): string {
   if (text.search(NAMED) === -1) return text;
-  const byName = new Map(
-    categories.flatMap(({ all }) => all.flatMap(({ emoji, names }) => names.map((name) => [name, emoji]))),
-  );
+  const byName = emojiByName(categories);
   const replaceCodes = (prose: string): string =>
     prose.replaceAll(NAMED, (typed, at: number) => {
       const [before, after] = [visibleBefore(prose, at), visibleAfter(prose, at + typed.length)];

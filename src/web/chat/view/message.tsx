@@ -40,6 +40,7 @@ import { Avatar, Icon, tintOf } from './elements.tsx';
 import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { fileIn } from '../../../chat/text/file-address.ts';
 import { FileTiles } from '../files/files.tsx';
+import { useEmojiCodes } from './emoji-codes.ts';
 import { EventText } from './event-text.tsx';
 import { formatList, say } from '../words/say.ts';
 
@@ -238,6 +239,7 @@ const Message = (props: MessageProps): JSX.Element => (
 function Line({ line, by, position, state, quoted, repeatsQuote, reactions }: MessageProps): JSX.Element {
   const [isHovered, setIsHovered] = useState(false);
   const { shown } = useContext(NamesContext);
+  const textOf = useEmojiCodes([line]);
   if (!isText(line) && line.kind !== 'deleted')
     return (
       <li class="event">
@@ -247,7 +249,7 @@ function Line({ line, by, position, state, quoted, repeatsQuote, reactions }: Me
   const inRoom = isRoom(line.conversation);
   const isReply = line.about > 0 && line.kind !== 'deleted' && position !== 'tile';
   const parts = [line, ...(line.further ?? [])];
-  const text = parts.length > 1 ? captionOf(parts) : shownText(line);
+  const text = parts.length > 1 ? captionOf(parts) : shownText({ ...line, text: textOf(line) });
   return (
     <li
       class={`message ${by} ${position}`}
@@ -333,6 +335,7 @@ const MAX_CHARACTERS = 160;
 /** The quoted message, as a link to it. `line` is undefined while it is loading, and null if the account cannot see it. */
 export function Quote({ line }: { readonly line: ConversationLine | null | undefined }): JSX.Element {
   const { shown } = useContext(NamesContext);
+  const textOf = useEmojiCodes([line]);
   if (line === undefined) return <span class="quote soft">{say('loading')}</span>;
   if (line === null) return <span class="quote soft">{say('hiddenMessage')}</span>;
   return (
@@ -343,7 +346,7 @@ export function Quote({ line }: { readonly line: ConversationLine | null | undef
       <span class="said" dir="auto">
         {line.kind === 'deleted'
           ? say('deletedMessage')
-          : firstGraphemes(plainTextWithNames(line.text, shown), MAX_CHARACTERS)}
+          : firstGraphemes(plainTextWithNames(textOf(line), shown), MAX_CHARACTERS)}
       </span>
     </a>
   );
