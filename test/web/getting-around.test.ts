@@ -88,7 +88,7 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     await button(fay, 'New room').click();
     await page.keyboard.type('Büro 2');
     await page.keyboard.press('Enter');
-    await page.locator('[data-talk="#buro-2"]').getByRole('heading', { name: '#Büro 2' }).waitFor();
+    await page.locator('[data-talk="#buero-2"]').getByRole('heading', { name: '#Büro 2' }).waitFor();
     await button(fay, '1 member').click();
     const field = page.getByRole('combobox', { name: /^Invite people/ });
     await field.fill('ben yilmaz, nobody, @carla');

@@ -206,9 +206,9 @@ describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles
     await button(jan, 'New message').waitFor();
     await button(jan, 'New room').click();
     await page.getByLabel('Name', { exact: true }).fill('Büro 2');
-    await page.getByText('The room will be called #Buro-2.').waitFor();
+    await page.getByText('The room will be called #Buero-2.').waitFor();
     await button(jan, 'Create').click();
-    await page.locator('[data-talk="#Buro-2"]').waitFor();
+    await page.locator('[data-talk="#Buero-2"]').waitFor();
     await jan.settings('You');
     await page.getByLabel('Status', { exact: true }).fill('At lunch');
     expect(await page.getByRole('dialog').innerText()).not.toMatch(/picture|Clear status/);

@@ -22,6 +22,9 @@ interface NewRoom {
 /** The longest room name, including the `#`. */
 const MAX_CHARACTERS = 33;
 
+/** Chooses the name of a room that has a display name, as in `create|#Büro|name=#buero`. */
+const NAME_OPTION = 'name=#';
+
 const readRoom = lineReader('create|#room');
 
 /** Creates a room. Its creator is the first member, and owns it. */
@@ -62,10 +65,15 @@ export const createRoom = command('found', {
     const newer = nameError === null ? undefined : { since: VERSION_WITH_COMMENTS, until: nameError };
     const displayNameError = displayNameFault(displayName);
     if (displayNameError !== null) return fault(displayNameError, newer);
-    if (options.some((it) => !['', 'open', 'invited', 'all'].includes(it)))
+    const chosen = nameError === null ? undefined : options.find((it) => it.startsWith(NAME_OPTION));
+    const chosenName = chosen?.slice(NAME_OPTION.length);
+    const chosenError = chosenName === undefined ? null : nameFault(chosenName, 'bad-room-name');
+    if (chosenError !== null) return fault(chosenError, newer);
+    if (options.some((it) => !['', 'open', 'invited', 'all', chosen].includes(it)))
       return fault('create takes a room, and invited and all if you like, as in create|#room|invited', newer);
+    const name = chosenName === undefined ? roomNameFor(displayName) : `#${chosenName}`;
     return {
-      ...(nameError === null ? { room: first } : { room: roomNameFor(displayName), displayName }),
+      ...(nameError === null ? { room: first } : { room: name, displayName }),
       entry: options.includes('invited') ? 'invited' : 'open',
       shows: options.includes('all') ? 'all' : 'joining',
     };

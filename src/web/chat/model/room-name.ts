@@ -1,5 +1,6 @@
 import { folded } from '../../../chat/text/search-terms.ts';
-import { normalText } from '../../../chat/text/visible-text.ts';
+import { nameFault, normalText } from '../../../chat/text/visible-text.ts';
+import { language } from '../words/say.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf } from './conversation.ts';
 
@@ -17,13 +18,27 @@ export function findRoomByName({ rooms }: Pick<ChatState, 'rooms'>, typed: strin
   return room?.name;
 }
 
-/** The nearest valid room name under version 5 of the rules: `hut weekend` is `#hut-weekend`, and `Büro & Küche` is `#Buro-Kuche`. Letters of other scripts stay, and make it invalid. */
+/** Writes German umlauts as `ae`, `oe` and `ue`. In French and Spanish, the dots are a diaeresis, which is just dropped. */
+const withoutUmlauts = (text: string): string =>
+  language === 'fr' || language === 'es' ? text : text.replaceAll(/[äöü]/gi, '$&e');
+
+/** The nearest valid room name: `hut weekend` is `#hut-weekend`, and `Büro & Küche` is `#Buero-Kueche`. Letters of other scripts stay, and make it invalid. */
 export function roomName(typed: string): string {
-  const name = typed
-    .normalize('NFC')
-    .replaceAll(/(?![a-z])\p{Script=Latin}/giu, (letter) =>
-      letter === letter.toLowerCase() ? folded(letter) : folded(letter).toUpperCase(),
-    );
+  const name = withoutUmlauts(typed.normalize('NFC')).replaceAll(/(?![a-z])\p{Script=Latin}/giu, (letter) =>
+    letter === letter.toLowerCase() ? folded(letter) : folded(letter).toUpperCase(),
+  );
   const words = name.replaceAll(/['’]/g, '').match(/[\p{L}\p{M}\p{N}_.-]+/gu) ?? [];
   return `#${words.join('-')}`;
+}
+
+/** The maximum length of a room's name, including the `#`. */
+export const MAX_NAME = 33;
+
+/** Suggests the name of a room with this display name. Empty if it has no Latin spelling, as for `日本語`. */
+export function suggestedName(displayName: string): string {
+  const name = roomName(displayName)
+    .toLowerCase()
+    .slice(0, MAX_NAME)
+    .replace(/[.-]+$/, '');
+  return nameFault(name.slice(1)) === null ? name : '';
 }

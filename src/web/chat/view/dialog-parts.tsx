@@ -71,6 +71,8 @@ interface FieldFormProps {
   readonly maxLength?: number;
   /** Returns a hint to show while the user types, or an empty string for none. */
   readonly hintFor?: (text: string) => string;
+  /** Returns a second field that depends on the text. */
+  readonly fieldFor?: (text: string) => ComponentChildren;
   readonly onSubmit: (text: string) => Promise<Outcome>;
   /** Further controls, shown above the button. With them, the button is styled as the dialog's main action. */
   readonly children?: ComponentChildren;
@@ -85,6 +87,7 @@ export function FieldForm({
   empty = 'not-sent',
   maxLength,
   hintFor,
+  fieldFor,
   onSubmit,
   children,
 }: FieldFormProps): JSX.Element {
@@ -119,6 +122,7 @@ export function FieldForm({
           {outcome === null ? hintFor(text) : ''}
         </p>
       )}
+      {fieldFor?.(text)}
       {children}
       <Button variant={children === undefined ? 'plain' : 'primary'} type="submit">
         {button}

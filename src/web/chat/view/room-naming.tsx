@@ -6,17 +6,16 @@ import { nameFault } from '../../../chat/text/visible-text.ts';
 import { fieldReader, type Room } from '../../../client/rooms.ts';
 import { withCommandApplied, type ChatState } from '../model/chat-state.ts';
 import { conversationAddress } from '../model/conversation.ts';
-import { roomName, typedName } from '../model/room-name.ts';
+import { MAX_NAME, roomName, suggestedName, typedName } from '../model/room-name.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import type { Drafts } from '../session/device-storage.ts';
 import { say } from '../words/all.ts';
 import { answerText } from '../words/say.ts';
 import { FieldForm, RadioGroup } from './dialog-parts.tsx';
 import { useEarlyText } from './early-text.tsx';
-import { Dialog } from './elements.tsx';
+import { Dialog, Field } from './elements.tsx';
 
-/** The maximum lengths of a name and a display name, including the `#`. */
-const MAX_NAME = 33;
+/** The maximum length of a display name, including the `#`. */
 const MAX_DISPLAY_NAME = 65;
 
 /** Returns a hint if the typed text is invalid as a room name, or will be changed to become one. Used where display names do not apply. */
@@ -51,17 +50,39 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
   const { hasVersion6 } = state;
   const [entry, setEntry] = useState<Room['entry']>('open');
   const early = useEarlyText(session, drafts, onClose);
+  /** The address that the user has typed; null while it follows the display name. */
+  const [address, setAddress] = useState<string | null>(null);
+  /** The content of the address field; null if the typed name is its own address. */
+  const addressFor = (typed: string): string | null =>
+    hasVersion6 && typedName(typed) !== '' && nameFault(typedName(typed)) !== null
+      ? (address ?? suggestedName(typed))
+      : null;
+  const addressField = (typed: string): JSX.Element | null => {
+    const value = addressFor(typed);
+    return value === null ? null : (
+      <Field
+        label={say('shortName')}
+        autocomplete="off"
+        required={displayNameProblem(typed) === ''}
+        maxLength={MAX_NAME}
+        value={value}
+        onInput={setAddress}
+      />
+    );
+  };
   const create = async (typed: string): Promise<Outcome> => {
     const refusal = hasVersion6 ? refusalOf(typed) : null;
     if (refusal !== null) return refusal;
     const wanted = hasVersion6 ? `#${typedName(typed)}` : roomName(typed);
     const option = entry === 'open' ? 'all' : 'invited';
+    const chosen = addressFor(typed);
+    const nameOption = chosen === null ? '' : `|name=${roomName(chosen)}`;
     let outcome: Outcome = { kind: 'refused', why: '' };
     await early.open(async () => {
-      const { code, text, lines } = await session.request(`create|${wanted}|${option}`);
+      const { code, text, lines } = await session.request(`create|${wanted}|${option}${nameOption}`);
       outcome = code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: session.explain(text) };
       if (code !== 'ok') return null;
-      // The cluster derives the name from a display name.
+      // The cluster adds a suffix to an address that is taken.
       const name = fieldReader(lines[0] ?? '')('room') || wanted;
       const done = [
         `create|${name}|${option}`,
@@ -80,6 +101,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
         button={say('create')}
         maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
         hintFor={hasVersion6 ? displayNameProblem : nameHint}
+        fieldFor={addressField}
         onSubmit={create}
       >
         <RadioGroup

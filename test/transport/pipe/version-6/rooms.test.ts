@@ -18,6 +18,14 @@ function limited(version: number, limits: Partial<ConversationLimits>): Team {
 }
 
 describe('the display name of a room', () => {
+  it('can be created with a chosen name, which must be valid and gets a suffix if it is taken', () => {
+    const team = new Team();
+    expect(team.ask(team.ann, 'create|#Büro|all|name=#buero')[0]).toBe('room=#buero');
+    expect(team.ask(team.ann, 'create|#事務所|name=#buero')[0]).toMatch(/^room=#buero-\d+$/);
+    for (const rest of ['#Küche|name=#küche', '#Küche|name=#', '#Küche|name=#a|name=#b', '#den|name=#cave'])
+      expect(team.outcome(team.ann, `create|${rest}`)).toMatch(/^invalid\|/);
+  });
+
   it.each([
     ['#Büro Süd', '#buro-sud'],
     ['#日本語', '#room'],
