@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { markup } from '../../../src/chat/text/markup.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
-import { conversationsMatching } from '../../../src/web/chat/finding/directory.tsx';
+import { conversationsMatching, roomsMatching } from '../../../src/web/chat/finding/directory.tsx';
 import { queryOf } from '../../../src/web/chat/finding/search-dialog.tsx';
 import { emptyState, withCommandApplied, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
 import { newConversation, refusalSentence } from '../../../src/web/chat/model/conversation.ts';
@@ -87,4 +87,24 @@ it('the lines that the rules store about a display name are translated', () => {
     'Ann named the room #Große Halle',
     'Ann named the room #hall',
   ]);
+});
+
+it.each([
+  ['Büro', '#z'],
+  ['#büro', '#z'],
+  ['buro', '#buro'],
+  ['dev', '#dev'],
+  ['#DEV', '#dev'],
+])('the switcher and the list of rooms put the exact match for %j first', (query, name) => {
+  const rooms = [
+    '#a|display=B%C3%BCro%20Nord|',
+    '#buro||',
+    '#z|display=B%C3%BCro;role=member|Desks',
+    '#b-dev||dev',
+    '#dev-ops||',
+    '#dev|role=member|',
+  ].map(readRoom);
+  const many = { ...emptyState, rooms: new Map(rooms.map((room) => [room.name, room])) };
+  expect(conversationsMatching(many, query, [])[0]).toBe(name);
+  expect(roomsMatching(many, query)[0]?.name).toBe(name);
 });

@@ -149,13 +149,13 @@ it('names that were asked for before another connection are asked for again', as
   expect(store.value.people.get('mia')?.status).toBe('awake');
 });
 
-it('what begins like a search comes first, and a person before those with whom they talk', () => {
+it('an exact match comes first, then prefixes, and a person before their group conversations', () => {
   const rooms = new Map([['#~x1', readRoom('#~x1|entry=invited;members=2;role=member;talk=ben,zoe|')]]);
   const people = new Map([['tom', readPerson('tom|online=yes;bot=no|Tom Bennett||')]]);
   const names = ['#clubbing', '#ruben', '#~x1', '#our.benches', 'ben', 'tom'];
   expect(bestFirst({ rooms, people }, names, 'ben')).toEqual([
-    '#our.benches',
     'ben',
+    '#our.benches',
     'tom',
     '#~x1',
     '#clubbing',

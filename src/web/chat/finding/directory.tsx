@@ -99,32 +99,49 @@ function peopleOf(state: ChatState, query: string, onOpen: () => void): readonly
 const nameOf = ({ name, displayName }: { readonly name: string; readonly displayName: string }): string =>
   displayName === '' ? name : displayName;
 
-function roomsOf(state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] {
+/** Ranks how exactly a query names a conversation: 0 if it differs at most in case, 1 if it differs in accents, and otherwise 2. */
+function exactness(state: Pick<ChatState, 'people' | 'rooms'>, name: string, query: string): number {
+  const shown = state.rooms.get(keyOf(name))?.displayName ?? displayName(state.people, name);
+  const [wanted = '', ...labels] = [query, name, shown].map((it) => it.replace(/^[#@]/, '').toLowerCase());
+  if (labels.includes(wanted)) return 0;
+  return labels.map(folded).includes(folded(wanted)) ? 1 : 2;
+}
+
+/** Finds rooms by name, display name or topic. An exact match comes first. */
+export function roomsMatching(state: ChatState, query: string): readonly Room[] {
   // Lists invitations first and archived rooms last. Joined rooms come late, because the sidebar already lists them.
   const rank = ({ writes, role }: Room): number =>
     writes === 'nobody' ? 3 : role === 'invited' ? 0 : role === 'none' ? 1 : 2;
   const rooms = [...state.rooms.values()]
     .filter(({ name }) => !isDirectOrGroup(state, name))
     .sort((a, b) => rank(a) - rank(b) || roomTitle(a).localeCompare(roomTitle(b)));
-  return findNames(
+  const wanted = query.trim().replace(/^#/, '');
+  const found = findNames(
     rooms.map((room) => ({
       room,
-      name: room.name,
+      name: room.name.slice(1),
       displayName: `${room.displayName ?? ''} ${room.topic}`.trim(),
     })),
-    query.trim(),
-    MAX_SHOWN,
-  ).map(({ room }) => (
+    wanted,
+    rooms.length,
+  );
+  return found
+    .map(({ room }) => room)
+    .sort((a, b) => exactness(state, a.name, wanted) - exactness(state, b.name, wanted))
+    .slice(0, MAX_SHOWN);
+}
+
+const roomsOf = (state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] =>
+  roomsMatching(state, query).map((room) => (
     <li key={room.name}>
       <RoomEntry room={room} onOpen={onOpen} />
     </li>
   ));
-}
 
 /** The shortest query for which people are searched. One letter would match too many. */
 const MIN_QUERY_LENGTH = 2;
 
-/** Sorts prefix matches first, because Enter opens the first result. A person comes before the group conversations that include them. */
+/** Sorts exact matches first and then prefix matches, because Enter opens the first result. A person comes before the group conversations that include them. */
 export function bestFirst(
   state: Pick<ChatState, 'people' | 'rooms'>,
   names: readonly string[],
@@ -137,7 +154,10 @@ export function bestFirst(
       (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (groupMembersOf(state, name) === null ? 0 : 1)
     );
   };
-  return names.toSorted((a, b) => rank(a) - rank(b));
+  return names
+    .map((name) => ({ name, exact: exactness(state, name, query), rank: rank(name) }))
+    .sort((a, b) => a.exact - b.exact || a.rank - b.rank)
+    .map(({ name }) => name);
 }
 
 /** Returns the conversations and visible rooms whose names contain the query, the best match first. @param people accounts that are known to match. */

@@ -61,7 +61,7 @@ export interface Mentionable {
   readonly displayName: string;
 }
 
-/** Finds people by account name or display name. Prefix matches come first, then word prefixes, then other substrings. */
+/** Finds people by account name or display name. Exact matches come first, then prefixes, then word prefixes, then other substrings. */
 export function findNames<Person extends Mentionable>(
   people: readonly Person[],
   typed: string,
@@ -72,6 +72,7 @@ export function findNames<Person extends Mentionable>(
     const names = [person.name, person.displayName].map(folded);
     if (!names.some((name) => name.includes(word))) return [];
     const begins = names.some((name) => name.split(/[\s_.-]/).some((part) => part.startsWith(word)));
+    if (word !== '' && names.includes(word)) return [{ person, rank: -1 }];
     return [{ person, rank: names.some((name) => name.startsWith(word)) ? 0 : begins ? 1 : 2 }];
   });
   return ranked
