@@ -1,7 +1,6 @@
 import type { JSX } from 'preact';
 import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { fileIn } from '../../../chat/text/file-address.ts';
-import type { Room } from '../../../client/rooms.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { useFiles } from '../files/file-field.tsx';
 import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
@@ -350,7 +349,6 @@ function ConversationHeader({ conversation, state, session, onMore }: Conversati
     : say('aboutPerson', { name: shown });
   const isUnknown = useIsUnknownAccount(conversation, session);
   const room = state.rooms.get(keyOf(name));
-  const bots = useWebhookCount(room, session);
   return (
     <header>
       <a class="back" href="#" aria-label={say('allTalks')}>
@@ -371,7 +369,7 @@ function ConversationHeader({ conversation, state, session, onMore }: Conversati
         <p class="soft" dir="auto">
           {room !== undefined && (
             <button type="button" disabled={onMore === null} onClick={() => onMore?.('people')}>
-              {say('members', { n: room.members - bots })}
+              {say('members', { n: room.members })}
             </button>
           )}
           {isUnknown ? say('nobodyCalled') : subtitleOf(name, state)}
@@ -397,21 +395,6 @@ function subtitleOf(name: string, { account, rooms, people, online, blocked }: C
   const { away = '', status = '' } = people.get(key) ?? {};
   const presence = say(online.has(key) ? 'online' : 'offlineKept');
   return [away === '' ? presence : say('away', { why: away }), status].filter(Boolean).join(' · ');
-}
-
-/** Returns the number of a room's webhooks. The header subtracts it, because the cluster counts webhooks as members. */
-function useWebhookCount(room: Room | undefined, session: ChatSession): number {
-  const [bots, setBots] = useState(0);
-  const isMember = room?.role === 'owner' || room?.role === 'member';
-  useEffect(() => {
-    let isWanted = isMember;
-    if (isMember)
-      void session.linesOf(`hooks|${room.name}`).then((all) => isWanted && setBots(all?.length ?? 0));
-    return () => {
-      isWanted = false;
-    };
-  }, [room?.name, room?.members, isMember, session]);
-  return Math.min(bots, (room?.members ?? 1) - 1);
 }
 
 /** Whether no account has this name, because it was mistyped or the link is outdated. */

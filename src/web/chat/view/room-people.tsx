@@ -24,10 +24,10 @@ interface RoomPeopleProps {
   readonly onClose: () => void;
 }
 
+/** Bots count as members, as they do in the header and in the list of rooms. */
 function memberCountText(members: readonly Member[], isBot: (name: string) => boolean): string {
   const bots = members.filter(({ name }) => isBot(name)).length;
-  const people = members.length - bots;
-  const all = say('members', { n: people });
+  const all = say('members', { n: members.length });
   return bots === 0 ? all : say('membersAndBots', { members: all, bots: say('bots', { n: bots }) });
 }
 

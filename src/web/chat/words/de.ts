@@ -225,7 +225,7 @@ export const de: Pick<Language, 'rest'> = {
     makeOperator: 'Leitung mit übertragen',
     makeOwner: 'Raum übergeben',
     makeOwnerAsk: '{room} gehört dann {name}, und nur {name} kann dir den Raum zurückgeben.',
-    membersAndBots: '{members} und {bots}',
+    membersAndBots: '{members}, davon {bots}',
     notInRoom: 'Nicht im Raum',
     notInTalk: 'Nicht in diesem Gespräch',
     operator: 'leitet ihn mit',

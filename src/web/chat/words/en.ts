@@ -228,7 +228,7 @@ export const rest = {
   makeOperator: 'Make operator',
   makeOwner: 'Make owner',
   makeOwnerAsk: '{name} will own {room}, and only {name} can give it back to you.',
-  membersAndBots: '{members} and {bots}',
+  membersAndBots: '{members}, including {bots}',
   notInRoom: 'Not in the room',
   notInTalk: 'Not in this conversation',
   operator: 'operator',

@@ -225,7 +225,7 @@ export const es: Pick<Language, 'rest'> = {
     makeOperator: 'Nombrar operador',
     makeOwner: 'Ceder la sala',
     makeOwnerAsk: '{room} será de {name}, y solo {name} podrá devolvértela.',
-    membersAndBots: '{members} y {bots}',
+    membersAndBots: '{members}, de ellos {bots}',
     notInRoom: 'Fuera de la sala',
     notInTalk: 'Fuera de esta conversación',
     operator: 'operador',

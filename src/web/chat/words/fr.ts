@@ -225,7 +225,7 @@ export const fr: Pick<Language, 'rest'> = {
     makeOperator: 'Nommer opérateur',
     makeOwner: 'Céder le salon',
     makeOwnerAsk: '{room} appartiendra à {name}, et seul {name} pourra vous le rendre.',
-    membersAndBots: '{members} et {bots}',
+    membersAndBots: '{members}, dont {bots}',
     notInRoom: 'Hors du salon',
     notInTalk: 'Hors de cette conversation',
     operator: 'opérateur',
