@@ -80,7 +80,7 @@ describe.skipIf(file === null || !IS_DEEP)('writing on the chat page (needs Chro
   it('@here mentions everyone, and a mention of an outsider offers an invitation', async () => {
     const fay = await come('fay');
     await fay.say('@here and `@channel`: ask @carla, not @nobody.');
-    await saved(fay, '@all and @channel').waitFor();
+    await saved(fay, '@here and @channel').locator('mark', { hasText: '@here' }).waitFor();
     const offer = fay.page.getByText('carla is not in this room');
     await offer.waitFor();
     await fay.page.getByRole('button', { name: 'Invite' }).click();

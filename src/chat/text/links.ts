@@ -376,3 +376,8 @@ export interface MentionOptions {
   /** Whether `@all` counts. */
   readonly all?: boolean;
 }
+
+/** How the page sends `@here`. Every client and node reads it as `@all`, but it causes no email or push notification. */
+export const HERE = '@all (here)';
+
+export const withoutHere = (text: string): string => text.replaceAll(HERE, ' ');

@@ -5,7 +5,7 @@ import type { ChatState } from '../state/chat-state.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { FLAG } from '../state/message-codec.ts';
 import { activityMarksOf } from '../state/personal.ts';
-import { mentionMatcher } from '../text/links.ts';
+import { HERE, mentionMatcher } from '../text/links.ts';
 import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import { idsFrom, mergeSorted, type ViewCaches } from './history-views.ts';
@@ -82,6 +82,8 @@ export function* activityOf(
 /** Whether a line is in an account's Activity, and which thread it is in. */
 export interface ActivityMatch {
   readonly isEntry: boolean;
+  /** Whether the line is a reply in a thread that the account had written in. */
+  readonly isAnswer?: boolean;
   readonly thread: MessageId | 0;
 }
 
@@ -100,7 +102,8 @@ export function* activityMatchOf(
   const index = isInRoom ? yield* activity.current(state, { upTo: id }) : null;
   if (index === null) return NO_ACTIVITY_MATCH;
   const reader = new ActivityReader(state, edits, index, account);
-  return { isEntry: reader.entry(id).length > 0, thread: reader.threadOf(id) };
+  const isAnswer = index.relevanceTo(account, id) === 'answer';
+  return { isEntry: reader.entry(id).length > 0, isAnswer, thread: reader.threadOf(id) };
 }
 
 /** Checks the index's candidates against the current texts, memberships, blocks and muted threads. */
@@ -204,6 +207,23 @@ export function* withOlderMentions(
   };
 }
 
+/** Removes the mentions that are only `@here` from a room's summary, for email reminders. */
+export function* withoutHereMentions(
+  state: ChatState,
+  caches: ViewCaches,
+  account: AccountIndex,
+  room: ConversationIndex,
+  chat: ChatSummary,
+): Generator<Pause, ChatSummary> {
+  const { notifications } = chat;
+  if (notifications === null || notifications.mentions === 0) return chat;
+  const hasHere = ({ text }: Line): boolean => text.includes(HERE);
+  if ((yield* unreadMentions(state, caches, account, room, chat, hasHere)) === 0) return chat;
+  const isInRoom = ({ flags = 0 }: Line): boolean => flags === 0;
+  const mentions = yield* unreadMentions(state, caches, account, room, chat, isInRoom, true);
+  return { ...chat, notifications: { ...notifications, mentions } };
+}
+
 /**
  * Adds the comments that mention the account to a room's unread texts and mentions, for email reminders. A comment counts until either Activity or the
  * room is read past it, because IRC and the terminal show it in the room, and never mark Activity as read.
@@ -220,7 +240,15 @@ export function* withCommentMentions(
   const read = readUpTo !== 0 && readUpTo > chat.readUpTo ? readUpTo : chat.readUpTo;
   if (state.rules < VERSION_WITH_COMMENTS || notifications === null || last <= read) return chat;
   const isNew = ({ id, flags }: Line): boolean => flags === FLAG.thread && !opened.includes(id);
-  const comments = yield* unreadMentions(state, caches, account, room, { ...chat, readUpTo: read }, isNew);
+  const comments = yield* unreadMentions(
+    state,
+    caches,
+    account,
+    room,
+    { ...chat, readUpTo: read },
+    isNew,
+    true,
+  );
   const mentions = notifications.mentions + comments;
   return { ...chat, unread: unread + comments, notifications: { ...notifications, mentions } };
 }
@@ -233,6 +261,7 @@ function* unreadMentions(
   room: ConversationIndex,
   chat: ChatSummary,
   isCounted: (line: Line) => boolean,
+  isAbsent = false,
 ): Generator<Pause, number> {
   if (state.conversations.table.get(room)?.kind !== 'room') return 0;
   let turns = 0;
@@ -247,7 +276,7 @@ function* unreadMentions(
     for (const id of ids) {
       const line =
         state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
-      if (line !== null && isCounted(line)) mentions += countMentions(state, account, [id]);
+      if (line !== null && isCounted(line)) mentions += countMentions(state, account, [id], isAbsent);
       scanned += scanCost(line?.text ?? '');
       if (scanned < LINES_PER_TURN) continue;
       scanned = 0;

@@ -13,6 +13,7 @@ import {
   activityMatchOf,
   withCommentMentions,
   withOlderMentions,
+  withoutHereMentions,
   type Activity,
   type ActivityQuery,
   type ActivityMatch,
@@ -183,7 +184,7 @@ export class ConversationViews {
     return it === undefined ? null : summaryOf(this.#state, this.#caches, account, it);
   }
 
-  /** Like `chat`, but it also counts mentions before the newest 100 unread texts, and for `unseen` those in comments. Yields about every millisecond. */
+  /** Like `chat`, but it also counts mentions before the newest 100 unread texts, and for `unseen` those in comments, and no `@here`. Yields about every millisecond. */
   *fullChat(
     account: AccountIndex,
     conversation: ConversationIndex,
@@ -196,7 +197,8 @@ export class ConversationViews {
     });
     const full = chat && (yield* withOlderMentions(this.#state, this.#caches, account, conversation, chat));
     if (full === null || counts === 'unread') return full;
-    return yield* withCommentMentions(this.#state, this.#caches, account, conversation, full);
+    const missed = yield* withoutHereMentions(this.#state, this.#caches, account, conversation, full);
+    return yield* withCommentMentions(this.#state, this.#caches, account, conversation, missed);
   }
 
   /** The summary of one conversation, by the account's name for it. */

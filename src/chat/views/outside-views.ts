@@ -22,7 +22,7 @@ import { nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { FLAG } from '../state/message-codec.ts';
-import { mentionMatcher } from '../text/links.ts';
+import { HERE, mentionMatcher, withoutHere } from '../text/links.ts';
 import type { Line } from './conversation-types.ts';
 import { activityMarksOf, fileWithId } from '../state/personal.ts';
 import { safeLines } from '../text/visible-text.ts';
@@ -149,7 +149,9 @@ function noticeOf(
   const line = viewer === null ? null : visibleLine(viewer, id);
   if (line === null || !['text', 'edited', 'notice'].includes(line.kind)) return null;
   const level = levelForLine(state, conversation, account, line);
-  const isMention = (): boolean => activityMatch.isEntry || countMentions(state, account, [id]) > 0;
+  // `@here` alone makes a line an entry of Activity, but is no reason for a push notification.
+  const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
+  const isMention = (): boolean => isEntry || countMentions(state, account, [id], true) > 0;
   const isWanted = level === 'all' || (level === 'mentions' && isMention());
   if (!isWanted || hasRead(state, conversation, account, line, activityMatch)) return null;
   const { from } = line;
@@ -179,7 +181,7 @@ function levelForLine(
         state.accounts.get(account)?.name ?? '',
         state.people.personOf(account).isBot,
       );
-      return isMentionedIn(text) ? 'mentions' : 'none';
+      return isMentionedIn(withoutHere(text)) ? 'mentions' : 'none';
     }
     ancestor = state.messages.lineHead(ancestor)?.about ?? 0;
   }

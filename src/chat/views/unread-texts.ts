@@ -4,7 +4,7 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { isText, wasVisibleTo, sees, seesText, type Viewer } from './who-sees.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { activityMarksOf } from '../state/personal.ts';
-import { mentionMatcher } from '../text/links.ts';
+import { mentionMatcher, withoutHere } from '../text/links.ts';
 
 /** Unread texts are counted up to this number. */
 export const MAX_UNREAD_COUNT = 100;
@@ -222,8 +222,16 @@ function* linesBelow({ state, conversation }: Viewer, from: number, downTo: numb
   }
 }
 
-/** Counts the texts that mention the account by name or `@all`, or reply to its messages. Computed from the texts, never stored. */
-export function countMentions(state: ChatState, account: AccountIndex, texts: readonly MessageId[]): number {
+/**
+ * Counts the texts that mention the account by name or `@all`, or reply to its messages. Computed from the texts, never stored.
+ * @param isAbsent whether the count is for an email or a push notification, which leave out `@here`.
+ */
+export function countMentions(
+  state: ChatState,
+  account: AccountIndex,
+  texts: readonly MessageId[],
+  isAbsent = false,
+): number {
   const { accounts, people, messages } = state;
   const name = accounts.get(account)?.name;
   if (name === undefined || texts.length === 0) return 0;
@@ -236,7 +244,7 @@ export function countMentions(state: ChatState, account: AccountIndex, texts: re
     // Most replies are at most two steps from the start of their thread.
     const isReply =
       parentLine?.sender === account && !muted.some((it) => it === line.about || it === parentLine.about);
-    return isReply || isMentionedIn(line.text);
+    return isReply || isMentionedIn(isAbsent ? withoutHere(line.text) : line.text);
   };
   return texts.filter(countsAsMention).length;
 }

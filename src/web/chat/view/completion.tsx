@@ -202,7 +202,13 @@ export function findMentions(names: readonly Mentionable[], word: string): reado
     (alias) => alias.startsWith(word.toLowerCase()) && !names.some(({ name }) => keyOf(name) === alias),
   );
   if (aliases.length === 0) return found;
-  return [...found.filter((one) => one !== all), ...aliases.map((name) => ({ ...all, name }))];
+  return [
+    ...found.filter((one) => one !== all),
+    ...aliases.map((name) => ({
+      name,
+      displayName: name === 'here' ? say('everybodyPresent') : all.displayName,
+    })),
+  ];
 }
 
 /** Finds the people who are not in a conversation, and so will not see a mention. @param members the result of `ChatSession.mentionable`. */

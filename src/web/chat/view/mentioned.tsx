@@ -2,7 +2,7 @@
 
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { mentions, namesIn } from '../../../chat/text/links.ts';
+import { HERE, mentions, namesIn } from '../../../chat/text/links.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
@@ -15,9 +15,12 @@ import { formatList } from '../words/say.ts';
 
 export const ALL_ALIASES: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
 
-/** Replaces `@here`, `@channel` and `@everyone` with `@all`, the only one that nodes recognize. Code, URLs and accounts with such a name are left unchanged. */
+/** Replaces `@channel` and `@everyone` with `@all`, the only one that nodes recognize, and `@here` with `HERE`. Code, URLs and accounts with such a name are left unchanged. */
 export const normalizeAllMentions = (text: string, isPerson: (name: string) => boolean): string =>
-  withMentions(text, (name) => (ALL_ALIASES.has(name) && !isPerson(name) ? '@all' : undefined));
+  withMentions(text, (name) => {
+    if (!ALL_ALIASES.has(name) || isPerson(name)) return undefined;
+    return name === 'here' ? HERE : '@all';
+  });
 
 /** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
 const MAX_GROUP = 50;

@@ -6,6 +6,7 @@ import { ME, markup, plainText } from '../../../chat/text/markup.ts';
 import { formatList, locale, say } from '../words/say.ts';
 import { isText, keyOf, parseRoute, conversationAddress, type Conversation } from '../model/conversation.ts';
 import { clusterLinkHash } from '../session/connection.ts';
+import { HERE } from '../../../chat/text/links.ts';
 import { countOnlyEmoji } from '../../../chat/text/letters.ts';
 import { filesIn } from '../../../chat/text/file-address.ts';
 import { FileView } from '../files/files.tsx';
@@ -32,7 +33,7 @@ export const withNames = (text: string, shown: (name: string) => string): string
 
 /** Returns a message as one line of plain text, with display names in its mentions. */
 export const plainTextWithNames = (text: string, shown: (name: string) => string): string =>
-  withNames(plainText(text), shown);
+  withNames(plainText(text).replaceAll(HERE, '@here'), shown);
 
 /** Returns the newest loaded message of a conversation. */
 function newestIn({ pages }: Conversation): ConversationLine | undefined {
@@ -133,9 +134,26 @@ const WithRoomLinks = ({ parts }: PartsProps): JSX.Element => (
   <EachPart parts={useContext(NamesContext).linkRooms(parts)} />
 );
 
+const HERE_SUFFIX = HERE.slice('@all'.length);
+
+/** Turns `HERE` back into the mention `@here`. The parser reads it as a mention of everyone, followed by words. */
+export function withHere(parts: readonly Markup[]): readonly Markup[] {
+  const isHere = (mention?: Markup, words?: Markup): boolean =>
+    mention?.type === 'mention' &&
+    mention.name === '@all' &&
+    words?.type === 'words' &&
+    words.text.startsWith(HERE_SUFFIX);
+  return parts.map((part, at) => {
+    if (isHere(part, parts[at + 1])) return { type: 'mention', name: HERE };
+    return part.type === 'words' && isHere(parts[at - 1], part)
+      ? { ...part, text: part.text.slice(HERE_SUFFIX.length) }
+      : part;
+  });
+}
+
 const EachPart = ({ parts }: PartsProps): JSX.Element => (
   <>
-    {parts.map((part, index) => (
+    {withHere(parts).map((part, index) => (
       <Part key={index} part={part} />
     ))}
   </>
@@ -256,10 +274,10 @@ function Name({ name }: { readonly name: string }): JSX.Element {
   if (name.startsWith('#'))
     return isRoom(name) ? <a href={conversationAddress(name)}>{title(name)}</a> : <>{name}</>;
   const person = name.slice(1);
-  if (['all', keyOf(me)].includes(keyOf(person)))
+  if (name === HERE || ['all', keyOf(me)].includes(keyOf(person)))
     return (
       <mark class="mention" translate={false}>
-        @{shown(person)}
+        @{name === HERE ? 'here' : shown(person)}
       </mark>
     );
   if (!isPerson(person)) return <>{name}</>;

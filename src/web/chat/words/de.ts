@@ -228,6 +228,7 @@ export const de: Pick<Language, 'rest'> = {
     membersAndBots: '{members}, davon {bots}',
     notInRoom: 'Nicht im Raum',
     notInTalk: 'Nicht in diesem Gespräch',
+    everybodyPresent: 'Alle, ohne E-Mail und Push',
     operator: 'leitet ihn mit',
     owner: 'besitzt den Raum',
     removeAsk: '{name} kann {room} dann nicht mehr lesen, und nur mit einer Einladung zurückkommen.',

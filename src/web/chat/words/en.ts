@@ -231,6 +231,7 @@ export const rest = {
   membersAndBots: '{members}, including {bots}',
   notInRoom: 'Not in the room',
   notInTalk: 'Not in this conversation',
+  everybodyPresent: 'Everyone, without email or push',
   operator: 'operator',
   owner: 'owner',
   removeAsk: '{name} will lose access to {room}, and needs an invitation to rejoin.',

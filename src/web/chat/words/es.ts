@@ -228,6 +228,7 @@ export const es: Pick<Language, 'rest'> = {
     membersAndBots: '{members}, de ellos {bots}',
     notInRoom: 'Fuera de la sala',
     notInTalk: 'Fuera de esta conversación',
+    everybodyPresent: 'Todos, sin correo ni push',
     operator: 'operador',
     owner: 'propietario',
     removeAsk: '{name} ya no podrá leer {room}, y solo podrá volver con una invitación.',

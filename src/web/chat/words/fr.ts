@@ -228,6 +228,7 @@ export const fr: Pick<Language, 'rest'> = {
     membersAndBots: '{members}, dont {bots}',
     notInRoom: 'Hors du salon',
     notInTalk: 'Hors de cette conversation',
+    everybodyPresent: 'Tout le monde, sans e-mail ni push',
     operator: 'opérateur',
     owner: 'propriétaire',
     removeAsk: '{name} ne pourra plus lire {room}, et ne pourra revenir que sur invitation.',
