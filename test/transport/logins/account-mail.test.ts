@@ -395,6 +395,20 @@ test('a reminder counts a mention in a comment, and no other comment', async () 
   expect(letters).toMatchObject([{ text: expect.stringContaining('- You were mentioned once in #open\n') }]);
 });
 
+test('a reminder leaves out @here, in the room and in comments, unless the message also names the user', async () => {
+  const post = mentionedInComment() - 2;
+  chat
+    .connect()
+    .says(
+      '0|bob123',
+      '3|#open|@all (here) tea',
+      `comment|${post}|@all (here) cake`,
+      '3|#open|@all (here) and @ann',
+    );
+  await reminders(() => 'taken')(2 * HOUR_MS);
+  expect(letters).toMatchObject([{ text: expect.stringContaining('- You were mentioned twice in #open\n') }]);
+});
+
 test.each(['activity-read|ID', 'activity-read|ID|only', 'read|#open|ID', 'notify|#open|none'])(
   'a reminder leaves out a mention in a comment after %s',
   async (command) => {

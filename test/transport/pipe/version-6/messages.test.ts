@@ -237,3 +237,24 @@ describe('marks in Activity', () => {
     expect(new Team(5).device('ann').atLogin.join()).not.toMatch(/!rules|!activity-marks/);
   });
 });
+
+it('@here is a mention, and is pushed only to users who have another reason to be notified', async () => {
+  const { team, post } = withPost();
+  const isPushed = async (name: string): Promise<boolean> => {
+    const [account, id] = [team.account(name), messageId(team.last)];
+    const match = await runView(team.machine.conversations()!.activityMatch(account, id));
+    return team.machine.outside()!.noticeFor(account, id, match) !== null;
+  };
+  const pushed = async (line: string): Promise<readonly boolean[]> => {
+    team.ben.says(line);
+    return [await isPushed('ann'), await isPushed('cleo')];
+  };
+  expect(await pushed('3|#hall|@all (here) tea')).toEqual([false, false]);
+  expect(team.summary(team.cleo)).toContain('mentions=1');
+  expect(await pushed('3|#hall|@all (here) and @cleo')).toEqual([false, true]);
+  expect(await pushed('3|#hall|@all tea')).toEqual([true, true]);
+  team.ben.says(`comment|${post}|first`);
+  expect(await pushed(`comment|${team.last}|@all (here) second`)).toEqual([true, false]);
+  team.cleo.says('notify|#hall|all');
+  expect(await pushed('3|#hall|@all (here) cake')).toEqual([false, true]);
+});
