@@ -98,6 +98,17 @@ describe.skipIf(file === null || !IS_DEEP)('finding and entering conversations (
     for (const name of ['Ben Yılmaz', 'carla']) await button(fay, `Withdraw ${name}`).waitFor();
   });
 
+  it("an address with a room's display name opens that room", async () => {
+    await ben.ask('create|#日本語|all|name=#nihongo');
+    const { page, problems } = await come('ivo');
+    const goTo = (hash: string): Promise<string> => page.evaluate((to) => (location.hash = to), hash);
+    await goTo('%23Küche');
+    await page.getByText('#Küche does not exist').waitFor();
+    await goTo('%23日本語');
+    await page.locator('[data-talk="#nihongo"]').getByRole('heading', { name: '#日本語' }).waitFor();
+    expect(problems).toEqual([]);
+  });
+
   it('Ctrl+K returns to the previous conversation, finds others by name, and searches', async () => {
     const gus = await come('gus');
     const { page } = gus;

@@ -14,7 +14,7 @@ export {
 } from './view/completion.tsx';
 export { PinnedList, RefusedMessages, copyMessages, moveAmongMessages, rowOf } from './view/message-menu.tsx';
 export { Directory, SearchResults, Suggestions } from './finding/directory.tsx';
-export { JoinRoom, ReadOnlyNotice } from './finding/join-room.tsx';
+export { JoinRoom, ReadOnlyNotice, RoomByDisplayName } from './finding/join-room.tsx';
 export { ShortcutList, Switcher, SwitcherButton } from './finding/switcher.tsx';
 export { ActivityEntry, ActivityView } from './finding/activity.tsx';
 export { EmojiPicker, loadEmoji } from './view/emoji.tsx';

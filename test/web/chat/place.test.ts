@@ -27,3 +27,12 @@ it.each([
 ])('the address %j leads to the list of conversations', (hash) => {
   expect(parseRoute(hash)).toEqual({ conversation: null, line: null });
 });
+
+it.each([
+  ['#%23B%C3%BCro', '#Büro'],
+  ['##hut%20weekend', '#hut weekend'],
+  ['#日本語', '日本語'],
+  ['#%23a%7Cb', '#a|b'],
+])('the address %j is a display name, and never a conversation', (hash, displayName) => {
+  expect(parseRoute(hash)).toEqual({ conversation: null, line: null, displayName });
+});

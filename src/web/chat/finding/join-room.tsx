@@ -1,11 +1,13 @@
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { firstGraphemes } from '../../../chat/text/letters.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 import type { Room } from '../../../client/rooms.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatState } from '../model/chat-state.ts';
-import { keyOf } from '../model/conversation.ts';
+import { conversationAddress, keyOf } from '../model/conversation.ts';
 import { conversationName, shownName } from '../model/names.ts';
+import { findRoomByName, typedName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { RefusedMessages, type Refusals } from '../view/message-menu.tsx';
 import { say } from '../words/all.ts';
@@ -33,6 +35,39 @@ const ReadOnlyDraft = ({ text }: { readonly text: string }): JSX.Element => (
   </label>
 );
 
+/**
+ * Looks for the room that an address names, and redirects to it if the address is its display name.
+ * @returns whether the list of rooms has been reloaded, which is needed because the room may be new.
+ */
+function useRoomLookup(typed: string, state: ChatState, session: ChatSession): boolean {
+  const [isListLoaded, setIsListLoaded] = useState(false);
+  useEffect(() => void session.lists.load().then(() => setIsListLoaded(true)), [session, typed]);
+  const found = findRoomByName(state, typed);
+  useLayoutEffect(() => {
+    if (found !== undefined && keyOf(found) !== keyOf(typed)) location.replace(conversationAddress(found));
+  }, [found, typed]);
+  return isListLoaded && state.isLoaded;
+}
+
+interface RoomByDisplayNameProps {
+  readonly typed: string;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+}
+
+/** The view of an address such as `/#%23Büro`, until its room is found. */
+export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNameProps): JSX.Element {
+  const isMissing = useRoomLookup(typed, state, session) && findRoomByName(state, typed) === undefined;
+  // A display name has at most 64 characters, so a link cannot put a long text on the page.
+  const room = `#${firstGraphemes(typedName(typed), 64)}`;
+  return (
+    <div class="nobody">
+      <p role="status">{say(isMissing ? 'noSuchRoom' : 'lookingFor', { room })}</p>
+      <a href="#">{say('allTalks')}</a>
+    </div>
+  );
+}
+
 interface JoinRoomProps {
   readonly name: string;
   readonly state: ChatState;
@@ -49,9 +84,7 @@ interface JoinRoomProps {
 /** The view of a room that the user is not in, reached through a link or an invitation. If the room is unknown, the user can create it. */
 export function JoinRoom(props: JoinRoomProps): JSX.Element {
   const { name, state, session, refusals, draft, problem, onEnter } = props;
-  const [isListLoaded, setIsListLoaded] = useState(false);
-  // Reloads the list of rooms, because this room may be newer.
-  useEffect(() => void session.lists.load().then(() => setIsListLoaded(true)), [session, name]);
+  const isListLoaded = useRoomLookup(name, state, session);
   const room = state.rooms.get(keyOf(name));
   const title = conversationName(state, name);
   const mayJoin = room?.rank !== 'banned' && (room?.entry === 'open' || room?.role === 'invited');

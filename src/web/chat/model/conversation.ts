@@ -147,6 +147,8 @@ export interface Route {
   readonly conversation: string | null;
   /** The ID of the line to show; null for the newest. */
   readonly line: number | null;
+  /** Set if the address can only be a room's display name. It is untrusted, and is only compared with the known rooms. */
+  readonly displayName?: string;
 }
 
 const ADDRESS = /^#(.*?)(?:\/(\d{1,15}))?$/;
@@ -174,8 +176,10 @@ export function parseRoute(hash: string): Route {
   if (address === '' && id !== undefined) return { conversation: null, line: Number(id) };
   try {
     const conversation = decodeURIComponent(address);
-    return CONVERSATION.test(conversation)
-      ? { conversation, line: id === undefined ? null : Number(id) }
+    const line = id === undefined ? null : Number(id);
+    if (CONVERSATION.test(conversation)) return { conversation, line };
+    return /^#.|[^\0-~]/.test(conversation)
+      ? { conversation: null, line, displayName: conversation }
       : NOWHERE;
   } catch {
     return NOWHERE;

@@ -24,6 +24,7 @@ import { ConversationView } from './conversation-view.tsx';
 import { say } from '../words/say.ts';
 
 const ActivityView = lazyComponent((all) => all.ActivityView);
+const RoomByDisplayName = lazyComponent((all) => all.RoomByDisplayName);
 const SettingsDialog = lazyDialog((all) => all.SettingsDialog);
 
 export interface InsideProps {
@@ -45,6 +46,9 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const name = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(name), [tab, name]);
   const link = useMessageLink(route, session, state.account !== null);
+  // An address with a message ID is resolved by that ID.
+  const displayName = link === null ? route.displayName : undefined;
+  const showsList = open === null && link === null && displayName === undefined && !showsActivity;
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
   const portrait = useCallback(
     (account: string) => {
@@ -78,6 +82,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
       now !== ACTIVITY &&
       now.conversation === null &&
       now.line === null &&
+      now.displayName === undefined &&
       last !== undefined &&
       isWideScreen
     )
@@ -88,7 +93,7 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const onSeen = useCallback((seen: VisibleRange) => tab.setView(open, seen), [tab, open, state.isLoaded]);
 
   const app = (
-    <div class={`app ${open === null && link === null && !showsActivity ? 'shows-list' : 'shows-talk'}`}>
+    <div class={`app ${showsList ? 'shows-list' : 'shows-talk'}`}>
       <ConnectionBanner link={state.link} waiting={state.outgoing.length} />
       <Sidebar
         state={state}
@@ -102,6 +107,8 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
       <main>
         {showsActivity ? (
           <ActivityView state={state} session={session} />
+        ) : displayName !== undefined ? (
+          <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />
         ) : open === null ? (
           <div class="nobody">
             <p role="status">{link ?? say('chooseTalk')}</p>

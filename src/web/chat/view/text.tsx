@@ -262,8 +262,8 @@ function linkAttributes(url: string): {
   readonly rel?: string;
 } {
   const hash = clusterLinkHash(url) ?? '';
-  const { conversation, line } = parseRoute(hash);
-  return conversation === null && line === null
+  const { conversation, line, displayName } = parseRoute(hash);
+  return conversation === null && line === null && displayName === undefined
     ? { href: url, target: '_blank', rel: 'noopener noreferrer nofollow' }
     : { href: hash };
 }
