@@ -134,6 +134,20 @@ describe.skipIf(file === null || !IS_DEEP)('comments and several files (needs Ch
     expect(user.problems).toEqual([]);
   });
 
+  it.each(['comment', 'reply'])(
+    'on a phone, Back returns to Activity from the thread of a %s',
+    async (kind) => {
+      const { user, page, name, write, question, thread } = await scene(PHONE);
+      await write(`${kind}|${question}|you, @${name}?`);
+      await page.evaluate(() => (location.hash = '/activity'));
+      await page.locator('.activity .entry').click();
+      await saved(thread, 'you, @').waitFor();
+      await page.goBack();
+      await page.getByRole('region', { name: 'Activity' }).waitFor();
+      expect(user.problems).toEqual([]);
+    },
+  );
+
   it('search and pins open an old comment in its thread, which follows edits and deletions', async () => {
     const { user, page, room, write, question, main, thread } = await scene();
     const id = await write(`comment|${question}|behind the paraffin`);

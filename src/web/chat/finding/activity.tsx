@@ -195,10 +195,9 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
   const room = conversationName(state, conversation);
   const open = (event: MouseEvent): void => {
     session.activity.markRead(isInRow);
-    // The link to a comment opens its thread, even if the first message is hidden from the user.
-    if (thread === 0 || newest.isComment === true || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    if (thread === 0 || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
-    openThread(conversation, thread);
+    openThread(newest);
   };
   return (
     <a class={`entry ${isNew ? 'unread' : ''}`} href={`./${lineAddress(conversation, id)}`} onClick={open}>
@@ -232,9 +231,12 @@ function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.El
 }
 
 /** Opens a conversation with a thread beside it. `open-thread.ts` reads the thread's ID from the browser's history state. */
-function openThread(conversation: string, thread: number): void {
-  location.hash = conversationAddress(conversation);
-  history.pushState({ thread }, '');
+function openThread({ conversation, id, thread, isComment }: Entry): void {
+  // The link to a comment opens its thread, even if the first message is hidden from the user.
+  location.hash = isComment === true ? lineAddress(conversation, id) : conversationAddress(conversation);
+  // On a narrow screen the thread covers the room (see thread.css), so Back returns to Activity.
+  if (matchMedia('(max-width: 68rem)').matches) history.replaceState({ thread }, '');
+  else if (isComment !== true) history.pushState({ thread }, '');
 }
 
 /** The button that mutes or unmutes a thread's Activity entries and notifications. Mentions in a muted thread still count. */

@@ -228,7 +228,7 @@ function useRoute(): Route {
   useEffect(() => {
     // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
     if (route.conversation !== null && route.line !== null)
-      history.replaceState(null, '', conversationAddress(route.conversation));
+      history.replaceState(history.state, '', conversationAddress(route.conversation));
   }, [route]);
   return route;
 }
