@@ -59,8 +59,12 @@ describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles
     await button(ann, 'Create').click();
     await page.locator('.problem', { hasText: 'The character | is not allowed here.' }).waitFor();
     await page.getByLabel('Name', { exact: true }).fill('日本語');
+    await page.locator('dialog input:invalid').fill('nihongo');
     await button(ann, 'Create').click();
-    await page.getByRole('textbox', { name: 'Message to #日本語' }).waitFor();
+    await page
+      .locator('[data-talk="#nihongo"]')
+      .getByRole('textbox', { name: 'Message to #日本語' })
+      .waitFor();
     await page.getByRole('navigation').getByRole('link', { name: '日本語' }).waitFor();
     await ann.say('/invite cleo');
     await cleo.page.getByRole('link', { name: '#日本語 Invited by ann' }).click();
