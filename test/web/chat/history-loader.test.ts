@@ -185,3 +185,26 @@ it('who opens a found message stays there, however much is unread behind it', as
   expect(shownIn(page.talk)).toEqual(between(1, 100));
   expect(page.asked).toHaveLength(3);
 });
+
+it('the next range is loaded even if the view asks for it as soon as the last one appears', async () => {
+  const page = new Page();
+  void page.loader.loadOlder('#g');
+  const stop = page.state.listen(() => {
+    stop();
+    void page.loader.loadOlder('#g');
+  });
+  await page.answer('ok', 'more', ...between(901, 1_000));
+  expect(page.asked).toEqual(['history|#g|100', 'history|#g|before|901|100']);
+});
+
+it('both ends of an excerpt are loaded at the same time', async () => {
+  const page = new Page();
+  void page.loader.open('#g', 500);
+  await page.answer('ok', 'more', ...between(451, 500));
+  await page.answer('ok', 'more', ...between(501, 550));
+  void page.loader.loadOlder('#g');
+  void page.loader.loadNewer('#g');
+  await page.answer('ok', 'more', ...between(351, 450));
+  await page.answer('ok', 'more', ...between(551, 650));
+  expect(shownIn(page.talk)).toEqual(between(351, 650));
+});

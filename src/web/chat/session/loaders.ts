@@ -150,7 +150,7 @@ const AROUND = 50;
 export class HistoryLoader {
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
-  /** Pending requests for history, by conversation. */
+  /** Pending requests for history, by conversation and range. */
   readonly #loading = new Map<string, Promise<void>>();
   /** The line that the user last jumped to, by conversation. */
   readonly #jumpTargets = new Map<string, number>();
@@ -162,11 +162,10 @@ export class HistoryLoader {
 
   /** Loads the lines before the oldest one shown, or the newest lines if none are loaded. */
   loadOlder(name: string, count = MAX_LINES): Promise<void> {
-    return this.#once(name, async () => {
-      const { excerpt } = this.#conversation(name);
-      if (excerpt !== null) return this.#loadOlderThan(name, excerpt);
-      return this.#loadNewest(name, count);
-    });
+    const { excerpt, older, pages } = this.#conversation(name);
+    return excerpt === null
+      ? this.#once(name, `before ${older === 'more' && firstId(pages)}`, () => this.#loadNewest(name, count))
+      : this.#once(name, `excerpt ${firstId(excerpt.pages)}`, () => this.#loadOlderThan(name, excerpt));
   }
 
   /** Loads what the account has not read, and the lines before it. @returns the conversation. */
@@ -216,11 +215,11 @@ export class HistoryLoader {
   }
 
   /** Loads the lines after the excerpt that is shown. */
-  loadNewer(name: string): Promise<void> {
-    return this.#once(name, async () => {
-      const { excerpt } = this.#conversation(name);
-      if (excerpt === null) return;
-      const last = lastId(excerpt.pages);
+  async loadNewer(name: string): Promise<void> {
+    const { excerpt } = this.#conversation(name);
+    if (excerpt === null) return;
+    const last = lastId(excerpt.pages);
+    await this.#once(name, `after ${last}`, async () => {
       await this.#apply(
         name,
         () => this.#fetchRange(name, 'after', last, MAX_LINES),
@@ -312,9 +311,9 @@ export class HistoryLoader {
     return this.#fetchRange(name, direction, last.id, count);
   }
 
-  /** Runs `load`, unless a load for this conversation is in progress. In that case it returns the running one. */
-  #once(name: string, load: () => Promise<void>): Promise<void> {
-    const key = keyOf(name);
+  /** Runs `load`, or returns the running load of the same range. Other ranges must not be dropped, because the view asks for each only once. */
+  #once(name: string, range: string, load: () => Promise<void>): Promise<void> {
+    const key = `${keyOf(name)} ${range}`;
     const running = this.#loading.get(key) ?? load().finally(() => this.#loading.delete(key));
     this.#loading.set(key, running);
     return running;

@@ -113,7 +113,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const loaded = pages[0]?.key ?? 0;
   useEffect(() => {
     if (older === 'unknown' || (isTopNear && older === 'more' && mayLoad)) onOlder();
-  }, [isTopNear, older, conversation.name, loaded, mayLoad]);
+  }, [isTopNear, isExcerpt, older, conversation.name, loaded, mayLoad]);
   const newest = pages.at(-1)?.key ?? 0;
   useEffect(() => {
     if (isExcerpt && isBottomNear && mayLoad) onNewer();
