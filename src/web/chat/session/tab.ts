@@ -64,7 +64,7 @@ export class Tab {
   /** Chooses the device for this tab. */
   static async open(storage: BrowserStorage, tabStorage: BrowserStorage): Promise<Tab> {
     const devices = new DeviceStorage(storage, randomName());
-    const conversation = new TabChannel(devices.tab);
+    const conversation = new TabChannel(devices);
     const all = devices.all();
     const open = hasHeldDevice(all) ? await conversation.openTabs() : new Set<string>();
     // After a sign-out, the tab must not continue as another account whose tab was closed.
@@ -357,15 +357,17 @@ type Message =
   | { readonly kind: 'let-me-in'; readonly to: string; readonly code: string }
   | { readonly kind: 'come-in'; readonly code: string };
 
-/** How long to wait for other tabs, which reply within milliseconds. A frozen tab does not reply, and has lost its device when it wakes. */
+/** How long one poll waits for other tabs, which usually reply within milliseconds. */
 const POLL_TIMEOUT_MS = 250;
+/** How often a tab that still exists is polled. After that it counts as frozen, and has lost its device when it wakes. */
+const MAX_POLLS = 20;
 /** Timeout for another tab to activate a login code, which takes a request to the cluster. */
 const LOGIN_TIMEOUT_MS = 5_000;
 
 /** Communication between the tabs of one browser. */
 class TabChannel {
   readonly #channel = new BroadcastChannel('conclave');
-  readonly #tab: string;
+  readonly #devices: DeviceStorage;
   readonly #responders = new Set<string>();
   readonly #pendingLogins = new Map<string, () => void>();
 
@@ -375,8 +377,11 @@ class TabChannel {
   /** Another tab wants to log in with this code. Resolves with whether it may. */
   onLogin: (code: string) => Promise<boolean> = () => Promise.resolve(false);
 
-  constructor(tab: string) {
-    this.#tab = tab;
+  constructor(devices: DeviceStorage) {
+    const { tab } = devices;
+    this.#devices = devices;
+    // The browser releases this lock when the tab closes or crashes. Pages without a secure context have no locks.
+    navigator.locks?.request(tab, () => new Promise(() => undefined)).catch(() => undefined);
     this.#channel.addEventListener('message', ({ data }: MessageEvent<Message>) => {
       switch (data.kind) {
         case 'who-is-there':
@@ -400,13 +405,22 @@ class TabChannel {
     });
   }
 
-  /** Polls the other tabs, and returns the IDs of those that reply. */
+  /** Polls the other tabs, and returns the IDs of those that reply. It waits longer for a tab that holds its lock, which is busy and not gone. */
   async openTabs(): Promise<ReadonlySet<string>> {
+    const { tab } = this.#devices;
     this.#responders.clear();
-    this.#broadcast({ kind: 'who-is-there', from: this.#tab });
-    await new Promise((resolve) => {
-      setTimeout(resolve, POLL_TIMEOUT_MS);
-    });
+    for (let polls = 0; polls < MAX_POLLS; polls += 1) {
+      this.#broadcast({ kind: 'who-is-there', from: tab });
+      await new Promise((resolve) => {
+        setTimeout(resolve, POLL_TIMEOUT_MS);
+      });
+      const locks = await navigator.locks?.query().catch(() => null);
+      const existing = new Set(locks?.held?.map(({ name = '' }) => name));
+      existing.delete(tab);
+      const isBusy = (device: Device): boolean =>
+        isFree(device, this.#responders) && !isFree(device, existing);
+      if (!this.#devices.all().some(isBusy)) break;
+    }
     return new Set(this.#responders);
   }
 
