@@ -6,7 +6,7 @@
  *
  * English is bundled. Each other language in `words` is built into two JSON files, loaded from any node: `first` before drawing, `rest` with part 3.
  */
-import { render, type JSX } from 'preact';
+import { options, render, type JSX } from 'preact';
 import { browserStorage } from './session/device-storage.ts';
 import { Tab } from './session/tab.ts';
 import { followTheme } from './session/theme.ts';
@@ -19,6 +19,9 @@ import { Inside, ConnectionBanner, preloadOnInput } from './later.tsx';
 import { resetLink } from './account/arrival.ts';
 import { SignIn } from './account/sign-in.tsx';
 
+// Runs effects right after their render, instead of after the next paint. Otherwise a key press or a link can come in between, and an effect
+// misses it, moves the focus away from it, or overwrites its address.
+options.requestAnimationFrame = queueMicrotask;
 document.documentElement.lang = language;
 followTheme();
 const [tab] = await Promise.all([

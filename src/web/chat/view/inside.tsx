@@ -219,7 +219,6 @@ function useUnreadBadge({ alerts: calls, others }: UnreadTotals): void {
 /** Returns the current route, as a new object whenever a link is followed. The route is kept in the URL, so that a phone's back button leads to the list. */
 function useRoute(): Route {
   const [route, setRoute] = useState(() => parseRoute(location.hash));
-  // A normal effect would run too late, and miss a link that is followed just after the first render.
   useLayoutEffect(() => {
     const onHashChange = (): void => setRoute(parseRoute(location.hash));
     addEventListener('hashchange', onHashChange);

@@ -109,7 +109,6 @@ export function Sidebar(props: SidebarProps): JSX.Element {
       )}
     </li>
   );
-  // A normal effect would run later, and could take the focus from a field that the user is typing in.
   useLayoutEffect(() => {
     if (open === null && !showsActivity && hasKeyboard()) search.current?.focus();
   }, []);
