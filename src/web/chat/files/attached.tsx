@@ -3,6 +3,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { contentOf, isHardToShow, sizeText, useSource, type Attachment } from './files.tsx';
 import type { Attachments } from './attachments.ts';
 import type { SentFile } from '../../../client/messages.ts';
+import { useModal } from '../view/first-elements.tsx';
 import { say } from '../words/all.ts';
 
 interface AttachedProps {
@@ -147,11 +148,10 @@ interface LightboxProps {
 
 /** A full-size picture above the page. The arrow keys show the previous and next one. */
 export function Lightbox({ shown, pictures, onTurn, onClose }: LightboxProps): JSX.Element {
-  const dialog = useRef<HTMLDialogElement>(null);
+  const dialog = useModal(onClose);
   const index = pictures.findIndex(({ id }) => id === shown.id);
   const [before, after] = [pictures[index - 1], pictures[index + 1]];
   const { address, status, onError } = useSource(shown);
-  useEffect(() => dialog.current?.showModal(), []);
   const turn = (to: SentFile | undefined): void => {
     if (to !== undefined) onTurn(to);
   };
@@ -160,7 +160,6 @@ export function Lightbox({ shown, pictures, onTurn, onClose }: LightboxProps): J
       ref={dialog}
       class="gallery"
       aria-label={shown.name}
-      onClose={onClose}
       onKeyDown={({ key }) => {
         if (key === 'ArrowLeft') turn(before);
         else if (key === 'ArrowRight') turn(after);

@@ -5,6 +5,7 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { Button } from '../../shared/controls.tsx';
 import type { Outcome } from '../session/chat-session.ts';
 import { TEXT_FIELD_SELECTOR, hasKeyboard } from './elements.tsx';
+import { useModal } from './first-elements.tsx';
 import { say } from '../words/all.ts';
 
 interface ConfirmButtonProps {
@@ -280,11 +281,10 @@ interface PopupProps {
 
 /** A small popup for one choice. The browser traps the focus and restores it afterwards. Escape or a click outside closes it. */
 export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Element {
-  const element = useRef<HTMLDialogElement>(null);
+  const element = useModal(onClose);
   useEffect(() => {
     const popup = element.current;
     if (popup === null) return;
-    popup.showModal();
     const [at, popupBox] = [anchor.getBoundingClientRect(), popup.getBoundingClientRect()];
     const isAbove = at.bottom + popupBox.height + MARGIN_PX > innerHeight;
     const top = isAbove ? at.top - popupBox.height - 4 : at.bottom + 4;
@@ -299,7 +299,6 @@ export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Ele
       ref={element}
       class="popup"
       aria-label={label}
-      onClose={onClose}
       onClick={({ target }) => {
         if (target === element.current) element.current?.close();
       }}

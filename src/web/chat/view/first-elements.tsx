@@ -1,5 +1,5 @@
 /* The elements that the sign-in page needs. They have their own file, so that the first visit does not load the others. */
-import type { ComponentChildren, JSX } from 'preact';
+import type { ComponentChildren, JSX, RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { say } from '../words/say.ts';
 
@@ -24,14 +24,30 @@ interface DialogProps {
 }
 
 /**
+ * Shows a `<dialog>` as a modal, and calls `onClose` as soon as it closes. The browser's `close` event comes a frame later. By then the user may have
+ * opened the next dialog, which it would close.
+ */
+export function useModal(onClose: () => void): RefObject<HTMLDialogElement | null> {
+  const element = useRef<HTMLDialogElement>(null);
+  const latest = useRef(onClose);
+  latest.current = onClose;
+  useLayoutEffect(() => {
+    const dialog = element.current;
+    if (dialog === null) return;
+    dialog.showModal();
+    new MutationObserver(() => latest.current()).observe(dialog, { attributeFilter: ['open'] });
+  }, []);
+  return element;
+}
+
+/**
  * A modal dialog. The browser traps the focus, closes it on Escape, and restores the focus. The first field gets the focus. Without one, the dialog
  * itself does, so that no key presses a button.
  */
 export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
-  const element = useRef<HTMLDialogElement>(null);
+  const element = useModal(onClose);
   useLayoutEffect(() => {
     const card = element.current;
-    card?.showModal();
     const field = hasKeyboard() ? card?.querySelector<HTMLElement>(TEXT_FIELD_SELECTOR) : null;
     (field ?? card)?.focus();
   }, []);
@@ -40,7 +56,6 @@ export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
       ref={element}
       aria-label={title}
       tabIndex={-1}
-      onClose={onClose}
       onClick={({ target }) => {
         // A click on the backdrop has the dialog itself as its target.
         if (target === element.current) element.current?.close();
