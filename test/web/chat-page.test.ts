@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
+import { isDeepStrictEqual } from 'node:util';
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { operatorCredentials } from '../../src/cli/credentials.ts';
@@ -13,6 +14,7 @@ import { until, within } from '../support/until.ts';
 import { fillRoom } from './fill-room.ts';
 import { findChromium, startChromium } from './browsers/installed.ts';
 import { Person } from './person.ts';
+import { readOn } from './read-on.ts';
 
 const file = findChromium();
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -54,6 +56,8 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       operatorCredentials({ config: cluster.config.file }),
     );
     expect(code, message).toBe('done');
+    // The next page may come from another node.
+    await cluster.hashesAtOneIndex();
     return message;
   };
 
@@ -179,6 +183,8 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
         return texts.join() === 'first (saved),unsent (saved)';
       });
       expect(carl.problems).toEqual([]);
+      // One of them was enough for a majority, but the next tests use both.
+      for (const id of ['n2', 'n3']) await cluster.untilHealed(id);
     },
   );
 
@@ -201,9 +207,12 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
       await dora.page.getByRole('textbox', { name: /^Message to/ }).press('ArrowUp');
       await dora.say('changed');
       for (const one of devices) await untilHears(one, 'changed');
-      const [first, ...others] = await Promise.all(devices.map((device) => device.messages()));
-      for (const other of others) expect(other).toEqual(first);
-      expect(first).toHaveLength(3);
+      // A device shows its own edit before it is saved, and receipts reach the nodes one after another.
+      const agreed = await until('all devices show the same', async () => {
+        const [first = [], ...others] = await Promise.all(devices.map((device) => device.messages()));
+        return others.every((other) => isDeepStrictEqual(other, first)) && first;
+      });
+      expect(agreed).toHaveLength(3);
     },
   );
 
@@ -411,7 +420,8 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     await eve.createAccount();
     await page.getByRole('region', { name: 'Conversation with #general' }).waitFor();
     await eve.say('See **https://example.com**, @all: `code` #general');
-    await untilHears(eve, 'See');
+    // Until it is saved, the message is dimmed on purpose.
+    await page.locator('.message.me[data-id]', { hasText: 'See' }).waitFor();
     await check('a conversation');
     await page.locator('.message.me').last().hover();
     await page.locator('.message.me').last().getByRole('button', { name: 'React' }).click();
@@ -453,39 +463,6 @@ describe.skipIf(file === null)('the chat page, in Chromium (left out where none 
     for (const socket of others) socket.destroy();
   });
 });
-
-/**
- * Runs in the page: scrolls until this text is seen. `most`: messages that were drawn at one time. `jumps`: how often one that was seen moved when others
- * came.
- */
-async function readOn({ text, by }: { readonly text: string; readonly by: number }): Promise<{
-  readonly most: number;
-  readonly jumps: number;
-}> {
-  const scroller = document.querySelector('.scroller') as HTMLElement;
-  const frame = (): Promise<unknown> => new Promise(requestAnimationFrame);
-  let most = 0;
-  let jumps = 0;
-  const isSeen = (row: Element): boolean => {
-    const { top, bottom } = row.getBoundingClientRect();
-    return row.textContent === text && bottom > 0 && top < innerHeight;
-  };
-  while (![...scroller.querySelectorAll('.text')].some(isSeen)) {
-    scroller.scrollBy(0, by);
-    await frame();
-    const seen = [...scroller.querySelectorAll('.message')].find(
-      (row) => row.getBoundingClientRect().top > 200,
-    );
-    const before = seen?.getBoundingClientRect().top ?? 0;
-    const place = scroller.scrollTop;
-    await frame();
-    // The scroller counts from its end: what comes below changes its place.
-    const isStill = (by > 0 || scroller.scrollTop === place) && seen?.isConnected === true;
-    if (isStill && Math.abs(seen.getBoundingClientRect().top - before) > 1) jumps += 1;
-    most = Math.max(most, scroller.querySelectorAll('.message').length);
-  }
-  return { most, jumps };
-}
 
 interface AxeResults {
   readonly violations: readonly {

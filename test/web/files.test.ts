@@ -80,6 +80,8 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
     await ben.turnTo('ann');
 
     const field = ann.page.locator('.composer textarea');
+    // The page takes files once it knows that the cluster does.
+    await ann.page.locator('input[type=file]').waitFor({ state: 'attached' });
     await field.evaluate(async (element) => {
       const canvas = document.createElement('canvas');
       [canvas.width, canvas.height] = [600, 400];
@@ -94,6 +96,7 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
       dataTransfer.items.add(new File([script], 'رسم 🐱.svg', { type: 'image/svg+xml' }));
       element.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }));
     }, SCRIPT);
+    await ann.page.locator('.attached li').nth(1).waitFor();
     await field.fill('two files');
     await field.press('Enter');
 
@@ -103,7 +106,7 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
     const drawing = ben.page.locator('a.file');
     await until('ben has the other file', async () => (await drawing.count()) === 1);
     expect(await drawing.innerText()).toContain('رسم 🐱.svg');
-    expect(await ann.page.locator('.attached li').count()).toBe(0);
+    await until('ann has no files left', async () => (await ann.page.locator('.attached li').count()) === 0);
 
     const theirs = ben.page.locator('.message', { has: picture });
     await theirs.hover();
@@ -113,6 +116,7 @@ describe.skipIf(chromium === null)('files on the page (left out where no Chromiu
       mimeType: 'text/plain',
       buffer: Buffer.from('yes'),
     });
+    await ben.page.locator('.attached li').waitFor();
     await ben.page.locator('.composer textarea').fill('here it is');
     await ben.page.keyboard.press('Enter');
     const answer = ann.page.locator('.message', { hasText: 'answer.txt' });
