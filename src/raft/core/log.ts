@@ -84,7 +84,11 @@ export class Log implements LogView {
     if (from <= this.#base.index || to > this.lastIndex)
       invariantViolated(`no entries ${from} to ${to}: ${this.#extent()}`);
     let last: number = from;
-    while (last < to && this.#entries.bytesBetween(from - 1, last + 1) <= maxBytes) last += 1;
+    for (let high: number = to; last < high;) {
+      const middle = Math.ceil((last + high) / 2);
+      if (this.#entries.bytesBetween(from - 1, middle) <= maxBytes) last = middle;
+      else high = middle - 1;
+    }
     last = this.#measured(last);
     const slice: Entry[] = [];
     for (let next: number = from; next <= last; next += 1) slice.push(this.entryAt(logIndex(next)));

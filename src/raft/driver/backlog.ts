@@ -1,6 +1,6 @@
 import { DiskError } from '../../files/disk.ts';
 import { isStored, type Entry } from '../core/entry.ts';
-import { logIndex, type LogIndex } from '../core/ids.ts';
+import { NO_INDEX, logIndex, type LogIndex } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';
 import { LogEndSessions, type AppliedSessions } from './leader-intake.ts';
 import type { ReplicaStore } from './make-replica.ts';
@@ -8,6 +8,10 @@ import type { Program } from './payloads.ts';
 
 /** Bytes of entries that are read ahead of being applied. */
 const READ_AHEAD_BYTES = 1024 * 1024;
+/** Short entries are limited by their number. More would outlive two scavenges, and fill the old generation. */
+const READ_AHEAD_ENTRIES = 1_024;
+/** The most entries that `next` returns. A turn applies a few hundred, and the rest would be collected again in every turn. */
+const MAX_ENTRIES = 256;
 /** Attempts for one read, because a disk error may be transient. */
 const MAX_READ_ATTEMPTS = 4;
 
@@ -31,8 +35,7 @@ interface BacklogParts {
  */
 export class Backlog {
   readonly #parts: BacklogParts;
-  /** Entries read from disk and not applied yet, by index. */
-  readonly #readBack = new Map<LogIndex, Entry>();
+  readonly #readBack = new ReadBackEntries();
   #reading: 'nothing' | 'some' | 'with-the-next-tick' = 'nothing';
   /** The number of consecutive failed reads. */
   #failures = 0;
@@ -80,32 +83,39 @@ export class Backlog {
   next(maxBytes: number): readonly Entry[] {
     const { core, applier } = this.#parts;
     const { appliedIndex } = applier;
-    const entries = core.log.slice(logIndex(appliedIndex + 1), core.commitIndex, maxBytes);
+    const entries = this.#unapplied(MAX_ENTRIES, maxBytes);
+    this.#readBack.dropUpTo(appliedIndex);
     if (!entries.some(isStored)) return entries;
-    for (const index of this.#readBack.keys()) {
-      if (index > appliedIndex) break;
-      this.#readBack.delete(index);
-    }
     if (this.#failures >= MAX_READ_ATTEMPTS)
       throw new DiskError(
         'io',
         '',
         `the unapplied entries after ${appliedIndex} cannot be read from the disk. No committed entry is lost. Check the disk, then restart this node`,
       );
-    this.#readAhead();
     const loaded = entries.map((entry) =>
       isStored(entry) ? (this.#readBack.get(entry.index) ?? entry) : entry,
     );
     const missing = loaded.findIndex(isStored);
+    const { lastIndex } = this.#readBack;
+    const isHalfUsed =
+      lastIndex - appliedIndex < READ_AHEAD_ENTRIES / 2 &&
+      core.log.bytesBetween(appliedIndex, lastIndex) < READ_AHEAD_BYTES / 2;
+    if (missing !== -1 || isHalfUsed) this.#readAhead();
     return missing === -1 ? loaded : loaded.slice(0, missing);
   }
 
+  #unapplied(maxEntries: number, maxBytes: number): readonly Entry[] {
+    const { core, applier } = this.#parts;
+    const last = Math.min(applier.appliedIndex + maxEntries, core.commitIndex);
+    return core.log.slice(logIndex(applier.appliedIndex + 1), logIndex(last), maxBytes);
+  }
+
   #readAhead(): void {
-    const { core, applier, store, schedule } = this.#parts;
+    const { store, schedule } = this.#parts;
     if (this.#reading !== 'nothing') return;
-    const ahead = core.log.slice(logIndex(applier.appliedIndex + 1), core.commitIndex, READ_AHEAD_BYTES);
+    const ahead = this.#unapplied(READ_AHEAD_ENTRIES, READ_AHEAD_BYTES);
     const stored = ahead.filter(isStored);
-    const missing = stored.filter(({ index }) => !this.#readBack.has(index));
+    const missing = stored.filter(({ index }) => this.#readBack.get(index) === undefined);
     // Unless the first stored entry is missing, wait until half of the read-ahead window can be refilled at once.
     if (missing.length === 0 || (missing[0] !== stored[0] && 2 * missing.length < ahead.length)) return;
     this.#reading = 'some';
@@ -113,8 +123,38 @@ export class Backlog {
       this.#reading = read === null ? 'with-the-next-tick' : 'nothing';
       if (read !== null) this.#failures = 0;
       else if (transient === undefined) this.#failures += 1;
-      for (const entry of read ?? []) this.#readBack.set(entry.index, entry);
+      for (const entry of read ?? []) this.#readBack.add(entry);
       schedule();
     });
+  }
+}
+
+/**
+ * Entries that were read from disk and are not applied yet, in a ring by index. A `Map` would keep applied entries alive until a full collection,
+ * through the tables that it has replaced.
+ */
+class ReadBackEntries {
+  readonly #ring = Array.from<Entry | undefined>({ length: READ_AHEAD_ENTRIES });
+  #droppedUpTo = NO_INDEX;
+  /** The highest index that was ever added. */
+  lastIndex = NO_INDEX;
+
+  get(index: LogIndex): Entry | undefined {
+    const entry = this.#ring[index % READ_AHEAD_ENTRIES];
+    return entry?.index === index ? entry : undefined;
+  }
+
+  /** Ignores an entry that a snapshot has overtaken while it was being read. */
+  add(entry: Entry): void {
+    if (entry.index <= this.#droppedUpTo) return;
+    this.#ring[entry.index % READ_AHEAD_ENTRIES] = entry;
+    if (entry.index > this.lastIndex) this.lastIndex = entry.index;
+  }
+
+  dropUpTo(index: LogIndex): void {
+    const last = Math.min(index, this.lastIndex);
+    for (let next = this.#droppedUpTo + 1; next <= last; next += 1)
+      this.#ring[next % READ_AHEAD_ENTRIES] = undefined;
+    this.#droppedUpTo = index;
   }
 }

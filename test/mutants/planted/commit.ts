@@ -67,7 +67,7 @@ export const commitBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What is in the log is applied, committed or not.',
     file: 'src/raft/driver/backlog.ts',
-    find: 'core.commitIndex, maxBytes);',
-    replace: 'core.log.lastIndex, maxBytes);',
+    find: 'maxEntries, core.commitIndex);',
+    replace: 'maxEntries, core.log.lastIndex);',
   },
 ];
