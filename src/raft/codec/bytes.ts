@@ -20,7 +20,9 @@ export function putU64(view: DataView, offset: number, value: number): void {
 export function getU64(view: DataView, offset: number): number {
   const high = view.getUint32(offset + 4, true);
   if (high > 0x1f_ffff) throw new CodecError(`the number at byte ${offset} is above 2^53 - 1`);
-  return high * TWO_TO_32 + view.getUint32(offset, true);
+  const low = view.getUint32(offset, true);
+  // V8 would store the sum as a boxed number, in every entry of the log.
+  return high === 0 ? low : high * TWO_TO_32 + low;
 }
 
 /** A `DataView` of exactly these bytes. */

@@ -164,6 +164,14 @@ function checkFormat(payload: Uint8Array, what: string): void {
     throw new CodecError(`a ${what} payload has format ${payload[0]}; this program reads format ${FORMAT}`);
 }
 
+/** Reads four bytes, little-endian. A `Buffer` or `DataView` for each batch would cost more than applying a short command. */
+const u32At = (bytes: Uint8Array, at: number): number =>
+  ((bytes[at] ?? 0) |
+    ((bytes[at + 1] ?? 0) << 8) |
+    ((bytes[at + 2] ?? 0) << 16) |
+    ((bytes[at + 3] ?? 0) << 24)) >>>
+  0;
+
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
@@ -196,14 +204,15 @@ export function encodeCommandBatch(
 /** Reads the head of a batch; the commands are read by `forEachCommand`. Throws `CodecError`. */
 export function decodeCommandBatch(payload: Uint8Array): CommandBatch {
   checkFormat(payload, 'commands');
-  const bytes = asBuffer(payload);
-  const nameLength = bytes[1] ?? 0;
-  const bodyOffset = 2 + nameLength + 16;
-  if (bytes.length < bodyOffset) throw new CodecError('a commands payload is cut short');
-  const node = nodeId(bytes.toString('latin1', 2, 2 + nameLength));
-  const incarnation = bytes.readUInt32LE(2 + nameLength);
-  const firstSeq = Number(bytes.readBigUInt64LE(6 + nameLength));
-  const count = bytes.readUInt32LE(14 + nameLength);
+  const nameEnd = 2 + (payload[1] ?? 0);
+  const bodyOffset = nameEnd + 16;
+  if (payload.length < bodyOffset) throw new CodecError('a commands payload is cut short');
+  let name = '';
+  for (let at = 2; at < nameEnd; at += 1) name += String.fromCharCode(payload[at] ?? 0);
+  const node = nodeId(name);
+  const incarnation = u32At(payload, nameEnd);
+  const firstSeq = u32At(payload, nameEnd + 4) + u32At(payload, nameEnd + 8) * 2 ** 32;
+  const count = u32At(payload, nameEnd + 12);
   if (!Number.isSafeInteger(firstSeq + count)) throw new CodecError('a command number is beyond 2^53 - 1');
   return { node, incarnation, firstSeq, count, payload, bodyOffset, format: FIRST_BATCH_FORMAT };
 }
@@ -216,10 +225,10 @@ export const FIRST_BATCH_FORMAT: BatchFormat = {
 
 /** Throws `CodecError` unless the batch holds exactly the commands that its head announces. Reads only their lengths. */
 export function checkCommandBatch(batch: CommandBatch): void {
-  const bytes = asBuffer(batch.payload);
+  const bytes = batch.payload;
   let at = batch.bodyOffset;
   let commands = 0;
-  for (; commands < batch.count && at + 4 <= bytes.length; commands += 1) at += 4 + bytes.readUInt32LE(at);
+  for (; commands < batch.count && at + 4 <= bytes.length; commands += 1) at += 4 + u32At(bytes, at);
   if (commands !== batch.count || at !== bytes.length)
     throw new CodecError(`a commands payload does not hold its ${batch.count} commands`);
 }
@@ -229,11 +238,11 @@ type CommandVisitor = (seq: number, start: number, end: number) => void;
 
 /** Calls `visit` with each command of the batch, in order. Throws `CodecError` if the batch is cut short. */
 export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void {
-  const bytes = asBuffer(batch.payload);
+  const bytes = batch.payload;
   let at = batch.bodyOffset;
   for (let position = 0; position < batch.count; position += 1) {
     if (at + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
-    const end = at + 4 + bytes.readUInt32LE(at);
+    const end = at + 4 + u32At(bytes, at);
     if (end > bytes.length) throw new CodecError('a commands payload is cut short');
     visit(batch.firstSeq + position, at + 4, end);
     at = end;
@@ -242,11 +251,11 @@ export function forEachCommand(batch: CommandBatch, visit: CommandVisitor): void
 
 /** Returns the batch's commands from sequence number `from`, which must be in the batch. Throws `CodecError` if the batch is cut short before it. */
 export function trimCommandBatch(batch: CommandBatch, from: number): CommandBatch {
-  const bytes = asBuffer(batch.payload);
+  const bytes = batch.payload;
   let at = batch.bodyOffset;
   for (let seq = batch.firstSeq; seq < from; seq += 1) {
     if (at + 4 > bytes.length) throw new CodecError('a commands payload is cut short');
-    at += 4 + bytes.readUInt32LE(at);
+    at += 4 + u32At(bytes, at);
   }
   const { node, incarnation, firstSeq, count, format } = batch;
   return format.encode(node, incarnation, from, firstSeq + count - from, [bytes.subarray(at)]);
