@@ -69,11 +69,11 @@ export interface RaftFolderOptions extends Omit<FolderOptions, 'disk' | 'randomB
 /**
  * Opens a data folder, and creates it if it is missing. Throws `DiskError` if another process uses it, and the errors of `openFolder`. Each has a
  * message for the operator.
- * @param keptCommands with `of-last-segment`, the caller must read older commands from the store.
+ * @param keptCommands with `of-short-log`, the caller may have to read commands from the store.
  */
 export async function openRaftFolder(
   options: RaftFolderOptions,
-  keptCommands: FolderOptions['keptCommands'] = 'of-last-segment',
+  keptCommands: FolderOptions['keptCommands'] = 'of-short-log',
 ): Promise<RaftFolder> {
   const lock = lockFolder(options.path, () => {
     const unlocked = new NodeDisk(options.path);

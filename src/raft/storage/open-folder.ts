@@ -323,7 +323,7 @@ export interface FolderOptions {
   /** The disk failed: the node must stop. Called once. */
   readonly onFailure: (error: DiskError) => void;
   /** Which of the log's commands stay in memory. Default: all. */
-  readonly keptCommands?: 'all' | 'of-last-segment';
+  readonly keptCommands?: 'all' | 'of-short-log';
 }
 
 const ZEROS_BYTES = 1024 * 1024;

@@ -18,8 +18,8 @@ import {
   markOffset,
   newestMark,
   readHeader,
+  runsOf,
   segmentFileName,
-  sequenceOf,
   type LogEnd,
   type Mark,
   type OlderSegment,
@@ -38,6 +38,9 @@ import {
   type SegmentReading,
   type TermRuns,
 } from './log-reader.ts';
+
+/** The segment before the first needed one, that one, and the last, which may be unused. */
+const SHORT_LOG_SEGMENTS = 3;
 
 /** A problem that makes a log unusable as it is. */
 export type LogProblem = LogDamagedError | LogSuspectError | LogForeignError;
@@ -60,8 +63,8 @@ interface RecoverOptions {
   readonly folderIds: readonly string[];
   /** The position of the newest snapshot, if any. The entries that it covers need not be in the log. */
   readonly snapshot: LogPosition | null;
-  /** Which commands stay in memory (default: all). The rest are reread when applied. `of-last-segment` keeps two files, as the last may be unused. */
-  readonly keptCommands?: 'all' | 'of-last-segment';
+  /** Which commands stay in memory (default: all). The rest are reread when applied. `of-short-log` keeps the last two segments, or none. */
+  readonly keptCommands?: 'all' | 'of-short-log';
 }
 
 /**
@@ -103,18 +106,6 @@ export function tryRecoverLog(options: RecoverOptions): Recovery {
 
 const entriesOf = (recovery: Recovery | null): readonly Entry[] =>
   (recovery?.kind === 'sound' ? recovery.found.log.entries : recovery?.entries) ?? [];
-
-/** Groups the segments' sequence numbers into consecutive runs, in order. */
-function runsOf(names: readonly string[]): readonly (readonly number[])[] {
-  const runs: number[][] = [];
-  for (const sequence of names.map(sequenceOf)) {
-    if (sequence === null) continue;
-    const run = runs.at(-1);
-    if (run?.at(-1) === sequence - 1) run.push(sequence);
-    else runs.push([sequence]);
-  }
-  return runs;
-}
 
 /**
  * Returns the index in `run` of the first needed segment, or -1 if the run is unusable. That is the last segment whose first entry is at most the
@@ -162,7 +153,9 @@ function walk(
   const snapshotIndex = snapshot?.index ?? 0;
   const logWalk = new LogWalk(disk, folderIds);
   const last = run.at(-1);
-  const keptFrom = keptCommands === 'all' ? 0 : (last ?? 0) - 1;
+  // The end of a long log would wait in memory until everything before it is applied.
+  const isShort = run.length - start <= SHORT_LOG_SEGMENTS;
+  const keptFrom = keptCommands === 'all' ? 0 : isShort ? (last ?? 0) - 1 : Infinity;
   try {
     for (const sequence of run.slice(start))
       logWalk.visit(sequence, sequence === last ? 'last' : 'inner', sequence >= keptFrom);

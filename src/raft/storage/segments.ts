@@ -62,6 +62,18 @@ export function sequenceOf(fileName: string): number | null {
   return digits === undefined ? null : Number(digits);
 }
 
+/** Groups the segments' sequence numbers into consecutive runs, in order. */
+export function runsOf(names: readonly string[]): readonly (readonly number[])[] {
+  const runs: number[][] = [];
+  for (const sequence of names.map(sequenceOf)) {
+    if (sequence === null) continue;
+    const run = runs.at(-1);
+    if (run?.at(-1) === sequence - 1) run.push(sequence);
+    else runs.push([sequence]);
+  }
+  return runs;
+}
+
 /** Encodes the header as one sector. */
 export function encodeHeader(header: SegmentHeader): Uint8Array {
   const bytes = new Uint8Array(SECTOR_BYTES);

@@ -6,7 +6,7 @@ import {
   LogSuspectError,
 } from '../../../src/raft/storage/stores.ts';
 import { newestMark, readHeader } from '../../../src/raft/storage/segments.ts';
-import { isStored, sizeOf } from '../../../src/raft/core/entry.ts';
+import { isStored, sizeOf, withoutContent } from '../../../src/raft/core/entry.ts';
 import { recoverLog } from '../../../src/raft/storage/recover-log.ts';
 import { segmentOfVersion } from './later-version.ts';
 import { batchOf, contentsOf, entryOf, FOLDER_ID, LogLab, votes } from './log-lab.ts';
@@ -55,21 +55,30 @@ const three = (): { lab: LogLab; ends: number[] } => {
 };
 
 /** A log of several segments, two entries in each. */
-const long = (): LogLab => {
+const long = (entries = 8): LogLab => {
   const lab = new LogLab();
   lab.open();
-  for (let index = 1; index <= 8; index += 1) {
+  for (let index = 1; index <= entries; index += 1) {
     lab.appendDurably(batchOf({ hardState: votes(1, 'n1'), entries: [entryOf(index, 1, 'x'.repeat(1500))] }));
   }
   return lab;
 };
 
 describe('the memory of a start', () => {
-  it('holds the commands of the last segments if asked to, and of all others how long they are', () => {
+  it('holds no commands of a long log if asked to, and recovers everything else unchanged', () => {
     const { disk } = long();
     const options = { disk, folderIds: [FOLDER_ID], snapshot: null };
+    const all = recoverLog(options);
+    const { log, current, older, end } = recoverLog({ ...options, keptCommands: 'of-short-log' });
+    expect(log).toEqual({ ...all.log, entries: all.log.entries.map(withoutContent) });
+    expect({ current, older, end }).toEqual({ current: all.current, older: all.older, end: all.end });
+  });
+
+  it('holds the commands of the last segments of a short log, and the sizes of all others', () => {
+    const { disk } = long(4);
+    const options = { disk, folderIds: [FOLDER_ID], snapshot: null };
     const all = recoverLog(options).log.entries;
-    const { entries } = recoverLog({ ...options, keptCommands: 'of-last-segment' }).log;
+    const { entries } = recoverLog({ ...options, keptCommands: 'of-short-log' }).log;
     const kept = entries.filter((entry) => !isStored(entry));
     expect(entries.map(sizeOf)).toEqual(all.map(sizeOf));
     expect(kept).toEqual(all.slice(-kept.length));

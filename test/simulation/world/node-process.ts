@@ -208,7 +208,7 @@ function watched(store: DiskLogStore, events: ProcessEvents): ReplicaStore {
   };
 }
 
-/** As after `keptCommands: 'of-last-segment'`: older commands are only on the disk. The oracle needs them all, so they are taken out here. */
+/** As after `keptCommands: 'of-short-log'`: none, some or all commands are only on the disk. The oracle needs them all, so they are taken out here. */
 function withoutOldCommands(recovered: RecoveredLog): RecoveredLog {
   const { entries } = recovered;
   const keptFrom = (entries.length * (entries.length % 3)) / 2;
