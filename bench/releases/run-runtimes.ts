@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { checkReady } from '../../src/cli/query-node.ts';
 import { runClosedLoop } from '../../src/cli/bench.ts';
 import { ChatLoad } from '../../src/cli/chat-load.ts';
-import { NODE_VARIABLES, nodeFlags } from '../../src/cli/node-flags.ts';
+import { NODE_FLAGS, NODE_VARIABLES } from '../../src/cli/node-flags.ts';
 import { median } from '../load/summary.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { makeBenchFolder, type BenchFolder } from '../system/bench-folder.ts';
@@ -70,8 +70,7 @@ async function start(
   hasFlags: boolean,
 ): Promise<Cluster> {
   const folder = await makeBenchFolder(nodes);
-  const v8 = execFileSync(runtime, ['-p', 'process.versions.v8'], { encoding: 'utf8' });
-  const flags = hasFlags ? nodeFlags(v8) : [];
+  const flags = hasFlags ? NODE_FLAGS : [];
   const children = folder.config.nodes.map(({ id }) =>
     spawn(runtime, [...flags, program, 'node', id, '--config', folder.config.file], {
       // A node with a channel to its parent does not set the flags itself.

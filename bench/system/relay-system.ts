@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { classifyByPrefix, type SenderConnection } from '../../src/cli/chat-load.ts';
 import { findFreePorts } from '../../src/cli/preflight.ts';
-import { NODE_FLAGS, NODE_VARIABLES } from '../../src/cli/node-flags.ts';
+import { NODE_FLAGS, NODE_VARIABLES, OPTIMIZE_EARLY } from '../../src/cli/node-flags.ts';
 import type { LoadSource, System } from './system.ts';
 
 const PROGRAM = fileURLToPath(new URL('../relay/relay-node.js', import.meta.url));
@@ -45,7 +45,7 @@ export class RelaySystem implements System {
       const own = join(folder, name);
       mkdirSync(own);
       const [role = '', port = '', ...rest] = args.map(String);
-      const flags = content === 'lines' ? [] : NODE_FLAGS;
+      const flags = content === 'lines' ? [] : [...NODE_FLAGS, OPTIMIZE_EARLY];
       return spawn(process.execPath, [...flags, PROGRAM, role, content, port, own, ...rest], {
         stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
         env: { ...NODE_VARIABLES, ...process.env },

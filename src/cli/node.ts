@@ -17,8 +17,10 @@ import { STOP_WITHIN_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } fr
 import { operatorCredentials } from './credentials.ts';
 import { joinCluster, type AddressOptions } from './join-cluster.ts';
 import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
+import { optimizeEarly } from './node-flags.ts';
 import { openNodeLog } from './node-log.ts';
 import { feedWatchdog, journalPrefix, notifyReady } from './systemd.ts';
+import { untilStarted } from './until-started.ts';
 import { DiskError } from '../files/disk.ts';
 import { ListenError } from '../transport/listen-error.ts';
 import type { Address } from '../config/address.ts';
@@ -179,6 +181,11 @@ async function runNode(run: Run, parent: ParentChannel | null): Promise<number> 
     parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.unplug(http.port) : cable?.plugIn()));
     await parent?.send({ kind: 'started', addresses: running.addresses });
     void notifyReady(running, logger);
+    // `status` throws once the node has failed, which is reported below.
+    untilStarted(running).then(
+      () => optimizeEarly(),
+      () => undefined,
+    );
     const failure = await running.failed;
     logger.fatal({ err: failure }, 'the node stopped because of an error');
     await reportFailure(failure.message, EXIT.failed, parent);

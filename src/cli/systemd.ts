@@ -1,14 +1,9 @@
 import { execFile, spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { Logger } from 'pino';
 import type { RunningNode } from '../node/start-node.ts';
-import type { NodeStatus } from '../transport/http/node-status.ts';
-
-const POLL_EVERY_MS = 100;
-/** After this time, a node counts as started even without a majority, because only other machines can change that. */
-const READY_WITHIN_MS = 30_000;
+import { untilStarted } from './until-started.ts';
 
 /**
  * Makes `systemctl start` and `restart` return once this node votes, so that a rolling restart never has two nodes down. It runs `systemd-notify`,
@@ -17,13 +12,11 @@ const READY_WITHIN_MS = 30_000;
 export async function notifyReady(
   node: Pick<RunningNode, 'status'>,
   logger: Pick<Logger, 'error'>,
-  withinMs = READY_WITHIN_MS,
+  withinMs?: number,
 ): Promise<void> {
   if ((process.env['NOTIFY_SOCKET'] ?? '') === '') return;
   try {
-    const givesUpAt = performance.now() + withinMs;
-    while (!isReady(node.status()) && performance.now() < givesUpAt)
-      await sleep(POLL_EVERY_MS, undefined, { ref: false });
+    await untilStarted(node, withinMs);
     await promisify(execFile)('systemd-notify', ['--ready']);
   } catch (error) {
     logger.error(
@@ -32,13 +25,6 @@ export async function notifyReady(
     );
   }
 }
-
-/**
- * The first node of a new cluster counts as ready while it waits, because the others are started after it. A restarted node is ready once it has
- * applied the log entry that records this run (its incarnation). Before that, its commit index may be stale.
- */
-const isReady = ({ standing, leader, incarnation }: NodeStatus): boolean =>
-  standing === 'starting' || (standing === 'voting' && leader !== null && incarnation !== null);
 
 /** One late keep-alive must not be enough to have the node killed. */
 const KEEP_ALIVES_PER_TIMEOUT = 4;

@@ -3,7 +3,9 @@ import { describe, expect, it, vi } from 'vitest';
 import {
   NODE_FLAGS,
   NODE_VARIABLES,
+  OPTIMIZE_EARLY,
   applyNodeFlags,
+  optimizeEarly,
   runtimeFlags,
   type ExecProcess,
 } from '../../src/cli/node-flags.ts';
@@ -45,6 +47,18 @@ describe('a node that is started by hand', () => {
     applyNodeFlags({ ...typed, execve }, (flag) => void told.push(flag));
     expect(told).toEqual([...runtimeFlags(), ...runtimeFlags()]);
   });
+});
+
+it('a node optimizes early only after its start, and not if its parent has chosen other flags', () => {
+  expect(NODE_FLAGS).not.toContain(OPTIMIZE_EARLY);
+  const flagsOf = (self: ExecProcess): string[] => {
+    const flags: string[] = [];
+    optimizeEarly(self, (flag) => void flags.push(flag));
+    return flags;
+  };
+  expect(flagsOf(typed)).toEqual([OPTIMIZE_EARLY]);
+  expect(flagsOf({ ...typed, execArgv: NODE_FLAGS, send: () => true })).toEqual([OPTIMIZE_EARLY]);
+  expect(flagsOf({ ...typed, send: () => true })).toEqual([]);
 });
 
 it('the first line of the command is one that every system and package manager understands', () => {
