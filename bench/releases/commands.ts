@@ -14,6 +14,7 @@ export function addReleaseCommands(program: Command, say: (line: string) => void
     .option('--nodes <n>', 'of the cluster', parseCount, 3)
     .option('--messages <n>', 'in the log, at least', parseCount, 800_000)
     .option('--in-flight <n>', 'while it is written: more make larger entries', parseCount, 1_024)
+    .option('--own-data', 'each release writes its own log, and takes its own snapshots')
     .option('--rounds <n>', 'of all releases', parseCount, 5)
     .action(async (folders: readonly string[], flags: Omit<StartsOptions, 'releases' | 'say'>) => {
       const starts = await runStarts({ ...flags, releases: folders.map(releaseIn), say });

@@ -9,8 +9,9 @@ import { LOAD_KINDS } from '../system/system.ts';
 import { inTurns, type Release } from './release.ts';
 
 export interface StartsOptions {
-  /** The first one writes the log. */
   readonly releases: readonly Release[];
+  /** Each release starts on the log and snapshots that it wrote itself. By default, the first one writes for all. */
+  readonly ownData?: boolean;
   readonly nodes: number;
   readonly messages: number;
   readonly inFlight: number;
@@ -28,47 +29,75 @@ export interface Start {
   readonly peakMiB: number;
 }
 
-/** Kills all nodes after they have stored the messages, and starts each release on a copy of the same folders. */
+/** Kills all nodes after they have stored the messages, and starts each release on a copy of their folders. */
 export async function runStarts(options: StartsOptions): Promise<readonly Start[]> {
-  const { releases, nodes, messages, inFlight, rounds, say } = options;
-  const system = await ClusterSystem.start({ nodes, program: releases[0]?.program ?? '' });
+  const { releases, rounds, ownData = false, say } = options;
+  const clusters: KilledCluster[] = [];
+  try {
+    for (const { program } of ownData ? releases : releases.slice(0, 1))
+      clusters.push(await killedCluster(program, options));
+    const starts: Start[] = [];
+    for (const release of inTurns(releases, rounds)) {
+      const start = await clusters[ownData ? releases.indexOf(release) : 0]?.start(release);
+      if (start !== undefined) starts.push(start);
+      say(JSON.stringify(start));
+    }
+    return starts;
+  } finally {
+    for (const cluster of clusters) await cluster.remove();
+  }
+}
+
+interface KilledCluster {
+  /** Starts the release on a copy of the folders, and kills it once it is ready. */
+  start(release: Release): Promise<Start>;
+  remove(): Promise<void>;
+}
+
+async function killedCluster(
+  writer: string,
+  { nodes, messages, inFlight, say }: StartsOptions,
+): Promise<KilledCluster> {
+  const system = await ClusterSystem.start({ nodes, program: writer });
   const { cluster, config, folder } = system;
   const [data, saved] = [join(folder.path, 'data'), join(folder.path, 'saved')];
   const kill = async (): Promise<void> => {
     for (const node of cluster.processes) node.signal('SIGKILL');
     await Promise.all(cluster.processes.map(({ exited }) => exited));
   };
+  let stored = 0;
   try {
     const source = await system.load(LOAD_KINDS.leader);
     const level = { inFlight, connections: Math.min(16, inFlight) };
+    // Short runs, so that all writers stop at nearly the same count.
     for (let sent = 0; sent < messages;)
-      sent += (await measure(system, source, level, { warmMs: 0, runMs: 2_000 })).acknowledged.count;
-    const stored = await system.stored();
+      sent += (await measure(system, source, level, { warmMs: 0, runMs: 250 })).acknowledged.count;
+    stored = await system.stored();
     say(`${stored} messages stored`);
     await kill();
     cpSync(data, saved, { recursive: true });
-    const starts: Start[] = [];
-    for (const { name, program } of inTurns(releases, rounds)) {
-      rmSync(data, { recursive: true });
-      cpSync(saved, data, { recursive: true });
-      const beganMs = performance.now();
-      for (const node of config.nodes) cluster.start(node, program);
-      await system.leader();
-      const { pids } = system;
-      starts.push({
-        release: name,
-        cpuS: pids.reduce((sum, pid) => sum + processorTimeUs(pid), 0) / 1e6,
-        wallS: (performance.now() - beganMs) / 1_000,
-        peakMiB: Math.max(...pids.map(mostResidentBytes)) / 2 ** 20,
-      });
-      say(JSON.stringify(starts.at(-1)));
-      if ((await system.stored()) !== stored) throw new Error('messages have gone');
-      await kill();
-    }
-    return starts;
-  } finally {
+  } catch (error) {
     await system.stop();
+    throw error;
   }
+  const start = async ({ name, program }: Release): Promise<Start> => {
+    rmSync(data, { recursive: true });
+    cpSync(saved, data, { recursive: true });
+    const beganMs = performance.now();
+    for (const node of config.nodes) cluster.start(node, program);
+    await system.leader();
+    const { pids } = system;
+    const figures = {
+      release: name,
+      cpuS: pids.reduce((sum, pid) => sum + processorTimeUs(pid), 0) / 1e6,
+      wallS: (performance.now() - beganMs) / 1_000,
+      peakMiB: Math.max(...pids.map(mostResidentBytes)) / 2 ** 20,
+    };
+    if ((await system.stored()) !== stored) throw new Error('messages have gone');
+    await kill();
+    return figures;
+  };
+  return { start, remove: () => system.stop() };
 }
 
 export function startsReport(starts: readonly Start[]): string {
