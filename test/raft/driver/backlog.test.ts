@@ -67,6 +67,26 @@ it('a follower that applies more slowly than the others commit keeps little of i
   expect(lab.pass(500, () => lab.isSettled)).toBe(true);
 });
 
+it('a backlog of more entries than are read ahead is applied in order, and each entry is read once', () => {
+  const lab = bornLab(3, { settings });
+  const slow = lab.nodes.find((one) => one !== lab.leader)!;
+  const recover = slowDown(lab, slow);
+  const read = slow.log.readEntries.bind(slow.log);
+  const indexes: number[] = [];
+  slow.log.readEntries = (wanted, done) => {
+    indexes.push(...wanted.map(({ index }) => index));
+    read(wanted, done);
+  };
+  for (let n = 0; n < 2_500; n += 1) {
+    lab.submit(lab.leader!, '1');
+    lab.settle();
+  }
+  recover();
+  expect(lab.pass(500, () => lab.isSettled)).toBe(true);
+  expect(indexes.length).toBeGreaterThan(2_048);
+  expect(new Set(indexes).size).toBe(indexes.length);
+});
+
 it('a node that is far behind can lead: it knows at once whose commands come next, and applies them later', () => {
   const lab = bornLab(3, { settings });
   const slow = lab.nodes.find((one) => one !== lab.leader)!;
