@@ -79,6 +79,8 @@ const MAX_DELAY_MS = 1;
 export class Turns {
   readonly #turn: () => void;
   #immediate: NodeJS.Immediate | null = null;
+  /** The turn that the last turn has scheduled, if any. */
+  #continuation: NodeJS.Immediate | null = null;
   #delayTimer: NodeJS.Timeout | null = null;
   #state: 'running' | 'stopped' = 'running';
 
@@ -87,7 +89,7 @@ export class Turns {
   }
 
   readonly schedule = (): void => {
-    if (this.#state === 'running') this.#immediate ??= setImmediate(() => this.runNow());
+    if (this.#state === 'running') this.#immediate ??= setImmediate(() => this.#run());
   };
 
   /** Schedules a turn in a millisecond, unless another turn runs first. */
@@ -95,11 +97,18 @@ export class Turns {
     if (this.#state === 'running') this.#delayTimer ??= setTimeout(this.schedule, MAX_DELAY_MS);
   };
 
-  /** Runs the scheduled turn at once, if there is one. For callers that already run after the waiting inputs, such as a tick. */
+  /**
+   * Runs the scheduled turn at once, if there is one. For callers that already run after the waiting inputs, such as a tick. A turn that the last one
+   * has scheduled is not moved forward, because two long turns would then run without I/O between them.
+   */
   runNow(): void {
-    if (this.#immediate === null) return;
+    if (this.#immediate !== null && this.#immediate !== this.#continuation) this.#run();
+  }
+
+  #run(): void {
     this.#cancelScheduled();
     this.#turn();
+    this.#continuation = this.#immediate;
   }
 
   stop(): void {

@@ -46,6 +46,20 @@ describe('turns', () => {
     expect(asked).toHaveLength(3);
   });
 
+  it('leave the event loop a round between one turn and the next that it has scheduled', async () => {
+    let count = 0;
+    const turns: Turns = new Turns(() => {
+      count += 1;
+      if (count === 1) turns.schedule();
+    });
+    turns.schedule();
+    turns.runNow();
+    turns.runNow();
+    expect(count).toBe(1);
+    await nextCheck();
+    expect(count).toBe(2);
+  });
+
   it('come later by themselves, and once, if nothing asks for one before', async () => {
     const { turns, count } = counted();
     turns.scheduleLater();
