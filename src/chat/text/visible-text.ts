@@ -26,6 +26,8 @@ const FLAG_OR_UNPRINTABLE =
   /\u{1f3f4}[\u{e0030}-\u{e0039}\u{e0061}-\u{e007a}]{3,6}\u{e007f}|(?!\p{Join_Control}|\p{Variation_Selector})[\p{Cc}\p{Default_Ignorable_Code_Point}\p{Bidi_Control}\u{2028}\u{2029}\u{fff9}-\u{fffb}]/gu;
 /** Soft hyphens, zero-width spaces, direction marks and the like. Phones, contact lists and web pages insert them silently. */
 const HARMLESS = /[\u{34f}\u{ad}\u{61c}\u{180e}\u{200b}\u{200e}\u{200f}\u{2060}-\u{2064}\u{feff}]/u;
+/** Matches the unprintable characters that `safeLines` does not keep everywhere. Few texts have one. */
+const SUSPECT = new RegExp(`${UNPRINTABLE.source}(?<![\\n\\t]|${HARMLESS.source})`, 'u');
 const DIRECTIONS = /[\u{202a}-\u{202e}\u{2066}-\u{2069}]/gu;
 
 /** Escapes one line of a message, including newlines. Harmless invisible characters are kept. */
@@ -33,7 +35,7 @@ export const safeLine = (line: string): string => escapeLine(line, '');
 
 /** Escapes a message like `safeLine`, but keeps its newlines and tabs. */
 export const safeLines = (text: string): string =>
-  PLAIN.test(text)
+  PLAIN.test(text) || !SUSPECT.test(text)
     ? text
     : text
         .split('\n')
@@ -90,7 +92,7 @@ function harmlessDirections(line: string): ReadonlySet<number> {
     if (sign === POP_ISOLATE && isolates > 0)
       end(open.length - open.findLastIndex((it) => ISOLATES.includes(it.sign)), 'ended');
   }
-  if (/\p{L}/u.test(line.slice(from))) lettersEnd = line.length;
+  if (open.length > 0 && /\p{L}/u.test(line.slice(from))) lettersEnd = line.length;
   end(open.length, 'open');
   return harmless;
 }

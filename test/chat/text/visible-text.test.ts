@@ -1,8 +1,8 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { stepsOf } from '../../support/steps.ts';
 import { HIDDEN_SIGNS } from './typed-texts.ts';
-import { safeLine, visibleText } from '../../../src/chat/text/visible-text.ts';
+import { safeLine, safeLines, visibleText } from '../../../src/chat/text/visible-text.ts';
 
 /** Every character there is. */
 function* everyCharacter(): Generator<string> {
@@ -82,5 +82,26 @@ describe('what others wrote', () => {
     const steps = await stepsOf(module, 'safeLines', texts);
     for (const [place, text] of texts.entries())
       expect((steps[place] ?? Infinity) / text.length).toBeLessThan(50);
+  });
+});
+
+describe('a text of several lines', () => {
+  it('is escaped like each of its lines, except for tabs', () => {
+    const differing: string[] = [];
+    for (const character of everyCharacter()) {
+      if (character === '\n' || character === '\t' || /[\p{L}\p{Co}]|[\u{30000}-\u{dffff}]/u.test(character))
+        continue;
+      if (safeLines(`é\t\n${character}`) !== `é\t\n${safeLine(character)}`) differing.push(character);
+    }
+    expect(differing).toEqual([]);
+  });
+
+  it('is not scanned line by line if nothing in it needs an escape', () => {
+    const text = 'ß\u{200b}\t👩‍👩‍👧‍👦\n'.repeat(100);
+    const scans = vi.spyOn(String.prototype, 'matchAll');
+    const escaped = safeLines(text);
+    const count = scans.mock.calls.length;
+    scans.mockRestore();
+    expect([escaped, count]).toEqual([text, 0]);
   });
 });
