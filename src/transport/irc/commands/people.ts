@@ -12,6 +12,8 @@ import type { IrcSession } from '../session.ts';
 const CHARACTERS_PER_WORK_UNIT = 10;
 /** The most people in the answer to one `WHO`. */
 const MAX_FOUND = 500;
+/** How many rooms `WHOIS` examines before it yields. */
+const ROOMS_PER_STEP = 256;
 const AWAY_CHARACTERS = 100;
 /** The maximum length of a line of names. */
 const LIST_CHARACTERS = 400;
@@ -130,7 +132,7 @@ function* matching(session: IrcSession, mask: string): Iterable<PersonCard | nul
   }
 }
 
-function whois(session: IrcSession, params: readonly string[]): void {
+function* whois(session: IrcSession, params: readonly string[]): Steps {
   const query = params.at(-1) ?? '';
   const [name] = listOf(query);
   const [server = ''] = params.length > 1 ? params : [];
@@ -143,18 +145,20 @@ function whois(session: IrcSession, params: readonly string[]): void {
       session.reply('311', service, service, HOST, '*', `Type /msg ${service} HELP`);
       session.reply('312', service, session.context.server, NETWORK);
     } else if (card === null) session.reply('401', name, 'No such nick');
-    else describe(session, card);
+    else yield* describe(session, card);
     session.reply('318', query, 'End of /WHOIS list');
   }
 }
 
-function describe(session: IrcSession, card: PersonCard): void {
+function* describe(session: IrcSession, card: PersonCard): Steps {
   const { name } = card;
   session.reply('311', name, session.userOf(name), HOST, '*', realNameOf(session, card));
-  const rooms = session.rooms.all.flatMap((room) => {
+  const rooms: string[] = [];
+  for (const [at, room] of session.rooms.all.entries()) {
     const member = session.views.member(session.account, room, name);
-    return member === null ? [] : [`${prefixOf(member)}${room}`];
-  });
+    if (member !== null) rooms.push(`${prefixOf(member)}${room}`);
+    if ((at + 1) % ROOMS_PER_STEP === 0) yield;
+  }
   for (const line of inLines(rooms, ' ', LIST_CHARACTERS)) session.reply('319', name, line);
   const away = awayText(card);
   if (away !== null) session.reply('301', name, away);

@@ -117,13 +117,16 @@ export function topic(session: IrcSession, [name = '', text]: readonly string[])
     );
 }
 
-export function invite(session: IrcSession, [name, room]: readonly string[]): void {
-  if (name === undefined) {
-    const rooms = session.views.rooms(session.account);
-    session.chargeWork(rooms.length);
-    for (const it of rooms) if (it.role === 'invited') session.reply('336', it.name);
-    session.reply('337', 'End of /INVITE list');
-  } else if (room === undefined) session.reply('461', 'INVITE', 'Not enough parameters');
+function* listInvitations(session: IrcSession): Steps {
+  const rooms = yield* session.views.roomsInSteps(session.account);
+  session.chargeWork(rooms.length);
+  for (const it of rooms) if (it.role === 'invited') session.reply('336', it.name);
+  session.reply('337', 'End of /INVITE list');
+}
+
+export function invite(session: IrcSession, [name, room]: readonly string[]): Steps | void {
+  if (name === undefined) return listInvitations(session);
+  if (room === undefined) session.reply('461', 'INVITE', 'Not enough parameters');
   else if (checkMembership(session, room) !== null) return;
   else if (cardOf(session, name) === null) session.reply('401', name, 'No such nick');
   else if (session.views.member(session.account, room, name) !== null)
@@ -372,7 +375,7 @@ function* list(session: IrcSession, [text = '']: readonly string[]): Steps {
   const conditions = requested.flatMap((it) => conditionOf(it) ?? []);
   const names = requested.filter((it) => conditionOf(it) === null).map((it) => matcherOf(it));
   session.reply('321', 'Channel', 'Users  Name');
-  const rooms = session.views.rooms(session.account);
+  const rooms = yield* session.views.roomsInSteps(session.account);
   // The work per room grows with the query's length, because each room is compared with every mask.
   const workPerRoom = 1 + text.length / CHARACTERS_PER_WORK_UNIT;
   for (const { name, members, topic, entry, role } of rooms) {

@@ -1,0 +1,53 @@
+import { afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { RecordTable } from '../../../src/chat/state/containers/copy-on-write.ts';
+import { PipeHarness } from '../pipe/pipe-harness.ts';
+import { IrcMachine } from './irc-machine.ts';
+
+const TALKS = 1_200;
+const PEOPLE = 50;
+
+let harness: PipeHarness;
+let ann: IrcMachine;
+
+/** Lets the rate limit recover, and the client finish its work. */
+function settle(): void {
+  for (let turns = 0; turns < 100; turns += 1) {
+    harness.pass(1_000);
+    ann.turn();
+  }
+}
+
+beforeAll(() => {
+  harness = new PipeHarness({ commandBurst: 100_000 });
+  harness.connect().says('1|ann|secret', 'bye');
+  const people = Array.from({ length: PEOPLE }, (_, at) => harness.person(`p${at}`));
+  for (const [at, person] of people.entries())
+    person.says(...Array.from({ length: TALKS / PEOPLE }, (_, it) => `talk|ann,p${(at + it + 1) % PEOPLE}`));
+  ann = new IrcMachine(harness, harness.n1);
+  ann.logsIn('ann');
+  settle();
+});
+
+afterEach(() => vi.restoreAllMocks());
+
+test.each([
+  ['WHOIS p0', ' 318 '],
+  ['INVITE', ' 337 '],
+  ['LIST', ' 323 '],
+])('%s examines the rooms of a user in several steps', (command, end) => {
+  settle();
+  expect(ann.session.rooms.all).toHaveLength(TALKS);
+  const lookups = vi.spyOn(RecordTable.prototype, 'get');
+  const before = ann.heard.length;
+  const counts: number[] = [];
+  ann.says(command);
+  while (ann.session.hasWork) {
+    lookups.mockClear();
+    ann.session.work(1);
+    counts.push(lookups.mock.calls.length);
+  }
+  settle();
+  expect(ann.heard.slice(before)).toContain(end);
+  expect(Math.max(...counts)).toBeGreaterThan(100);
+  expect(Math.max(...counts)).toBeLessThan(TALKS);
+});
