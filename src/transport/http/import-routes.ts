@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { importBatch } from '../../chat/commands/import-batch.ts';
@@ -222,6 +223,9 @@ export function addImportRoutes(
   };
 
   app.post('/import', options, async (request, reply) => {
+    // Parsing, validating and applying a batch each take up to 10 ms. The first immediate still runs in the turn that has parsed it.
+    await setImmediate();
+    await setImmediate();
     const body = read(request, reply, BatchBody);
     if (body === null) return reply;
     const command = { kind: 'bring', ...body } as const;

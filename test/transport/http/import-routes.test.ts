@@ -1,8 +1,10 @@
+import { fastify } from 'fastify';
 import { expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { requestHttp } from '../../../src/cli/query-node.ts';
 import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/keys/cluster-keys.ts';
 import { startHttpServer } from '../../../src/transport/http/http-server.ts';
+import { addImportRoutes } from '../../../src/transport/http/import-routes.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { adminSourceWith } from './admin-source.ts';
 import { statusWith } from './statuses.ts';
@@ -37,6 +39,24 @@ const BATCH = {
   lines: [],
   opening: null,
 };
+
+it('a batch is validated in a later turn than it is parsed', async () => {
+  const app = fastify();
+  const events: string[] = [];
+  app.addHook('preHandler', (_request, _reply, done) => {
+    setImmediate(() => events.push('the turn has ended'));
+    done();
+  });
+  const source = adminSourceWith();
+  const whole = (): ReturnType<typeof source.imports.whole> => (
+    events.push('validated'),
+    source.imports.whole()
+  );
+  addImportRoutes(app, { ...source.imports, whole }, source);
+  await app.inject({ method: 'POST', url: '/import', body: BATCH });
+  await app.close();
+  expect(events.slice(0, 2)).toEqual(['the turn has ended', 'validated']);
+});
 
 it.each([
   [5, '/import', BATCH, 503],
