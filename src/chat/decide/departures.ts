@@ -23,8 +23,8 @@ export function leaveSomeRooms(state: ChatState, who: Leaver): readonly Change[]
   let [rooms, places] = [0, 0];
   const changes: Change[] = [];
   // Sorted, because each departure adds a line and all replicas must agree on their order.
-  for (const index of conversations.of(who.index).toSorted((a, b) => a - b)) {
-    const room = conversations.table.get(index);
+  for (const index of conversations.ascendingOf(who.index)) {
+    const room = conversations.isPair(index) ? undefined : conversations.table.get(index);
     if (room?.kind !== 'room') continue;
     if (isInSteps && (rooms >= Math.min(MAX_ROOMS_A_STEP, share) || places >= MAX_PLACES_A_STEP))
       return [...changes, { kind: 'begin-departure', account: who.index, name: who.name }];

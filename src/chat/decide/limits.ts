@@ -100,11 +100,7 @@ export function checkRoomQuota(
   pendingRooms = 0,
 ): Decision<never> | null {
   const { conversations } = state;
-  let owned = pendingRooms;
-  for (const index of conversations.of(by)) {
-    const it = conversations.table.get(index);
-    if (it?.kind === 'room' && it.owner === by) owned += 1;
-  }
+  const owned = pendingRooms + conversations.countOwnedBy(by);
   const { rooms: limit } = conversations.limits;
   return isOver(owned, quota(limit - conversations.rooms - pendingRooms, limit, ROOMS_FACTOR))
     ? refuse('rooms-owned', name, owned)

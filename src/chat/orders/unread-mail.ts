@@ -29,7 +29,7 @@ export function unreadOf(
   const mail: MailboxEntry[] = [];
   let scanned = 0;
   // Sorted, so that all replicas agree.
-  for (const index of state.conversations.of(account.index).toSorted((a, b) => a - b)) {
+  for (const index of state.conversations.ascendingOf(account.index)) {
     scanned += 1 + collectUnreadSent(state, account, index, mail);
     if (mail.length >= max || scanned >= MAX_SCANNED) break;
   }
@@ -44,11 +44,12 @@ function collectUnreadSent(
   into: MailboxEntry[],
 ): number {
   const { conversations, messages, accounts, people } = state;
-  const pair = conversations.table.get(conversation);
+  const pair = conversations.isPair(conversation) ? conversations.table.get(conversation) : undefined;
   if (pair?.kind !== 'pair') return 0;
-  const recipient = accounts.get(otherSide(pair, sender).account);
+  const { account: to } = otherSide(pair, sender);
+  let remaining = people.unreadBySender.messagesTo(sender, to, conversation);
+  const recipient = remaining === 0 ? undefined : accounts.get(to);
   if (recipient === undefined) return 0;
-  let remaining = people.unreadBySender.messagesTo(sender, recipient.index, conversation);
   let scanned = 0;
   // Scan backwards, because undelivered messages are usually at the end.
   let below = Infinity;

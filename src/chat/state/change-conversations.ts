@@ -169,7 +169,7 @@ export function setBlocks(state: ChatState, account: AccountIndex, blocks: reado
 
 /** Ends the deleted account's direct conversations where the other account is deleted, too. */
 export function leavePairs(state: ChatState, account: AccountIndex): void {
-  for (const index of state.conversations.of(account).slice()) {
+  for (const index of state.conversations.of(account).filter((it) => state.conversations.isPair(it))) {
     const conversation = state.conversations.table.get(index);
     if (conversation?.kind !== 'pair') continue;
     dropLevel(state, index, account);

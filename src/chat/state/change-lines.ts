@@ -183,6 +183,7 @@ export function alterConversation(
   if (conversation === undefined) return;
   state.hash.remove(conversationFact(conversation));
   alter(conversation);
+  state.conversations.indexOwner(conversation);
   state.hash.add(conversationFact(conversation));
 }
 
@@ -212,13 +213,14 @@ export function countLatestAsUnread(
 
 /** Stops counting a message against its sender's quota, because this recipient is receiving it. */
 export function uncountOnReceipt(
-  { people, messages }: ChatState,
+  { people }: ChatState,
   recipient: AccountIndex,
   id: MessageId,
   { sender, conversation }: LineHead,
+  bytes: number,
 ): void {
   if (people.countedFrom === 0 || id < people.countedFrom) return;
-  people.unreadBySender.end(sender, recipient, conversation, messages.factOf(id)?.bytes ?? 0);
+  people.unreadBySender.end(sender, recipient, conversation, bytes);
 }
 
 /** Stops counting a message against its sender's quota. Call this before the message is changed or removed. */

@@ -5,6 +5,7 @@ import {
   heldFact,
   inFlightFact,
   mailboxFact,
+  messageFactBytes,
   ordinalFact,
   type Account,
   type Connection,
@@ -13,9 +14,8 @@ import {
 import type { InFlightEntry } from './containers/message-lists.ts';
 import { onlineConnection } from './presence.ts';
 import { dropLine, uncountAsUnread, uncountOnReceipt } from './change-lines.ts';
-import type { LineHead } from './message-codec.ts';
+import { decodeLineHead, type LineHead } from './message-codec.ts';
 import { isPinned } from './message-metadata.ts';
-import { countAsHistory } from './conversation-tables.ts';
 
 /** A message as it is about to be stored. */
 export interface NewMail {
@@ -261,19 +261,22 @@ function onReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
 
 /** Handles the receipt of a conversation's line. It becomes history, or is removed if retention has already passed it. */
 function onLineReceived(state: ChatState, by: AccountIndex, id: MessageId): void {
-  const head = state.messages.lineHead(id);
-  if (head === undefined) return;
-  uncountOnReceipt(state, by, id, head);
+  const encoded = state.messages.bytesOf(id);
+  const head = encoded && decodeLineHead(encoded);
+  if (!head) return;
+  const bytes = messageFactBytes(encoded.end - encoded.start);
+  uncountOnReceipt(state, by, id, head, bytes);
   if (state.deviceLogins > 0) notifySender(state, head);
   if (id <= state.conversations.forgottenTo && !isPinned(state, head.conversation, id)) {
     dropLine(state, id);
     return;
   }
   state.messages.mark(id, 'received');
-  countAsHistory(state, head.conversation, id);
+  state.conversations.history.add(head.conversation, bytes);
 }
 
 function notifySender(state: ChatState, { sender, conversation }: LineHead): void {
+  if (!state.presence.online.has(sender)) return;
   if ((state.accounts.get(sender)?.devices.length ?? 0) > 0) state.pendingChanges.marks(sender, conversation);
 }
 

@@ -22,6 +22,7 @@ import {
   type Room,
 } from './conversation.ts';
 import { LineIndex } from './containers/message-lists.ts';
+import { HistoryUsage } from './history-usage.ts';
 import type { ChatState } from './chat-state.ts';
 import { grown } from '../../base/memory.ts';
 
@@ -41,7 +42,12 @@ export const conversationLimitsFact = factOf(
 /** Two account indexes below `TINY` fit into a small integer, which is the fastest key. Below `SMALL`, they fit into one number. */
 const TINY = 2 ** 15;
 const SMALL = 2 ** 26;
+const FIRST_SIZE = 4_096;
 const LONG_LIST = 1_024;
+/** Indexing the positions of a long list takes about as long as this many scans of it. */
+const SCANS_PER_INDEX = 512;
+/** Stands in for the owner of a direct conversation. */
+const PAIR = -1;
 const NONE: readonly never[] = [];
 
 /** The cluster-wide values that concern conversations. */
@@ -108,8 +114,11 @@ export class ConversationTables implements ConversationScalars {
   readonly #joinedRooms = new Map<AccountIndex, ConversationIndex[]>();
   readonly #joinedTalks = new Map<AccountIndex, number>();
   readonly #ofAccount = new Map<AccountIndex, ConversationIndex[]>();
-  /** Each conversation's position in `#ofAccount`. Built for a long list on its first removal, since leaving all would otherwise take quadratic time. */
+  /** Each conversation's position in `#ofAccount`. Built for a long list after many removals, since leaving all would otherwise take quadratic time. */
   readonly #positions = new Map<AccountIndex, Map<ConversationIndex, number>>();
+  #longScans = 0;
+  /** Each conversation's owner. A scan of this array is a hundred times as fast as a lookup of each record. */
+  #owners = new Float64Array(FIRST_SIZE);
   /** Conversations that nobody can read any more, ascending. Their lines are removed step by step. */
   ended: readonly ConversationIndex[] = [];
 
@@ -201,8 +210,33 @@ export class ConversationTables implements ConversationScalars {
     return this.#ofAccount.get(account) ?? NONE;
   }
 
+  /** Like `of`, in ascending order. */
+  ascendingOf(account: AccountIndex): Iterable<ConversationIndex> {
+    // A typed array is sorted natively, which is ten times as fast.
+    return new Float64Array(this.of(account)).sort() as Iterable<number> as Iterable<ConversationIndex>;
+  }
+
+  /** Whether one of the conversations that `of` returns is a direct conversation. */
+  isPair(conversation: ConversationIndex): boolean {
+    return this.#owners[conversation] === PAIR;
+  }
+
+  /** How many of the account's rooms it owns. */
+  countOwnedBy(account: AccountIndex): number {
+    let owned = 0;
+    for (const index of this.of(account)) if (this.#owners[index] === account) owned += 1;
+    return owned;
+  }
+
+  /** Updates the index of owners after the conversation was added or changed. */
+  indexOwner(it: Readonly<Conversation>): void {
+    if (it.index >= this.#owners.length) this.#owners = grown(this.#owners, new Float64Array(2 * it.index));
+    this.#owners[it.index] = it.kind === 'room' ? it.owner : PAIR;
+  }
+
   /** Adds the conversation to the lookup indexes. */
   index(conversation: Readonly<Conversation>): void {
+    this.indexOwner(conversation);
     this.#lastPair.a = 0;
     if (conversation.origin !== '') this.#byOrigin.set(conversation.origin, conversation.index);
     if (conversation.kind === 'room') {
@@ -277,7 +311,11 @@ export class ConversationTables implements ConversationScalars {
   removeForAccount(account: AccountIndex, conversation: ConversationIndex): void {
     const before = this.#ofAccount.get(account);
     if (before === undefined) return;
-    if (before.length > LONG_LIST && !this.#positions.has(account))
+    if (
+      before.length > LONG_LIST &&
+      !this.#positions.has(account) &&
+      ++this.#longScans % SCANS_PER_INDEX === 0
+    )
       this.#positions.set(account, new Map(before.map((it, position) => [it, position])));
     const positions = this.#positions.get(account);
     const place =
@@ -409,74 +447,6 @@ export function setClock({ conversations, hash }: ChatState, node: NodeId, offse
   if (offsetMs !== null) hash.add(clockFact(node, offsetMs));
   conversations.clocks = withClock(conversations, node, offsetMs);
   if (conversations.clocks.size > 0) conversations.offsetMs = wallClockOffset(conversations.clocks);
-}
-
-const FIRST_SIZE = 4_096;
-
-/** Counts the messages and bytes of history, which is all lines that wait in no mailbox. Derived from the messages. */
-class HistoryUsage {
-  #messages = 0;
-  #bytes = 0;
-  #lineBytes = 0;
-  #conversations = 0;
-  /** The number of history lines of each conversation, and their bytes. */
-  #messagesOf = new Uint32Array(FIRST_SIZE);
-  #bytesOf = new Float64Array(FIRST_SIZE);
-
-  get messages(): number {
-    return this.#messages;
-  }
-
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  /** `bytes` without the messages' metadata. */
-  get lineBytes(): number {
-    return this.#lineBytes;
-  }
-
-  /** Counts a change in the size of a line's metadata. `bytes` may be negative. */
-  changeBy(conversation: ConversationIndex, bytes: number): void {
-    if (conversation >= this.#messagesOf.length) this.#grow(2 * conversation);
-    this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) + bytes;
-    this.#bytes += bytes;
-  }
-
-  add(conversation: ConversationIndex, bytes: number): void {
-    if (conversation >= this.#messagesOf.length) this.#grow(2 * conversation);
-    const before = this.#messagesOf[conversation] ?? 0;
-    if (before === 0) this.#conversations += 1;
-    this.#messagesOf[conversation] = before + 1;
-    this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) + bytes;
-    this.#messages += 1;
-    this.#bytes += bytes;
-    this.#lineBytes += bytes;
-  }
-
-  remove(conversation: ConversationIndex, bytes: number): void {
-    const left = (this.#messagesOf[conversation] ?? 0) - 1;
-    if (left === 0) this.#conversations -= 1;
-    this.#messagesOf[conversation] = left;
-    this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) - bytes;
-    this.#messages -= 1;
-    this.#bytes -= bytes;
-    this.#lineBytes -= bytes;
-  }
-
-  /** Whether this conversation takes more than the average of all conversations with history. */
-  isAboveAverage(conversation: ConversationIndex, of: 'messages' | 'bytes'): boolean {
-    const [taken, inAll] =
-      of === 'messages'
-        ? [this.#messagesOf[conversation], this.#messages]
-        : [this.#bytesOf[conversation], this.#bytes];
-    return (taken ?? 0) * this.#conversations > inAll;
-  }
-
-  #grow(size: number): void {
-    this.#messagesOf = grown(this.#messagesOf, new Uint32Array(size));
-    this.#bytesOf = grown(this.#bytesOf, new Float64Array(size));
-  }
 }
 
 export function countAsHistory(

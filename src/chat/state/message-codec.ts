@@ -73,7 +73,10 @@ const isLine = ({ view, start, end }: BytesInPlace): boolean =>
   view.getUint8(start) === LINE_MARKER[0] &&
   view.getUint8(start + 1) === LINE_MARKER[1];
 
-/** Writes the head at this offset, and returns its end offset. Takes 27 bytes at most. */
+/** The marker, the kind, and three numbers of at most eight bytes. */
+export const MAX_LINE_HEAD_BYTES = 27;
+
+/** Writes the head at this offset, and returns its end offset. */
 export function putLineHead(bytes: Uint8Array, start: number, head: LineHead): number {
   bytes[start] = LINE_MARKER[0];
   bytes[start + 1] = LINE_MARKER[1];

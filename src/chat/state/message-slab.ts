@@ -169,6 +169,14 @@ export class MessageSlab {
     return { view, start, end: start + length };
   }
 
+  /** Like `bytesAt`, but at most the first `max` bytes. A long cold message may span two pages, which would be read and copied. */
+  firstBytesAt(at: number, max: number): BytesInPlace {
+    if (this.#cold === null) return this.bytesAt(at);
+    const length = Math.min(max, this.#lengthAt(at));
+    const { view, start } = windowOf(this.#cold, at + HEAD_BYTES, length);
+    return { view, start, end: start + length };
+  }
+
   /** Starts to read the message at this offset, unless it is cached. Its length is in its header, so a long message takes two rounds. */
   prefetch(at: number, pending: PendingReads): void {
     if (this.#cold?.prefetch(at, HEAD_BYTES, pending) === true)

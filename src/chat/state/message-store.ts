@@ -1,6 +1,7 @@
 import type { Message } from './result.ts';
 import type { BytesInPlace, TextInPlace } from '../bytes/byte-writer.ts';
 import {
+  MAX_LINE_HEAD_BYTES,
   decodeLine,
   decodeLineHead,
   decodeMessage,
@@ -96,7 +97,8 @@ export class MessageStore {
 
   /** Like `line`, but decodes only the head. */
   lineHead(id: MessageId): LineHead | undefined {
-    const bytes = this.bytesOf(id);
+    const location = this.#index.find(id);
+    const bytes = this.#heap.at(slabOf(location))?.firstBytesAt(offsetOf(location), MAX_LINE_HEAD_BYTES);
     return bytes === undefined ? undefined : (decodeLineHead(bytes) ?? undefined);
   }
 

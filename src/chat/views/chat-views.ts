@@ -6,6 +6,7 @@ import type { FileViews, OutsideViews } from './outside-views.ts';
 import type { PeopleViews } from './people-views.ts';
 import type { Connection, ConnectionRef, LoggedOutBecause, ConnectionStatus } from '../state/records.ts';
 import type { ChatState } from '../state/chat-state.ts';
+import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import { currentClient } from '../state/presence.ts';
 
 /** What a node may read of the chat state to serve its own connections. Everything here is derived from the state. */
@@ -134,6 +135,11 @@ export class ConnectionView {
       if (message !== undefined) found.push({ ordinal: at, by, message });
     }
     return found;
+  }
+
+  /** Like `inFlightAfter`, but with the messages' IDs instead of their texts. */
+  inFlightIdsAfter(ordinal: number, max: number): readonly InFlightEntry[] {
+    return this.#connection.inFlight.after(ordinal, max);
   }
 }
 

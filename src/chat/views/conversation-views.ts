@@ -151,10 +151,23 @@ export class ConversationViews {
     return unreceivedBy(this.#state, account);
   }
 
-  /** Returns at most `max` unreceived direct messages above `after` and up to `upTo`, in order. */
-  waiting(account: AccountIndex, after: number, upTo: number, max: number): readonly Line[] {
-    const waiting = unreceivedBy(this.#state, account).filter((id) => id > after && id <= upTo);
-    return waiting.slice(0, max).flatMap((id) => this.#linesOf(account).read(id) ?? []);
+  /** Returns at most `max` unreceived direct messages above `after` and up to `upTo`, in order. Stops once their texts have this many `characters`. */
+  waiting(
+    account: AccountIndex,
+    after: number,
+    upTo: number,
+    max: number,
+    characters = Infinity,
+  ): readonly Line[] {
+    const lines: Line[] = [];
+    let length = 0;
+    for (const id of unreceivedBy(this.#state, account)) {
+      if (id > upTo || lines.length >= max || length >= characters) break;
+      const line = id > after ? this.#linesOf(account).read(id) : null;
+      if (line !== null) lines.push(line);
+      length += line?.text.length ?? 0;
+    }
+    return lines;
   }
 
   /** Returns a page of history. `looks` is roughly the most hidden lines to skip. */

@@ -175,7 +175,7 @@ export function* idsAfter(
     for (let id = start + 1; id <= messages.length; id++) yield messageId(id);
     return;
   }
-  const wanted = of === 'all' ? ours : ours.filter((it) => conversations.table.get(it)?.kind === 'room');
+  const wanted = of === 'all' ? ours : ours.filter((it) => !conversations.isPair(it));
   yield* mergeConversationIds(state, wanted, start, 'after');
 }
 
@@ -191,6 +191,7 @@ export function* mergeConversationIds(
   const sources: Source[] = [];
   // Only the first ID of each list is read now, because a caller needs few of an account's thousands of lists.
   for (const index of indexes) {
+    if (direction === 'after' && state.conversations.lines.lastId(index) <= from) continue;
     const span = spans?.get(index);
     const lines = state.conversations.lines.of(index);
     const first = lines[direction](Math.min(from, span?.below ?? from), 1)[0];

@@ -68,9 +68,12 @@ export class AccountLines {
     if (messages.length - after <= max) return false;
     const ids = this.#idsAfter(after, 'all', SCANS_PER_VISIBLE_LINE * max + 1);
     if (ids.length <= max || ids.length > SCANS_PER_VISIBLE_LINE * max) return ids.length > max;
-    let shown = 0;
-    for (let at = 0; at < ids.length && shown <= max; at += LOAD_BATCH) {
-      const some = ids.slice(at, at + LOAD_BATCH);
+    // The messages in the mailbox are visible, and need no read.
+    const inMailbox = new Set(this.#state.accounts.get(this.#account)?.mailbox.after(after, max + 1));
+    const others = ids.filter((id) => !inMailbox.has(id));
+    let shown = inMailbox.size;
+    for (let at = 0; at < others.length && shown <= max; at += LOAD_BATCH) {
+      const some = others.slice(at, at + LOAD_BATCH);
       yield* messages.cold.load(some);
       shown += some.filter((id) => this.#isShown(id)).length;
     }

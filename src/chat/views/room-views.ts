@@ -26,7 +26,7 @@ import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { pinsOf, type Reaction } from '../state/message-metadata.ts';
 import { emojiOf } from '../text/letters.ts';
-import { visibleLine, seesText, viewerIn, viewerOf, type LastEdits, type Viewer } from './who-sees.ts';
+import { visibleLine, sees, seesText, viewerIn, viewerOf, type LastEdits, type Viewer } from './who-sees.ts';
 
 /** Open rooms, and rooms that the account is in or invited to. */
 export function roomsFor(state: ChatState, account: AccountIndex): readonly RoomSummary[] {
@@ -69,7 +69,7 @@ export function roomCountFor({ conversations }: ChatState, account: AccountIndex
 export function roomNamesOf({ conversations }: ChatState, account: AccountIndex): readonly string[] {
   const names: string[] = [];
   for (const index of conversations.of(account)) {
-    const room = conversations.table.get(index);
+    const room = conversations.isPair(index) ? undefined : conversations.table.get(index);
     if (room?.kind === 'room' && memberOf(room, account) !== null) names.push(room.name);
   }
   return names;
@@ -409,7 +409,11 @@ export function pinnedIn(
   const viewer = viewerIn(state, edits, account, index);
   if (viewer === null) return null;
   const conversation = nameFor(state, account, viewer.conversation);
-  return { conversation, messages: pinnedFor(viewer).map(({ id }) => id) };
+  const messages = pinsOf(state, index).filter((id) => {
+    const head = state.messages.lineHead(id);
+    return head !== undefined && sees(viewer, id, head);
+  });
+  return { conversation, messages };
 }
 
 const pinnedFor = (viewer: Viewer): readonly Line[] =>

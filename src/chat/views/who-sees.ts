@@ -49,16 +49,23 @@ export function viewerOf(
   account: AccountIndex,
   conversation: Readonly<Conversation>,
 ): Viewer | null {
-  const common = { state, edits, account, conversation };
   if (conversation.kind === 'pair')
     return sideOf(conversation, account) === null
       ? null
-      : { ...common, readsFrom: 0, shownFrom: conversation.shownFrom, blocks: NO_BLOCKS };
+      : {
+          state,
+          edits,
+          account,
+          conversation,
+          readsFrom: 0,
+          shownFrom: conversation.shownFrom,
+          blocks: NO_BLOCKS,
+        };
   const membership = memberOf(conversation, account);
   if (membership === null) return null;
   const readsFrom = firstReadable(conversation, membership);
   const shownFrom = Math.max(membership.since, conversation.shownFrom);
-  return { ...common, readsFrom, shownFrom, blocks: blocksOf(state, account) };
+  return { state, edits, account, conversation, readsFrom, shownFrom, blocks: blocksOf(state, account) };
 }
 
 /** Like `viewerOf`, but takes the conversation's index. */

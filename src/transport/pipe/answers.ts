@@ -27,7 +27,7 @@ import { withFileUrl } from './files.ts';
 import type { PipeContext } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
 import { answerTookTooLong, listTookTooLong } from './failure-reasons.ts';
-import { TimeBudget } from './request-flow.ts';
+import { TimeBudget, type Turn } from './request-flow.ts';
 
 /** The time budget of all answers in one turn of the event loop. */
 const TURN_MS = 4;
@@ -125,17 +125,22 @@ export class Answers {
     return 'answered';
   }
 
+  /** Whether any job is runnable. */
+  get areWaiting(): boolean {
+    return this.#runnable.length > 0 || this.#mayCompile();
+  }
+
   /** Runs queued jobs within one turn's time budget. Returns whether runnable work remains. */
-  work(): 'more' | 'idle' {
-    this.#turn.begin();
-    this.#compileOne();
+  work(turn: Turn): 'more' | 'idle' {
+    this.#turn.begin(turn);
+    if (turn === 'new') this.#compileOne();
     while (this.#turn.hasRemaining) {
       const job = this.#runnable.shift();
       if (job === undefined) break;
       this.#slice(job);
       if (job.pending.isSettled) this.#onAnswered(job.connection);
     }
-    return this.#runnable.length > 0 || this.#mayCompile() ? 'more' : 'idle';
+    return this.areWaiting ? 'more' : 'idle';
   }
 
   /** Runs the job at once if no other is queued and the turn has time left. Otherwise queues it. */
@@ -348,22 +353,24 @@ export class Answers {
 
 /** Buffers the rest of an answer as text, which counts towards the connection's memory. Yields after each piece. */
 function* bufferRest(connection: Connection, pieces: Pieces): Generator<undefined, Pieces> {
-  let text = '';
-  let next = pieces.next();
-  for (; next.done !== true; next = pieces.next()) {
-    text += next.value;
-    connection.answerCharacters = text.length;
+  // The pieces stay separate, because V8 would flatten one long text in a single step.
+  const buffered: Buffer[] = [];
+  for (;;) {
+    const { value, done } = pieces.next();
+    if (typeof value === 'string') {
+      buffered.push(Buffer.from(value));
+      connection.answerCharacters += value.length;
+    }
+    if (done === true) return bufferedPieces(connection, buffered.toReversed());
     yield;
   }
-  if (typeof next.value === 'string') text += next.value;
-  connection.answerCharacters = text.length;
-  return piecesOfText(connection, text);
 }
 
-function* piecesOfText(connection: Connection, text: string): Generator<string, string> {
-  for (let at = 0; at < text.length; at += PIECE_CHARACTERS) {
-    connection.answerCharacters = Math.max(0, text.length - at - PIECE_CHARACTERS);
-    yield text.slice(at, at + PIECE_CHARACTERS);
+function* bufferedPieces(connection: Connection, reversed: Buffer[]): Generator<string, string> {
+  for (let piece = reversed.pop(); piece !== undefined; piece = reversed.pop()) {
+    const text = piece.toString();
+    connection.answerCharacters -= text.length;
+    yield text;
   }
   return '';
 }

@@ -14,8 +14,6 @@ import type { PipeService } from './pipe-service.ts';
 const BATCH = 64;
 /** The size limit of a batch, which makes batches of long lines shorter. */
 const BATCH_CHARACTERS = 16_384;
-/** How many batches of lines one connection gets in a turn. */
-const BATCHES_PER_TURN = 4;
 
 /** `held`: the output buffer is full. `more`: other connections go first. `loading`: a disk read is pending. */
 type Outcome = 'done' | 'held' | 'more' | 'loading';
@@ -57,7 +55,7 @@ export class Feeds {
     this.#service = service;
   }
 
-  /** Writes the available lines. `mayBlock` makes disk reads synchronous, for a connection that is about to end. */
+  /** Writes one batch of the available lines. `mayBlock` makes disk reads synchronous, for a connection that is about to end. */
   send(connection: Connection, view: ConnectionView, mayBlock: boolean): Outcome {
     this.#mayBlock = mayBlock;
     const views = this.#service.context.views.conversations();
@@ -106,20 +104,22 @@ export class Feeds {
         this.#service.writes.write(connection, gapNotice(upTo, views.last));
       }
     }
-    for (let { gap } = feed; gap !== null; gap = feed.gap) {
+    const { gap } = feed;
+    if (gap !== null) {
       if (this.#isFull(connection)) return 'held';
       const lines = this.#read(connection, feed, views, () =>
-        views.read(() => views.waiting(account.index, gap.from, gap.end, batchFor(connection))),
+        views.read(() =>
+          views.waiting(account.index, gap.from, gap.end, batchFor(connection), BATCH_CHARACTERS),
+        ),
       );
       if (lines === null) return 'loading';
-      const max = batchFor(connection);
       this.#writeAll(connection, lines, format);
       gap.from = lines.at(-1)?.id ?? gap.end;
-      if (lines.length === max) continue;
+      if (lines.length > 0) return 'more';
       feed.gap = null;
       feed.upTo = gap.end;
     }
-    return this.#sendBatches(connection, feed, views, 'all', format);
+    return this.#sendBatch(connection, feed, views, 'all', format);
   }
 
   #sendRoomLines(
@@ -136,15 +136,15 @@ export class Feeds {
         : feedFrom(account.index, before === null ? from : views.last, false);
     connection.feed = feed;
     // Users have already seen their own actions in the reply.
-    return this.#sendBatches(connection, feed, views, 'rooms', (line) =>
+    return this.#sendBatch(connection, feed, views, 'rooms', (line) =>
       line.from === account.name || (line.kind === 'left' && line.text === account.name)
         ? ''
         : roomPushLine(withFileUrl(line, this.#service.context.files, 'person')),
     );
   }
 
-  /** Writes batches of lines until the feed is up to date or has to wait. */
-  #sendBatches(
+  /** Writes the next batch of lines, unless the feed is up to date or has to wait. */
+  #sendBatch(
     connection: Connection,
     feed: Feed,
     views: ConversationViews,
@@ -152,18 +152,16 @@ export class Feeds {
     format: (line: Line) => string,
   ): Outcome {
     const account = feed.account as AccountIndex;
-    for (let batches = 0; feed.upTo < views.last; batches += 1) {
-      if (this.#isFull(connection)) return 'held';
-      if (batches === BATCHES_PER_TURN) return 'more';
-      const query = { max: batchFor(connection), of, scanBudget: 4 * BATCH, characters: BATCH_CHARACTERS };
-      const next = this.#read(connection, feed, views, () => views.loadLines(account, feed.upTo, query));
-      if (next === null) return 'loading';
-      // The device may have set a credit limit during the disk read.
-      if (next.lines.length > batchFor(connection)) continue;
-      this.#writeAll(connection, next.lines, format);
-      feed.upTo = next.upTo;
-    }
-    return 'done';
+    if (feed.upTo >= views.last) return 'done';
+    if (this.#isFull(connection)) return 'held';
+    const query = { max: batchFor(connection), of, scanBudget: 4 * BATCH, characters: BATCH_CHARACTERS };
+    const next = this.#read(connection, feed, views, () => views.loadLines(account, feed.upTo, query));
+    if (next === null) return 'loading';
+    // The device may have set a credit limit during the disk read.
+    if (next.lines.length > batchFor(connection)) return 'more';
+    this.#writeAll(connection, next.lines, format);
+    feed.upTo = next.upTo;
+    return feed.upTo < views.last ? 'more' : 'done';
   }
 
   /** Starts a read with `begin`, or resumes the one that was suspended at this call. Returns null while it waits for the disk. */

@@ -65,6 +65,8 @@ export class PipeServer implements PipeOutput {
   #service: PipeService | null = null;
   #lastSocket = 0;
   #turn: NodeJS.Immediate | null = null;
+  /** Whether the last flush ran out of time. */
+  #hasBacklog = false;
   /** Runs only while there are connections, or logouts that the log has not accepted yet. */
   #timer: NodeJS.Timeout | null = null;
   #pace: 'usual' | 'quiet' = 'quiet';
@@ -117,10 +119,16 @@ export class PipeServer implements PipeOutput {
 
   /** Flushes the output of this turn. Called after the log has applied entries, so that replies do not wait for the event loop. */
   flush(): void {
-    if (this.#turn !== null) clearImmediate(this.#turn);
-    this.#turn = null;
-    this.#service?.flush();
-    if (this.#service?.work() === 'more') this.wake();
+    // This may be the second flush in one turn. A backlog gets new time budgets only from the flush that `wake` has scheduled.
+    const turn = this.#hasBacklog && this.#turn !== null ? 'same' : 'new';
+    if (turn === 'new' && this.#turn !== null) {
+      clearImmediate(this.#turn);
+      this.#turn = null;
+    }
+    this.#service?.flush(turn);
+    const isMore = this.#service?.work(turn) === 'more';
+    this.#hasBacklog = isMore && this.#service?.hasBacklog === true;
+    if (isMore) this.wake();
     if (this.#service?.isIdle === true) this.#onIdle?.();
   }
 

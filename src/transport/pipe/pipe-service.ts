@@ -12,7 +12,7 @@ import type { PasswordAnswer, PasswordJobId, PipeContext, PipeListener, SocketId
 import { ChangeNotices, Pushes } from './pushes.ts';
 import { Problems, Reports, type Problem } from './rate-limits.ts';
 import { KnownNodes, Redirect, type ReachableNode } from './redirect.ts';
-import { RequestFlow } from './request-flow.ts';
+import { RequestFlow, type Turn } from './request-flow.ts';
 import { RequestRunner } from './request-runner.ts';
 import { Deadlines, SignOff } from './sign-off.ts';
 import { Logouts, NodeCommands, Submissions } from './submissions.ts';
@@ -218,19 +218,24 @@ export class PipeService implements LogListener<ChatResult> {
     return this.deliveries.areWaiting || this.logouts.areWaiting ? 'usual' : pace;
   }
 
+  /** Whether answers, notices or pushes wait for the next turn's time budget. */
+  get hasBacklog(): boolean {
+    return this.answers.areWaiting || this.notices.areWaiting || this.pushes.areWaiting;
+  }
+
   /** Does a slice of long work, such as lists and mailboxes. Returns whether more remains; other work should get its turn first. */
-  work(): 'more' | 'idle' {
+  work(turn: Turn = 'new'): 'more' | 'idle' {
     const { answers, flow, notices, pushes, runner } = this;
-    const areOpen = [answers.work(), runner.work()].includes('more');
+    const areOpen = [answers.work(turn), runner.work()].includes('more');
     const isMore = areOpen || flow.areLinesWaiting || notices.areWaiting || pushes.areWaiting;
     return isMore ? 'more' : 'idle';
   }
 
   /** Ends the turn. Processes waiting lines, notices and pushes, and sends the collected output of each socket as one write. */
-  flush(): void {
-    this.flow.processWaitingLines();
-    this.notices.catchUp();
-    for (const connection of this.pushes.catchUp()) this.signOff.begin(connection, '');
+  flush(turn: Turn = 'new'): void {
+    this.flow.processWaitingLines(turn);
+    this.notices.catchUp(turn);
+    for (const connection of this.pushes.catchUp(turn)) this.signOff.begin(connection, '');
     this.writes.flush();
   }
 

@@ -1,4 +1,4 @@
-import type { AccountIndex, ConversationIndex } from '../../chat/ids.ts';
+import type { AccountIndex, ConversationIndex, MessageId } from '../../chat/ids.ts';
 import {
   CHANGED_NOTICE,
   REPLACED_NOTICE,
@@ -26,7 +26,7 @@ import type { Connection } from './connection.ts';
 import { Feeds } from './feeds.ts';
 import { withFileUrl } from './files.ts';
 import type { PipeService } from './pipe-service.ts';
-import { TimeBudget } from './request-flow.ts';
+import { TimeBudget, type Turn } from './request-flow.ts';
 
 /** How many messages are read from the state at a time. */
 const BATCH = 64;
@@ -77,9 +77,9 @@ export class Pushes {
   }
 
   /** Checks as many stale connections as fit into a turn. Returns those whose client has moved to another connection. */
-  catchUp(): readonly Connection[] {
+  catchUp(turn: Turn): readonly Connection[] {
     const replaced: Connection[] = [];
-    this.#turn.begin();
+    this.#turn.begin(turn);
     for (const connection of this.#stale) {
       if (!this.#turn.hasRemaining) break;
       this.#stale.delete(connection);
@@ -173,13 +173,14 @@ export class Pushes {
     view: ConnectionView,
     format: typeof pushLine,
   ): 'more' | 'wait' | 'done' {
+    // A reply may have carried a whole mailbox, which is skipped without decoding it.
+    const { size } = connection.carriedByReply;
+    if (size > 0)
+      for (const entry of view.inFlightIdsAfter(connection.pushedOrdinal, size))
+        if (!skipIfCarried(connection, entry, entry.message)) break;
     const items = view.inFlightAfter(connection.pushedOrdinal, BATCH);
     for (const item of items) {
-      if (isCarried(connection, item)) {
-        connection.pushedOrdinal = item.ordinal;
-        connection.collectedOrdinal = item.ordinal;
-        continue;
-      }
+      if (skipIfCarried(connection, item, item.message.id)) continue;
       // A client that has ended its input may be gone. It only gets the messages that it collected, and the pushes before them.
       if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
       // A pending reply will carry this message. It is only pushed if that reply fails.
@@ -201,12 +202,22 @@ export class Pushes {
 const mayBeGone = ({ phase, role }: Connection): boolean =>
   phase.kind === 'finishing' && phase.by === 'client' && role.kind !== 'client';
 
-/** Whether a collect reply has already carried the message. Removes the record, so it returns true only once. */
-const isCarried = (connection: Connection, item: InFlight): boolean =>
-  item.by === 'collect' && connection.carriedByReply.delete(item.message.id);
+/** Counts the message as pushed if a collect reply has already carried it. Removes the record, so it returns true only once. */
+function skipIfCarried(
+  connection: Connection,
+  { by, ordinal }: Omit<InFlight, 'message'>,
+  id: MessageId,
+): boolean {
+  if (by !== 'collect' || !connection.carriedByReply.delete(id)) return false;
+  connection.pushedOrdinal = ordinal;
+  connection.collectedOrdinal = ordinal;
+  return true;
+}
 
 /** The most change sets queued for one connection. Beyond that, the client must reload what it shows. */
 const MAX_MISSED = 100;
+/** Notices written between two checks of the time budget. One about a message with a thousand reactions takes 0.1 ms. */
+const NOTICES_PER_STEP = 16;
 
 /**
  * Sends devices notices about changes other than lines, and sends presence notices to connections that asked for them. Connections are served in
@@ -245,8 +256,8 @@ export class ChangeNotices {
   }
 
   /** Sends pending notices to as many connections as fit into a turn. */
-  catchUp(): void {
-    this.#turn.begin();
+  catchUp(turn: Turn): void {
+    this.#turn.begin(turn);
     for (const connection of this.#ready) {
       if (!this.#turn.hasRemaining) return;
       this.#ready.delete(connection);
@@ -261,7 +272,7 @@ export class ChangeNotices {
     // `onDrain` resumes this once the buffer has space.
     if (connection.outbox.bufferedBytes >= this.#service.context.options.outputBytesPerConnection) return;
     let text = '';
-    for (let sent = 0; sent < BATCH;) {
+    for (let sent = 0; sent < NOTICES_PER_STEP;) {
       const changes = pending.notices === null ? pending.changeSets.shift() : undefined;
       if (changes !== undefined) pending.notices = this.#noticesOf(connection, changes);
       const notice = pending.notices?.next();

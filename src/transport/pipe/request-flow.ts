@@ -61,8 +61,8 @@ export class RequestFlow {
   }
 
   /** Processes lines that had to wait for others, as many as fit into one turn of the event loop. */
-  processWaitingLines(): void {
-    this.#scheduler.begin();
+  processWaitingLines(turn: Turn): void {
+    if (turn === 'new') this.#scheduler.begin();
     for (let next = this.#scheduler.next(); next !== undefined; next = this.#scheduler.next())
       this.advance(next);
   }
@@ -231,6 +231,9 @@ function noticeNameOf({ role }: Connection, { request }: PendingRequest): 'hello
 const isActive = (connection: Connection): boolean =>
   connection.phase.kind === 'open' || connection.phase.kind === 'finishing';
 
+/** Whether the event loop has polled its sockets since the budgets were last reset. */
+export type Turn = 'new' | 'same';
+
 /** Limits one kind of work in a turn of the event loop, by both time and number of steps. The step limit is needed because a simulated clock stands still. */
 export class TimeBudget {
   readonly #clock: PipeClock;
@@ -248,7 +251,8 @@ export class TimeBudget {
   }
 
   /** Resets the budget for a new turn. */
-  begin(): void {
+  begin(turn: Turn): void {
+    if (turn === 'same') return;
     this.#spentMs = 0;
     this.#steps = 0;
   }

@@ -11,6 +11,7 @@ const stateOf = (conversations: readonly (readonly number[])[]): ChatState =>
   ({
     conversations: {
       lines: {
+        lastId: (index: number) => conversations[index]!.at(-1) ?? 0,
         of: (index: number) => ({
           after: (from: number, max: number) => conversations[index]!.filter((id) => id > from).slice(0, max),
           before: (from: number, max: number) =>

@@ -19,8 +19,8 @@ export const conversationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A device that has much to be shown is shown the first lines of it.',
     file: 'src/transport/pipe/feeds.ts',
-    find: '      feed.upTo = next.upTo;\n',
-    replace: '      feed.upTo = Math.max(next.upTo, views.last);\n',
+    find: '    feed.upTo = next.upTo;\n',
+    replace: '    feed.upTo = Math.max(next.upTo, views.last);\n',
     heldBy: 'test/transport/pipe/conversations.test.ts',
   },
   {
@@ -28,9 +28,9 @@ export const conversationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'After a snapshot was put in place, devices go on from its end.',
     file: 'src/transport/pipe/feeds.ts',
-    find: '    for (let batches = 0; feed.upTo < views.last; batches += 1) {\n',
+    find: "    if (feed.upTo >= views.last) return 'done';\n",
     replace:
-      '    if (views.last - feed.upTo > 3) feed.upTo = views.last - 1;\n    for (let batches = 0; feed.upTo < views.last; batches += 1) {\n',
+      "    if (views.last - feed.upTo > 3) feed.upTo = views.last - 1;\n    if (feed.upTo >= views.last) return 'done';\n",
   },
   {
     name: 'echo-wakes-nobody',
@@ -106,7 +106,7 @@ export const conversationBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Replicas that were restored give the last lines of a deleted account other IDs than the rest.',
     file: 'src/chat/decide/departures.ts',
-    find: 'conversations.of(who.index).toSorted((a, b) => a - b)',
+    find: 'conversations.ascendingOf(who.index)',
     replace: 'conversations.of(who.index).slice()',
     heldBy: WHO_MAY_WHAT,
   },

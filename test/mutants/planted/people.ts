@@ -81,7 +81,7 @@ export const peopleBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'Whoever has sent much is refused, though all of it was read.',
     file: 'src/chat/state/change-mail.ts',
-    find: '  uncountOnReceipt(state, by, id, head);\n',
+    find: '  uncountOnReceipt(state, by, id, head, bytes);\n',
     replace: '',
     heldBy: OPERATORS,
   },

@@ -1,0 +1,70 @@
+import { grown } from '../../base/memory.ts';
+import type { ConversationIndex } from '../ids.ts';
+
+const FIRST_SIZE = 4_096;
+
+/** Counts the messages and bytes of history, which is all lines that wait in no mailbox. Derived from the messages. */
+export class HistoryUsage {
+  #messages = 0;
+  #bytes = 0;
+  #lineBytes = 0;
+  #conversations = 0;
+  /** The number of history lines of each conversation, and their bytes. */
+  #messagesOf = new Uint32Array(FIRST_SIZE);
+  #bytesOf = new Float64Array(FIRST_SIZE);
+
+  get messages(): number {
+    return this.#messages;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** `bytes` without the messages' metadata. */
+  get lineBytes(): number {
+    return this.#lineBytes;
+  }
+
+  /** Counts a change in the size of a line's metadata. `bytes` may be negative. */
+  changeBy(conversation: ConversationIndex, bytes: number): void {
+    if (conversation >= this.#messagesOf.length) this.#grow(2 * conversation);
+    this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) + bytes;
+    this.#bytes += bytes;
+  }
+
+  add(conversation: ConversationIndex, bytes: number): void {
+    if (conversation >= this.#messagesOf.length) this.#grow(2 * conversation);
+    const before = this.#messagesOf[conversation] ?? 0;
+    if (before === 0) this.#conversations += 1;
+    this.#messagesOf[conversation] = before + 1;
+    this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) + bytes;
+    this.#messages += 1;
+    this.#bytes += bytes;
+    this.#lineBytes += bytes;
+  }
+
+  remove(conversation: ConversationIndex, bytes: number): void {
+    const left = (this.#messagesOf[conversation] ?? 0) - 1;
+    if (left === 0) this.#conversations -= 1;
+    this.#messagesOf[conversation] = left;
+    this.#bytesOf[conversation] = (this.#bytesOf[conversation] ?? 0) - bytes;
+    this.#messages -= 1;
+    this.#bytes -= bytes;
+    this.#lineBytes -= bytes;
+  }
+
+  /** Whether this conversation takes more than the average of all conversations with history. */
+  isAboveAverage(conversation: ConversationIndex, of: 'messages' | 'bytes'): boolean {
+    const [taken, inAll] =
+      of === 'messages'
+        ? [this.#messagesOf[conversation], this.#messages]
+        : [this.#bytesOf[conversation], this.#bytes];
+    return (taken ?? 0) * this.#conversations > inAll;
+  }
+
+  #grow(size: number): void {
+    this.#messagesOf = grown(this.#messagesOf, new Uint32Array(size));
+    this.#bytesOf = grown(this.#bytesOf, new Float64Array(size));
+  }
+}

@@ -1,0 +1,67 @@
+import { describe, expect, it, vi } from 'vitest';
+import { accountIndex, conversationIndex } from '../../../src/chat/ids.ts';
+import { leaveSomeRooms } from '../../../src/chat/decide/departures.ts';
+import {
+  addRoom,
+  leavePairs,
+  openPair,
+  setOwner,
+  setRelation,
+} from '../../../src/chat/state/change-conversations.ts';
+import { ChatState } from '../../../src/chat/state/chat-state.ts';
+
+const [ann, bob] = [accountIndex(1), accountIndex(2)];
+
+/** Ann has two direct conversations, and owns all further conversations, which are rooms. */
+function stateWith(rooms: number): ChatState {
+  const state = new ChatState(null);
+  const member = {
+    kind: 'member',
+    since: 1,
+    readUpTo: 1,
+    rank: 'member',
+    readsFrom: 0,
+    speaks: false,
+    unreadFrom: 0,
+  };
+  openPair(state, ann, bob);
+  openPair(state, ann, ann);
+  for (let at = 0; at < rooms; at += 1) {
+    const index = state.conversations.next;
+    addRoom(state, { name: `#room${at}`, entry: 'open', shows: 'all', owner: ann });
+    for (const account of [ann, bob])
+      setRelation(state, index, account, member as Parameters<typeof setRelation>[3]);
+  }
+  return state;
+}
+
+describe('the index of owners', () => {
+  it('follows a change of owner, also beyond its first size', () => {
+    const state = stateWith(5_000);
+    setOwner(state, conversationIndex(3), bob);
+    setOwner(state, conversationIndex(5_002), bob);
+    expect([ann, bob].map((it) => state.conversations.countOwnedBy(it))).toEqual([4_998, 2]);
+  });
+
+  it('spares a deletion the lookups of rooms when it ends direct conversations', () => {
+    const state = stateWith(500);
+    const lookups = vi.spyOn(state.conversations.table, 'get');
+    leavePairs(state, ann);
+    expect(new Set(lookups.mock.calls.flat())).toEqual(new Set([1, 2]));
+  });
+
+  it('spares a deletion the lookups of direct conversations when it leaves rooms', () => {
+    const state = stateWith(1);
+    const lookups = vi.spyOn(state.conversations.table, 'get');
+    leaveSomeRooms(state, { index: bob, name: 'bob' });
+    expect(new Set(lookups.mock.calls.flat())).toEqual(new Set([3]));
+  });
+});
+
+it('a long list of conversations stays complete when its positions are indexed after many removals', () => {
+  const state = stateWith(2_000);
+  const { conversations } = state;
+  const all = [...conversations.ascendingOf(bob)];
+  for (const index of all.filter((it) => it % 2 === 0)) setRelation(state, index, bob, null);
+  expect([...conversations.ascendingOf(bob)]).toEqual(all.filter((it) => it % 2 === 1));
+});

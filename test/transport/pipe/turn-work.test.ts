@@ -1,0 +1,162 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { textInPlace } from '../../../src/chat/bytes/byte-writer.ts';
+import { accountIndex, conversationIndex, messageId } from '../../../src/chat/ids.ts';
+import { MessageStore } from '../../../src/chat/state/message-store.ts';
+import { RecordTable } from '../../../src/chat/state/containers/copy-on-write.ts';
+import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
+import { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
+import { PipeServer } from '../../../src/transport/pipe/pipe-server.ts';
+import type { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
+import { SmallHistory } from '../../support/history-in-file.ts';
+import { PipeHarness, type Person } from './pipe-harness.ts';
+
+const LONG = 'x'.repeat(8_000);
+const times = <It>(count: number, make: (at: number) => It): It[] =>
+  Array.from({ length: count }, (_, at) => make(at));
+
+const newChat = (): PipeHarness => new PipeHarness({ commandBurst: 100_000, mostLinesBehind: 50 });
+const accountOf = (chat: PipeHarness, name: string) =>
+  chat.cluster.machine.credentialById(`${name}123`)!.account;
+
+function deviceOf(chat: PipeHarness, name: string): Person {
+  const device = chat.n1.connect();
+  device.sends(`hello|a-client-id-of-${name}-0123456789|1|device\n#1|0|${name}123\n`);
+  return device;
+}
+
+/** Bob is offline, and has this many long messages from Ann in his mailbox. */
+function withMailbox(messages: number): PipeHarness {
+  const chat = newChat();
+  chat.person('bob').endsInput();
+  chat.person('ann').says(...times(messages, () => `3|bob|${LONG}`));
+  return chat;
+}
+
+afterEach(() => vi.restoreAllMocks());
+
+describe('the time budgets of a turn', () => {
+  it('are renewed once per turn while there is a backlog, however often the log flushes', async () => {
+    const flush = vi.fn<PipeService['flush']>();
+    const service = {
+      flush,
+      tick: () => 'quiet',
+      shutdown() {},
+      isIdle: true,
+      hasBacklog: true,
+      work: () => (service.hasBacklog ? 'more' : 'idle'),
+    };
+    const server = new PipeServer({ closeWithinMs: 0, maxConnections: 1 });
+    server.serve(service as unknown as PipeService);
+    server.flush();
+    server.flush();
+    server.flush();
+    service.hasBacklog = false;
+    await nextTurn();
+    server.flush();
+    const turns = flush.mock.calls.flat();
+    await server.close();
+    expect(turns).toEqual(['new', 'same', 'same', 'new', 'new']);
+  });
+
+  it('allow no more pushes in a second flush of the same turn', () => {
+    const chat = newChat();
+    const { service } = chat.n1;
+    for (let at = 0; at < 600; at += 1) chat.n1.connect();
+    for (const connection of service.all) service.pushes.markStale(connection);
+    service.flush('new');
+    service.flush('same');
+    service.flush('new');
+    expect(service.hasBacklog).toBe(true);
+    service.flush('new');
+    expect(service.hasBacklog).toBe(false);
+  });
+});
+
+describe('a full mailbox', () => {
+  it('is sent to a device that is far behind in small batches, completely and in order', () => {
+    const chat = withMailbox(60);
+    const waiting = vi.spyOn(ConversationViews.prototype, 'waiting');
+    const device = deviceOf(chat, 'bob');
+    chat.settle();
+    const ids = device.read().flatMap((line) => (line.endsWith(LONG) ? Number.parseInt(line.slice(1)) : []));
+    expect(ids).toEqual(times(60, (at) => ids[0]! + at));
+    expect(Math.max(...waiting.mock.results.map(({ value }) => value.length))).toBe(3);
+  });
+
+  it('shows that a device is far behind without a read of its messages', () => {
+    const chat = withMailbox(60);
+    const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
+    const views = chat.cluster.machine.conversations()!;
+    expect(views.isBehind(accountOf(chat, 'bob'), 0, 59).next().value).toBe(true);
+    expect(views.isBehind(accountOf(chat, 'bob'), 0, 60).next().value).toBe(false);
+    expect(heads).not.toHaveBeenCalled();
+  });
+
+  it('is not decoded a second time after a reply has carried it', () => {
+    const chat = withMailbox(60);
+    const decoded = vi.spyOn(MessageStore.prototype, 'get');
+    const lines = chat.n1.connect().says('4|bob123');
+    expect(lines.filter((line) => line.includes(LONG))).toHaveLength(60);
+    expect(decoded).not.toHaveBeenCalled();
+  });
+});
+
+describe('an account with many conversations', () => {
+  const MANY = 200;
+
+  /** Ann is in `MANY` group conversations and as many direct ones. */
+  function crowded(): { readonly chat: PipeHarness; readonly ann: Person } {
+    const chat = newChat();
+    const [ann] = [chat.person('ann'), chat.person('bob')];
+    for (let at = 0; at < MANY; at += 1) chat.person(`user${at}x`).says('talk|ann,bob', '3|ann|hello');
+    return { chat, ann };
+  }
+
+  it('creates a room without a lookup of each of them', () => {
+    const { ann } = crowded();
+    const lookups = vi.spyOn(RecordTable.prototype, 'get');
+    expect(ann.says('create|#hall').join()).toContain('#hall');
+    expect(lookups.mock.calls.length).toBeLessThan(MANY);
+  });
+
+  it('gets new lines without a search in the conversations that have none', () => {
+    const { chat, ann } = crowded();
+    const views = chat.cluster.machine.conversations()!;
+    const from = views.last;
+    chat.person('zoe').says('create|#hall', ...times(5 * MANY, () => '3|#hall|elsewhere'), '3|ann|at last');
+    ann.read();
+    const searches = vi.spyOn(IdList.prototype, 'after');
+    expect(views.linesAfter(accountOf(chat, 'ann'), from, 10, 'all')).toMatchObject([{ text: 'at last' }]);
+    expect(searches.mock.calls.length).toBeLessThan(5);
+  });
+});
+
+it('a notice about pins decodes no text', () => {
+  const chat = newChat();
+  const ann = chat.person('ann');
+  ann.says('create|#hall', `3|#hall|${LONG}`);
+  const views = chat.cluster.machine.conversations()!;
+  const message = views.last;
+  ann.says(`pin|${message}`);
+  const account = accountOf(chat, 'ann');
+  const decoded = vi.spyOn(MessageStore.prototype, 'line');
+  expect(views.pinnedIn(account, views.conversationsOf(account)[0]!)?.messages).toEqual([message]);
+  expect(decoded).not.toHaveBeenCalled();
+});
+
+it('the head of a long message in the history file is read without its other pages', () => {
+  const history = new SmallHistory({ slabBytes: 10_000, warmBytes: 0, pageBytes: 256, cachedPages: 512 });
+  const store = new MessageStore(history.file);
+  const head = {
+    kind: 'text',
+    conversation: conversationIndex(2 ** 52),
+    sender: accountIndex(2 ** 52),
+    about: messageId(2 ** 52),
+    flags: 0,
+  } as const;
+  for (let at = 0; at < 3; at += 1) store.appendLine(head, 'ann', 0, textInPlace(LONG), 'received');
+  history.raw.settle();
+  expect(store.lineHead(messageId(1))).toEqual(head);
+  expect(history.file.status.blockingReads).toBe(1);
+});
