@@ -244,9 +244,9 @@ export function comparedSettings(
 ): NodeSettings & Readonly<Record<(typeof ADVERTISED)[number], object>> {
   const ofNodes = (key: (typeof ADVERTISED)[number]): object =>
     Object.fromEntries(
-      config.nodes.map(({ id, [key]: it = null }) => [
+      config.nodes.map(({ id, [key]: address = null }) => [
         id,
-        it === null || typeof it === 'string' ? it : formatAddress(it),
+        address === null || typeof address === 'string' ? address : formatAddress(address),
       ]),
     );
   return {

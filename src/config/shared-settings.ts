@@ -55,7 +55,8 @@ export const valueText = (value: unknown): string =>
 /** Parses a value from the command line. An empty text returns null, which resets the setting. */
 export function valueOfText(name: string, text: string): unknown {
   if (text === '') return null;
-  if (schemaOf(name)?.safeParse([]).success === true) return text.split(',').map((it) => it.trim());
+  const isList = schemaOf(name)?.safeParse([]).success === true;
+  if (isList) return text.split(',').map((it) => it.trim());
   return /^-?\d{1,15}$/.test(text) ? Number(text) : text;
 }
 
@@ -120,9 +121,10 @@ export const sharedIn = (config: ClusterConfig): SharedValues =>
 export function overridesOf(config: ClusterConfig, stored: SharedValues): SharedValues {
   const inFile = sharedIn(config);
   const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeIn(name) !== null;
-  const urls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
-  const defaults = ignoredIn(config, stored).map(({ name }) => name);
-  return { ...Object.fromEntries([...urls, ...defaults].map((name) => [name, null])), ...inFile };
+  const replacedUrls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
+  const namedInFile = ignoredIn(config, stored).map(({ name }) => name);
+  const resets = Object.fromEntries([...replacedUrls, ...namedInFile].map((name) => [name, null]));
+  return { ...resets, ...inFile };
 }
 
 /** A shared setting that a file still has. */
@@ -140,16 +142,18 @@ export interface IgnoredSetting {
 export function ignoredIn(config: ClusterConfig, shared: SharedValues): readonly IgnoredSetting[] {
   const written: unknown = config.origin === 'file' ? parse(config.text ?? '{}') : {};
   const isWritten = (name: string): boolean =>
-    name.split('.').reduce((it, key) => Object(it)[key], written) !== undefined;
+    name.split('.').reduce((group, key) => Object(group)[key], written) !== undefined;
   const all = withDefaults(shared);
-  return valuesIn(config).flatMap(([name, value]) => {
+  const valueInForce = (name: string): unknown => {
     const node = nodeIn(name);
-    const urls = new Set(config.nodes.map(({ id }) => publicUrlIn(shared, id)));
-    const forAll = name === PUBLIC_URL ? [...urls] : all[name];
-    const [inFile, inForce] = [
-      valueText(value),
-      valueText(node === null ? forAll : publicUrlIn(shared, node)),
-    ];
+    if (node !== null) return publicUrlIn(shared, node);
+    // The nodes may have different URLs, although the file gives them all the same one.
+    if (name === PUBLIC_URL) return [...new Set(config.nodes.map(({ id }) => publicUrlIn(shared, id)))];
+    return all[name];
+  };
+  return valuesIn(config).flatMap(([name, value]) => {
+    const inFile = valueText(value);
+    const inForce = valueText(valueInForce(name));
     // A default value counts only if the file spells it out and the cluster uses a different one.
     return !isDefault(name, value) || (isWritten(name) && inFile !== inForce)
       ? { name, inFile, inForce }

@@ -145,11 +145,11 @@ function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer
 }
 
 /** Replaces OpenSSL's error message, which is unhelpful and may quote the file. */
-function parse<Parsed>(file: string, what: string, parsed: () => Parsed): Parsed {
+function parse<Parsed>(file: string, problem: string, run: () => Parsed): Parsed {
   try {
-    return parsed();
+    return run();
   } catch {
-    throw new ConfigError({ file, key: null, what: `${what}.` });
+    throw new ConfigError({ file, key: null, what: `${problem}.` });
   }
 }
 

@@ -104,8 +104,8 @@ export function operatorFinder({ secrets, operators }: ClusterKeys): FindOperato
     ),
   );
   return (identity) => {
-    const [, who, secret = ''] = HOLDER.exec(identity) ?? [];
-    const key = holders.get(secret);
+    const [, who, idOfSecret = ''] = HOLDER.exec(identity) ?? [];
+    const key = holders.get(idOfSecret);
     return who === undefined || key === undefined ? (known.get(identity) ?? null) : { name: who, key };
   };
 }
