@@ -129,7 +129,7 @@ export function refusalOf(result: ChatResult): AdminReply {
   return { code: 'refused', message: `Nothing was done: ${plain}.` };
 }
 
-/** Resolves with the value that `ask` calls back with, or with `late` after `ms`. The operation is not canceled. */
+/** Resolves with the value that `start` calls back with, or with `timeoutValue` after `ms`. The operation is not canceled. */
 export const withCallbackTimeout = <Answer>(
   ms: number,
   timeoutValue: Answer,

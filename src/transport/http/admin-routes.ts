@@ -156,28 +156,28 @@ class AdminRequests {
   }
 }
 
-const count = (least: number, most: number) => {
+const optionalCount = (least: number, most: number) => {
   const error = `must be a whole number from ${least} to ${most}`;
   return z.number({ error }).int(error).min(least, error).max(most, error).optional();
 };
 
 /** The limits that operators can change, and their ranges. */
 const LimitsBody = z.strictObject({
-  rooms: count(0, 100_000),
-  roomMembers: count(1, 10_000),
-  roomsOfAccount: count(0, 10_000),
-  blocked: count(0, 10_000),
-  historyLines: count(1, 50_000_000),
-  historyDays: count(1, 36_500),
+  rooms: optionalCount(0, 100_000),
+  roomMembers: optionalCount(1, 10_000),
+  roomsOfAccount: optionalCount(0, 10_000),
+  blocked: optionalCount(0, 10_000),
+  historyLines: optionalCount(1, 50_000_000),
+  historyDays: optionalCount(1, 36_500),
   /** In megabytes: the limits for one file, for all files, and for one sender's files. */
-  fileMB: count(0, 100_000),
-  filesMB: count(0, 100_000_000),
-  filesOfSenderMB: count(0, 100_000_000),
+  fileMB: optionalCount(0, 100_000),
+  filesMB: optionalCount(0, 100_000_000),
+  filesOfSenderMB: optionalCount(0, 100_000_000),
   /** This and the following are limits of the whole chat. */
-  memoryMB: count(1, 1_000_000),
-  storedMessages: count(1, 50_000_000),
-  accounts: count(1, 10_000_000),
-  mailboxMessages: count(1, 1_000_000),
+  memoryMB: optionalCount(1, 1_000_000),
+  storedMessages: optionalCount(1, 50_000_000),
+  accounts: optionalCount(1, 10_000_000),
+  mailboxMessages: optionalCount(1, 1_000_000),
 });
 
 const MEGABYTE = 2 ** 20;
@@ -220,11 +220,11 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
   app.get('/limits', admits('anyone'), async (_request, reply) => {
     const limits = source.conversationLimits();
     if (limits === null) return send(reply, OLD_RULES);
-    const chatValues = source.chatLimits();
+    const chatLimits = source.chatLimits();
     return {
       ...limits,
       ...shownFileLimits(source.fileLimits()),
-      ...(chatValues === null ? {} : shownChatLimits(chatValues)),
+      ...(chatLimits === null ? {} : shownChatLimits(chatLimits)),
     };
   });
   app.post('/limits', admits('own-machine'), async (request, reply) => {
@@ -254,12 +254,12 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
 async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
   if (source.conversationLimits() === null) return OLD_RULES;
   if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return OLD_RULES;
-  const chatValues = changes.find(([name]) => isChatLimit(name));
-  if (chatValues === undefined) return null;
+  const chatChange = changes.find(([name]) => isChatLimit(name));
+  if (chatChange === undefined) return null;
   const inForce = source.chatLimits();
   if (inForce === null)
     return refused(
-      `${chatValues[0]} cannot be changed until the cluster uses version ${limitChat.since} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
+      `${chatChange[0]} cannot be changed until the cluster uses version ${limitChat.since} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
     );
   const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
   if (memoryMB * MEGABYTE <= inForce.stateBytes) return null;
@@ -277,12 +277,12 @@ async function applyChanges(source: AdminSource, changes: readonly Change[]): Pr
   const chatValues = selectChanges(isChatLimit);
   const fileValues = selectChanges(isFileLimit);
   const conversationValues = selectChanges((name) => !isChatLimit(name) && !isFileLimit(name));
-  const before = { talks: source.conversationLimits(), files: source.fileLimits() };
+  const before = { conversations: source.conversationLimits(), files: source.fileLimits() };
   // Each group of limits is changed by its own command. The commands run in sequence, and share one deadline.
   const steps: ((done: TaskDone) => void)[] = [];
   if (chatValues !== null) steps.push((done) => source.limitChat(chatChanges(chatValues), done));
-  if (before.talks !== null && (conversationValues !== null || changes.length === 0)) {
-    const limits = { ...before.talks, ...conversationValues };
+  if (before.conversations !== null && (conversationValues !== null || changes.length === 0)) {
+    const limits = { ...before.conversations, ...conversationValues };
     steps.push((done) => source.limitConversations(limits, done));
   }
   if (before.files !== null && fileValues !== null) {

@@ -149,7 +149,7 @@ async function find(
   return views()?.find(id) ?? null;
 }
 
-/** Wraps `ask` so that only one call runs at a time, because anybody can request nonexistent files. Calls during a run share the next run. */
+/** Wraps `run` so that only one call runs at a time, because anybody can request nonexistent files. Calls during a run share the next run. */
 function coalesced(run: () => Promise<unknown>): () => Promise<unknown> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | null = null;
@@ -201,15 +201,15 @@ async function receive(
   const { ticket = '', name = '' } = request.query as Readonly<Record<string, unknown>>;
   const views = source.views();
   const key = views?.uploadKey ?? null;
-  const known = key === null ? null : readTicket(key, String(ticket), Date.now());
-  if (views === null || known === null)
+  const permit = key === null ? null : readTicket(key, String(ticket), Date.now());
+  if (views === null || permit === null)
     return refuse(
       reply,
       401,
       'no-ticket',
       'This needs a ticket: type upload|81234 in the chat, with the size of the file.',
     );
-  if (source.mayUpload?.(known.account) === false)
+  if (source.mayUpload?.(permit.account) === false)
     return refuse(reply, 403, 'not-allowed', 'This account was closed, so it cannot upload anything.');
   const { file: mostBytes } = views.limits;
   const expectedBytes = Number(request.headers['content-length'] ?? 0);
@@ -220,12 +220,12 @@ async function receive(
   server.emit(TRANSFER_STARTED, socket);
   try {
     // Keep the request open after an error, because the client reads the response only when it has sent everything.
-    const plain = { name: '', body: request.raw.iterator({ destroyOnReturn: false }) };
-    const file = isForm(request.raw) ? await fileInForm(request.raw) : plain;
+    const wholeBody = { name: '', body: request.raw.iterator({ destroyOnReturn: false }) };
+    const file = isForm(request.raw) ? await fileInForm(request.raw) : wholeBody;
     if (file === null) throw new UploadError('broken-off', 'there is no file in this form');
     const upload = await source.store.receive({
-      id: known.id,
-      account: known.account,
+      id: permit.id,
+      account: permit.account,
       name: sanitizeFileName(String(name) || file.name),
       body: file.body,
       expectedBytes,

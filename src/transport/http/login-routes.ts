@@ -73,8 +73,8 @@ export function addLoginRoutes(app: FastifyInstance, logins: SingleSignOn, addre
     attempt(request, reply, async () => {
       const [, query = ''] = /\?(.*)$/s.exec(request.url) ?? [];
       const cookie = cookieIn(request);
-      const again = await logins.retry(query, cookie);
-      if (again !== null) return toProvider(reply, again);
+      const restarted = await logins.retry(query, cookie);
+      if (restarted !== null) return toProvider(reply, restarted);
       const ticket = await logins.finish(query, cookie);
       setCookie(reply, logins.cookieWithout(query, cookie));
       return `/#entry=${ticket}`;
@@ -137,26 +137,28 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
       routes.get<Ticketed>(`/mail/${what}`, admits('anyone'), (request, reply) => {
         const pages = pagesFor(request);
         const action = source.resolveLink(what, request.query.ticket ?? '', pages.words);
-        return action === null ? pages.unknown(reply) : pages.inPage(reply, 200, action.question, action);
+        return action === null
+          ? pages.sendUnknownLink(reply)
+          : pages.send(reply, 200, action.question, action);
       });
       routes.post<Ticketed>(`/mail/${what}`, admits('anyone'), async (request, reply) => {
         const { ticket = '' } = request.query;
         const pages = pagesFor(request);
         const action = source.resolveLink(what, ticket, pages.words);
-        if (action === null) return pages.unknown(reply);
+        if (action === null) return pages.sendUnknownLink(reply);
         const nowMs = performance.now();
         if (confirmLimiter.isLimited(ticket, nowMs))
-          return pages.inPage(reply.header('retry-after', '60'), 429, pages.words.tooOften);
+          return pages.send(reply.header('retry-after', '60'), 429, pages.words.tooOften);
         confirmLimiter.consume(ticket, nowMs);
         const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
           MAIL_WITHIN_MS,
           ['in-doubt'],
           (answered) => source.submitLinkCommand(action.body, (...answer) => answered(answer)),
         );
-        if (result?.kind === 'refused') return pages.unknown(reply);
+        if (result?.kind === 'refused') return pages.sendUnknownLink(reply);
         return outcome === 'done'
-          ? pages.inPage(reply, 200, action.done)
-          : pages.inPage(reply.header('retry-after', '10'), 503, pages.words.noAnswer);
+          ? pages.send(reply, 200, action.done)
+          : pages.send(reply.header('retry-after', '10'), 503, pages.words.noAnswer);
       });
     }
     registered();
@@ -167,13 +169,13 @@ export function addMailRoutes(app: FastifyInstance, source: MailSource): void {
 function pagesFor({ headers }: FastifyRequest) {
   const language = languageFor(headers['accept-language']);
   const words: MailWords = MAIL_WORDS[language];
-  const inPage = (
+  const send = (
     reply: FastifyReply,
     status: number,
     sentence: string,
     noticeOptions: NoticeOptions = {},
   ): FastifyReply => sendNotice(reply, status, sentence, { ...noticeOptions, language });
-  return { words, inPage, unknown: (reply: FastifyReply) => inPage(reply, 404, words.linkUnknown) };
+  return { words, send, sendUnknownLink: (reply: FastifyReply) => send(reply, 404, words.linkUnknown) };
 }
 
 /** CSS that makes the notice page look like the cards of the chat page. */

@@ -145,45 +145,41 @@ function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: 
 function addOrderRoute(
   app: FastifyInstance,
   requests: PeopleRequests,
-  {
-    kind,
-    method,
-    path,
-    parameters: given = {},
-    secret: secretKind,
-    returnsCount: counts,
-    toFields: from,
-    formatReply: says,
-  }: OrderKind,
+  { kind, method, path, parameters = {}, secret: secretKind, returnsCount, toFields, formatReply }: OrderKind,
   source: PeopleSource,
 ): void {
-  const schema = Object.keys(given).length === 0 ? EmptyBody : bodySchema(given);
+  const schema = Object.keys(parameters).length === 0 ? EmptyBody : bodySchema(parameters);
   app.route({
     ...admits('operators'),
     method,
     url: path,
     handler: (request, reply) => {
       const secret = secretKind === 'hook' ? hookCode() : oneTimeSecret();
-      const withPath = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
+      // An order's arguments are the fields of the body and the parameters of the path.
+      const argumentsOf = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
       return requests.handleOrder<unknown>(
         request,
         reply,
         schema,
-        async (body) => ({ kind, ...from(withPath(body), await hashSecret(secret, secretKind)) }) as Order,
+        async (body) =>
+          ({ kind, ...toFields(argumentsOf(body), await hashSecret(secret, secretKind)) }) as Order,
         ({ subject, count }, body) => {
           const webhooks = requests.webhooksOf(subject);
           const [page, pages] = [source.page?.() ?? null, source.pages?.() ?? []];
           const outcomeDetails = { subject, count, secret, page, pages, webhooks };
-          const key = kind === 'ban' || kind === 'delete' ? source.operatorKeyOf?.(subject) : undefined;
+          const operatorKey =
+            kind === 'ban' || kind === 'delete' ? source.operatorKeyOf?.(subject) : undefined;
           const message =
-            says(outcomeDetails as never, withPath(body)) + (key === undefined ? '' : revokeKeyAdvice(key));
-          return done(
-            `${message}${requests.emailInvitation(withPath(body), page === null ? message : invitationTo(`${page}/#invitation=${secret}`, withPath(body)))}`,
-            {
-              ...(secretKind !== undefined && { secret }),
-              ...(counts === true && { count }),
-            },
-          );
+            formatReply(outcomeDetails as never, argumentsOf(body)) +
+            (operatorKey === undefined ? '' : revokeKeyAdvice(operatorKey));
+          // An email is sent only if the order has recipients in `to`.
+          const emailText =
+            page === null ? message : invitationTo(`${page}/#invitation=${secret}`, argumentsOf(body));
+          const emailReport = requests.emailInvitation(argumentsOf(body), emailText);
+          return done(message + emailReport, {
+            ...(secretKind !== undefined && { secret }),
+            ...(returnsCount === true && { count }),
+          });
         },
       );
     },
@@ -194,8 +190,8 @@ const revokeKeyAdvice = (key: string): string =>
   `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key}`;
 
 /** Returns the hash of a secret, which is all that the cluster stores. */
-async function hashSecret(secret: string, as: OrderKind['secret']): Promise<string> {
-  switch (as) {
+async function hashSecret(secret: string, kind: OrderKind['secret']): Promise<string> {
+  switch (kind) {
     case 'password':
       return hashed(secret);
     case 'code':
@@ -208,8 +204,10 @@ async function hashSecret(secret: string, as: OrderKind['secret']): Promise<stri
 }
 
 /** Builds the schema of a request body from an order's declared parameters. */
-const bodySchema = (given: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
-  z.strictObject(Object.fromEntries(Object.entries(given).map(([name, it]) => [name, parameterSchema(it)])));
+const bodySchema = (parameters: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
+  z.strictObject(
+    Object.fromEntries(Object.entries(parameters).map(([name, it]) => [name, parameterSchema(it)])),
+  );
 
 const NOTE = z
   .string({ error: 'must be a string' })
@@ -219,12 +217,7 @@ const SECRET = z
   .string({ error: 'must be a string' })
   .max(1_000, { error: 'must be at most 1,000 characters long' });
 
-function parameterSchema({
-  type,
-  max: most = 0,
-  defaultValue: usual,
-  words = [],
-}: Parameter<unknown>): z.ZodType {
+function parameterSchema({ type, max = 0, defaultValue, words = [] }: Parameter<unknown>): z.ZodType {
   switch (type) {
     case 'new-name':
       return z.string({ error: 'must be the name of an account' }).superRefine((name, context) => {
@@ -232,14 +225,14 @@ function parameterSchema({
         if (fault !== null) context.addIssue({ code: 'custom', message: fault });
       });
     case 'note':
-      return typeof usual === 'string' ? NOTE.default(usual) : NOTE;
+      return typeof defaultValue === 'string' ? NOTE.default(defaultValue) : NOTE;
     case 'addresses':
       return ADDRESS_LIST.default('');
     case 'secret':
       return SECRET.default('');
     case 'number': {
-      const error = `must be a whole number from 1 to ${most}`;
-      return z.number({ error }).int(error).min(1, error).max(most, error).default(Number(usual));
+      const error = `must be a whole number from 1 to ${max}`;
+      return z.number({ error }).int(error).min(1, error).max(max, error).default(Number(defaultValue));
     }
     case 'time': {
       const error = 'must be a date or time, such as 2026-12-21 or 2026-12-21T18:00Z';
@@ -247,12 +240,12 @@ function parameterSchema({
         .string({ error })
         .refine((text) => timeIn(text) !== null, { error })
         .transform((text) => Math.max(0, timeIn(text) ?? 0))
-        .default(Number(usual));
+        .default(Number(defaultValue));
     }
     case 'word': {
-      const or = words.length === 2 ? words.join(' or ') : `one of ${words.join(', ')}`;
-      const choice = z.enum(words as readonly string[], { error: `must be ${or}` });
-      return usual === undefined ? choice : choice.default(usual as string);
+      const allowed = words.length === 2 ? words.join(' or ') : `one of ${words.join(', ')}`;
+      const choice = z.enum(words as readonly string[], { error: `must be ${allowed}` });
+      return defaultValue === undefined ? choice : choice.default(defaultValue as string);
     }
     default:
       return type satisfies never;
@@ -298,7 +291,7 @@ export class PeopleRequests {
     return views === null ? reply : read(views);
   }
 
-  /** Validates the body, submits the order that `orderOf` builds, and responds with the result of `say` or with a refusal. */
+  /** Validates the body, submits the order that `orderOf` builds, and responds with the result of `respondWith` or with a refusal. */
   async handleOrder<Body>(
     request: FastifyRequest,
     reply: FastifyReply,

@@ -100,10 +100,10 @@ class SlackReader {
 
   *#message(message: Fields): Lines {
     const { attachments, username } = message;
-    const before = this.#body(message);
-    yield* before;
+    const body = this.#body(message);
+    yield* body;
     // Many senders repeat the message's text at the start of the first attachment.
-    const repeated = new Set(before);
+    const repeated = new Set(body);
     for (const attachment of this.#objects(attachments))
       for (const line of this.#attachment(attachment, asText(username))) {
         if (repeated.has(line)) continue;
@@ -114,21 +114,21 @@ class SlackReader {
 
   /** Returns the lines of a message's `text` and `blocks`. With blocks, Slack shows `text` only in notifications, so it is kept only if it adds something. */
   #body({ text, blocks, bot_id: bot }: Fields): readonly string[] {
-    const words = this.takeWithinLimit(this.#textLines(text));
+    const textLines = this.takeWithinLimit(this.#textLines(text));
     // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
     const isStoredTwice =
       this.#context !== undefined && Array.isArray(blocks) && blocks.every((it) => it?.type === 'rich_text');
-    if (isStoredTwice && asText(bot) === '' && words.length > 0) return words;
+    if (isStoredTwice && asText(bot) === '' && textLines.length > 0) return textLines;
     const blockLines = this.takeWithinLimit(this.#blocks(blocks, 0));
-    if (blockLines.length === 0) return words;
+    if (blockLines.length === 0) return textLines;
     // If a bot sends only one of the two, Slack generates the other.
-    if (this.#context !== undefined && containsAllWords(words, blockLines)) {
-      if (isStoredTwice) return words;
-      if (containsAllWords(blockLines, words)) return blockLines;
+    if (this.#context !== undefined && containsAllWords(textLines, blockLines)) {
+      if (isStoredTwice) return textLines;
+      if (containsAllWords(blockLines, textLines)) return blockLines;
     }
     const known = new Set(blockLines.map(withoutMarks));
-    const addsNothing = words.every((line) => known.has(withoutMarks(line)) || PLACEHOLDER.test(line));
-    return addsNothing ? blockLines : [...words, ...blockLines];
+    const addsNothing = textLines.every((line) => known.has(withoutMarks(line)) || PLACEHOLDER.test(line));
+    return addsNothing ? blockLines : [...textLines, ...blockLines];
   }
 
   /** The fallback for a message without text in the usual fields. It can include unknown fields, because an odd-looking alert is better than a lost one. */
@@ -308,6 +308,7 @@ class SlackReader {
 
 const lineOf = (lines: Lines): string => [...lines].join(' ');
 
+/** Removes formatting characters and white space, for comparing lines. */
 const withoutMarks = (line: string): string => line.replace(/[*_~`\s]/g, '');
 
 /** Whether `first` contains all words of `second`, apart from list numbers and the names that Slack gives to controls. */
@@ -321,6 +322,7 @@ function containsAllWords(first: readonly string[], second: readonly string[]): 
   return first.length > 0 && wordsIn(second).every((word) => known.has(word));
 }
 
+/** Matches what Slack adds when it generates a text from blocks: list numbers and the names of controls. */
 const GENERATED = /^ {0,24}\w{1,4}\. |\bbutton\b|\bwith interactive elements\b/gm;
 
 const countIn = (value: unknown): number => Math.max(0, Math.floor(Number(value)) || 0);
@@ -349,8 +351,8 @@ const BOLD_OR_VERBATIM = new RegExp(`${VERBATIM.source}|${BOLD.source}`, 'g');
 const withBold = (text: string): string =>
   text.replace(BOLD_OR_VERBATIM, (all, bold?: string) => (bold === undefined ? all : `**${bold}**`));
 
-/** Strips Slack's markup from a line, and appends the URLs of its links. @param all collects some of these URLs. */
-function plainLine(line: string, all: Set<string> | undefined): string {
+/** Strips Slack's markup from a line, and appends the URLs of its links. @param shownLinks collects up to `MAX_LINKS` of these URLs. */
+function plainLine(line: string, shownLinks: Set<string> | undefined): string {
   if (!/[<&]/.test(line)) return line;
   const links = new Set<string>();
   const words = line.replace(
@@ -358,7 +360,7 @@ function plainLine(line: string, all: Set<string> | undefined): string {
     (sign, inside: string | undefined) => ENTITIES[sign] ?? referenceText(inside ?? sign, links),
   );
   const shown = [...links].filter((link) => !isPrefixOfAnother(link, links));
-  for (const link of shown) if (all !== undefined && all.size < MAX_LINKS) all.add(link);
+  for (const link of shown) if (shownLinks !== undefined && shownLinks.size < MAX_LINKS) shownLinks.add(link);
   return [words, ...shown].join(' ');
 }
 

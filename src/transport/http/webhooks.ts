@@ -3,7 +3,7 @@ import { Busboy } from '@fastify/busboy';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { OutsideViews } from '../../chat/views/outside-views.ts';
 import { MAX_BURST, RESTORED } from '../../chat/state/settings-and-hooks.ts';
-import { refused as refuse, type ChatResult } from '../../chat/state/result.ts';
+import { refused, type ChatResult } from '../../chat/state/result.ts';
 import { replyTo } from '../../chat/pipe/replies.ts';
 import { withoutBrackets } from '../../chat/text/read-replies.ts';
 import { hookKeyOf } from '../pipe/client-identity.ts';
@@ -42,6 +42,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
   const wrongCodes = new KeyedRateLimiter(20, 1);
   // Twice the chat's own limit. The chat refuses excess posts itself, but parsing them takes time.
   const posts = new KeyedRateLimiter(2 * MAX_BURST, 2);
+  // Resolves in the iteration of the event loop that was last given to a large body.
   let lastTurn = Promise.resolve();
 
   /** Checks the code and the rate limits before the body is read. */
@@ -62,7 +63,7 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
       wrongCodes.consume(addressKey, nowMs);
       return sendText(reply, 404, 'No webhook has this code.');
     }
-    if (posts.isLimited(key, nowMs)) return refused(reply, refuse('hook-busy', '', MAX_BURST));
+    if (posts.isLimited(key, nowMs)) return sendRefusal(reply, refused('hook-busy', '', MAX_BURST));
     posts.consume(key, nowMs);
     return undefined;
   }
@@ -91,13 +92,13 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
       if (outcome === 'in-doubt') return retryLater(reply, 'It is not known whether this was posted.');
       return result === undefined || result.kind === 'done'
         ? sendText(reply, 200, 'ok')
-        : refused(reply, result);
+        : sendRefusal(reply, result);
     });
     registered();
   });
 }
 
-function refused(reply: FastifyReply, result: ChatResult): FastifyReply {
+function sendRefusal(reply: FastifyReply, result: ChatResult): FastifyReply {
   const { text } = result.kind === 'collected' ? { text: '' } : replyTo({ kind: 'help' }, result);
   // Ask for a retry, so that the message is not lost if an operator turns webhooks back on.
   if (result.kind === 'refused' && result.why === 'banned' && result.subject === RESTORED)
@@ -168,9 +169,10 @@ function payloadIn(body: string): string | null {
   let length = 0;
   for (let at = 0; at < bytes.length; at += 1) {
     const byte = bytes[at] ?? 0;
-    const code = byte === PERCENT ? 16 * hexDigit(bytes[at + 1]) + hexDigit(bytes[at + 2]) : NaN;
-    if (code >= 0) at += 2;
-    bytes[length++] = code >= 0 ? code : byte === PLUS ? SPACE : byte;
+    const unescaped = byte === PERCENT ? 16 * hexDigit(bytes[at + 1]) + hexDigit(bytes[at + 2]) : NaN;
+    const isEscape = unescaped >= 0;
+    if (isEscape) at += 2;
+    bytes[length++] = isEscape ? unescaped : byte === PLUS ? SPACE : byte;
   }
   return bytes.toString('utf8', 0, length);
 }
