@@ -155,6 +155,7 @@ export function* register(session: IrcSession, account: string, password: string
   });
 }
 
+/** The IRCv3 error code of `REGISTER` for each reply code of the chat. */
 const FAULTS: Readonly<Record<string, string>> = { taken: 'ACCOUNT_EXISTS', invalid: 'WEAK_PASSWORD' };
 
 /**

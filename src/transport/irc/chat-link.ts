@@ -70,7 +70,7 @@ export class ChatLink implements ChatListener {
     this.#pipe = open(this);
   }
 
-  /** Sends a command to the chat. `then` is called once. */
+  /** Sends a command to the chat. `callback` is called once. */
   request(command: string, callback: (reply: ChatReply) => void): void {
     // A SASL message may contain any bytes, and a line break would inject another command.
     if (/[\r\n]/.test(command)) {
@@ -231,8 +231,8 @@ export class ChatLinks {
 
   /** Deletes the account of the guest on the older connection. */
   endGuest(name: string, callback: () => void = () => undefined): void {
-    const [first, before] = this.#links;
-    before?.endGuest(name, () => {
+    const [first, older] = this.#links;
+    older?.endGuest(name, () => {
       this.#links = [first];
       callback();
     });

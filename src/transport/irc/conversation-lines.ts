@@ -58,6 +58,7 @@ export function conversationLines(session: IrcSession, line: Line): readonly Ser
         : event('JOIN', conversation);
     }
     case 'left':
+      // If the user was removed, `text` holds the name of the room operator who did it.
       return text === ''
         ? event('PART', conversation)
         : [
@@ -120,9 +121,10 @@ function replyPrefix(session: IrcSession, { about, kind, from, conversation, tex
   const displaysReplies = session.hasReplied || session.capabilities.has('draft/message-redaction');
   if (about === 0 || kind === 'edit' || displaysReplies || session.isMe(from) || text.startsWith('/me '))
     return '';
-  const before = session.views.line(session.account, about);
-  if (before === null || before.conversation !== conversation || before.text === '') return '(in reply) ';
-  return `(on "${quoted(before.text)}") `;
+  const original = session.views.line(session.account, about);
+  if (original === null || original.conversation !== conversation || original.text === '')
+    return '(in reply) ';
+  return `(on "${quoted(original.text)}") `;
 }
 
 /** Returns the beginning of a message, for quoting. */
@@ -156,8 +158,8 @@ function textLines(
       ? `[${timeTag(line.wallTimeMs).slice(11, 16)}] ${words}`
       : words;
   const capacity = textCapacity(command, target, source);
-  const isLine = !dated.includes('\n') && Buffer.byteLength(dated) <= capacity.line;
-  const bytes = isLine ? capacity.line : capacity.piece;
+  const fitsOneLine = !dated.includes('\n') && Buffer.byteLength(dated) <= capacity.line;
+  const bytes = fitsOneLine ? capacity.line : capacity.piece;
   const { capabilities, responses } = session;
   const multiline =
     capabilities.has(MULTILINE) && capabilities.has('batch') ? toMultiline(dated, bytes) : null;
@@ -182,7 +184,7 @@ function textLines(
   }));
 }
 
-/** Returns a line's IRCv3 tags. `place` is the piece's index in a split text, and only the first piece gets the `msgid`. */
+/** Returns a line's IRCv3 tags. `index` is the piece's position in a split text, and only the first piece gets the `msgid`. */
 function tagsOf(session: IrcSession, line: Line, index = 0): Readonly<Record<string, string>> {
   const { capabilities } = session;
   const hasTags = capabilities.has('message-tags');

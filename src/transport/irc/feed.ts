@@ -220,6 +220,7 @@ export class Feed {
           ? lines
           : [];
       case 'removal':
+        // This user was removed from the room in `text`, by the room operator in `from`.
         if (conversation === from) rooms.left(text, from);
         return lines;
       case 'joined': {
@@ -240,6 +241,7 @@ export class Feed {
         session.context.topics.record(line);
         return lines;
       case 'owner':
+        // Only records the new owner, because `lines` already has the `MODE +o`.
         rooms.newOwnerLines(conversation);
         return lines;
       case 'room': {

@@ -24,7 +24,7 @@ export function run(flow: Flow): void {
 export const request = (session: IrcSession, command: string): Flow<ChatReply> =>
   wait((done) => session.request(command, done));
 
-/** Like `ask`, but retries while the chat is busy or unavailable. */
+/** Like `request`, but retries while the chat is busy or unavailable. */
 export function* requestWithRetries(session: IrcSession, command: string): Flow<ChatReply> {
   const { clock } = session.context;
   let reply = yield* request(session, command);

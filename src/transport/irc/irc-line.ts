@@ -98,22 +98,24 @@ const BEFORE_TEXT: ReadonlyMap<string, number> = new Map([
  * limit is truncated.
  */
 export function formatIrcLine({ tags = {}, source, command, params }: ServerLine, server: string): string {
-  const written = Object.entries(tags).map(([key, value]) =>
+  const tagTexts = Object.entries(tags).map(([key, value]) =>
     value === '' ? key : `${key}=${tagValue(value)}`,
   );
-  const head = written.length === 0 ? '' : `@${written.join(';')} `;
+  const tagPrefix = tagTexts.length === 0 ? '' : `@${tagTexts.join(';')} `;
   const last = params.at(-1)?.replace(/[\r\n\0]+/g, ' ');
   const middle = params.slice(0, -1).map((it) => ` ${middleParam(it)}`);
   const isText = params.length > (BEFORE_TEXT.get(command) ?? Number.POSITIVE_INFINITY);
-  let end = '';
+  let trailing = '';
   if (last !== undefined) {
     const shown = escapeLastParam(command, last);
-    end = isText || needsColon(shown) ? ` :${shown}` : ` ${shown}`;
+    trailing = isText || needsColon(shown) ? ` :${shown}` : ` ${shown}`;
   }
-  const from = UNSOURCED.has(command) ? '' : `:${source ?? server} `;
-  const line = `${command}${middle.join('')}${end}`;
-  const most = MESSAGE_COMMANDS.has(command) ? MESSAGE_BYTES : LINE_BYTES - 2 - Buffer.byteLength(from);
-  return `${head}${from}${fitsIn(line, most) ? line : truncateBytes(line, most)}\r\n`;
+  const sourcePrefix = UNSOURCED.has(command) ? '' : `:${source ?? server} `;
+  const line = `${command}${middle.join('')}${trailing}`;
+  const maxBytes = MESSAGE_COMMANDS.has(command)
+    ? MESSAGE_BYTES
+    : LINE_BYTES - 2 - Buffer.byteLength(sourcePrefix);
+  return `${tagPrefix}${sourcePrefix}${fitsIn(line, maxBytes) ? line : truncateBytes(line, maxBytes)}\r\n`;
 }
 
 const MESSAGE_COMMANDS: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE']);
@@ -260,8 +262,8 @@ export function fromIrc(text: string): string | null {
  */
 export function toIrc(text: string, bytes: number): readonly string[] {
   const isAction = text.startsWith(ME);
-  const room = isAction ? bytes - ACTION.length - 1 : bytes;
-  const pieces = piecesOf(isAction ? text.slice(ME.length) : text, room).flatMap((it) => it.text || []);
+  const textBytes = isAction ? bytes - ACTION.length - 1 : bytes;
+  const pieces = piecesOf(isAction ? text.slice(ME.length) : text, textBytes).flatMap((it) => it.text || []);
   return isAction ? pieces.map((piece) => `${ACTION}${piece}${CTCP}`) : pieces;
 }
 

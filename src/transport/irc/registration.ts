@@ -22,6 +22,7 @@ import type { IrcSession } from './session.ts';
 const NICK = /^[A-Za-z0-9_.-]{1,32}$/;
 const MAX_USER_CHARACTERS = 32;
 const MAX_SASL_CHARACTERS = 4_096;
+/** SASL data arrives in pieces of this length. A shorter piece, or `+`, ends it. */
 const SASL_PIECE = 400;
 /**
  * How long a login may wait for its password check. When a machine fails, all its clients reconnect at once, and their passwords are checked one by
@@ -58,9 +59,10 @@ export class Registration {
     this.#session = session;
   }
 
-  negotiate(is: 'open' | 'over'): void {
-    this.#isNegotiating = is === 'open';
-    if (is === 'over' && this.#sasl !== null) {
+  /** Begins or ends capability negotiation. The welcome waits until it is over. */
+  negotiate(phase: 'open' | 'over'): void {
+    this.#isNegotiating = phase === 'open';
+    if (phase === 'over' && this.#sasl !== null) {
       this.#sasl = null;
       this.#session.reply('906', 'SASL authentication aborted');
     }
@@ -172,6 +174,7 @@ export class Registration {
   *#checkSasl(message: string): Flow {
     const session = this.#session;
     yield* waitUntilCaughtUp(session);
+    // SASL PLAIN sends the identity to act as (usually empty), the login name, and the password.
     const [authorized = '', name = '', password = ''] = decoded(message).split('\0');
     const named = loginOf(name, password);
     // HexChat sends its "user name", which is often the computer's login name, so fall back to the nick.
@@ -223,6 +226,7 @@ export class Registration {
       this.nick = null;
       session.reply(number, nick, reason);
     };
+    // In the pipe protocol, an account's ID is its name followed by `123`.
     const credential = session.context.chat.credentialById(`${nick}123`);
     if (credential === undefined && !NEW_NICK.test(nick)) return refuse('432', NEW_NICK_HINT);
     if (credential !== undefined && credential.passwordHash !== null)
@@ -244,6 +248,7 @@ export class Registration {
     const greeted = yield* requestWithRetries(session, `hello|${guestId(context, nick)}|1|device`);
     if (greeted.code !== 'ok') return greeted;
     session.links.first.becomeClient(1);
+    // Pipe command `1` creates an account.
     const created = yield* request(session, `1|${nick}`);
     context.counts.countLogin(created.code);
     if (created.code !== 'ok') return created;

@@ -139,10 +139,12 @@ export class RoomList {
   departureLines({ from, text, conversation }: Line, lines: readonly ServerLine[]): readonly ServerLine[] {
     const key = from.toLowerCase();
     const reason = this.#session.reasonFor(actions.leaves(from, conversation));
-    const given = reason === '' ? lines : lines.map((it) => withReason(it, reason));
-    if (text !== '') return given;
+    const linesWithReason = reason === '' ? lines : lines.map((it) => withReason(it, reason));
+    // A removed user's line has the room operator's name in `text`, and stays a KICK.
+    if (text !== '') return linesWithReason;
     if (this.#quit.has(key)) return [];
-    if (cardOf(this.#session, from) !== null) return given;
+    const accountExists = cardOf(this.#session, from) !== null;
+    if (accountExists) return linesWithReason;
     if (this.#quit.size >= MAX_QUIT) this.#quit.clear();
     this.#quit.add(key);
     const why = this.#session.context.guestList.pastGuests(from)[0]?.why ?? 'the account was deleted';
@@ -335,12 +337,12 @@ export class Watch {
     this.#session.requestInBackground('who|on');
   }
 
-  changed(name: string, now: 'online' | 'offline'): void {
+  changed(name: string, presence: 'online' | 'offline'): void {
     const session = this.#session;
     if (session.state !== 'open' || session.isMe(name)) return;
     // A departed guest may have been reported as offline already.
-    if (this.has(name) && (now === 'online' || this.#online.has(name.toLowerCase())))
-      this.#sendPresence(name, now);
+    if (this.has(name) && (presence === 'online' || this.#online.has(name.toLowerCase())))
+      this.#sendPresence(name, presence);
     if (session.capabilities.has('away-notify') && this.sharesRoom(name)) this.#sendAway(name);
   }
 
@@ -361,9 +363,9 @@ export class Watch {
     if (this.has(name)) this.#online.add(name.toLowerCase());
   }
 
-  #sendPresence(name: string, now: 'online' | 'offline'): void {
+  #sendPresence(name: string, presence: 'online' | 'offline'): void {
     const { nick } = this.#session;
-    if (now === 'online') {
+    if (presence === 'online') {
       this.markOnline(name);
       this.#session.write({ command: '730', params: [nick, this.#session.maskOf(name)] });
     } else {

@@ -88,7 +88,8 @@ export class IrcSession {
   #lastInputAtMs: number;
   /** The login deadline. Time spent waiting for the chat does not count. */
   #loginDueAtMs: number;
-  #silence: 'none' | 'asked' = 'none';
+  /** Whether the client was sent a `PING` since its last input. */
+  #isPinged = false;
 
   constructor(context: IrcContext, output: SessionOutput) {
     this.context = context;
@@ -112,7 +113,7 @@ export class IrcSession {
   received(bytes: Buffer): void {
     if (this.state === 'ended') return;
     this.#lastInputAtMs = this.context.clock.nowMs();
-    this.#silence = 'none';
+    this.#isPinged = false;
     this.#reader.push(bytes);
     this.#takeReceipts();
     if (this.#pending === 0 && this.#bucket.isEmpty(this.#lastInputAtMs)) this.context.counts.slowed += 1;
@@ -141,8 +142,8 @@ export class IrcSession {
     if (this.#reader.hasLine) this.#lastInputAtMs = nowMs;
     const silentMs = nowMs - this.#lastInputAtMs;
     if (silentMs > 2 * SILENT_AFTER_MS) this.close('ping timeout');
-    else if (silentMs > SILENT_AFTER_MS && this.#silence === 'none') {
-      this.#silence = 'asked';
+    else if (silentMs > SILENT_AFTER_MS && !this.#isPinged) {
+      this.#isPinged = true;
       this.write({ command: 'PING', params: [this.context.server] });
     }
     // While a guest switches accounts, other commands on the new chat connection would use up its command numbers.
@@ -219,8 +220,8 @@ export class IrcSession {
   }
 
   /** Charges for items that were examined but not sent, such as members of a room. Ten cost as much as one line. */
-  chargeWork(things: number): void {
-    const lines = things / 10;
+  chargeWork(items: number): void {
+    const lines = items / 10;
     this.#spent += lines;
     this.#bucket.take(lines * COST_OF_LINE);
   }
@@ -242,9 +243,9 @@ export class IrcSession {
   }
 
   get #mayTakeCommand(): boolean {
-    const isFree = this.#closing !== null || !this.#bucket.isEmpty(this.context.clock.nowMs());
+    const isWithinRateLimit = this.#closing !== null || !this.#bucket.isEmpty(this.context.clock.nowMs());
     const hasCommand = this.#reader.hasLine || (this.state === 'open' && this.#postponed.length > 0);
-    return this.#pending === 0 && hasCommand && isFree;
+    return this.#pending === 0 && hasCommand && isWithinRateLimit;
   }
 
   /** Ends the reply to the current command if nothing is pending. */
@@ -365,16 +366,17 @@ export class IrcSession {
     this.#jobs.drop();
     const { person, formerGuest, context } = this;
     context.localClients.close(this);
-    const end = (): void => {
+    // Deletes the guest accounts. This runs once the other nodes have the quit message of the last guest.
+    const endLinks = (): void => {
       if (this.formerGuest !== null) this.links.endGuest(this.formerGuest.name);
       if (person?.isGuest === true && person !== formerGuest) this.links.first.endGuest(person.name);
       this.links.end();
     };
     if (person?.isGuest === false) recordQuit(this, person, why);
     const guests = [...new Set([person, formerGuest])].filter((it) => it?.isGuest === true);
-    if (guests.length === 0) end();
+    if (guests.length === 0) endLinks();
     for (const guest of guests)
-      if (guest !== null) recordQuit(this, guest, why, guest === guests.at(-1) ? end : undefined);
+      if (guest !== null) recordQuit(this, guest, why, guest === guests.at(-1) ? endLinks : undefined);
     this.#output.end();
   }
 
@@ -402,16 +404,17 @@ export class IrcSession {
   }
 
   /** Sends the reason for an upcoming action, such as a kick, to all nodes, and then calls `then`. The client's next command waits. */
-  shareReason(deed: string, text: string, then: () => void): void {
+  shareReason(action: string, text: string, then: () => void): void {
     const { guestList, clock } = this.context;
     const why = fromIrc(text) ?? '';
-    if (guestList.setReason(deed, why, clock.wallTimeMs()))
-      this.notifyOtherNodes({ kind: 'why', deed, why }, then);
+    if (guestList.setReason(action, why, clock.wallTimeMs()))
+      this.notifyOtherNodes({ kind: 'why', deed: action, why }, then);
     else then();
   }
 
   /** Notifies the other nodes, and then calls `then`. The client's next command waits. */
   notifyOtherNodes(ircEvent: IrcEvent, then: () => void): void {
+    // A later callback goes through `#delayed`, so that `then` runs in the session's next tick.
     let isSynchronous = true;
     this.#pending += 1;
     this.context.otherNodes.broadcast(ircEvent, () => {
@@ -423,8 +426,8 @@ export class IrcSession {
     isSynchronous = false;
   }
 
-  reasonFor(deed: string): string {
-    return this.context.guestList.reasonFor(deed, this.context.clock.wallTimeMs());
+  reasonFor(action: string): string {
+    return this.context.guestList.reasonFor(action, this.context.clock.wallTimeMs());
   }
 
   /** Returns a hostmask such as `ann!ann@conclave`. All nodes agree on it, as bots recognize their owner by it. `an operator` maps to the server's name. */

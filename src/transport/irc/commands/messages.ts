@@ -130,9 +130,9 @@ function sendTo(
     return;
   }
   const written = escapeText(text);
-  const about = command === 'PRIVMSG' ? replyTargetOf(session, target, tags) : null;
+  const repliedTo = command === 'PRIVMSG' ? replyTargetOf(session, target, tags) : null;
   // Pipe command `3` sends an ordinary message.
-  let chatCommand = about === null ? `3|${target}` : `reply|${about}`;
+  let chatCommand = repliedTo === null ? `3|${target}` : `reply|${repliedTo}`;
   if (command === 'NOTICE') chatCommand = `notice|${target}`;
   session.requestAndEcho(
     `${chatCommand}|${written}`,
@@ -163,12 +163,12 @@ function react(session: IrcSession, [target = '']: readonly string[], tags: Tags
     else session.reply('401', target, 'No such nick');
     return;
   }
-  const about = replyTargetOf(session, target, tags);
+  const reactedTo = replyTargetOf(session, target, tags);
   const addedEmoji = tags.get('+draft/react');
   const removedEmoji = tags.get('+draft/unreact');
-  if (about === null || (addedEmoji === undefined && removedEmoji === undefined)) return;
+  if (reactedTo === null || (addedEmoji === undefined && removedEmoji === undefined)) return;
   const chatCommand =
-    addedEmoji === undefined ? `unreact|${about}|${removedEmoji}` : `react|${about}|${addedEmoji}`;
+    addedEmoji === undefined ? `unreact|${reactedTo}|${removedEmoji}` : `react|${reactedTo}|${addedEmoji}`;
   session.request(chatCommand, (reply) => {
     if (reply.code !== 'ok') session.fail('TAGMSG', 'INVALID_REACTION', target, errorText(reply));
   });
@@ -200,6 +200,7 @@ const WORK_PER_LINE = 10;
 /** A position in a conversation, as exclusive message ID bounds for paging backwards (`before`) and forwards (`after`). */
 type HistoryPosition = { readonly before: number; readonly after: number };
 
+/** A search that may pause, and returns the IDs of the lines that it found. */
 type Found = Generator<Pause, readonly MessageId[], undefined>;
 
 /** Reads the history of one conversation, as the session's user sees it. */
@@ -261,6 +262,7 @@ class HistoryReader {
 const ordered = (ids: readonly MessageId[], direction: PageQuery['direction']): readonly MessageId[] =>
   direction === 'after' ? ids : ids.toReversed();
 
+/** The position `*`, which sets no bound in either direction. */
 const END: HistoryPosition = { before: Number.MAX_SAFE_INTEGER, after: 0 };
 
 /** Parses a CHATHISTORY reference: `msgid=18`, `timestamp=2026-…`, or `*`. */
@@ -415,7 +417,8 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
     if (messageMs > low && messageMs < high) found.push({ name, lastMs: messageMs });
   }
   found.sort((one, other) => one.lastMs - other.lastMs);
-  const shown = (times[0] ?? 0) <= (times[1] ?? 0) ? found.slice(0, limit) : found.slice(-limit);
+  const isAscending = (times[0] ?? 0) <= (times[1] ?? 0);
+  const shown = isAscending ? found.slice(0, limit) : found.slice(-limit);
   yield* inBatch(session, ['draft/chathistory-targets'], shown, ({ name, lastMs }) => [
     { command: 'CHATHISTORY', params: ['TARGETS', name, timeTag(lastMs)] },
   ]);
@@ -439,7 +442,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
     return;
   }
   const { context, views, account, nick } = session;
-  const read = { account: nick, conversation: target, timeMs };
+  const readMark = { account: nick, conversation: target, timeMs };
   context.readMarks.raise(nick, target, timeMs);
   const chat = views.chatByName(account, target);
   const after = chat === null ? 0 : reader.positionAt(timeMs).after;
@@ -451,5 +454,5 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   // The chat's own read mark does not move, so the user's other IRC clients are notified from here.
   session.rooms.replyReadMark(target);
   context.localClients.notifyReadMark(session, target);
-  context.otherNodes.broadcast({ kind: 'read', ...read });
+  context.otherNodes.broadcast({ kind: 'read', ...readMark });
 }

@@ -55,6 +55,7 @@ export const peopleCommands: Commands = {
 /** Users belong to no single server, because their clients may be connected to several nodes. */
 const NO_SERVER = '*';
 
+/** The flags of a `WHO` reply: `H` (here) or `G` (gone), the prefix of the user's rank, and `B` for a bot. */
 const flagsOf = (card: PersonCard, rank: string): string =>
   `${awayText(card) === null ? 'H' : 'G'}${rank}${card.isBot ? 'B' : ''}`;
 

@@ -109,11 +109,13 @@ const TOPIC_CHARACTERS = 250;
 const NAME_CHARACTERS = 32;
 export const REAL_NAME_CHARACTERS = 64;
 
-/** The mode letters and member prefixes for a version of the rules. Version 5 added `m`, `t` and `v`. */
-const modesBy = (version: number): Readonly<Record<'rooms' | 'all' | 'named' | 'members', string>> =>
+/** The mode letters and member prefixes for a version of the rules. Version 5 added `m`, `t` and `v`. `withParameter` lists the modes that take a nick or mask. */
+const modesBy = (
+  version: number,
+): Readonly<Record<'rooms' | 'all' | 'withParameter' | 'prefixes', string>> =>
   version < 5
-    ? { rooms: 'ins', all: 'bions', named: 'bo', members: '(o)@' }
-    : { rooms: 'imnst', all: 'bimnostv', named: 'bov', members: '(ov)@+' };
+    ? { rooms: 'ins', all: 'bions', withParameter: 'bo', prefixes: '(o)@' }
+    : { rooms: 'imnst', all: 'bimnostv', withParameter: 'bov', prefixes: '(ov)@+' };
 
 /** Returns the `RPL_ISUPPORT` (005) tokens for a version of the rules. */
 const isupportTokens = (version: number): readonly string[] => [
@@ -135,7 +137,7 @@ const isupportTokens = (version: number): readonly string[] => [
   `NAMELEN=${REAL_NAME_CHARACTERS}`,
   `NETWORK=${NETWORK}`,
   `NICKLEN=${NAME_CHARACTERS}`,
-  `PREFIX=${modesBy(version).members}`,
+  `PREFIX=${modesBy(version).prefixes}`,
   'SAFELIST',
   `TARGMAX=JOIN:,KICK:,NAMES:,NOTICE:${MAX_TARGETS},PART:,PRIVMSG:${MAX_TARGETS},WHOIS:1`,
   `TOPICLEN=${TOPIC_CHARACTERS}`,
@@ -170,8 +172,8 @@ export function greet(session: IrcSession): void {
   session.reply('001', `Welcome to ${NETWORK}, ${nick}`);
   session.reply('002', `Your host is ${server}, running Conclave ${version}`);
   session.reply('003', `This server was started at ${new Date(context.startedAtMs).toISOString()}`);
-  const { all, named } = modesBy(context.chat.rulesVersion);
-  session.reply('004', server, `conclave-${version}`, 'Bi', all, named);
+  const { all, withParameter } = modesBy(context.chat.rulesVersion);
+  session.reply('004', server, `conclave-${version}`, 'Bi', all, withParameter);
   sendIsupport(session);
   if (session.person !== null) userCounts(session);
   motd(session);
@@ -214,7 +216,7 @@ function motd(session: IrcSession): void {
   session.reply('376', 'End of /MOTD command');
 }
 
-/** Builds a command whose optional parameter at index `place` must name this server. */
+/** Builds a command whose optional parameter at `index` must name this server. */
 const serverQuery = (index: number, run: (session: IrcSession) => void): IrcCommand => ({
   when: 'open',
   params: 0,
@@ -328,7 +330,7 @@ const COMMANDS: readonly (readonly [string, string])[] = [
 
 /** The help texts by topic. The first line of each is its title. */
 const HELP = new Map<string, readonly string[]>([
-  ...COMMANDS.map(([typed, does]) => [typed.replace(/ .*/, '').toLowerCase(), [typed, does]] as const),
+  ...COMMANDS.map(([usage, effect]) => [usage.replace(/ .*/, '').toLowerCase(), [usage, effect]] as const),
   [
     '*',
     [

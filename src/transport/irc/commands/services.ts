@@ -79,7 +79,8 @@ interface ServiceCommand {
   /** The command's name, and its aliases from other networks. */
   readonly words: readonly string[];
   /** The arguments as HELP shows them. Null for an unsupported command, which only suggests an alternative. */
-  readonly typed: string | null;
+  readonly usage: string | null;
+  /** The description that HELP shows. */
   readonly does?: string;
   /** The version of the rules that introduced the command. HELP omits it under older rules. */
   readonly since?: number;
@@ -92,19 +93,19 @@ function help({ context }: IrcSession, service: Service, say: ServiceCall['say']
   say(`${service} is part of this server. Type /msg ${service} and one of these:`);
   for (const {
     words: [word = ''],
-    typed,
+    usage,
     does = '',
     since = 0,
   } of SERVICE_COMMANDS[service])
-    if (typed !== null && since <= context.chat.rulesVersion) say(`${word} ${typed}: ${does}`);
+    if (usage !== null && since <= context.chat.rulesVersion) say(`${word} ${usage}: ${does}`);
 }
 
-/** Builds a command that exists on other networks but has no equivalent here. It only replies with `what`. */
-const unsupported = (words: readonly string[], what: string): ServiceCommand => ({
+/** Builds a command that exists on other networks but has no equivalent here. It only replies with `advice`. */
+const unsupported = (words: readonly string[], advice: string): ServiceCommand => ({
   words,
-  typed: null,
+  usage: null,
   for: 'everybody',
-  run: ({ say }) => say(what),
+  run: ({ say }) => say(advice),
 });
 
 /** Prompts a client that is not logged in to identify or register with NickServ. */
@@ -161,8 +162,8 @@ function registerNick({ session, say, rest, words }: ServiceCall): void {
 
 /** Handles `SET PASSWORD old new`. */
 function set({ session, say, words }: ServiceCall): void {
-  const [what = '', old, chosen, ...others] = words;
-  if (!/^PASS(WORD|WD)?$/i.test(what)) say('Only the password can be set here: SET PASSWORD old new');
+  const [setting = '', old, chosen, ...others] = words;
+  if (!/^PASS(WORD|WD)?$/i.test(setting)) say('Only the password can be set here: SET PASSWORD old new');
   else if (old === undefined || chosen === undefined || others.length > 0)
     say('Type your current password and the new one: SET PASSWORD old new');
   else session.request(`password|${old}|${chosen}`, (reply) => say(capitalize(errorText(reply))));
@@ -184,10 +185,10 @@ function info({ session, say, words: [asked = session.nick] }: ServiceCall): voi
     return;
   }
   const { name } = card;
-  const is = accountOf(session, name) === null ? 'a guest' : 'an account';
+  const kind = accountOf(session, name) === null ? 'a guest' : 'an account';
   const away = awayText(card);
   say(
-    `${name} is ${is}, called ${realNameOf(session, card)}`,
+    `${name} is ${kind}, called ${realNameOf(session, card)}`,
     away === null ? `${name} is here` : `${name} is away: ${away}`,
   );
 }
@@ -204,35 +205,35 @@ const MAX_ASKED = 16;
 const NICKSERV_COMMANDS: readonly ServiceCommand[] = [
   {
     words: ['IDENTIFY', 'ID', 'LOGIN', 'AUTH'],
-    typed: '[account] password',
+    usage: '[account] password',
     does: 'logs you in',
     for: 'everybody',
     run: identify,
   },
   {
     words: ['REGISTER'],
-    typed: 'password',
+    usage: 'password',
     does: 'creates an account for your nick',
     for: 'everybody',
     run: registerNick,
   },
   {
     words: ['SET'],
-    typed: 'PASSWORD old new',
+    usage: 'PASSWORD old new',
     does: 'changes your password, and logs out your other clients',
     run: set,
   },
-  { words: ['INFO'], typed: 'nick', does: "shows a user's profile", run: info },
+  { words: ['INFO'], usage: 'nick', does: "shows a user's profile", run: info },
   {
     words: ['GHOST', 'RECOVER', 'REGAIN', 'RELEASE'],
-    typed: 'account password',
+    usage: 'account password',
     does: 'same as IDENTIFY; your other clients stay connected',
     for: 'everybody',
     run: ghost,
   },
   {
     words: ['STATUS'],
-    typed: 'nick',
+    usage: 'nick',
     does: 'for bots: shows whether a user is logged in (3) or a guest (1)',
     run: ({ session, say, words }) => {
       for (const name of words.length === 0 ? [session.nick] : words.slice(0, MAX_ASKED))
@@ -241,7 +242,7 @@ const NICKSERV_COMMANDS: readonly ServiceCommand[] = [
   },
   {
     words: ['ACC'],
-    typed: 'nick',
+    usage: 'nick',
     does: 'same as STATUS, in another format',
     run: ({ session, say, words: [name = session.nick] }) => say(`${name} ACC ${levelOf(session, name)}`),
   },
@@ -293,9 +294,9 @@ const LIST_CHARACTERS = 400;
 function operators({ session, say, words: [name = ''] }: ServiceCall): void {
   const members = session.rooms.members(name);
   session.chargeWork(members.length);
-  const some = members.filter((it) => prefixOf(it) !== '').map((it) => it.name);
-  if (some.length === 0) say(`You are not in ${name}`);
-  for (const line of inLines(some, ' ', LIST_CHARACTERS)) say(`Operators of ${name}: ${line}`);
+  const names = members.filter((it) => prefixOf(it) !== '').map((it) => it.name);
+  if (names.length === 0) say(`You are not in ${name}`);
+  for (const line of inLines(names, ' ', LIST_CHARACTERS)) say(`Operators of ${name}: ${line}`);
 }
 
 function inviteTo({ session, say, words: [room = '', name] }: ServiceCall): void {
@@ -319,8 +320,8 @@ function talk({ session, say, words }: ServiceCall): void {
     });
 }
 
-function setRoom({ session, say, words: [room = '', what = '', name = ''] }: ServiceCall): void {
-  if (!/^(FOUNDER|OWNER)$/i.test(what) || name === '')
+function setRoom({ session, say, words: [room = '', setting = '', name = ''] }: ServiceCall): void {
+  if (!/^(FOUNDER|OWNER)$/i.test(setting) || name === '')
     say('Use /mode, /topic and /invite to configure a room. To transfer it: SET #room FOUNDER nick');
   else session.requestAndEcho(`owner|${room}|${name}`, (reply) => say(capitalize(errorText(reply))));
 }
@@ -328,44 +329,44 @@ function setRoom({ session, say, words: [room = '', what = '', name = ''] }: Ser
 const CHANSERV_COMMANDS: readonly ServiceCommand[] = [
   {
     words: ['OP'],
-    typed: '#room [nick]',
+    usage: '#room [nick]',
     does: 'makes a member an operator, like /mode +o',
     run: modeOf('+o'),
   },
-  { words: ['DEOP'], typed: '#room [nick]', does: 'undoes OP', run: modeOf('-o') },
+  { words: ['DEOP'], usage: '#room [nick]', does: 'undoes OP', run: modeOf('-o') },
   {
     words: ['VOICE'],
-    typed: '#room [nick]',
+    usage: '#room [nick]',
     does: 'lets a member post despite +m',
     since: 5,
     run: modeOf('+v'),
   },
-  { words: ['DEVOICE'], typed: '#room [nick]', does: 'undoes VOICE', since: 5, run: modeOf('-v') },
+  { words: ['DEVOICE'], usage: '#room [nick]', does: 'undoes VOICE', since: 5, run: modeOf('-v') },
   {
     words: ['KICK'],
-    typed: '#room nick [why]',
+    usage: '#room nick [why]',
     does: 'removes a member',
     run: ({ session, words: [room = '', name = '', ...why] }) => kick(session, [room, name, why.join(' ')]),
   },
-  { words: ['BAN', 'AKICK'], typed: '#room nick', does: 'bans a user', run: modeOf('+b') },
-  { words: ['UNBAN'], typed: '#room nick', does: 'lifts a ban', run: modeOf('-b') },
-  { words: ['INVITE'], typed: '#room nick', does: 'invites a user', run: inviteTo },
+  { words: ['BAN', 'AKICK'], usage: '#room nick', does: 'bans a user', run: modeOf('+b') },
+  { words: ['UNBAN'], usage: '#room nick', does: 'lifts a ban', run: modeOf('-b') },
+  { words: ['INVITE'], usage: '#room nick', does: 'invites a user', run: inviteTo },
   {
     words: ['TOPIC'],
-    typed: '#room text',
+    usage: '#room text',
     does: 'sets the topic',
     run: ({ session, words: [room = '', ...text] }) => topic(session, [room, text.join(' ')]),
   },
   {
     words: ['TALK'],
-    typed: 'nick nick',
+    usage: 'nick nick',
     does: 'starts a group conversation',
     since: 5,
     run: talk,
   },
-  { words: ['INFO', 'STATUS'], typed: '#room', does: 'shows the owner and settings', run: roomInfo },
-  { words: ['ACCESS', 'FLAGS', 'LIST'], typed: '#room', does: 'lists the operators', run: operators },
-  { words: ['SET'], typed: '#room FOUNDER nick', does: 'transfers the room to another member', run: setRoom },
+  { words: ['INFO', 'STATUS'], usage: '#room', does: 'shows the owner and settings', run: roomInfo },
+  { words: ['ACCESS', 'FLAGS', 'LIST'], usage: '#room', does: 'lists the operators', run: operators },
+  { words: ['SET'], usage: '#room FOUNDER nick', does: 'transfers the room to another member', run: setRoom },
   unsupported(['REGISTER'], 'Rooms need no registration. To create and own one, /join a new name'),
   unsupported(['DROP'], 'A room is deleted when its last member leaves'),
 ];
