@@ -154,7 +154,12 @@ export class AccountMail {
     return 'sent';
   }
 
-  #sendPasswordLink({ id, mail, languages, credentialVersion: requested = Infinity }: ResetRequest): void {
+  #sendPasswordLink({
+    id,
+    mail,
+    languages,
+    credentialVersion: versionAtRequest = Infinity,
+  }: ResetRequest): void {
     const [key, site] = [this.#parts.key(), this.#parts.site()];
     const owner = this.#parts.views.people()?.withMail(mail) ?? null;
     const credential = owner === null ? undefined : this.#parts.views.credentialById(`${owner.name}123`);
@@ -164,7 +169,7 @@ export class AccountMail {
       owner === null ||
       credential === undefined ||
       // Another node has sent the link, and the user has already used it.
-      credential.credentialVersion > requested ||
+      credential.credentialVersion > versionAtRequest ||
       !mayHavePassword(owner)
     )
       return this.resets.forget(id);
@@ -212,13 +217,13 @@ export class AccountMail {
   }
 
   /** Queues an email. Returns false if the queue is full. */
-  #queue(it: QueuedEmail): boolean {
+  #queue(queued: QueuedEmail): boolean {
     if (this.#unfinished >= MAX_WAITING) {
       this.#parts.warn(`an email was dropped: ${MAX_WAITING} others are waiting for the mail server`, 'lost');
       return false;
     }
     this.#unfinished += 1;
-    this.#enqueueAttempt({ ...it, email: { id: randomUUID(), ...it.email } });
+    this.#enqueueAttempt({ ...queued, email: { id: randomUUID(), ...queued.email } });
     return true;
   }
 
@@ -239,8 +244,8 @@ export class AccountMail {
     }
   }
 
-  #enqueueAttempt(it: QueuedEmail): void {
-    this.#waiting.push(it);
+  #enqueueAttempt(queued: QueuedEmail): void {
+    this.#waiting.push(queued);
     this.#sendNext();
   }
 
@@ -286,7 +291,7 @@ export class AccountMail {
 
   /**
    * Checks that email is on, and charges the rate limits. Returns the signing key and the site, or the reason not to send.
-   * @param requester the requester's key in `paces`.
+   * @param requester the requester's key in `limiter`.
    */
   #checkAndCharge(
     mail: string,

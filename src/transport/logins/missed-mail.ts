@@ -150,14 +150,18 @@ export class MissedMail {
       return;
     }
     const [page, unsubscribeUrl] = [site(), unsubscribeUrlOf(account)];
+    // The shortest queue.
     const lane = this.#lanes.reduce((a, b) => (b.length < a.length ? b : a));
     const isFull = lane.length * MAX_CONCURRENT >= MAX_QUEUED;
     if (nowMs() < absent.mailAtMs || isFull || page === null || unsubscribeUrl === null) return;
     absent.mailAtMs = Number.POSITIVE_INFINITY;
     const email = { ...reminderFor(person, missed, page, unsubscribeUrl), id: absent.id };
-    if (lane.push(() => this.#mail(absent, account, missed.upTo, email)) === 1) void drain(lane);
+    const wasIdle = lane.length === 0;
+    lane.push(() => this.#mail(absent, account, missed.upTo, email));
+    if (wasIdle) void drain(lane);
   }
 
+  /** Sends one reminder. If the server refused it for good before the claim, it is recorded anyway, so that no node tries again. */
   async #mail(absent: Absent, account: AccountIndex, upTo: MessageId, email: Email): Promise<void> {
     const { send, nowMs } = this.#parts;
     if (this.#absent.get(account) !== absent) return;

@@ -63,7 +63,7 @@ export class ProviderClient {
   readonly #wallTimeMs: () => number;
   #discovered: {
     /** The issuer that the cached discovery document belongs to. */
-    readonly by: string;
+    readonly issuer: string;
     readonly sinceMs: number;
     readonly server: Oidc.ServerMetadata;
   } | null = null;
@@ -140,13 +140,14 @@ export class ProviderClient {
     const idToken = tokens.claims();
     if (idToken === undefined) throw new ProviderError('refused', 'the provider sent no ID token');
     const [oidc, config] = await Promise.all([library(), this.#configOf(provider)]);
-    const canDoWithout = isSufficient(idToken, provider);
-    const isComplete = canDoWithout && (provider.mail === 'trusted' || verifiedClaim(idToken) !== undefined);
+    const isUserInfoOptional = isSufficient(idToken, provider);
+    const isComplete =
+      isUserInfoOptional && (provider.mail === 'trusted' || verifiedClaim(idToken) !== undefined);
     if (isComplete || config.serverMetadata().userinfo_endpoint === undefined) return idToken;
     try {
       return mergeClaims(idToken, await oidc.fetchUserInfo(config, tokens.access_token, idToken.sub));
     } catch (error) {
-      if (canDoWithout) return idToken;
+      if (isUserInfoOptional) return idToken;
       throw error;
     }
   }
@@ -159,6 +160,7 @@ export class ProviderClient {
   ): ReturnType<typeof Oidc.authorizationCodeGrant> {
     const [oidc, server] = await Promise.all([library(), this.#metadataOf(provider)]);
     const { token_endpoint_auth_methods_supported: offered = ['client_secret_basic'] } = server;
+    // The method that worked last goes first, then those that the provider offers, then the rest.
     const rank = (it: ClientAuth): number => (it === this.#clientAuth ? 0 : offered.includes(it) ? 1 : 2);
     const methods = DIFFERENCES.clientAuth.variants.toSorted((a, b) => rank(a) - rank(b));
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
@@ -255,16 +257,16 @@ export class ProviderClient {
 
   /** Returns the provider's cached discovery document. A stale one is used while the provider does not respond. */
   async #metadataOf({ issuer, client }: Provider): Promise<Oidc.ServerMetadata> {
-    const before = this.#discovered?.by === issuer ? this.#discovered : null;
-    if (before !== null && this.#nowMs() - before.sinceMs < DISCOVERY_TTL_MS) return before.server;
+    const cached = this.#discovered?.issuer === issuer ? this.#discovered : null;
+    if (cached !== null && this.#nowMs() - cached.sinceMs < DISCOVERY_TTL_MS) return cached.server;
     try {
       const server = await this.#discover(issuer, client);
-      this.#discovered = { by: issuer, sinceMs: this.#nowMs(), server };
+      this.#discovered = { issuer, sinceMs: this.#nowMs(), server };
       return server;
     } catch (error) {
-      if (before !== null) {
-        this.#discovered = { ...before, sinceMs: this.#nowMs() - DISCOVERY_TTL_MS + RETRY_AFTER_MS };
-        return before.server;
+      if (cached !== null) {
+        this.#discovered = { ...cached, sinceMs: this.#nowMs() - DISCOVERY_TTL_MS + RETRY_AFTER_MS };
+        return cached.server;
       }
       throw asProviderError(error);
     }
@@ -302,6 +304,7 @@ function authBy(
   return (_server, _client, _body, headers) => headers.set('authorization', `Basic ${credentials}`);
 }
 
+/** The cause of the library's error for a discovery document (`body`) with an unexpected value in `attribute`. */
 interface Mismatch {
   readonly attribute?: string;
   readonly body?: Oidc.ServerMetadata;

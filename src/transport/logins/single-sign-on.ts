@@ -192,13 +192,10 @@ export class SingleSignOn {
 
   /** Joins sealed sign-ins into a cookie, and drops those that do not fit. */
   #cookieWith(sealed: readonly string[]): Omit<SignInRedirect, 'url'> {
-    const cookie = sealed
-      .slice(0, MAX_TABS)
-      .reduce(
-        (all, it) =>
-          all === '' ? it : all.length + it.length < MAX_COOKIE_CHARACTERS ? `${all}.${it}` : all,
-        '',
-      );
+    let cookie = '';
+    for (const signIn of sealed.slice(0, MAX_TABS))
+      if (cookie === '') cookie = signIn;
+      else if (cookie.length + signIn.length < MAX_COOKIE_CHARACTERS) cookie += `.${signIn}`;
     const by = this.#requireSettings().site.startsWith('https:') ? 'https' : 'http';
     return { cookie, ageMs: cookie === '' ? 0 : SIGN_IN_TIMEOUT_MS, by };
   }
