@@ -107,26 +107,26 @@ export class IncomingLinks {
 
   #accept(socket: Socket): void {
     const remote = `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`;
-    const closed = (why: string): void =>
+    const reportClosed = (why: string): void =>
       this.#options.observe({ kind: 'closed-incoming', peer: null, remote, why });
     if (this.#ungreeted.size + this.#unauthenticated.size >= MAX_UNGREETED) this.#evictOldest();
     this.#lastSequence += 1;
     const sequence = this.#lastSequence;
     const { openingMs } = this.#options.timeouts ?? PEER_TIMEOUTS;
-    const leave = (why: string): void => {
+    const drop = (why: string): void => {
       clearTimeout(authTimer);
-      if (this.#unauthenticated.delete(socket)) closed(why);
+      if (this.#unauthenticated.delete(socket)) reportClosed(why);
       socket.destroy();
     };
-    const authTimer = setTimeout(() => leave(`did not authenticate within ${openingMs} ms`), openingMs);
-    const gone = (): void => leave('disconnected before it authenticated');
-    this.#unauthenticated.set(socket, leave);
-    socket.once('close', gone);
+    const authTimer = setTimeout(() => drop(`did not authenticate within ${openingMs} ms`), openingMs);
+    const onClose = (): void => drop('disconnected before it authenticated');
+    this.#unauthenticated.set(socket, drop);
+    socket.once('close', onClose);
     const { secretAdvice } = this.#options;
     const needsSecret = `${NEEDS_SECRET}${secretAdvice === undefined ? `. ${COPY_SECRET}` : `: ${secretAdvice}`}`;
     secureConnection(socket, this.#credentials, needsSecret, (entry) => {
       clearTimeout(authTimer);
-      socket.off('close', gone);
+      socket.off('close', onClose);
       this.#unauthenticated.delete(socket);
       this.#enter(entry, sequence, remote);
     });
@@ -202,10 +202,12 @@ interface IncomingConnectionEvents {
 }
 
 type State =
+  /** It has not identified itself yet. */
   | { readonly kind: 'stranger' }
   /** It was refused, and has some time to read the reason. */
   | { readonly kind: 'refused' }
   | { readonly kind: 'peer'; readonly id: NodeId }
+  /** A second connection of the peer, on which heartbeats overtake a backlog on its main connection. */
   | { readonly kind: 'heartbeats'; readonly main: IncomingConnection }
   | { readonly kind: 'over' };
 

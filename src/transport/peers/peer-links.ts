@@ -314,11 +314,11 @@ class OutgoingLink {
   }
 
   #ended(end: ConnectionEnd, target: DialTarget): void {
-    const again = this.#redialDelay(end, target);
-    this.#state = again === 'at-once' ? this.#dial() : this.#waitToDial(again);
+    const delay = this.#redialDelay(end, target);
+    this.#state = delay === 'at-once' ? this.#dial() : this.#waitToDial(delay);
     if (end.kind === 'lost') this.#reportLost(end.why);
     else this.#failed.push(end);
-    if (again !== 'at-once') this.#reportFailed();
+    if (delay !== 'at-once') this.#reportFailed();
   }
 
   #waitToDial(ms: number): LinkState {

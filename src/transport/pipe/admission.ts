@@ -42,11 +42,11 @@ export class ConnectionLimits {
 
   /** Handles bytes of a socket that is not admitted yet. Once the PROXY header is complete, returns the bytes after it. */
   received(socket: SocketId, bytes: Uint8Array): Uint8Array | null {
-    const introduced = this.#proxyHandshakes.received(socket, bytes);
-    if (introduced === 'none') this.#refuse(socket, NO_PROXY_HEADER);
-    if (introduced === null || introduced === 'none') return null;
-    this.#enter(socket, introduced.listener, introduced.address);
-    return introduced.rest;
+    const client = this.#proxyHandshakes.received(socket, bytes);
+    if (client === 'none') this.#refuse(socket, NO_PROXY_HEADER);
+    if (client === null || client === 'none') return null;
+    this.#enter(socket, client.listener, client.address);
+    return client.rest;
   }
 
   /** Forgets a socket that has ended or closed. Returns whether its PROXY header was still missing. */

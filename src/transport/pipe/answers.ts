@@ -38,6 +38,7 @@ const PIECES_PER_TURN = 16;
 
 /** How many steps a name list runs before it yields. A step takes about 0.1 microseconds. */
 const LIST_STEPS = 2_500;
+/** The cost in steps of one instruction of a compiled pattern, and of compiling a pattern. */
 const STEPS_PER_INSTRUCTION = 5;
 const COMPILING_STEPS = 10_000;
 
@@ -231,6 +232,7 @@ export class Answers {
     });
   }
 
+  /** Computes the answer to a question, and yields its text in pieces. An empty piece only marks a point at which it may pause. */
   *#answer(
     connection: Connection,
     { tag }: PendingRequest,
@@ -254,14 +256,16 @@ export class Answers {
       watchPeople: (wanted) => (connection.watchesPeople = wanted === 'on'),
       watchActivity: () => (connection.watchesActivity = true),
     };
+    // The only question that the node answers itself here is the one for the Web Push key.
     const declared = ANSWERS.get(question.kind);
     const answering = typeof declared === 'function' ? declared(asker, question) : this.#pushKey();
-    let answer = Symbol.iterator in answering ? answering.next() : { done: true as const, value: answering };
-    for (; answer.done !== true; answer = (answering as Generator<Pause, Answer>).next()) {
-      if (answer.value?.isDone === false) this.#awaited = answer.value;
+    // `answering` is either the finished answer, or a generator that pauses until it returns the answer.
+    let step = Symbol.iterator in answering ? answering.next() : { done: true as const, value: answering };
+    for (; step.done !== true; step = (answering as Generator<Pause, Answer>).next()) {
+      if (step.value?.isDone === false) this.#awaited = step.value;
       yield '';
     }
-    const { value } = answer;
+    const { value } = step;
     if ('refused' in value) return conversationReply(refused(value.refused, value.subject));
     return yield* textOf(tag, linesOf(value, reader));
   }

@@ -8,6 +8,7 @@ const SHORTEST_READ_MS = 0.5;
 /** Without the table, bytes count as arrived if the connection is still open after this time. */
 const BREAKS_WITHIN_MS = 100;
 
+/** A socket whose acknowledged bytes are to be checked. */
 interface Followed {
   readonly tcp: Socket;
   /** `takenBytes`: how many bytes the kernel has accepted in total. */
@@ -26,7 +27,9 @@ export class Arrivals {
   readonly #followed = new Set<SocketId>();
   /** Sockets that were missing from the table at their last read. */
   readonly #unlisted = new WeakSet<Socket>();
+  /** The scheduled read of the table; null if there is none. */
   #next: { readonly atMs: number; readonly timer: NodeJS.Timeout | undefined } | null = null;
+  /** When the last read ended, and how long it took. */
   #last = { endedMs: 0, tookMs: 0 };
 
   constructor(find: (id: SocketId) => Followed | undefined, onArrived: OnArrived) {
@@ -71,6 +74,7 @@ export class Arrivals {
         this.#unlisted.delete(tcp);
         this.#onArrived(id, takenBytes - entry.bytes, entry.hasEnded ? 'ended' : 'open');
       } else if (table === null || this.#unlisted.has(tcp)) {
+        // There is no table, or the socket was missing from it twice.
         const arrived = (): void => this.#onArrived(id, takenBytes, 'open');
         setTimeout(() => ifOpen(tcp, arrived), BREAKS_WITHIN_MS).unref();
       } else {

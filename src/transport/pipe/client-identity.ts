@@ -148,8 +148,8 @@ export class Attachments {
     const { views } = this.#service.context;
     for (const pending of this.#reserved.keys()) if (pending.isSettled) this.#reserved.delete(pending);
     // A user's clients may connect at the same moment, as after a node failure. They need different slots, or one would disconnect the other.
-    const given = new Set(this.#reserved.values());
-    const unreserved = all.filter(({ key }) => !given.has(key));
+    const reservedKeys = new Set(this.#reserved.values());
+    const unreserved = all.filter(({ key }) => !reservedKeys.has(key));
     const free = unreserved.find(({ key }) => views.client(key)?.isConnected !== true);
     const [oldest] = unreserved.toSorted(
       (one, other) => (views.client(one.key)?.lastUse ?? 0) - (views.client(other.key)?.lastUse ?? 0),

@@ -52,10 +52,10 @@ export class Deliveries {
   *beforeTakeover(pending: PendingRequest, account: AccountIndex): Steps<void> {
     const { views, node, clock } = this.#service.context;
     const { connection } = pending;
-    const at = connection.isDevice ? null : views.plainLoginOf(account);
-    if (at === null || sameConnection(at, { node, number: connection.number })) return;
+    const previous = connection.isDevice ? null : views.plainLoginOf(account);
+    if (previous === null || sameConnection(previous, { node, number: connection.number })) return;
     const isConfirmed = (): boolean => {
-      const view = views.connection(at.node, at.number);
+      const view = views.connection(previous.node, previous.number);
       return view?.account?.index !== account || view.inFlightAfter(0, 1).length === 0;
     };
     if (isConfirmed()) return;

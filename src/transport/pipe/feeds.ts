@@ -30,7 +30,7 @@ export interface Feed {
   /** A suspended read that waits for the history file. The other fields do not change until it has finished. */
   loading: {
     readonly views: ConversationViews;
-    readonly view: Generator<Pause, unknown>;
+    readonly reading: Generator<Pause, unknown>;
     readonly reads: PendingReads;
   } | null;
 }
@@ -49,6 +49,7 @@ const feedFrom = (account: number, upTo: number, mayHaveGap: boolean): Feed => (
  */
 export class Feeds {
   readonly #service: PipeService;
+  /** The argument `mayBlock` of the current call of `send`. */
   #mayBlock = false;
 
   constructor(service: PipeService) {
@@ -104,6 +105,7 @@ export class Feeds {
         this.#service.writes.write(connection, gapNotice(upTo, views.last));
       }
     }
+    // From the gap, send only the messages that are still in the mailbox.
     const { gap } = feed;
     if (gap !== null) {
       if (this.#isFull(connection)) return 'held';
@@ -174,13 +176,13 @@ export class Feeds {
     // Discard the suspended read if a snapshot has replaced the state.
     const loading = feed.loading?.views === views ? feed.loading : null;
     if (loading?.reads.isDone === false && !this.#mayBlock) return null;
-    const view = (loading?.view as Generator<Pause, Result> | undefined) ?? begin();
+    const reading = (loading?.reading as Generator<Pause, Result> | undefined) ?? begin();
     feed.loading = null;
     for (;;) {
-      const { done, value } = view.next();
+      const { done, value } = reading.next();
       if (done === true) return value;
       if (value === undefined || value.isDone || this.#mayBlock) continue;
-      feed.loading = { views, view, reads: value };
+      feed.loading = { views, reading, reads: value };
       value.whenDone(() => this.#service.pushes.markStale(connection));
       return null;
     }

@@ -27,7 +27,7 @@ export class PasswordJobs {
   readonly #scheduler = new PasswordScheduler();
   /** Running jobs and their start times. */
   readonly #running = new Map<PasswordJobId, number>();
-  #last = 0;
+  #lastJobId = 0;
   #averageMs = FIRST_GUESS_MS;
   #positionsSentAtMs = Number.NEGATIVE_INFINITY;
 
@@ -37,8 +37,8 @@ export class PasswordJobs {
 
   /** Queues a password to be hashed or checked. A connection has one job at a time. */
   enqueue(task: PasswordTask): void {
-    this.#last += 1;
-    const job = passwordJobId(this.#last);
+    this.#lastJobId += 1;
+    const job = passwordJobId(this.#lastJobId);
     task.pending.progress = { kind: 'hashing', job };
     this.#open.set(job, task);
     const passwordHash = task.credential?.passwordHash ?? null;
@@ -58,19 +58,19 @@ export class PasswordJobs {
   tick(nowMs: number): void {
     if (nowMs - this.#positionsSentAtMs < POSITION_EVERY_MS || this.#open.size === this.#running.size) return;
     this.#positionsSentAtMs = nowMs;
-    let place = 0;
+    let position = 0;
     for (const job of this.#scheduler.inOrder()) {
-      place += 1;
+      position += 1;
       const task = this.#open.get(job);
-      if (task !== undefined) this.#sendPosition(task.pending.connection, place);
+      if (task !== undefined) this.#sendPosition(task.pending.connection, position);
     }
   }
 
   /** Sends the queue position. The reported position never gets worse, even if a job from another address moves ahead. */
-  #sendPosition(connection: Connection, place: number): void {
+  #sendPosition(connection: Connection, position: number): void {
     if (!connection.wantsQueuePosition || connection.phase.kind !== 'open' || connection.isMidReply) return;
-    connection.sentQueuePosition = Math.min(connection.sentQueuePosition, place);
-    const seconds = Math.ceil((place * this.#averageMs) / this.#threads / 1_000);
+    connection.sentQueuePosition = Math.min(connection.sentQueuePosition, position);
+    const seconds = Math.ceil((position * this.#averageMs) / this.#threads / 1_000);
     this.#service.writes.write(connection, queuePositionNotice(connection.sentQueuePosition, seconds));
   }
 
@@ -149,9 +149,9 @@ class RoundRobin {
 
   remove(address: string, job: PasswordJobId): 'removed' | 'not-here' {
     const jobs = this.#byAddress.get(address);
-    const place = jobs?.indexOf(job) ?? -1;
-    if (jobs === undefined || place < 0) return 'not-here';
-    jobs.splice(place, 1);
+    const index = jobs?.indexOf(job) ?? -1;
+    if (jobs === undefined || index < 0) return 'not-here';
+    jobs.splice(index, 1);
     if (jobs.length === 0) this.#byAddress.delete(address);
     return 'removed';
   }
@@ -196,24 +196,24 @@ class PasswordScheduler {
   readonly #right = new RoundRobin('oldest');
   readonly #wrong = new RoundRobin('oldest');
   /** The classes in rotation order. */
-  #kinds = [this.#newcomers, this.#patient, this.#right, this.#wrong];
+  #classQueues = [this.#newcomers, this.#patient, this.#right, this.#wrong];
 
   add(connection: Connection, job: PasswordJobId): void {
-    this.#kindOf(connection).add(connection.addressKey, job);
+    this.#queueOf(connection).add(connection.addressKey, job);
   }
 
   /** Removes the job if it is still queued. */
-  remove({ addressKey: place }: Connection, job: PasswordJobId): 'removed' | 'not-here' {
-    const wasIn = this.#kinds.find((kind) => kind.remove(place, job) === 'removed');
+  remove({ addressKey }: Connection, job: PasswordJobId): 'removed' | 'not-here' {
+    const wasIn = this.#classQueues.find((queue) => queue.remove(addressKey, job) === 'removed');
     return wasIn === undefined ? 'not-here' : 'removed';
   }
 
   /** Dequeues the next job. */
   next(): PasswordJobId | undefined {
-    for (const kind of this.#kinds) {
-      const job = kind.next();
+    for (const queue of this.#classQueues) {
+      const job = queue.next();
       if (job === undefined) continue;
-      this.#kinds = [...this.#kinds.filter((other) => other !== kind), kind];
+      this.#classQueues = [...this.#classQueues.filter((other) => other !== queue), queue];
       return job;
     }
     return undefined;
@@ -221,20 +221,20 @@ class PasswordScheduler {
 
   /** Yields the queued jobs in the order in which they would run. */
   *inOrder(): Generator<PasswordJobId> {
-    let waiting = this.#kinds.map((kind) => kind.inOrder());
+    let waiting = this.#classQueues.map((queue) => queue.inOrder());
     while (waiting.length > 0) {
       const others: Generator<PasswordJobId>[] = [];
-      for (const kind of waiting) {
-        const job = kind.next();
+      for (const queue of waiting) {
+        const job = queue.next();
         if (job.done === true) continue;
         yield job.value;
-        others.push(kind);
+        others.push(queue);
       }
       waiting = others;
     }
   }
 
-  #kindOf({ lastPassword, outbox, wantsQueuePosition }: Connection): RoundRobin {
+  #queueOf({ lastPassword, outbox, wantsQueuePosition }: Connection): RoundRobin {
     if (lastPassword === 'wrong' || outbox.isAbandoned) return this.#wrong;
     if (lastPassword === 'right') return this.#right;
     return wantsQueuePosition ? this.#patient : this.#newcomers;

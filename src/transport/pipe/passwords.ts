@@ -109,13 +109,13 @@ export class PasswordRequests {
       return yield* runner.submitAndWait(pending, { kind: 'log-in-app', id, key, after: 0 });
     }
     // Password reset: `0|id|ticket|new`, where the ticket comes from an emailed link.
-    const [ticket, renewed] = splitAt(typed ?? '', '|');
+    const [ticket, newPassword] = splitAt(typed ?? '', '|');
     const link = context.accountMail?.verifyResetTicket(ticket) ?? null;
     if (link !== null && credential?.account === link.account) {
       const { account } = credential;
       const { credentialVersion } = link;
-      if (renewed === '') return conversationReply(refused('choose-password', nameOfId(id)));
-      return yield* this.#submitNewPassword(pending, nameOfId(id), renewed, (passwordHash) => {
+      if (newPassword === '') return conversationReply(refused('choose-password', nameOfId(id)));
+      return yield* this.#submitNewPassword(pending, nameOfId(id), newPassword, (passwordHash) => {
         return { kind: 'renew-password', account, credentialVersion, passwordHash };
       });
     }
@@ -180,11 +180,11 @@ export class PasswordRequests {
     let proof: LoginProof = { kind: 'none' };
     if (credential !== undefined && credential.passwordHash !== null) {
       let found: 'right' | 'wrong' = 'wrong';
-      for (let place = 0; found === 'wrong' && place < Math.max(1, cuts.length); place += 1) {
-        cut = cuts[place] ?? 0;
+      for (let attempt = 0; found === 'wrong' && attempt < Math.max(1, cuts.length); attempt += 1) {
+        cut = cuts[attempt] ?? 0;
         const guess = { id, password: typed.slice(0, cut), credential };
-        const isLast = place + 1 >= cuts.length;
-        found = yield* this.#check(pending, isLast ? guess : { ...guess, series: 'begins' });
+        const isLast = attempt + 1 >= cuts.length;
+        found = yield* this.#check(pending, isLast ? guess : { ...guess, hasMoreAttempts: true });
       }
       proof = proofOf(credential, found);
       if (found === 'wrong')
@@ -259,13 +259,16 @@ export class PasswordRequests {
     );
   }
 
-  #check(pending: PendingRequest, { id, password, credential, series }: Guess): Steps<'right' | 'wrong'> {
+  #check(
+    pending: PendingRequest,
+    { id, password, credential, hasMoreAttempts = false }: Guess,
+  ): Steps<'right' | 'wrong'> {
     const { context, reports, runner } = this.#service;
     const { connection } = pending;
     const { account } = credential;
     return wait((done) => {
-      const place = this.#throttleKey(connection, credential);
-      const waitMs = this.#throttle.waitMs(place, account, context.clock.nowMs());
+      const throttleKey = this.#throttleKey(connection, credential);
+      const waitMs = this.#throttle.waitMs(throttleKey, account, context.clock.nowMs());
       if (waitMs > 0) return runner.refuseAsBusy(connection, pending, guessedTooOften(waitMs));
       this.#enqueue({
         pending,
@@ -273,10 +276,15 @@ export class PasswordRequests {
         credential,
         onAnswer: (answer) => {
           if (answer.kind !== 'checked') return;
-          if (answer.matches) this.#throttle.recordSuccess(place, account);
-          else if (series !== 'begins') {
+          if (answer.matches) this.#throttle.recordSuccess(throttleKey, account);
+          else if (!hasMoreAttempts) {
             const nowMs = context.clock.nowMs();
-            reports.loginFailed(connection, id, this.#throttle.recordFailure(place, account, nowMs), nowMs);
+            reports.loginFailed(
+              connection,
+              id,
+              this.#throttle.recordFailure(throttleKey, account, nowMs),
+              nowMs,
+            );
           }
           done(answer.matches ? 'right' : 'wrong');
         },
@@ -297,10 +305,10 @@ export class PasswordRequests {
    * Returns the key for login throttling. A client that has logged in to the account before gets its own key, so guessing from its address does not
    * lock it out.
    */
-  #throttleKey({ role, addressKey: place }: Connection, { account }: CredentialView): string {
-    if (role.kind !== 'client') return place;
+  #throttleKey({ role, addressKey }: Connection, { account }: CredentialView): string {
+    if (role.kind !== 'client') return addressKey;
     const client = clientKeyOf(role.clientId);
-    return this.#service.context.views.isOwnClient(client, account) ? client : place;
+    return this.#service.context.views.isOwnClient(client, account) ? client : addressKey;
   }
 }
 
@@ -338,8 +346,8 @@ interface Guess {
   readonly id: string;
   readonly password: string;
   readonly credential: CredentialView;
-  /** `begins`: more attempts follow for the same line, and together they count as one guess. */
-  readonly series?: 'begins';
+  /** Whether more attempts follow for the same line. Together they count as one guess. */
+  readonly hasMoreAttempts?: boolean;
 }
 
 const proofOf = ({ account, credentialVersion }: CredentialView, found: 'right' | 'wrong'): LoginProof => ({
@@ -375,17 +383,18 @@ export function* mail(
 ): Steps {
   const { typed } = request;
   if (typed === '') return yield* runner.submitAndWait(pending, { kind: 'mail' });
-  const { number, addressKey: place, listener } = pending.connection;
+  const { number, addressKey, listener } = pending.connection;
   const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
   // An app password must not set the address, because the address can reset the password.
   if (app !== '') return conversationReply(refused('only-logs-in', app));
   const sent =
     account === null
-      ? context.accountMail?.requestPasswordReset(typed, place, listener.languages)
+      ? context.accountMail?.requestPasswordReset(typed, addressKey, listener.languages)
       : context.accountMail?.confirm(account, typed, listener.languages);
   return REPLIES[sent ?? 'off'](typed, account === null ? 'stranger' : 'person');
 }
 
+/** The replies to `mail`, by outcome. A `person` is logged in, and a `stranger` is not. */
 const REPLIES = {
   sent: (mail: string, who: 'person' | 'stranger') =>
     oneLine(

@@ -129,6 +129,7 @@ export class Pushes {
     if (this.#check(connection, 'all') === 'replaced') this.markStale(connection);
   }
 
+  /** Writes the connection's logout notice, pushes and lines. Returns `replaced` if its client has moved to another connection. */
   #check(connection: Connection, lines: 'some' | 'all' = 'some'): 'replaced' | 'current' {
     const { phase, outbox } = connection;
     if (phase.kind !== 'open' && phase.kind !== 'finishing') return 'current';
@@ -146,6 +147,7 @@ export class Pushes {
   }
 
   #noticeLogout(connection: Connection, view: ConnectionView): void {
+    // The notice names the app password of the login that has ended.
     const { app } = connection;
     connection.app = view.app;
     if (view.loggedOutBecause === connection.loggedOutBecause) return;
@@ -181,7 +183,7 @@ export class Pushes {
     const items = view.inFlightAfter(connection.pushedOrdinal, BATCH);
     for (const item of items) {
       if (skipIfCarried(connection, item, item.message.id)) continue;
-      // A client that has ended its input may be gone. It only gets the messages that it collected, and the pushes before them.
+      // A client that has ended its input may be gone. It only gets the messages that it collected (read from its mailbox), and the pushes before them.
       if (mayBeGone(connection) && connection.carriedByReply.size === 0) return 'done';
       // A pending reply will carry this message. It is only pushed if that reply fails.
       if (item.by === 'collect' && connection.openCollects > 0) return 'wait';
@@ -329,16 +331,16 @@ export class ChangeNotices {
       if (name !== null) yield profileNotice(`${name}${what}`);
     }
     const format = isProgram ? presenceNotice : presenceLine;
-    const known = this.#presence.get(changes) ?? new Map<typeof presenceLine, string>();
-    this.#presence.set(changes, known);
-    let text = known.get(format);
+    const textByFormat = this.#presence.get(changes) ?? new Map<typeof presenceLine, string>();
+    this.#presence.set(changes, textByFormat);
+    let text = textByFormat.get(format);
     if (text === undefined) {
       const names = Array.from(changes.presence, (it) => ({
         name: views.nameOf(it),
         isOnline: views.isOnline(it),
       }));
       text = names.map(({ name, isOnline }) => (name === null ? '' : format(name, isOnline))).join('');
-      known.set(format, text);
+      textByFormat.set(format, text);
     }
     if (text !== '') yield text;
   }

@@ -167,7 +167,7 @@ export class RequestFlow {
     }
   }
 
-  /** Writes the replies that are next in order. */
+  /** Writes the replies that are next in order. Returns `again` if it wrote any, because further requests may start then. */
   #writeReplies(connection: Connection): 'again' | 'waits' {
     const { queue } = connection;
     let outcome: 'again' | 'waits' = 'waits';
@@ -187,12 +187,12 @@ export class RequestFlow {
     const { knownNodes, writes, pushes } = this.#service;
     if (pending.progress.kind === 'answered') {
       const { reply } = pending.progress;
-      const asked = noticeNameOf(connection, pending);
+      const noticeName = noticeNameOf(connection, pending);
       const text =
-        asked !== null && pending.tag === null
-          ? formatAsNotice(asked, reply)
+        noticeName !== null && pending.tag === null
+          ? formatAsNotice(noticeName, reply)
           : formatReply(pending.tag, reply);
-      const nodes = asked === 'hello' ? knownNodes.noticeFor(connection.listener, reply.code) : null;
+      const nodes = noticeName === 'hello' ? knownNodes.noticeFor(connection.listener, reply.code) : null;
       // A refused client disconnects after this reply, so it needs the other nodes' addresses first.
       if (nodes !== null && reply.code !== 'ok') writes.write(connection, nodes);
       writes.write(connection, text);
@@ -200,6 +200,7 @@ export class RequestFlow {
     } else {
       pushes.markStale(connection);
     }
+    // The rest concerns a request that reads the mailbox. The messages in its reply must not be pushed again.
     if (pending.carries === null) return;
     connection.openCollects -= 1;
     for (const message of pending.carries) connection.carriedByReply.add(message);

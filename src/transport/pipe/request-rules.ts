@@ -24,10 +24,13 @@ const NEWER: ReadonlyMap<string, readonly CommandExtension<unknown>[]> = new Map
 
 /** Returns the request without the parts that this version of the rules lacks, or the text of its refusal. */
 function downgradeOrRefuse<Typed extends Request>(version: number, typed: Typed): Typed | string {
-  const until = NEWER.get(typed.kind)?.find(({ since, isIn }) => since > version && isIn(typed))?.until;
-  return typeof until === 'function' ? (until(typed) as Typed | string) : (until ?? typed);
+  const unsupported = NEWER.get(typed.kind)?.find(({ since, isIn }) => since > version && isIn(typed));
+  // `until` is what applies before the version `since`: the text of a refusal, or a function that rewrites the request.
+  const fallback = unsupported?.until;
+  return typeof fallback === 'function' ? (fallback(typed) as Typed | string) : (fallback ?? typed);
 }
 
+/** For each kind of command, the field that holds free text; null if it has none. */
 const TEXT_FIELDS: ReadonlyMap<string, string | null> = new Map(
   COMMANDS.map(({ kind, spoken }) => [kind, spoken.textField]),
 );
@@ -46,12 +49,13 @@ export const validate = (
   if (request.kind === 'invalid') {
     if (needsNewerRules(version, pending.command))
       return invalidReply(noCommand(typedWord(pending.command)).why);
-    const { why, newer: later } = request;
-    return invalidReply(later !== undefined && later.since > version ? later.until : why);
+    // If the explanation describes syntax that the cluster's rules lack, use the text for older rules.
+    const { why, newer } = request;
+    return invalidReply(newer !== undefined && newer.since > version ? newer.until : why);
   }
   if (!isSupported(version, request)) return unknownCommand(pending);
-  const known = downgradeOrRefuse(version, request);
-  if (typeof known === 'string') return invalidReply(known);
+  const requestOrRefusal = downgradeOrRefuse(version, request);
+  if (typeof requestOrRefusal === 'string') return invalidReply(requestOrRefusal);
   if (request.kind === 'hello' || request.kind === 'bye' || request.kind === 'irc') return null;
   if (request.kind === 'credit' || request.kind === 'flags') return null;
   if (request.kind === 'help') return helpFor(version);
@@ -79,8 +83,8 @@ export const validate = (
 
 /** Returns the request without the parts that the cluster's version of the rules lacks. */
 export const downgraded = <Typed extends TypedCommand>(version: number, typed: Typed): Typed => {
-  const known = downgradeOrRefuse(version, typed);
-  return typeof known === 'string' ? typed : known;
+  const requestOrRefusal = downgradeOrRefuse(version, typed);
+  return typeof requestOrRefusal === 'string' ? typed : requestOrRefusal;
 };
 
 /** The cluster's version of the rules, as far as this node knows. */

@@ -444,6 +444,7 @@ export class RequestRunner {
     return answer;
   }
 
+  /** Records the result of a request that may have tied the connection to an account or client, such as a login or hello. */
   #bindingApplied(connection: Connection, result: ChatResult): void {
     connection.openBindings -= 1;
     if (BINDING_RESULTS.has(result.kind)) connection.isBound = true;
@@ -452,9 +453,10 @@ export class RequestRunner {
 
   #settle(connection: Connection, pending: PendingRequest, reply: Reply): void {
     if (pending.isSettled) return;
-    const isOpen =
+    // A retry must not be told that nothing was done while its first attempt may still take effect.
+    const isEarlierAttemptInDoubt =
       (reply.code === 'unavailable' || reply.code === 'busy') && this.#inDoubt.has(connection, pending);
-    pending.answer(isOpen ? inDoubtReply(SENT_BEFORE) : reply);
+    pending.answer(isEarlierAttemptInDoubt ? inDoubtReply(SENT_BEFORE) : reply);
     if (pending.request.kind === 'hello')
       connection.role = roleAfterHello(connection.role, pending.request, reply);
   }

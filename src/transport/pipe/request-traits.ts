@@ -3,7 +3,13 @@ import type { ProtocolCommand } from '../../chat/decide/command.ts';
 import type { Request } from '../../chat/pipe/requests.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 
-/** The parts of a command's declaration that govern its ordering among the connection's other requests. */
+/**
+ * The parts of a command's declaration that govern its ordering among the connection's other requests.
+ * - `alone`: when it must not run concurrently with them.
+ * - `binds`: what it ties the connection to, such as a login.
+ * - `isNumbered`: whether a client's retry is recognized by its number.
+ * - `about`: whether it concerns the account or conversations.
+ */
 type Traits = Pick<ProtocolCommand['spoken'], 'alone' | 'binds' | 'isNumbered' | 'about'>;
 
 const ALONE: Traits = { alone: 'always', binds: 'nothing', isNumbered: false, about: 'account' };

@@ -26,9 +26,9 @@ export class SignOff {
   proceed(connection: Connection): void {
     const { phase, outbox, needsLogout } = connection;
     if (phase.kind === 'draining') {
-      const isTaken =
+      const hasOutputArrived =
         outbox.isAbandoned || (outbox.bufferedBytes === 0 && !connection.hasUnconfirmedMessages);
-      if (needsLogout && !isTaken && !this.#isDue(phase.dueAtMs)) return;
+      if (needsLogout && !hasOutputArrived && !this.#isDue(phase.dueAtMs)) return;
       if (!needsLogout) {
         this.#finish(connection, phase.farewell);
         return;

@@ -24,7 +24,7 @@ export async function closeDeadConnections(sockets: Iterable<Socket>): Promise<v
   const vanished = new Set<string>();
   for (const table of Object.values(TABLES)) {
     try {
-      for await (const end of unansweredIn(table)) vanished.add(end);
+      for await (const key of unansweredIn(table)) vanished.add(key);
     } catch {
       // The system is not Linux, or has no IPv6.
     }
@@ -83,7 +83,7 @@ const OPEN_LINE = /^ *\d+: \w+:(\w{4}) (\w+):(\w{4}) 0([18]) (\w{8}):/gm;
 export function unacknowledged(
   table: string,
   ports: ReadonlySet<number | undefined>,
-): readonly (readonly [end: string, Unacknowledged])[] {
+): readonly (readonly [key: string, Unacknowledged])[] {
   return [...table.matchAll(OPEN_LINE)]
     .filter(([, , , port = '']) => ports.has(Number.parseInt(port, 16)))
     .map(([, localPort = '', address = '', port = '', state, bytes = '']) => [
