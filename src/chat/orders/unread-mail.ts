@@ -61,9 +61,12 @@ function collectUnreadSent(
       scanned += 1;
       // Older messages are not counted per sender. `left` may never reach 0, because counted messages may have been removed since.
       if (id < people.countedFrom) return scanned;
-      if (!messages.isWaiting(id) || messages.lineHead(id)?.sender !== sender) continue;
+      if (!messages.isWaiting(id)) continue;
+      // The recipient's mailbox shows who sent a line without a read of it, unless some of its mail is in flight.
+      const isKept = recipient.mailbox.has(id);
+      if (!isKept && (recipient.outstanding === 0 || messages.lineHead(id)?.sender !== sender)) continue;
       remaining -= 1;
-      if (recipient.mailbox.has(id)) into.push({ account: recipient.index, message: id });
+      if (isKept) into.push({ account: recipient.index, message: id });
     }
   }
   return scanned;

@@ -8,6 +8,7 @@ import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
 import { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import { PipeServer } from '../../../src/transport/pipe/pipe-server.ts';
 import type { PipeService } from '../../../src/transport/pipe/pipe-service.ts';
+import { login, nextChat, send } from '../../chat/harness.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
@@ -91,6 +92,22 @@ describe('a full mailbox', () => {
     expect(views.isBehind(accountOf(chat, 'bob'), 0, 59).next().value).toBe(true);
     expect(views.isBehind(accountOf(chat, 'bob'), 0, 60).next().value).toBe(false);
     expect(heads).not.toHaveBeenCalled();
+  });
+
+  it('is not read when the unread messages that its owner has sent are cleared', () => {
+    const chat = nextChat();
+    const [ann, bob] = [chat.person('ann'), chat.person('bob')];
+    chat.do(ann, { kind: 'logout' });
+    chat.do(bob, send('ann', 'unread'));
+    chat.do(bob, { kind: 'logout' });
+    chat.do(ann, login('ann123'));
+    for (let at = 0; at < 30; at += 1) chat.do(ann, send('bob', 'hello'));
+    const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
+    const order = { kind: 'clear', name: 'bob', mail: 'sent' } as const;
+    expect(chat.do({ node: ann.node, number: 0 }, { kind: 'operate', by: 'root', order })).toMatchObject({
+      count: 1,
+    });
+    expect(heads.mock.calls.length).toBeLessThan(5);
   });
 
   it('is not decoded a second time after a reply has carried it', () => {
