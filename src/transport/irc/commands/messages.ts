@@ -277,6 +277,9 @@ function parsePosition(reader: HistoryReader, text: string): HistoryPosition | n
   return Number.isNaN(timeMs) ? null : reader.positionAt(timeMs);
 }
 
+/** Returns NaN if the text is not a number. */
+const parseLimit = (text: string | undefined): number => Math.min(Math.floor(Number(text)), MAX_HISTORY);
+
 /** Handles `CHATHISTORY` (IRCv3), which sends a page of a conversation's history. */
 function* history(session: IrcSession, params: readonly string[]): Steps {
   const [word = '', target = '', ...rest] = params;
@@ -285,7 +288,7 @@ function* history(session: IrcSession, params: readonly string[]): Steps {
     yield* targets(session, [target, ...rest]);
     return;
   }
-  const limit = Math.min(Number(rest.at(-1)), MAX_HISTORY);
+  const limit = parseLimit(rest.at(-1));
   if (!(limit >= 0)) {
     session.fail(
       'CHATHISTORY',
@@ -402,7 +405,7 @@ function* lastMessageTime(
 function* targets(session: IrcSession, [from = '', to = '', count = '']: readonly string[]): Steps {
   const times = [from, to].map((it) => Date.parse(it.replace(/^timestamp=/, '')));
   const [low = 0, high = 0] = times.toSorted((one, other) => one - other);
-  const limit = Math.min(Number(count), MAX_HISTORY);
+  const limit = parseLimit(count);
   if (times.some(Number.isNaN) || !(limit >= 0)) {
     session.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'Expected two timestamps and a limit');
     return;
@@ -418,7 +421,7 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
   }
   found.sort((one, other) => one.lastMs - other.lastMs);
   const isAscending = (times[0] ?? 0) <= (times[1] ?? 0);
-  const shown = isAscending ? found.slice(0, limit) : found.slice(-limit);
+  const shown = isAscending ? found.slice(0, limit) : found.slice(Math.max(0, found.length - limit));
   yield* inBatch(session, ['draft/chathistory-targets'], shown, ({ name, lastMs }) => [
     { command: 'CHATHISTORY', params: ['TARGETS', name, timeTag(lastMs)] },
   ]);

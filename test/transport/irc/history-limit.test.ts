@@ -1,0 +1,41 @@
+import { expect, it } from 'vitest';
+import { PipeHarness } from '../pipe/pipe-harness.ts';
+import { IrcMachine } from './irc-machine.ts';
+
+const EARLY = 'timestamp=1970-01-01T00:00:00Z';
+const LATE = 'timestamp=2100-01-01T00:00:00Z';
+
+/** The reply to this command, in a chat with two rooms of three messages. */
+function replyTo(command: string): string {
+  const harness = new PipeHarness();
+  harness.connect().says('1|ann|secret', 'bye');
+  const ann = new IrcMachine(harness);
+  const ask = (line: string): void => {
+    ann.says(line);
+    harness.pass(300);
+    for (let turns = 0; turns < 12; turns += 1) ann.turn();
+  };
+  ann.says('CAP REQ :batch message-tags draft/chathistory');
+  ann.logsIn('ann');
+  for (const room of ['#tea', '#cake']) {
+    ask(`JOIN ${room}`);
+    for (const text of ['one', 'two', 'three']) ask(`PRIVMSG ${room} :${text}`);
+  }
+  ask('PING before');
+  ask(command);
+  return ann.heard.split('before').at(-1)!;
+}
+
+it.each([
+  [`TARGETS ${LATE} ${EARLY} 0`, 0],
+  [`TARGETS ${LATE} ${EARLY} 1`, 1],
+  [`TARGETS ${LATE} ${EARLY} 3`, 2],
+  [`TARGETS ${EARLY} ${LATE} 0`, 0],
+  ['LATEST #tea * 0', 0],
+  ['LATEST #tea * 1.5', 1],
+  ['LATEST #tea * 2', 2],
+])('CHATHISTORY %s returns %i lines', (words, count) => {
+  const reply = replyTo(`CHATHISTORY ${words}`);
+  expect(reply).toContain('BATCH -');
+  expect(reply.match(/ (PRIVMSG|TARGETS) #/g) ?? []).toHaveLength(count);
+});
