@@ -165,15 +165,15 @@ export interface ChatShellOptions extends Omit<ShellOptions, 'acknowledge'> {
   readonly bot?: boolean | undefined;
 }
 
-/** Implements the methods for accounts and plain messages. Each builds a protocol line and parses the reply. */
+/** Implements the methods for accounts and plain messages. Each builds a protocol line and parses the reply. An account's ID is its name followed by `123`. */
 export class ChatShell implements AccountClient {
   readonly #shell: ClientShell;
   readonly #callbacks: ClientCallbacks;
   readonly #inbox = new Inbox();
-  readonly #ownMessages: 'shown' | 'left-out';
-  readonly #notices: 'shown' | 'left-out';
-  readonly #marks: 'as-bot' | 'nothing';
-  readonly #as: 'program' | 'device';
+  readonly #showsOwnMessages: boolean;
+  readonly #showsNotices: boolean;
+  readonly #isBot: boolean;
+  readonly #requestedKind: 'program' | 'device';
   /** Messages that were being handled when a loop over `messages` ended. They are acknowledged at the next iteration, or at `close`. */
   #interruptedMessages: PushedMessage[] = [];
 
@@ -183,10 +183,10 @@ export class ChatShell implements AccountClient {
     callbacks: ClientCallbacks,
   ) {
     this.#callbacks = callbacks;
-    this.#ownMessages = ownMessages ? 'shown' : 'left-out';
-    this.#notices = notices ? 'shown' : 'left-out';
-    this.#marks = bot ? 'as-bot' : 'nothing';
-    this.#as = options.as ?? 'program';
+    this.#showsOwnMessages = ownMessages;
+    this.#showsNotices = notices;
+    this.#isBot = bot;
+    this.#requestedKind = options.as ?? 'program';
     const acknowledge = callbacks.onMessage === undefined ? 'when-read' : 'when-shown';
     this.#shell = new ClientShell({ ...options, acknowledge, catchUp: 'all' }, platform, (event) =>
       this.#onEvent(event),
@@ -226,9 +226,9 @@ export class ChatShell implements AccountClient {
 
   send(line: string): Promise<ClientReply>;
   send(to: string, text: string, options?: CommandOptions): Promise<SentMessage>;
-  async send(...sent: readonly [string, string?, CommandOptions?]): Promise<ClientReply | SentMessage> {
-    const [to, text, options = {}] = sent;
-    if (sent.length === 1) return this.command(to);
+  async send(...args: readonly [string, string?, CommandOptions?]): Promise<ClientReply | SentMessage> {
+    const [to, text, options = {}] = args;
+    if (args.length === 1) return this.command(to);
     assertAccount('to', to);
     assertText('text', text);
     return readSent(await this.#run(`3|${to}|${this.#escape(text ?? '')}`, options));
@@ -304,7 +304,7 @@ export class ChatShell implements AccountClient {
 
   /** Sends the setup commands after a login, ahead of the program's own. Older clusters reject them, which is harmless. */
   #afterLogin(): void {
-    if (this.#marks === 'as-bot') this.#sendInBackground('profile|bot|yes');
+    if (this.#isBot) this.#sendInBackground('profile|bot|yes');
     this.#subscribeToPresence();
   }
 
@@ -351,7 +351,7 @@ export class ChatShell implements AccountClient {
 
   #onEvent(rawEvent: ClientEvent): void {
     const event =
-      rawEvent.kind === 'message' && this.#as === 'device'
+      rawEvent.kind === 'message' && this.#requestedKind === 'device'
         ? { ...rawEvent, message: asConversationLine(rawEvent.message) }
         : rawEvent;
     if (event.kind === 'message' && this.#isFilteredOut(event.message)) {
@@ -384,8 +384,8 @@ export class ChatShell implements AccountClient {
   }
 
   #isFilteredOut(message: PushedMessage): boolean {
-    if (this.#notices === 'left-out' && isConversationLine(message) && message.kind === 'notice') return true;
-    return this.#ownMessages === 'left-out' && isOwnLine(this.account, message);
+    if (!this.#showsNotices && isConversationLine(message) && message.kind === 'notice') return true;
+    return !this.#showsOwnMessages && isOwnLine(this.account, message);
   }
 
   #onLoggedOut(why: string): void {

@@ -28,10 +28,10 @@ export class ClientMachine {
   readonly #options: ClientMachineOptions;
   readonly #rotation: NodeRotation;
   readonly #session: ClientSession;
-  readonly #failed = new FailedNodes();
+  readonly #failedNodes = new FailedNodes();
   readonly #credit = new LineCredit();
   #clientId: string;
-  #as: 'program' | 'device';
+  #clientKind: 'program' | 'device';
   #link: Link = { kind: 'resting' };
   /** The number of connection attempts, which is also the ID of the latest. */
   #attempts = 0;
@@ -39,7 +39,7 @@ export class ClientMachine {
   #replacedCount = 0;
   #nowMs = 0;
   #events: ClientEvent[] = [];
-  #actions: ClientEffect[] = [];
+  #networkEffects: ClientEffect[] = [];
 
   /** @throws {RangeError} if there is no node. */
   constructor(options: ClientMachineOptions) {
@@ -48,13 +48,13 @@ export class ClientMachine {
     this.#rotation = new NodeRotation(options.nodes, { minMs, maxMs, random }, options.begin);
     this.#session = new ClientSession(options, (event) => this.#events.push(event));
     this.#clientId = options.saved?.clientId ?? options.newClientId();
-    this.#as = initialKind(options);
+    this.#clientKind = initialKind(options);
   }
 
   /** Handles one input. `nowMs` must never decrease. */
   handle(input: ClientInput, nowMs: number): readonly ClientEffect[] {
     this.#nowMs = nowMs;
-    this.#noteStability();
+    this.#resetFailuresIfStable();
     this.#accept(input);
     this.#applyAction(this.#session.giveUpDue(nowMs));
     this.#checkTimeouts();
@@ -71,7 +71,7 @@ export class ClientMachine {
 
   /** Whether the client identifies itself to the cluster as a device or a program. */
   get as(): 'program' | 'device' {
-    return this.#as;
+    return this.#clientKind;
   }
 
   /** The number of user commands without a final reply. */
@@ -100,7 +100,7 @@ export class ClientMachine {
       waiting: outbox.waiting.map(({ line }) => line),
       shown: [...shown.remembered],
       login: shown.login,
-      ...(this.#as === 'device' ? { device: true } : {}),
+      ...(this.#clientKind === 'device' ? { device: true } : {}),
     };
   }
 
@@ -155,7 +155,7 @@ export class ClientMachine {
     const untilMs = this.#nowMs + this.#options.connectTimeoutMs;
     this.#link = { kind: 'connecting', attempt: this.#attempts, node, untilMs };
     this.#emitStatus({ kind: 'connecting', node });
-    this.#actions.push({ kind: 'connect', attempt: this.#attempts, node });
+    this.#networkEffects.push({ kind: 'connect', attempt: this.#attempts, node });
   }
 
   #startHandshake({ attempt, node }: { readonly attempt: number; readonly node: ReadyLink['node'] }): void {
@@ -169,9 +169,14 @@ export class ClientMachine {
     };
     if (this.#usesCredit) {
       const isNew = this.#options.saved === null && !this.#session.shown.hasLoggedIn;
-      this.#actions.push({ kind: 'write', attempt, text: this.#credit.open(isNew ? 'new' : 'returning') });
+      this.#networkEffects.push({
+        kind: 'write',
+        attempt,
+        text: this.#credit.open(isNew ? 'new' : 'returning'),
+      });
     }
-    if (this.#options.flags === true) this.#actions.push({ kind: 'write', attempt, text: 'flags|on\n' });
+    if (this.#options.flags === true)
+      this.#networkEffects.push({ kind: 'write', attempt, text: 'flags|on\n' });
     this.#sendHello(attempt);
   }
 
@@ -183,9 +188,9 @@ export class ClientMachine {
   /** Sends `hello`, which identifies the client and confirms all replies below `floor`. On an open connection, it also serves as a ping. */
   #sendHello(attempt: number): void {
     this.#session.helloSent();
-    const device = this.#as === 'device' ? '|device' : '';
+    const device = this.#clientKind === 'device' ? '|device' : '';
     const text = `hello|${this.#clientId}|${this.#session.outbox.lowestUnanswered}${device}\n`;
-    this.#actions.push({ kind: 'write', attempt, text });
+    this.#networkEffects.push({ kind: 'write', attempt, text });
   }
 
   #receive(attempt: number, bytes: Uint8Array): void {
@@ -195,7 +200,7 @@ export class ClientMachine {
     const split = link.splitter.push(bytes);
     if (split.kind === 'too-long') return this.#failOver('it sent a line above the size limit', 'close');
     for (const line of split.lines) {
-      this.#onLine(parseServerLine(line, this.#as));
+      this.#onLine(parseServerLine(line, this.#clientKind));
       if (attemptOf(this.#link) !== attempt) return;
     }
   }
@@ -237,9 +242,9 @@ export class ClientMachine {
       if (shouldFailOver(code)) this.#tryAnother(text);
     }
     if (link.kind !== 'greeting') return;
-    const instead = fallbackKind(code, this.#as, this.#options.as);
-    if (instead !== null) {
-      this.#as = instead;
+    const fallback = fallbackKind(code, this.#clientKind, this.#options.as);
+    if (fallback !== null) {
+      this.#clientKind = fallback;
       return this.#sendHello(link.attempt);
     }
     if (code !== 'ok') return this.#failOver(text === '' ? `it answered hello with ${code}` : text, 'close');
@@ -247,11 +252,11 @@ export class ClientMachine {
     const times = { sinceMs: this.#nowMs, lastContactMs: this.#nowMs, answeredAtMs: this.#nowMs };
     this.#link = { kind: 'ready', attempt, node, splitter, helloPending: 'no', ...times };
     const resent = this.#session.outbox.numbered.filter(({ purpose }) => purpose.kind === 'user').length;
-    this.#failed.clear();
+    this.#failedNodes.clear();
     this.#emitStatus({ kind: 'connected', node, resent });
     // An older node rejects `queue` with a line that the client ignores.
     if (this.#options.passwords === 'in-queue')
-      this.#actions.push({ kind: 'write', attempt, text: 'queue|on\n' });
+      this.#networkEffects.push({ kind: 'write', attempt, text: 'queue|on\n' });
   }
 
   #onNotice(name: string, text: string): void {
@@ -331,7 +336,7 @@ export class ClientMachine {
     this.#emitStatus({ kind: 'resting' });
   }
 
-  /** Drops the connection and moves to the next node. */
+  /** Drops the connection and moves to the next node. `node` is `up` if the current one still responds, but cannot run commands. */
   #failOver(why: string, socket: 'close' | 'closed-already', node: 'gone' | 'up' = 'gone'): void {
     const link = this.#link;
     if (link.kind !== 'connecting' && link.kind !== 'greeting' && link.kind !== 'ready') return;
@@ -340,11 +345,11 @@ export class ClientMachine {
     if (link.kind === 'ready')
       this.#emitStatus({ kind: 'lost', node: link.node, why, ...(node === 'up' ? { isUp: true } : {}) });
     const isRefusal = link.kind === 'greeting' || node === 'up';
-    this.#failed.record(link.node, isRefusal ? 'refused' : 'not-reached', why);
+    this.#failedNodes.record(link.node, isRefusal ? 'refused' : 'not-reached', why);
     const delayMs = this.#rotation.advanceAfterFailure();
     if (delayMs === 0) return this.#connect();
     this.#link = { kind: 'waiting', untilMs: this.#nowMs + delayMs };
-    this.#emitStatus({ kind: 'waiting', delayMs, why: this.#failed.why });
+    this.#emitStatus({ kind: 'waiting', delayMs, why: this.#failedNodes.why });
   }
 
   #stop(why: string): void {
@@ -358,8 +363,8 @@ export class ClientMachine {
   #disconnect(): void {
     const attempt = attemptOf(this.#link);
     if (attempt === null) return;
-    this.#actions = this.#actions.filter((action) => action.kind !== 'write');
-    this.#actions.push({ kind: 'disconnect', attempt });
+    this.#networkEffects = this.#networkEffects.filter((effect) => effect.kind !== 'write');
+    this.#networkEffects.push({ kind: 'disconnect', attempt });
     this.#session.connectionLost();
   }
 
@@ -372,7 +377,7 @@ export class ClientMachine {
   }
 
   /** Resets the failure counters once a connection has lasted `stableMs`. */
-  #noteStability(): void {
+  #resetFailuresIfStable(): void {
     if (this.#link.kind !== 'ready' || this.#nowMs < this.#link.sinceMs + this.#options.stableMs) return;
     this.#rotation.resetFailures();
     this.#replacedCount = 0;
@@ -398,7 +403,7 @@ export class ClientMachine {
     if (link.helloPending === 'yes') return;
     const commands = this.#session.linesToSend(this.#nowMs).map((line) => `${line}\n`);
     const text = commands.join('') + (this.#usesCredit ? this.#credit.renew() : '');
-    if (text !== '') this.#actions.push({ kind: 'write', attempt: link.attempt, text });
+    if (text !== '') this.#networkEffects.push({ kind: 'write', attempt: link.attempt, text });
   }
 
   #sendHelloAgain(link: ReadyLink): void {
@@ -421,19 +426,19 @@ export class ClientMachine {
   }
 
   /**
-   * Returns the effects in order: events, the save, then network actions. A save must not record an undelivered event, and must precede any send. A
+   * Returns the effects in order: events, the save, then network effects. A save must not record an undelivered event, and must precede any send. A
    * stopped client no longer saves, so that the next run can resume its unanswered commands.
    */
   #takeEffects(input: ClientInput): readonly ClientEffect[] {
     const events = this.#events.map((event): ClientEffect => ({ kind: 'event', event }));
-    const actions = this.#actions;
+    const networkEffects = this.#networkEffects;
     this.#events = [];
-    this.#actions = [];
+    this.#networkEffects = [];
     const changed =
-      events.length > 0 || actions.length > 0 || input.kind === 'command' || input.kind === 'read';
+      events.length > 0 || networkEffects.length > 0 || input.kind === 'command' || input.kind === 'read';
     return changed && this.#link.kind !== 'stopped'
-      ? [...events, { kind: 'save' }, ...actions]
-      : [...events, ...actions];
+      ? [...events, { kind: 'save' }, ...networkEffects]
+      : [...events, ...networkEffects];
   }
 }
 
@@ -447,8 +452,8 @@ const initialKind = ({ as = 'program', saved }: ClientMachineOptions): ClientKin
  * The kind of client to try after this reply to hello; null to keep the current kind. A node without device support replies `invalid`. That node may
  * only be lagging. If the cluster knows this client as a device, it replies `conflict` to a program's hello.
  */
-function fallbackKind(code: string, as: ClientKind, wanted: ClientKind | undefined): ClientKind | null {
+function fallbackKind(code: string, current: ClientKind, wanted: ClientKind | undefined): ClientKind | null {
   if (wanted !== 'device') return null;
-  if (as === 'device' && code === 'invalid') return 'program';
-  return as === 'program' && code === 'conflict' ? 'device' : null;
+  if (current === 'device' && code === 'invalid') return 'program';
+  return current === 'program' && code === 'conflict' ? 'device' : null;
 }

@@ -147,10 +147,10 @@ export class ClientSession {
       this.#deferredLines.push(message);
       return;
     }
-    const answer = isConversationLine(message)
+    const novelty = isConversationLine(message)
       ? this.#shown.recordDevicePush(id, nowMs)
       : this.#shown.recordPush(id, nowMs);
-    if (answer === 'new') this.#emit({ kind: 'message', message });
+    if (novelty === 'new') this.#emit({ kind: 'message', message });
   }
 
   connectionLost(): void {
@@ -164,7 +164,7 @@ export class ClientSession {
     const wasLoggedInAs = this.#shown.login;
     const uncertain = this.#outbox.resetSession();
     const text = "The client's session has expired. The command may have run, and will not be retried.";
-    for (const command of uncertain) this.#answer(command, 'expired', text);
+    for (const command of uncertain) this.#replyToUser(command, 'expired', text);
     this.#settleLogin({ kind: 'changed', login: null }, nowMs);
     this.#emit({ kind: 'expired', uncertain: uncertain.map(({ line }) => line), wasLoggedInAs });
   }
@@ -185,7 +185,7 @@ export class ClientSession {
   /** Reports the unanswered commands when the client closes. */
   close(): void {
     if (this.#options.atClose === 'keep') return this.#emitKept();
-    for (const command of this.#outbox.numbered) this.#answer(command, ...giveUpReply(command));
+    for (const command of this.#outbox.numbered) this.#replyToUser(command, ...giveUpReply(command));
     for (const command of this.#outbox.waiting)
       this.#emitReply(command, null, 'unavailable', [], GAVE_UP_NOT_DONE);
     this.#outbox.resetSession();
@@ -208,9 +208,9 @@ export class ClientSession {
   #next(nowMs: number): NumberedCommand | undefined {
     const freeSlots = this.#options.maxInFlight - this.#outbox.inFlight;
     if (freeSlots <= 0 || (this.#outbox.inFlight > 0 && this.#loginChangeInFlight())) return undefined;
-    const again = this.#outbox.nextToResend(nowMs);
-    if (again.kind === 'blocked') return undefined;
-    if (again.kind === 'command') return this.#maySend(again.command.line) ? again.command : undefined;
+    const resend = this.#outbox.nextToResend(nowMs);
+    if (resend.kind === 'blocked') return undefined;
+    if (resend.kind === 'command') return this.#maySend(resend.command.line) ? resend.command : undefined;
     return this.#nextNew(nowMs);
   }
 
@@ -224,8 +224,8 @@ export class ClientSession {
       !this.#outbox.isAcknowledging;
     if (acknowledgeFirst || this.#acknowledgementIsDue(nowMs)) {
       if (acknowledgeFirst) this.#acknowledgedBefore = first;
-      const what = this.#shown.acknowledgement();
-      if (what !== null) return this.#outbox.numberAcknowledgement(what);
+      const acknowledgement = this.#shown.acknowledgement();
+      if (acknowledgement !== null) return this.#outbox.numberAcknowledgement(acknowledgement);
     }
     return first !== undefined && this.#maySend(first.line) ? this.#outbox.numberFirst() : undefined;
   }
@@ -238,15 +238,15 @@ export class ClientSession {
 
   #nextNeedsConfirmedReplies(nowMs: number): boolean {
     if (this.#outbox.inFlight > 0) return false;
-    const again = this.#outbox.nextToResend(nowMs);
-    if (again.kind === 'blocked') return false;
-    const line = again.kind === 'command' ? again.command.line : this.#outbox.waiting[0]?.line;
+    const resend = this.#outbox.nextToResend(nowMs);
+    if (resend.kind === 'blocked') return false;
+    const line = resend.kind === 'command' ? resend.command.line : this.#outbox.waiting[0]?.line;
     return line !== undefined && needsConfirmedReplies(line);
   }
 
   #loginChangeInFlight(): boolean {
     return this.#outbox.numbered.some(
-      ({ sendState: standing, line }) => standing.kind === 'sent' && changesLogin(line),
+      ({ sendState, line }) => sendState.kind === 'sent' && changesLogin(line),
     );
   }
 
@@ -269,40 +269,47 @@ export class ClientSession {
     this.#repliesSinceHello += 1;
     this.#outbox.settle(command);
     if (command.purpose.kind === 'acknowledge') {
-      const { what } = command.purpose;
-      if (code === 'ok') this.#shown.acknowledged(what, nowMs);
-      else this.#shown.notAcknowledged(what, nowMs);
+      const acknowledgement = command.purpose.what;
+      if (code === 'ok') this.#shown.acknowledged(acknowledgement, nowMs);
+      else this.#shown.notAcknowledged(acknowledgement, nowMs);
       return NO_ACTION;
     }
-    this.#answer(command, code, text);
+    this.#replyToUser(command, code, text);
     return changesLogin(command.line) ? this.#onLoginReply(command.line, code, text, nowMs) : NO_ACTION;
   }
 
   #onLoginReply(line: string, code: string, text: string, nowMs: number): LinkAction {
     const effect = loginEffect(line);
-    const before = this.#shown.login;
+    const previousLogin = this.#shown.login;
     const unchanged =
       code !== 'ok' ||
       effect.kind === 'none' ||
       effect.kind === 'part' ||
-      (effect.kind === 'delete' && effect.id.toLowerCase() !== before?.toLowerCase());
+      (effect.kind === 'delete' && effect.id.toLowerCase() !== previousLogin?.toLowerCase());
     const login = effect.kind === 'login' ? effect.id || idInReply(text) : null;
-    const after = this.#settleLogin(unchanged ? { kind: 'unchanged' } : { kind: 'changed', login }, nowMs);
+    const ownership = this.#settleLogin(
+      unchanged ? { kind: 'unchanged' } : { kind: 'changed', login },
+      nowMs,
+    );
     if (effect.kind === 'part' && code === 'ok') return { kind: 'parted' };
-    return after === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
+    return ownership === 'unclear' ? { kind: 'reconnect' } : NO_ACTION;
   }
 
-  /** Shows the lines that arrived while the login was uncertain. If they could belong to either account, a new connection delivers them again. */
+  /**
+   * Shows the lines that arrived while the login was uncertain. Returns `unclear` if they could belong to either account. The caller then
+   * reconnects, and the new connection delivers them again.
+   */
   #settleLogin(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
-    const before = this.#shown.login;
+    const previousLogin = this.#shown.login;
     const lines = this.#deferredLines;
     this.#deferredLines = [];
-    const after = this.#shown.loginSettled(outcome, nowMs);
-    if (lines.length === 0) return after;
+    const ownership = this.#shown.loginSettled(outcome, nowMs);
+    if (lines.length === 0) return ownership;
     // After a switch from one account to another, the lines could belong to either. After a logout, they are dropped.
-    if (outcome.kind === 'changed' && before !== null) return outcome.login === null ? 'clear' : 'unclear';
+    if (outcome.kind === 'changed' && previousLogin !== null)
+      return outcome.login === null ? 'clear' : 'unclear';
     for (const line of lines) this.onPush(line, nowMs);
-    return after;
+    return ownership;
   }
 
   #giveUpAll(matches: (command: WaitingCommand) => boolean, nowMs: number): LinkAction {
@@ -320,7 +327,7 @@ export class ClientSession {
   #giveUpSent(command: NumberedCommand, nowMs: number): 'login-in-doubt' | 'done' {
     const [code, text] = giveUpReply(command);
     this.#outbox.settle(command);
-    this.#answer(command, code, text);
+    this.#replyToUser(command, code, text);
     // Force a `hello` that confirms this command's number. The cluster will never execute the command after that.
     this.#repliesSinceHello = this.#options.helloAfterReplies;
     if (!changesLogin(command.line)) return 'done';
@@ -331,11 +338,11 @@ export class ClientSession {
 
   #emitKept(): void {
     const text = 'No reply yet. The command is saved, and will be retried at the next start.';
-    for (const command of this.#outbox.numbered) this.#answer(command, 'kept', text);
+    for (const command of this.#outbox.numbered) this.#replyToUser(command, 'kept', text);
     for (const command of this.#outbox.waiting) this.#emitReply(command, null, 'kept', [], text);
   }
 
-  #answer(command: NumberedCommand, code: string, text: string): void {
+  #replyToUser(command: NumberedCommand, code: string, text: string): void {
     if (command.purpose.kind !== 'user') return;
     this.#emitReply(command.purpose.command, command.number, code, command.replyLines, text);
   }
@@ -361,8 +368,8 @@ export class ClientSession {
 }
 
 /** The final code and text for a command that is given up, depending on whether it may have run. */
-function giveUpReply({ doubt, sendState: standing }: NumberedCommand): readonly [code: string, text: string] {
-  return doubt === 'possible' || standing.kind === 'sent'
+function giveUpReply({ doubt, sendState }: NumberedCommand): readonly [code: string, text: string] {
+  return doubt === 'possible' || sendState.kind === 'sent'
     ? ['unknown', GAVE_UP_IN_DOUBT]
     : ['unavailable', GAVE_UP_NOT_DONE];
 }

@@ -195,22 +195,22 @@ export class ClientShell {
   }
 
   async #close(waitMs: number): Promise<CloseOutcome> {
-    const limit = AbortSignal.timeout(waitMs);
-    await this.#allAnswered(limit);
-    if (this.#machine.isConnected && this.unanswered === 0 && !limit.aborted) {
+    const timeout = AbortSignal.timeout(waitMs);
+    await this.#allAnswered(timeout);
+    if (this.#machine.isConnected && this.unanswered === 0 && !timeout.aborted) {
       // This also acknowledges messages that were read. It does not matter if it fails.
       this.#request('bye').catch(() => undefined);
-      await this.#allAnswered(limit);
+      await this.#allAnswered(timeout);
     }
     const outcome = this.unanswered === 0 ? 'all-answered' : 'some-unanswered';
     this.#handle({ kind: 'close' });
     return outcome;
   }
 
-  #allAnswered(limit: AbortSignal): Promise<void> {
+  #allAnswered(timeout: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       this.#whenAnswered = resolve;
-      limit.addEventListener('abort', () => resolve(), { once: true });
+      timeout.addEventListener('abort', () => resolve(), { once: true });
       this.#checkAnswered();
     });
   }
@@ -331,11 +331,11 @@ const isGivenUp = ({ code }: ClientReply): boolean => code === 'unavailable' || 
 
 function endedBySignal({ code }: ClientReply, cause: unknown, lastError: string | null): ClientError {
   const why = lastError === null ? '' : ` Last error: ${lastError}`;
-  const [outcome, what] =
+  const [errorCode, outcome] =
     code === 'unavailable'
       ? (['NOT_DONE', 'The command did not run'] as const)
       : (['IN_DOUBT', 'The command may have run'] as const);
-  return new ClientError(outcome, `Aborted. ${what}.${why}`, { cause });
+  return new ClientError(errorCode, `Aborted. ${outcome}.${why}`, { cause });
 }
 
 const REFUSED: Readonly<Record<RefusalReason, ClientErrorCode>> = {

@@ -16,11 +16,15 @@ import {
 import { idOf, type FileClient, type FileContent } from './messages.ts';
 
 const MAX_FILES = 10;
-const TRIES = 5;
-const PAUSE_MS = 1_000;
+const MAX_ATTEMPTS = 5;
+const RETRY_DELAY_MS = 1_000;
 /** An upload stops after this many broken connections. The file itself may be crashing the nodes, and must not take down all of them. */
 const MAX_BREAKS = 2;
-const CODES: Readonly<Record<number, ClientErrorCode>> = { 404: 'NOT_FOUND', 413: 'REFUSED', 507: 'FULL' };
+const ERROR_CODE_BY_STATUS: Readonly<Record<number, ClientErrorCode>> = {
+  404: 'NOT_FOUND',
+  413: 'REFUSED',
+  507: 'FULL',
+};
 
 /** A file to upload. `body` returns the bytes from the start on every call, because an upload may have to restart. */
 interface Source {
@@ -30,10 +34,10 @@ interface Source {
 }
 
 /** The methods for files. Their bytes go over HTTP, to the node that the client is connected to. */
-export function fileMethods({ runCommand: done, escapeField: written }: CommandSender): FileClient {
+export function fileMethods({ runCommand, escapeField }: CommandSender): FileClient {
   /** Requests a URL on the connected node for an upload of this size. Downloads are addressed relative to it. */
   const requestUploadUrl = async (bytes: number, options: CommandOptions): Promise<URL> => {
-    const { text } = await done(`upload|${bytes}`, options);
+    const { text } = await runCommand(`upload|${bytes}`, options);
     if (URL.canParse(text)) return new URL(text);
     throw new ClientError('REFUSED', 'The cluster returned no upload address.');
   };
@@ -63,24 +67,24 @@ export function fileMethods({ runCommand: done, escapeField: written }: CommandS
     async sendFile(to, file, { caption = '', replyTo, ...options } = {}) {
       assertConversation(to);
       if (replyTo !== undefined) assertMessageRef(replyTo);
-      const escapedCaption = caption === '' ? '' : written(caption);
+      const escapedCaption = caption === '' ? '' : escapeField(caption);
       const id = await upload(file, options);
-      const where = replyTo === undefined ? `file|${to}` : `answer|${idOf(replyTo)}`;
-      return readSent(await done(`${where}|${id}|${escapedCaption}`, options));
+      const prefix = replyTo === undefined ? `file|${to}` : `answer|${idOf(replyTo)}`;
+      return readSent(await runCommand(`${prefix}|${id}|${escapedCaption}`, options));
     },
     async sendFiles(to, files, { caption = '', replyTo, inThread = false, ...options } = {}) {
       assertConversation(to);
       if (replyTo !== undefined) assertMessageRef(replyTo);
       if (!Array.isArray(files) || files.length === 0 || files.length > MAX_FILES)
         throw new ClientError('BAD_ARGUMENT', `files must be an array of 1 to ${MAX_FILES} files.`);
-      const escapedCaption = caption === '' ? '' : written(caption);
+      const escapedCaption = caption === '' ? '' : escapeField(caption);
       const ids: string[] = [];
       for (const file of files as readonly (string | FileContent)[]) ids.push(await upload(file, options));
-      const where = replyTo === undefined ? to : `${inThread ? 'comment' : 'reply'}=${idOf(replyTo)}`;
-      return readSent(await done(`files|${where}|${ids.join()}|${escapedCaption}`, options));
+      const target = replyTo === undefined ? to : `${inThread ? 'comment' : 'reply'}=${idOf(replyTo)}`;
+      return readSent(await runCommand(`files|${target}|${ids.join()}|${escapedCaption}`, options));
     },
     async setPicture(file, options = {}) {
-      await done(`picture|${file === null ? '' : await upload(file, options)}`, options);
+      await runCommand(`picture|${file === null ? '' : await upload(file, options)}`, options);
     },
     readFile: (file, options = {}) =>
       withRetries(options, async () => {
@@ -127,7 +131,7 @@ async function httpRequest(url: URL, { signal }: CommandOptions, init: object): 
   const { message = `The node answered with status ${response.status}.` } = (await response
     .json()
     .catch(() => ({}))) as { readonly message?: string };
-  const code = CODES[response.status];
+  const code = ERROR_CODE_BY_STATUS[response.status];
   if (code !== undefined) throw new ClientError(code, message);
   throw new Error(message);
 }
@@ -139,12 +143,12 @@ async function withRetries<Value>({ signal }: CommandOptions, work: () => Promis
       return await work();
     } catch (cause) {
       if (cause instanceof ClientError) throw cause;
-      if (tries === TRIES || signal?.aborted === true) {
+      if (tries === MAX_ATTEMPTS || signal?.aborted === true) {
         const failure = connectionErrorOf(cause);
         const why = failure === null ? (cause as Error).message : explain(failure);
         throw new ClientError('NOT_DONE', `The file was not transferred: ${why}`, { cause });
       }
-      await sleep(PAUSE_MS);
+      await sleep(RETRY_DELAY_MS);
     }
   }
 }

@@ -142,7 +142,7 @@ export const linesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
   lines.flatMap((line) => parseConversationLine(line) ?? []);
 
 /**
- * Fetches pages until it has `limit` lines or there are no more. A page may be empty. `ask` fetches the page at a cursor, which is empty for the
+ * Fetches pages until it has `limit` lines or there are no more. A page may be empty. `fetchPage` fetches the page at a cursor, which is empty for the
  * first page unless `from` is given.
  */
 export async function fetchPages(
@@ -162,7 +162,7 @@ export async function fetchPages(
 }
 
 /** The methods for single messages. Each builds a protocol line and parses the reply. */
-export function messageMethods({ runCommand: done, escapeField: written }: CommandSender): MessageClient {
+export function messageMethods({ runCommand, escapeField }: CommandSender): MessageClient {
   /** Sends a command that takes a message ID and optional further fields. */
   const sendForMessage = async (
     verb: string,
@@ -171,7 +171,7 @@ export function messageMethods({ runCommand: done, escapeField: written }: Comma
     options: CommandOptions,
   ): Promise<ClientReply> => {
     assertMessageRef(message);
-    return done(`${verb}|${idOf(message)}${rest}`, options);
+    return runCommand(`${verb}|${idOf(message)}${rest}`, options);
   };
   const withText = async (
     verb: string,
@@ -180,7 +180,7 @@ export function messageMethods({ runCommand: done, escapeField: written }: Comma
     options: CommandOptions,
   ): Promise<ClientReply> => {
     assertText('text', text);
-    return sendForMessage(verb, message, `|${written(text)}`, options);
+    return sendForMessage(verb, message, `|${escapeField(text)}`, options);
   };
   const withEmoji = async (
     verb: string,
@@ -214,7 +214,7 @@ export function messageMethods({ runCommand: done, escapeField: written }: Comma
     async notice(to, text, options = {}) {
       assertAccount('to', to);
       assertText('text', text);
-      return readSent(await done(`notice|${to}|${written(text)}`, options));
+      return readSent(await runCommand(`notice|${to}|${escapeField(text)}`, options));
     },
     async edit(message, text, options = {}) {
       await withText('edit', message, text, options);
@@ -228,7 +228,7 @@ export function messageMethods({ runCommand: done, escapeField: written }: Comma
       assertMessageRef(message);
       const id = idOf(message);
       const { conversation } = await show(id, options);
-      const { lines } = await done(`reactions|${conversation}|${id}`, options);
+      const { lines } = await runCommand(`reactions|${conversation}|${id}`, options);
       return lines.flatMap((line) => readReactions(line.slice(line.indexOf('|') + 1)));
     },
     async pin(message, options = {}) {
@@ -239,7 +239,7 @@ export function messageMethods({ runCommand: done, escapeField: written }: Comma
     },
     async pins(conversation, options = {}) {
       assertConversation(conversation);
-      return linesOf(await done(`pins|${conversation}`, options));
+      return linesOf(await runCommand(`pins|${conversation}`, options));
     },
     async muteThread(message, isMuted, options = {}) {
       await sendForMessage('mute', message, isMuted ? '|yes' : '|no', options);

@@ -2,6 +2,8 @@ import { addressRule, formatAddress } from '../config/address.ts';
 import type { ClientLimits, ClientNode } from './client-types.ts';
 import type { LineDecoder } from './server-line.ts';
 
+/* Node addresses, the choice of the next node after a failure, and the state of the connection to it. */
+
 const ADDRESS = /^(?:\[([0-9A-Fa-f:.]+)\]|([^\s:[\]]+)):(\d{1,5})$/;
 
 const TLS = 'tls://';

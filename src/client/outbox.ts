@@ -161,9 +161,9 @@ export class Outbox {
 
   /** The number of user commands without a final reply. */
   get unanswered(): number {
-    let users = this.#waiting.length;
-    for (const command of this.#numbered.values()) if (command.purpose.kind === 'user') users += 1;
-    return users;
+    let count = this.#waiting.length;
+    for (const command of this.#numbered.values()) if (command.purpose.kind === 'user') count += 1;
+    return count;
   }
 
   get isAcknowledging(): boolean {
@@ -214,8 +214,8 @@ export class Outbox {
 
   /** When the first retry is due; null if there is none. */
   get retryAtMs(): number | null {
-    for (const { sendState: standing } of this.#numbered.values())
-      if (standing.kind === 'to-retry') return standing.atMs;
+    for (const { sendState } of this.#numbered.values())
+      if (sendState.kind === 'to-retry') return sendState.atMs;
     return null;
   }
 

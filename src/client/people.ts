@@ -107,14 +107,11 @@ export function readAppPassword(fields: string): AppPassword {
 const PEOPLE_LIMIT = 100;
 
 /** The methods for profiles. `account` returns the ID of the client's account, or null. */
-export function peopleMethods(
-  { runCommand: done }: CommandSender,
-  account: () => string | null,
-): PeopleClient {
+export function peopleMethods({ runCommand }: CommandSender, account: () => string | null): PeopleClient {
   const setField = async (part: string, text: string, options: CommandOptions): Promise<void> => {
     assertText(part, text);
     // A line break would end the command.
-    await done(`profile|${part}|${text.replaceAll(/[\r\n]+/g, ' ')}`, options);
+    await runCommand(`profile|${part}|${text.replaceAll(/[\r\n]+/g, ' ')}`, options);
   };
 
   const sanitizeName = (name: string): string => {
@@ -130,7 +127,7 @@ export function peopleMethods(
       const wanted = words.replaceAll(/[|\r\n]/g, ' ').trim();
       const found: Person[] = [];
       for (let after = ''; ;) {
-        const { lines, text } = await done(`people|${wanted}${after}`, options);
+        const { lines, text } = await runCommand(`people|${wanted}${after}`, options);
         found.push(...lines.map(readPerson));
         const [, next] = /^more\|(\d+)$/.exec(text) ?? [];
         if (next === undefined || found.length >= limit) return found.slice(0, limit);
@@ -142,7 +139,7 @@ export function peopleMethods(
       if (accountName === undefined)
         throw new ClientError('DENIED', 'Not logged in. Log in first, or pass an account name.');
       assertAccount('name', accountName);
-      const [line] = (await done(`people|@${accountName.trim()}`, options)).lines;
+      const [line] = (await runCommand(`people|@${accountName.trim()}`, options)).lines;
       if (line === undefined) throw new ClientError('NOT_FOUND', `there is no account ${accountName}`);
       return readPerson(line);
     },
@@ -155,11 +152,11 @@ export function peopleMethods(
     async setNotify(conversation, level, options = {}) {
       assertConversation(conversation);
       assertOneOf('level', level, ['all', 'mentions', 'none']);
-      await done(`notify|${conversation}|${level}`, options);
+      await runCommand(`notify|${conversation}|${level}`, options);
     },
     async welcome(options = {}) {
       try {
-        await done('welcome', options);
+        await runCommand('welcome', options);
       } catch (error) {
         // An older cluster does not support this command.
         if (!(error instanceof ClientError) || error.code !== 'INVALID_COMMAND') throw error;
@@ -167,14 +164,14 @@ export function peopleMethods(
     },
     async createAppPassword(name, options = {}) {
       const code = newSecretCode();
-      await done(`app|${sanitizeName(name)}|${code}`, options);
+      await runCommand(`app|${sanitizeName(name)}|${code}`, options);
       return code;
     },
     async appPasswords(options = {}) {
-      return (await done('apps', options)).lines.map(readAppPassword);
+      return (await runCommand('apps', options)).lines.map(readAppPassword);
     },
     async deleteAppPassword(name, options = {}) {
-      await done(`unapp|${sanitizeName(name)}`, options);
+      await runCommand(`unapp|${sanitizeName(name)}`, options);
     },
   };
 }

@@ -9,6 +9,8 @@ import { parseFields } from './rooms.ts';
 import type { PushedMessage } from './server-line.ts';
 import type { ClientReply } from './client-types.ts';
 
+/* What all methods of the client share: options, `ClientError`, argument checks, and parsers for the basic replies. */
+
 /** Options for a single command. */
 export interface CommandOptions {
   /**
@@ -85,11 +87,11 @@ const badArgument = (sentence: string): ClientError =>
   new ClientError('BAD_ARGUMENT', `Invalid argument: ${sentence}`);
 
 /** Checks an account name or ID, which must fit into one `|`-separated field. */
-export function assertAccount(what: string, value: unknown): void {
+export function assertAccount(argument: string, value: unknown): void {
   if (typeof value !== 'string' || value.trim() === '')
-    throw badArgument(`${what} must be the name or ID of an account, not ${describeValue(value)}.`);
+    throw badArgument(`${argument} must be the name or ID of an account, not ${describeValue(value)}.`);
   if (/[|\r\n]/.test(value))
-    throw badArgument(`${what} must be a name without | or line breaks, not ${describeValue(value)}.`);
+    throw badArgument(`${argument} must be a name without | or line breaks, not ${describeValue(value)}.`);
 }
 
 /** Checks a room name, for commands that apply only to rooms. */
@@ -106,20 +108,21 @@ export function assertConversation(value: unknown): void {
     );
 }
 
-export function assertWhole(what: string, value: unknown, least: number): void {
+export function assertWhole(argument: string, value: unknown, least: number): void {
   if (!Number.isSafeInteger(value) || Number(value) < least)
-    throw badArgument(`${what} must be a whole number from ${least}, not ${describeValue(value)}.`);
+    throw badArgument(`${argument} must be a whole number from ${least}, not ${describeValue(value)}.`);
 }
 
-export function assertOneOf(what: string, value: unknown, choice: readonly string[]): void {
+export function assertOneOf(argument: string, value: unknown, choice: readonly string[]): void {
   if (typeof value !== 'string' || !choice.includes(value))
     throw badArgument(
-      `${what} must be ${choice.map((it) => `'${it}'`).join(' or ')}, not ${describeValue(value)}.`,
+      `${argument} must be ${choice.map((it) => `'${it}'`).join(' or ')}, not ${describeValue(value)}.`,
     );
 }
 
-export function assertText(what: string, value: unknown): void {
-  if (typeof value !== 'string') throw badArgument(`${what} must be a string, not ${describeValue(value)}.`);
+export function assertText(argument: string, value: unknown): void {
+  if (typeof value !== 'string')
+    throw badArgument(`${argument} must be a string, not ${describeValue(value)}.`);
 }
 
 export function assertMessage(value: unknown, use: 'needed' | 'optional' = 'optional'): void {

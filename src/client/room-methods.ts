@@ -147,7 +147,7 @@ const HISTORY_LIMIT = 20;
 const SEARCH_LIMIT = 50;
 
 /** The methods for rooms and conversations. Each builds protocol lines and parses the replies. */
-export function roomMethods({ runCommand: done, escapeField: written }: CommandSender): RoomClient {
+export function roomMethods({ runCommand, escapeField }: CommandSender): RoomClient {
   const sendForRoom = async (
     verb: string,
     room: string,
@@ -155,7 +155,7 @@ export function roomMethods({ runCommand: done, escapeField: written }: CommandS
     options: CommandOptions,
   ): Promise<void> => {
     assertRoom(room);
-    await done(`${verb}|${room}${rest}`, options);
+    await runCommand(`${verb}|${room}${rest}`, options);
   };
   const sendForUser = (verb: string, room: string, name: string, rest: string, options: CommandOptions) => {
     assertAccount('name', name);
@@ -169,29 +169,29 @@ export function roomMethods({ runCommand: done, escapeField: written }: CommandS
       assertOneOf('entry', entry, ['open', 'invited']);
       assertOneOf('past', past, ['shown', 'hidden']);
       const kind = `${entry === 'invited' ? '|invited' : ''}${past === 'shown' ? '|all' : ''}`;
-      await done(`create|${room}${kind}`, options);
+      await runCommand(`create|${room}${kind}`, options);
     },
     async talk(names, options = {}) {
       for (const name of names) assertAccount('names', name);
-      const { lines } = await done(`talk|${names.join()}`, options);
+      const { lines } = await runCommand(`talk|${names.join()}`, options);
       return parseFields(lines[0] ?? '').get('room') ?? '';
     },
     joinRoom: (room, options = {}) => sendForRoom('join', room, '', options),
     leaveRoom: (room, options = {}) => sendForRoom('leave', room, '', options),
     async rooms(options = {}) {
-      return (await done('rooms', options)).lines.map(readRoom);
+      return (await runCommand('rooms', options)).lines.map(readRoom);
     },
     async members(room, options = {}) {
       assertRoom(room);
-      return (await done(`members|${room}`, options)).lines.map(readMember);
+      return (await runCommand(`members|${room}`, options)).lines.map(readMember);
     },
     async outsiders(room, options = {}) {
       assertRoom(room);
-      return (await done(`outsiders|${room}`, options)).lines.map(readOutsider);
+      return (await runCommand(`outsiders|${room}`, options)).lines.map(readOutsider);
     },
     async setTopic(room, topic, options = {}) {
       assertText('topic', topic);
-      await sendForRoom('topic', room, `|${written(topic)}`, options);
+      await sendForRoom('topic', room, `|${escapeField(topic)}`, options);
     },
     async changeRoom(room, options) {
       assertRoom(room);
@@ -246,7 +246,7 @@ export function roomMethods({ runCommand: done, escapeField: written }: CommandS
     deleteHook: (room, name, options = {}) => sendForUser('unhook', room, name, '', options),
     async hooks(room, options = {}) {
       assertRoom(room);
-      return (await done(`hooks|${room}`, options)).lines.map(readHook);
+      return (await runCommand(`hooks|${room}`, options)).lines.map(readHook);
     },
     async history(conversation, options = {}) {
       assertConversation(conversation);
@@ -255,8 +255,8 @@ export function roomMethods({ runCommand: done, escapeField: written }: CommandS
       if (after !== undefined) assertWhole('after', after, 0);
       assertWhole('limit', limit, 1);
       return after === undefined
-        ? linesBefore(done, conversation, before, limit, options)
-        : linesAfter(done, conversation, after, before ?? Infinity, limit, options);
+        ? linesBefore(runCommand, conversation, before, limit, options)
+        : linesAfter(runCommand, conversation, after, before ?? Infinity, limit, options);
     },
     async search(words, options = {}) {
       assertText('words', words);
@@ -266,36 +266,37 @@ export function roomMethods({ runCommand: done, escapeField: written }: CommandS
       assertWhole('limit', limit, 1);
       // A `|` would end the field.
       const wanted = words.replaceAll(/[|\r\n]/g, ' ');
-      const fetchPage = (below: string) => done(`search|${wanted}|${conversation ?? ''}|${below}`, options);
+      const fetchPage = (below: string) =>
+        runCommand(`search|${wanted}|${conversation ?? ''}|${below}`, options);
       return fetchPages(fetchPage, before, limit);
     },
     async chats(options = {}) {
-      return (await done('chats', options)).lines.map(readChat);
+      return (await runCommand('chats', options)).lines.map(readChat);
     },
     async markRead(line, options = {}) {
       assertLine(line);
       const { conversation, id } = line;
       assertConversation(conversation);
       if (options.because !== undefined) assertOneOf('because', options.because, ['opened']);
-      await done(`read|${conversation}|${id}${options.because === 'opened' ? '|seen' : ''}`, options);
+      await runCommand(`read|${conversation}|${id}${options.because === 'opened' ? '|seen' : ''}`, options);
     },
     async markUnread(message, options = {}) {
       assertMessageRef(message);
-      await done(`unread|${idOf(message)}`, options);
+      await runCommand(`unread|${idOf(message)}`, options);
     },
     async star(conversation, options = {}) {
       assertConversation(conversation);
-      await done(`star|${conversation}|yes`, options);
+      await runCommand(`star|${conversation}|yes`, options);
     },
     async unstar(conversation, options = {}) {
       assertConversation(conversation);
-      await done(`star|${conversation}|no`, options);
+      await runCommand(`star|${conversation}|no`, options);
     },
   };
 }
 
 async function linesBefore(
-  done: CommandSender['runCommand'],
+  runCommand: CommandSender['runCommand'],
   conversation: string,
   before: number | undefined,
   limit: number,
@@ -306,7 +307,7 @@ async function linesBefore(
   for (;;) {
     const count = Math.min(missing, PAGE);
     const where = from === undefined ? `${count}` : `before|${from}|${count}`;
-    const reply = await done(`history|${conversation}|${where}`, options);
+    const reply = await runCommand(`history|${conversation}|${where}`, options);
     const page = linesOf(reply);
     pages.unshift(page);
     missing -= page.length;
@@ -316,7 +317,7 @@ async function linesBefore(
 }
 
 async function linesAfter(
-  done: CommandSender['runCommand'],
+  runCommand: CommandSender['runCommand'],
   conversation: string,
   after: number,
   before: number,
@@ -327,7 +328,7 @@ async function linesAfter(
   let from: number | undefined = after;
   for (;;) {
     const count = Math.min(limit - lines.length, PAGE);
-    const reply = await done(`history|${conversation}|after|${from}|${count}`, options);
+    const reply = await runCommand(`history|${conversation}|after|${from}|${count}`, options);
     const page = linesOf(reply);
     const wanted = page.filter(({ id }) => id < before);
     lines.push(...wanted);

@@ -114,11 +114,11 @@ export function parseServerLine(line: string, as: 'program' | 'device' = 'progra
 
 /** Parses a line of a conversation; undefined if the format does not match. */
 export function parseConversationLine(fields: string): ConversationLine | undefined {
-  const [, digits = '', conversation = '', from = '', time = '', kind = '', marked, about = '', text = ''] =
+  const [, digits = '', conversation = '', from = '', time = '', kind = '', flagText, about = '', text = ''] =
     LINE.exec(fields) ?? [];
   const id = positive(digits);
   if (id === undefined) return undefined;
-  const flags = marked?.split('+') ?? [];
+  const flags = flagText?.split('+') ?? [];
   return withFile<ConversationLine>({
     id,
     conversation,

@@ -34,7 +34,7 @@ export class ShownMessages {
   /** For a device, the ID of the last line shown for this account. */
   #cursor: { readonly login: string | null; readonly last: number };
   /** The messages that arrived while the login was uncertain; null when it is certain. */
-  #uncertain: number[] | null = null;
+  #arrivedWhileUncertain: number[] | null = null;
   /** The IDs of messages that were shown, but not read yet. */
   readonly #unread = new Set<number>();
   readonly #onWithdrawn: ((ids: readonly number[]) => void) | null;
@@ -67,7 +67,7 @@ export class ShownMessages {
 
   /** Whether an unanswered command may have changed the login. */
   get isLoginUncertain(): boolean {
-    return this.#uncertain !== null;
+    return this.#arrivedWhileUncertain !== null;
   }
 
   /** The IDs to save, so that a later run does not show these messages again. */
@@ -91,8 +91,8 @@ export class ShownMessages {
     this.#shown.add(id);
     if (!known && this.#onWithdrawn !== null) this.#unread.add(id);
     this.#forgetOldest();
-    if (this.#uncertain === null) this.#markAcknowledgeable([id], nowMs);
-    else this.#uncertain.push(id);
+    if (this.#arrivedWhileUncertain === null) this.#markAcknowledgeable([id], nowMs);
+    else this.#arrivedWhileUncertain.push(id);
     return known ? 'shown-before' : 'new';
   }
 
@@ -106,12 +106,12 @@ export class ShownMessages {
   /** Drops pending acknowledgements. Unacknowledged messages are pushed again on the next connection. */
   connectionLost(): void {
     this.#clearAcknowledgeable();
-    if (this.#uncertain !== null) this.#uncertain = [];
+    if (this.#arrivedWhileUncertain !== null) this.#arrivedWhileUncertain = [];
   }
 
   /** Called when a command that may change the login is sent. */
   loginBecomesUncertain(): void {
-    this.#uncertain ??= [];
+    this.#arrivedWhileUncertain ??= [];
   }
 
   /**
@@ -119,18 +119,18 @@ export class ShownMessages {
    * resolves that, because all unacknowledged messages are pushed again.
    */
   loginSettled(outcome: LoginOutcome, nowMs: number): 'clear' | 'unclear' {
-    const meanwhile = this.#uncertain ?? [];
-    this.#uncertain = null;
+    const meanwhile = this.#arrivedWhileUncertain ?? [];
+    this.#arrivedWhileUncertain = null;
     if (outcome.kind === 'unchanged') {
       this.#markAcknowledgeable(meanwhile, nowMs);
       return 'clear';
     }
-    const before = this.#login;
+    const previousLogin = this.#login;
     this.#login = outcome.login;
     if (outcome.login !== null && outcome.login !== this.#cursor.login)
       this.#cursor = { login: outcome.login, last: 0 };
     this.#clearAcknowledgeable();
-    if (before !== null) {
+    if (previousLogin !== null) {
       const unclear = this.#withdrawUnread() === 'some' || meanwhile.length > 0;
       return unclear && outcome.login !== null ? 'unclear' : 'clear';
     }
@@ -143,7 +143,7 @@ export class ShownMessages {
     this.#login = null;
     this.#clearAcknowledgeable();
     this.#withdrawUnread();
-    if (this.#uncertain !== null) this.#uncertain = [];
+    if (this.#arrivedWhileUncertain !== null) this.#arrivedWhileUncertain = [];
   }
 
   /** The number of messages that could be acknowledged now. */

@@ -44,9 +44,9 @@ export function removePhotoLocation(bytes: Uint8Array): boolean {
   let found = isPng && blankEncodedTexts(bytes);
   const budget = { left: MAX_TOTAL_ENTRIES };
   for (const at of offsetsOf(bytes, TIFF_LITTLE_ENDIAN))
-    found = cleanTables(bytes.subarray(at), true, budget) || found;
+    found = cleanExif(bytes.subarray(at), true, budget) || found;
   for (const at of offsetsOf(bytes, TIFF_BIG_ENDIAN))
-    found = cleanTables(bytes.subarray(at), false, budget) || found;
+    found = cleanExif(bytes.subarray(at), false, budget) || found;
   for (const at of offsetsOf(bytes, IPTC)) found = cleanIptc(bytes, at + IPTC.length) || found;
   found = cleanXmp(bytes) || found;
   if (found && isPng) renewChecksums(bytes);
@@ -54,38 +54,39 @@ export function removePhotoLocation(bytes: Uint8Array): boolean {
 }
 
 /**
- * Erases the Exif GPS table.
+ * Erases the Exif GPS table, which an entry of the first table points to. A table is a 2-byte count followed by entries. An entry has a tag
+ * (2 bytes), a type (2), a number of values (4), and the value or its offset (4).
  * @param tiff starts at the TIFF header, which all offsets are relative to.
  */
-function cleanTables(tiff: Uint8Array, isLittle: boolean, budget: { left: number }): boolean {
+function cleanExif(tiff: Uint8Array, isLittle: boolean, budget: { left: number }): boolean {
   const view = new DataView(tiff.buffer, tiff.byteOffset, tiff.byteLength);
-  const short = (at: number): number => (at + 2 <= tiff.length ? view.getUint16(at, isLittle) : 0);
-  const long = (at: number): number => (at + 4 <= tiff.length ? view.getUint32(at, isLittle) : 0);
-  const first = long(4);
-  const entries = Math.min(short(first), MAX_ENTRIES, budget.left);
+  const uint16 = (at: number): number => (at + 2 <= tiff.length ? view.getUint16(at, isLittle) : 0);
+  const uint32 = (at: number): number => (at + 4 <= tiff.length ? view.getUint32(at, isLittle) : 0);
+  const firstTable = uint32(4);
+  const entries = Math.min(uint16(firstTable), MAX_ENTRIES, budget.left);
   for (let entry = 0; entry < entries; entry++) {
     budget.left -= 1;
-    const at = first + 2 + entry * ENTRY_BYTES;
-    if (short(at) !== GPS_TABLE) continue;
-    const table = long(at + 8);
-    const count = Math.min(short(table), MAX_ENTRIES);
+    const at = firstTable + 2 + entry * ENTRY_BYTES;
+    if (uint16(at) !== GPS_TABLE) continue;
+    const gpsTable = uint32(at + 8);
+    const count = Math.min(uint16(gpsTable), MAX_ENTRIES);
     for (let index = 0; index < count; index++) {
-      const value = table + 2 + index * ENTRY_BYTES;
-      const size = long(value + 4) * (BYTES_OF_TYPE[short(value + 2)] ?? 0);
+      const gpsEntry = gpsTable + 2 + index * ENTRY_BYTES;
+      const size = uint32(gpsEntry + 4) * (BYTES_OF_TYPE[uint16(gpsEntry + 2)] ?? 0);
       // A value of more than four bytes is stored outside the table, and the entry holds its offset.
-      if (size > 4 && size < 1_000) tiff.fill(0, long(value + 8), long(value + 8) + size);
+      if (size > 4 && size < 1_000) tiff.fill(0, uint32(gpsEntry + 8), uint32(gpsEntry + 8) + size);
     }
     // Zeroing the count and the entries leaves a valid, empty table.
-    tiff.fill(0, table, table + 2 + count * ENTRY_BYTES);
+    tiff.fill(0, gpsTable, gpsTable + 2 + count * ENTRY_BYTES);
     return count > 0;
   }
   return false;
 }
 
 /** Blanks the IPTC location fields. The resource has a name padded to an even length, a data length, and then fields (0x1c, 2, field number, length, value). */
-function cleanIptc(bytes: Uint8Array, name: number): boolean {
+function cleanIptc(bytes: Uint8Array, nameOffset: number): boolean {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const start = name + 2 * Math.floor(((bytes[name] ?? 0) + 2) / 2);
+  const start = nameOffset + 2 * Math.floor(((bytes[nameOffset] ?? 0) + 2) / 2);
   if (start + 4 > bytes.length) return false;
   const end = Math.min(bytes.length, start + 4 + view.getUint32(start));
   let found = false;

@@ -88,24 +88,25 @@ class Boxes {
     // `stsz` has the sample sizes, `stsc` the samples per chunk, and `stco` or `co64` the 32-bit or 64-bit chunk offsets.
     const sizes = this.#table(samples, 'stsz', 8);
     const counts = this.#table(samples, 'stsc', 4);
-    const [long] = this.within(samples, 'co64');
-    const starts = this.#table(samples, long === undefined ? 'stco' : 'co64', 4);
-    if (sizes === null || counts === null || starts === null) return [];
-    const width = long === undefined ? 4 : 8;
-    const sameSize = this.#uint32(sizes.content + 4);
+    const [co64] = this.within(samples, 'co64');
+    const offsets = this.#table(samples, co64 === undefined ? 'stco' : 'co64', 4);
+    if (sizes === null || counts === null || offsets === null) return [];
+    const width = co64 === undefined ? 4 : 8;
+    // If all samples have the same size, `stsz` states it once. Otherwise it has 0 here, followed by a list of sizes.
+    const uniformSize = this.#uint32(sizes.content + 4);
     const ranges: Range[] = [];
     let sample = 0;
     let row = 0;
-    for (let chunk = 0; chunk < this.#uint32(starts.content + 4); chunk++) {
-      const at = starts.content + 8 + chunk * width;
-      if (at + width > starts.end) break;
-      // A row of `stsc` applies from its first chunk up to the next row's first chunk.
+    for (let chunk = 0; chunk < this.#uint32(offsets.content + 4); chunk++) {
+      const at = offsets.content + 8 + chunk * width;
+      if (at + width > offsets.end) break;
+      // A row of `stsc` has 12 bytes, and starts with its first chunk (counted from 1) and the samples per chunk. It applies up to the next row's first chunk.
       while (this.#uint32(counts.content + 8 + (row + 1) * 12, counts.end) - 1 === chunk) row += 1;
       const count = this.#uint32(counts.content + 8 + row * 12 + 4, counts.end);
       const start = width === 4 ? this.#uint32(at) : Number(this.#view.getBigUint64(at));
-      const listed = sameSize === 0 ? count : 0;
-      let end = start + count * sameSize;
-      for (let one = 0; one < listed; one++, sample++) {
+      const listedSizes = uniformSize === 0 ? count : 0;
+      let end = start + count * uniformSize;
+      for (let index = 0; index < listedSizes; index++, sample++) {
         const sizeOffset = sizes.content + 12 + sample * 4;
         if (sizeOffset + 4 > sizes.end) break;
         end += this.#uint32(sizeOffset);
@@ -115,7 +116,7 @@ class Boxes {
     return ranges;
   }
 
-  /** Returns a table's box; null unless it has at least `least` bytes after its version and flags. */
+  /** Returns a table's box; null unless it has at least `minBytes` bytes after its version and flags. */
   #table(samples: Box, name: string, minBytes: number): Box | null {
     const [table] = this.within(samples, name);
     return table === undefined || table.content + 4 + minBytes > table.end ? null : table;

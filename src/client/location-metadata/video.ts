@@ -21,13 +21,13 @@ const ZEROS = new Uint8Array(64 * 1_024);
 
 /** Returns the video without its location metadata. Returns the same Blob if there is none, or if the format is not recognized. */
 export async function withoutVideoLocation(video: Blob): Promise<Blob> {
-  const region = await findMoov(video);
-  if (region === null) return video;
-  const moov = new Uint8Array(await video.slice(region.start, region.end).arrayBuffer());
+  const moovRange = await findMoov(video);
+  if (moovRange === null) return video;
+  const moov = new Uint8Array(await video.slice(moovRange.start, moovRange.end).arrayBuffer());
   const dropped = await dropTracks(moov, ({ start, end }) => video.slice(start, end).text());
   const found = [cleanMoov(moov), cleanXmp(moov), dropped.length > 0];
   if (!found.includes(true)) return video;
-  return new Blob([...cleanedParts(dropped, video, region, moov)], { type: video.type });
+  return new Blob([...cleanedParts(dropped, video, moovRange, moov)], { type: video.type });
 }
 
 /** Yields the parts of the video, with the `moov` box replaced and the samples of dropped tracks zeroed. */
@@ -35,16 +35,16 @@ function* cleanedParts(
   dropped: readonly Range[],
   video: Blob,
   moov: Range,
-  bytes: Uint8Array<ArrayBuffer>,
+  cleanedMoov: Uint8Array<ArrayBuffer>,
 ): Generator<Blob | Uint8Array<ArrayBuffer>, void> {
-  const changes = [...dropped.map((range) => ({ ...range, isNotes: false })), { ...moov, isNotes: true }];
+  const changes = [...dropped.map((range) => ({ ...range, isMoov: false })), { ...moov, isMoov: true }];
   let at = 0;
-  for (const { start, end, isNotes } of changes.toSorted((one, other) => one.start - other.start)) {
+  for (const { start, end, isMoov } of changes.toSorted((one, other) => one.start - other.start)) {
     const last = Math.min(end, video.size);
     // The tables of a damaged file may point anywhere.
     if (start < at || last <= start) continue;
     yield video.slice(at, start);
-    if (isNotes) yield bytes;
+    if (isMoov) yield cleanedMoov;
     // Reusing one buffer of zeros takes no extra memory.
     else for (let left = last - start; left > 0; left -= ZEROS.length) yield ZEROS.subarray(0, left);
     at = last;
@@ -57,10 +57,10 @@ async function findMoov(video: Blob): Promise<Range | null> {
   for (let start = 0; start + 8 <= video.size;) {
     const header = new DataView(await video.slice(start, start + HEADER_BYTES).arrayBuffer());
     const name = header.getUint32(4);
-    const short = header.getUint32(0);
+    const length32 = header.getUint32(0);
     // A length of 1 means that a 64-bit length follows. A length of 0 means that the box extends to the end of the file.
-    const isLong = short === 1 && header.byteLength === HEADER_BYTES;
-    const length = isLong ? Number(header.getBigUint64(8)) : short === 0 ? video.size - start : short;
+    const isLong = length32 === 1 && header.byteLength === HEADER_BYTES;
+    const length = isLong ? Number(header.getBigUint64(8)) : length32 === 0 ? video.size - start : length32;
     const end = start + length;
     if (length < 8 || end > video.size) return null;
     if (name === MOOV) return length > MAX_MOOV_BYTES ? null : { start, end };
@@ -72,9 +72,9 @@ async function findMoov(video: Blob): Promise<Range | null> {
 function cleanMoov(moov: Uint8Array): boolean {
   const text = new TextDecoder('latin1').decode(moov);
   let isFound = false;
-  for (const { index, 0: region } of text.matchAll(ISO_6709)) {
+  for (const { index, 0: location } of text.matchAll(ISO_6709)) {
     // Spaces erase the location and keep the length.
-    moov.fill(0x20, index, index + region.length);
+    moov.fill(0x20, index, index + location.length);
     isFound = true;
   }
   for (const { index } of text.matchAll(LOCI)) {

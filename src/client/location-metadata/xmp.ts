@@ -37,13 +37,16 @@ function cleanText(xmp: Uint8Array): boolean {
   };
   /** The nesting depth inside a location element, counting that element. */
   let depth = 0;
-  for (const { index, 0: all, 1: tag = '', 2: content = '' } of text.matchAll(TAG)) {
+  for (const { index, 0: tagAndContent, 1: tag = '', 2: content = '' } of text.matchAll(TAG)) {
     const [name = ''] = tag.split(/[\s/]/, 1);
     if (tag.startsWith('/')) depth = Math.max(0, depth - 1);
     else if (!tag.endsWith('/') && (depth > 0 || isLocationField(name))) depth += 1;
-    for (const { index: at, 0: whole, 1: attribute = '', 2: double, 3: single } of tag.matchAll(ATTRIBUTE)) {
+    for (const { index: at, 0: assignment, 1: attribute = '', 2: double, 3: single } of tag.matchAll(
+      ATTRIBUTE,
+    )) {
       const value = double ?? single ?? '';
-      const end = index + 1 + at + whole.length - 1;
+      // The offset of the closing quote. `at` counts from the character after `<`.
+      const end = index + 1 + at + assignment.length - 1;
       // The `xml` and `rdf` attributes are kept, because they define the structure.
       if (
         !/^(?:xml|rdf)/.test(attribute) &&
@@ -51,7 +54,7 @@ function cleanText(xmp: Uint8Array): boolean {
       )
         clean(end - value.length, value);
     }
-    if (depth > 0) clean(index + all.length - content.length, content);
+    if (depth > 0) clean(index + tagAndContent.length - content.length, content);
   }
   return found;
 }

@@ -51,9 +51,10 @@ export class Conversations {
     me: string | null,
   ): 'here' | 'elsewhere' {
     if (isSameName(conversation, this.partner)) return 'here';
-    const isText = ['text', 'notice'].includes(kind) && !isSameName(from, me) && !this.isMuted(conversation);
+    const countsAsUnread =
+      ['text', 'notice'].includes(kind) && !isSameName(from, me) && !this.isMuted(conversation);
     const { count = 0 } = this.#unread.get(conversation) ?? {};
-    if (isText) this.#unread.set(conversation, { count: count + 1, last: id });
+    if (countsAsUnread) this.#unread.set(conversation, { count: count + 1, last: id });
     return 'elsewhere';
   }
 
@@ -74,8 +75,9 @@ export class Conversations {
     this.#shown.set(id, line);
     const clearing = clearingIn(line);
     if (clearing !== null)
-      for (const [id, it] of this.#shown)
-        if (isSameName(it.conversation, line.conversation) && isCleared(clearing, it)) this.#shown.delete(id);
+      for (const shown of this.#shown.values())
+        if (isSameName(shown.conversation, line.conversation) && isCleared(clearing, shown))
+          this.#shown.delete(shown.id);
     const changed = kind === 'edit' ? this.#shown.get(about) : undefined;
     if (changed !== undefined) this.#shown.set(about, { ...changed, text });
     forgetOldest(this.#shown);
@@ -95,26 +97,28 @@ export class Conversations {
   addressesUser({ conversation, kind, from, about, text }: ConversationLine, me: string | null): boolean {
     if (me === null || !conversation.startsWith('#') || !MESSAGE_KINDS.has(kind) || isSameName(from, me))
       return false;
-    const answered = this.#shown.get(about);
-    return mentions(text, me) || (answered !== undefined && isSameName(answered.from, me));
+    const repliedTo = this.#shown.get(about);
+    return mentions(text, me) || (repliedTo !== undefined && isSameName(repliedTo.from, me));
   }
 
   /**
    * Finds the ID of a displayed message. `word` is a message ID, or a time or an author in the current conversation. If it is null, that
-   * conversation's last message is selected.
+   * conversation's last message is selected. With `others`, the last message by another user is preferred.
    */
   find(word: string | null, by: 'anybody' | 'others', me: string | null): number | undefined {
     if (word !== null && this.#shown.has(Number(word))) return Number(word);
-    const author = word === null ? null : (bareName(word) ?? '');
+    const authorOrTime = word === null ? null : (bareName(word) ?? '');
     const messages = [...this.#shown.values()].filter(
       ({ kind, conversation }) => MESSAGE_KINDS.has(kind) && isSameName(conversation, this.partner),
     );
-    const isTime = /^\d\d:\d\d$/.test(author ?? '');
+    const isTime = /^\d\d:\d\d$/.test(authorOrTime ?? '');
     const matching = messages.filter(({ from, time }) =>
-      isTime ? presentWhen(time).endsWith(author ?? '') : author === null || isSameName(from, author),
+      isTime
+        ? presentWhen(time).endsWith(authorOrTime ?? '')
+        : authorOrTime === null || isSameName(from, authorOrTime),
     );
     const others =
-      by === 'others' && author === null ? matching.filter(({ from }) => !isSameName(from, me)) : [];
+      by === 'others' && authorOrTime === null ? matching.filter(({ from }) => !isSameName(from, me)) : [];
     const ids = (others.length > 0 ? others : matching).map(({ id }) => id);
     return ids.length === 0 ? undefined : Math.max(...ids);
   }
@@ -256,8 +260,8 @@ export async function fetchLineContext(
 ): Promise<LineContext> {
   const lines = linesIn(reply);
   for (const line of lines) conversations.recordShown(line);
-  const answered = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));
-  const unknown = [...answered].filter((id) => id !== 0 && conversations.textOf(id) === undefined);
+  const referencedIds = new Set(lines.filter(({ kind }) => kind !== 'edit').map(({ about }) => about));
+  const unknown = [...referencedIds].filter((id) => id !== 0 && conversations.textOf(id) === undefined);
   for (const id of unknown.slice(-MAX_FETCHED)) {
     const found = await query(`show|${id}`);
     if (found?.code === 'ok') for (const line of linesIn(found)) conversations.recordShown(line);

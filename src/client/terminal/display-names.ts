@@ -17,6 +17,7 @@ export class DisplayNames {
   /** Display names by account name. An empty string means that the account has none. */
   readonly #cache = new Map<string, string>();
   readonly #waiting: Waiting[] = [];
+  /** `overdue` means that a lookup has taken longer than `WAIT_MS`. Lines do not wait until it ends. */
   #state: 'idle' | 'asking' | 'overdue' = 'idle';
   #isSubscribed = false;
 

@@ -14,6 +14,8 @@ import { readReactions, type Reaction } from '../messages.ts';
 import { readChat, readHook, readMember, readOutsider, readRoom, type Room } from '../rooms.ts';
 import { styledText, type Paint } from './styled-text.ts';
 
+/* Formats replies and lines of conversations as text for the terminal. */
+
 /** Matches the machine-readable line of a reply to command `3`, such as `id=12;at=2026-01-01T12:00:00.000Z;state=pushed`. */
 const DELIVERY_STATUS = /^id=(\d+);at=[^;|]*;state=(pushed|kept|said)$/;
 
@@ -119,6 +121,7 @@ const ROLES: Readonly<Record<Room['rank'], string>> = {
   none: '',
 };
 
+/** For each command, the function that formats one line of its reply. */
 const PRESENTERS: Readonly<Record<string, (fields: string, context: LineContext) => string>> = {
   rooms: (fields) => {
     const { name, displayName = '', members, entry, rank, topic } = readRoom(fields);
@@ -207,7 +210,7 @@ function presentLine(
 }
 
 /**
- * Formats a conversation line, such as `14:05 ann: hello`. `anywhere` adds the conversation's name. `before` is the text of the message that the line
+ * Formats a conversation line, such as `14:05 ann: hello`. `anywhere` adds the conversation's name. `referencedText` is the text of the message that the line
  * refers to.
  */
 export function presentConversationLine(
@@ -219,14 +222,14 @@ export function presentConversationLine(
   const { conversation, from, kind, text } = line;
   const when = style.dim(presentWhen(line.time));
   const isText = kind === 'text' || kind === 'edited' || kind === 'notice';
-  const what = describeLine(line, referencedText, style);
-  if (where === 'here') return `${when} ${what}`;
-  if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${what}`;
+  const description = describeLine(line, referencedText, style);
+  if (where === 'here') return `${when} ${description}`;
+  if (conversation.startsWith('#') || kind === 'clearing') return `${when} ${conversation} ${description}`;
   // A direct message must not look like a room message.
   if (conversation === from)
-    return `${when} ${isText ? `${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, style)}` : what}`;
+    return `${when} ${isText ? `${style.author(from)}, to you${replyMarker(line, referencedText)}: ${shownText(text, style)}` : description}`;
   // The person's own message, sent from another device.
-  return `${when} to ${conversation}, ${what}`;
+  return `${when} to ${conversation}, ${description}`;
 }
 
 /** Returns the part after the author that marks a reply, as in `ann on "lunch at 12?": yes`. Empty if the line is not a reply. */
@@ -264,8 +267,11 @@ function describeLine(line: ConversationLine, referencedText: string | undefined
       return `${shown} now owns the room`;
     case 'edit':
       return `${from} changed ${referencedText === undefined ? 'a message' : quoted(referencedText)} to: ${shown}`;
-    case 'deletion':
-      return `${text === '' ? from : shown} deleted ${referencedText === undefined ? 'a message' : quoted(referencedText)}${text === '' ? '' : ` of ${from}`}`;
+    case 'deletion': {
+      // `from` is the author. If another user deleted the message, the text is that user's name.
+      const message = referencedText === undefined ? 'a message' : quoted(referencedText);
+      return text === '' ? `${from} deleted ${message}` : `${shown} deleted ${message} of ${from}`;
+    }
     case 'invitation':
       return conversation === line.from
         ? `${from} invited you to ${shown}: /join ${shown}`

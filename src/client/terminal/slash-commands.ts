@@ -13,10 +13,10 @@ import { escapeText } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';
 import { readMember } from '../rooms.ts';
 
-type OwnAction = 'quit' | 'help' | 'raw';
+type LocalAction = 'quit' | 'help' | 'raw';
 
 /** Commands that this client handles locally. */
-const LOCAL_COMMANDS: readonly TerminalForm<OwnAction>[] = [
+const LOCAL_COMMANDS: readonly TerminalForm<LocalAction>[] = [
   {
     typed: '/quit',
     line: 'quit|IGNORED',
@@ -42,12 +42,15 @@ const LOCAL_COMMANDS: readonly TerminalForm<OwnAction>[] = [
 
 const ALIASES: Readonly<Record<string, string>> = { '/exit': '/quit', '/bye': '/quit' };
 
-export interface KnownForm extends TerminalForm<TerminalAction | OwnAction> {
+export interface KnownForm extends TerminalForm<TerminalAction | LocalAction> {
   /** The version of the rules that introduced the command. */
   readonly since: number;
 }
 
-/** All slash commands, in declaration order. Most are declared with the protocol command that they send, in its `terminal` field. */
+/**
+ * All slash commands, in declaration order. Most are declared with the protocol command that they send. Its `spoken` field describes the command's
+ * syntax, and `spoken.terminal` holds its slash commands.
+ */
 const FORMS: readonly KnownForm[] = [
   ...PROTOCOL_REQUESTS.flatMap(({ since, spoken }) =>
     formsOf(spoken.terminal).map((it) => ({ since, ...it })),
@@ -67,14 +70,14 @@ export function formOf(verb: string, rest: string): KnownForm | undefined {
   return forms.find(({ typed }) => typed.includes(' #') === rest.startsWith('#')) ?? forms[0];
 }
 
-const OF_CONVERSATIONS: ReadonlySet<string> = new Set(
+const CONVERSATION_COMMANDS: ReadonlySet<string> = new Set(
   PROTOCOL_REQUESTS.filter(({ since, spoken }) => since > 1 && spoken.about === 'conversations').map(
     ({ spoken }) => commandWordOf(spoken.line),
   ),
 );
 
 /** Whether this line needs a cluster with rooms and history. */
-export const isAboutConversations = (line: string): boolean => OF_CONVERSATIONS.has(commandWordOf(line));
+export const isAboutConversations = (line: string): boolean => CONVERSATION_COMMANDS.has(commandWordOf(line));
 
 /** The number of `|` before the text of a line, by the line's first word. */
 const TEXT_FIELD_INDEX: ReadonlyMap<string, number> = new Map(
@@ -87,10 +90,10 @@ const TEXT_FIELD_INDEX: ReadonlyMap<string, number> = new Map(
 /** Escapes the newlines and tabs in a line's text field, as the protocol requires of devices. */
 export function escapeTextField(line: string): string {
   const parts = line.split('|');
-  const bars = TEXT_FIELD_INDEX.get(parts[0] ?? '');
-  return bars === undefined || parts.length <= bars
+  const textIndex = TEXT_FIELD_INDEX.get(parts[0] ?? '');
+  return textIndex === undefined || parts.length <= textIndex
     ? line
-    : [...parts.slice(0, bars), escapeText(parts.slice(bars).join('|'))].join('|');
+    : [...parts.slice(0, textIndex), escapeText(parts.slice(textIndex).join('|'))].join('|');
 }
 
 export const WELCOME = '/to NAME or /to #ROOM opens a conversation. /help lists all commands.';

@@ -29,33 +29,33 @@ const unstyled = (parts: readonly Markup[]): string => render(parts, [], (_style
 
 /** Applies all active styles to each run of text separately, because terminals cannot nest styles. */
 function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: Paint): string {
-  const run = (text: string, ...more: readonly TextStyle[]): string =>
+  const paintText = (text: string, ...more: readonly TextStyle[]): string =>
     text.replace(/.+/g, (line) => [...styles, ...more].reduce((it, style) => paint(style, it), line));
-  const inside = (content: readonly Markup[], ...more: readonly TextStyle[]): string =>
+  const renderNested = (content: readonly Markup[], ...more: readonly TextStyle[]): string =>
     render(content, [...new Set([...styles, ...more])], paint);
-  const one = (part: Markup): string => {
+  const renderPart = (part: Markup): string => {
     switch (part.type) {
       case 'words':
-        return run(part.text);
+        return paintText(part.text);
       case 'code':
       case 'block':
-        return run(part.text, 'cyan');
+        return paintText(part.text, 'cyan');
       case 'mention':
       case 'room':
-        return run(part.name, 'bold');
+        return paintText(part.name, 'bold');
       case 'bold':
       case 'italic':
       case 'struck':
-        return inside(part.content, STYLES[part.type]);
+        return renderNested(part.content, STYLES[part.type]);
       case 'heading':
-        return inside(part.content, 'bold', 'underline');
+        return renderNested(part.content, 'bold', 'underline');
       case 'quote':
-        return inside(part.content).replace(/^/gm, paint('dim', '│ '));
+        return renderNested(part.content).replace(/^/gm, paint('dim', '│ '));
       case 'list':
         return part.items
           .map(({ number, content }) => {
             const bullet = number === null ? '• ' : `${number}. `;
-            return bullet + inside(content).replaceAll('\n', `\n${' '.repeat(bullet.length)}`);
+            return bullet + renderNested(content).replaceAll('\n', `\n${' '.repeat(bullet.length)}`);
           })
           .join('\n');
       case 'table': {
@@ -64,7 +64,7 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
           for (const [at, cell] of row.entries())
             widths[at] = Math.min(MAX_COLUMN, Math.max(widths[at] ?? 0, unstyled(cell).length));
         const aligned = (cell: readonly Markup[], at: number, isHeader: boolean): string => {
-          const text = isHeader ? inside(cell, 'bold') : inside(cell);
+          const text = isHeader ? renderNested(cell, 'bold') : renderNested(cell);
           const gap = ' '.repeat(Math.max(0, (widths[at] ?? 0) - unstyled(cell).length));
           return part.columns[at] === 'end' ? gap + text : text + gap;
         };
@@ -82,19 +82,21 @@ function render(parts: readonly Markup[], styles: readonly TextStyle[], paint: P
         const label = unstyled(part.content);
         const isBare = [label, `http://${label}`].includes(part.url) || !part.url.startsWith('http');
         return isBare
-          ? inside(part.content, 'underline')
-          : `${inside(part.content)} (${run(safeLine(part.url), 'underline')})`;
+          ? renderNested(part.content, 'underline')
+          : `${renderNested(part.content)} (${paintText(safeLine(part.url), 'underline')})`;
       }
       default:
         return part satisfies never;
     }
   };
-  const texts = parts.map(one);
+  const texts = parts.map(renderPart);
   return texts
     .map((text, at) => {
-      const isApart = at > 0 && parts.slice(at - 1, at + 1).some(isBlock);
+      const bordersBlock = at > 0 && parts.slice(at - 1, at + 1).some(isBlock);
       // A block must start and end on a line of its own.
-      return isApart && !text.startsWith('\n') && texts[at - 1]?.endsWith('\n') !== true ? `\n${text}` : text;
+      return bordersBlock && !text.startsWith('\n') && texts[at - 1]?.endsWith('\n') !== true
+        ? `\n${text}`
+        : text;
     })
     .join('');
 }

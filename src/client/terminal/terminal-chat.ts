@@ -47,14 +47,15 @@ export async function interactiveChat(
   options: Pick<ClientOptions, 'nodes' | 'stateFile'>,
   { input, output, dim, bold, paint }: Terminal,
 ): Promise<boolean> {
-  const leaving = new AbortController();
+  const quit = new AbortController();
   const conversations = new Conversations();
   /** The account's own lines that arrive while a command is pending. They are held until the reply shows whether they were typed here. */
   const echoes: (() => void)[] = [];
-  let typedUnanswered = 0;
-  let before: Promise<unknown> = Promise.resolve();
+  let pendingTypedLines = 0;
+  let queueTail: Promise<unknown> = Promise.resolve();
+  /** The answer to the latest hidden prompt. It is read before the line is queued, and `askPassword` returns it when the line runs. */
   let password: string | null = null;
-  let typedBefore = '';
+  let previousLine = '';
   const names = new DisplayNames((line) => client.send(line));
   const style: LineStyle = { paint, dim, author: (name) => withDisplayName(name, names.of(name)) };
   /** The style of a line that mentions the user or replies to them. */
@@ -70,7 +71,7 @@ export async function interactiveChat(
       line: (typed) => void afterLine(onLine(typed)),
       pasted: (text) => void afterLine(enqueue(() => chat.sendPasted(text))),
       complete: (line) => completions(line, conversations.partner, (command) => client.send(command)),
-      end: () => leaving.abort(),
+      end: () => quit.abort(),
     },
     NAME_PROMPT,
   );
@@ -119,18 +120,18 @@ export async function interactiveChat(
 
   /** Runs an action after all earlier ones, because the meaning of a line depends on the outcome of earlier lines. */
   function enqueue(action: () => Promise<LineOutcome>): Promise<LineOutcome> {
-    typedUnanswered += 1;
-    const outcome = before.then(action).finally(() => (typedUnanswered -= 1));
-    before = outcome.catch(() => undefined);
+    pendingTypedLines += 1;
+    const outcome = queueTail.then(action).finally(() => (pendingTypedLines -= 1));
+    queueTail = outcome.catch(() => undefined);
     return outcome;
   }
 
   async function onLine(typed: string): Promise<LineOutcome> {
-    const isRepeated = typed.trim() === typedBefore;
-    typedBefore = typed.trim();
+    const isRepeated = typed.trim() === previousLine;
+    previousLine = typed.trim();
     if (/^\/(help|quit|exit|bye)\s*$/i.test(typed)) return chat.enter(typed);
     // Before a login, a line without a slash is the user's name.
-    if (client.login === null && typedUnanswered === 0 && /^\s*[^\s/]/.test(typed))
+    if (client.login === null && pendingTypedLines === 0 && /^\s*[^\s/]/.test(typed))
       return onName(typed.trim());
     const question = passwordQuestion(typed, { login: client.login, isRepeated });
     if (question === null) return enqueue(() => chat.enter(typed));
@@ -152,9 +153,9 @@ export async function interactiveChat(
       );
       return 'not-sent';
     }
-    const found = chat.accountId(name);
+    const idLookup = chat.accountId(name);
     const answer = await keyboard.askHidden(
-      found.then((id) =>
+      idLookup.then((id) =>
         id === null
           ? `${name} is a new account. Choose a password (Enter: none, Ctrl-C: back): `
           : `Password for ${name} (Enter: none): `,
@@ -162,7 +163,7 @@ export async function interactiveChat(
     );
     if (answer === null) return 'not-sent';
     return enqueue(async () => {
-      const id = await found;
+      const id = await idLookup;
       password = answer;
       const outcome = await chat.enter(id === null ? `/create ${name}` : `/login ${id ?? `${name}123`}`);
       if (id === undefined && outcome === 'refused') chatOutput.printHint(`to sign up, type /create ${name}`);
@@ -171,12 +172,12 @@ export async function interactiveChat(
   }
 
   function showPrompt(): void {
-    if (leaving.signal.aborted) return;
+    if (quit.signal.aborted) return;
     keyboard.setPrompt(me() === null ? NAME_PROMPT : conversations.prompt(me(), keyboard.columns));
   }
 
   async function afterLine(outcome: Promise<LineOutcome>): Promise<void> {
-    if ((await outcome) === 'quit') leaving.abort();
+    if ((await outcome) === 'quit') quit.abort();
     showEchoes();
     showPrompt();
   }
@@ -191,7 +192,7 @@ export async function interactiveChat(
     if (line.kind === 'removal' && !isOwn && isSameName(line.text, conversations.partner))
       conversations.partner = null;
     const where = conversations.recordIncoming(line, me());
-    if (isOwn && typedUnanswered > 0) echoes.push(() => showLine(line, where));
+    if (isOwn && pendingTypedLines > 0) echoes.push(() => showLine(line, where));
     else showLine(line, where);
     if (where === 'here' && !isOwn) chat.markRead(line.conversation);
     if (line.kind === 'room') void chat.followRoom().then(showPrompt);
@@ -206,13 +207,13 @@ export async function interactiveChat(
     const isUnwanted = where === 'elsewhere' && conversations.isMuted(line.conversation);
     if (isUnwanted) return conversations.resetShownRange(line.conversation);
     if (!isKnown) {
-      const how = conversations.addressesUser(line, me()) ? highlighted : style;
+      const lineStyle = conversations.addressesUser(line, me()) ? highlighted : style;
       keyboard.print(
         presentConversationLine(
           line,
           where === 'here' ? 'here' : 'anywhere',
           conversations.textOf(line.about),
-          how,
+          lineStyle,
         ),
       );
     }
@@ -221,18 +222,18 @@ export async function interactiveChat(
   }
 
   function showEchoes(): void {
-    if (typedUnanswered === 0) for (const show of echoes.splice(0)) show();
+    if (pendingTypedLines === 0) for (const show of echoes.splice(0)) show();
   }
 
   await new Promise<void>((resolve) =>
-    leaving.signal.addEventListener('abort', () => resolve(), { once: true }),
+    quit.signal.addEventListener('abort', () => resolve(), { once: true }),
   );
-  const left = client.unanswered;
+  const unanswered = client.unanswered;
   const outcome = await client.close(CLOSE_WAIT_MS);
   names.flush();
   keyboard.close();
   output.write(
-    outcome === 'all-answered' ? '\nGoodbye\n' : `\nGoodbye; ${left} of your commands got no reply.\n`,
+    outcome === 'all-answered' ? '\nGoodbye\n' : `\nGoodbye; ${unanswered} of your commands got no reply.\n`,
   );
   return outcome === 'all-answered';
 }
@@ -275,14 +276,14 @@ export async function pipedChat(
     askPassword: () => Promise.resolve(null),
   };
   const statusHandlers = clientNotices(chatOutput);
-  const served = new Set<string>();
+  const connectedNodes = new Set<string>();
   const client = createCommandClient({
     ...options,
     giveUpAfterMs: timeouts.answerMs,
     limits: { maxInFlight: 1 },
     ...statusHandlers,
     onStatus(status) {
-      if (status.kind === 'connected') served.add(status.node.id);
+      if (status.kind === 'connected') connectedNodes.add(status.node.id);
       statusHandlers.onStatus?.(status);
     },
     // A message that cannot be written, as after `| head -1`, stays in the mailbox.
@@ -296,7 +297,7 @@ export async function pipedChat(
   const chat = new TypedChat(client, chatOutput);
   const enter = async (line: string): Promise<LineOutcome> => {
     const timer = setTimeout(() => {
-      if (served.size === 0) void client.close(0);
+      if (connectedNodes.size === 0) void client.close(0);
     }, timeouts.serveMs);
     const outcome = await chat.enter(line);
     clearTimeout(timer);
@@ -309,7 +310,7 @@ export async function pipedChat(
   lines.close();
   if (outcome === 'unanswered') {
     const why =
-      served.size > 0
+      connectedNodes.size > 0
         ? 'This command got no reply'
         : `No node was available within ${timeouts.serveMs / 1_000} s`;
     chatOutput.printHint(`${why}. The remaining lines were not sent.`);
@@ -373,10 +374,10 @@ function clientNotices(
 /** Turns changes of the connection status into short lines. Most changes produce none. */
 export class StatusReporter {
   /** The node that went away, until another one is found. */
-  #gone: string | null = null;
+  #lostNode: string | null = null;
   /** How the node was lost, as a phrase for the message. */
-  #how = '';
-  #connectedBefore: string | null = null;
+  #lossPhrase = '';
+  #previousNode: string | null = null;
   #reported: 'nothing' | 'nobody answers' = 'nothing';
 
   /** The line to show, or null. */
@@ -388,8 +389,8 @@ export class StatusReporter {
       case 'connected':
         return this.#connected(status.node.id);
       case 'lost':
-        this.#gone = status.node.id;
-        this.#how = status.isUp === true ? 'is cut off from the others' : 'is gone';
+        this.#lostNode = status.node.id;
+        this.#lossPhrase = status.isUp === true ? 'is cut off from the others' : 'is gone';
         return null;
       case 'waiting':
         return this.#waiting(status.why);
@@ -404,22 +405,22 @@ export class StatusReporter {
 
   /** Returns the line to show when finding another node takes a while; null if none is needed. */
   stillLooking(): string | null {
-    return this.#gone === null || this.#reported !== 'nothing'
+    return this.#lostNode === null || this.#reported !== 'nothing'
       ? null
-      : `${this.#gone} ${this.#how}; looking for another node`;
+      : `${this.#lostNode} ${this.#lossPhrase}; looking for another node`;
   }
 
   #connected(node: string): string | null {
-    const gone = this.#gone;
-    const before = this.#connectedBefore;
+    const gone = this.#lostNode;
+    const before = this.#previousNode;
     const waited = this.#reported === 'nobody answers';
-    this.#gone = null;
-    this.#connectedBefore = node;
+    this.#lostNode = null;
+    this.#previousNode = node;
     this.#reported = 'nothing';
     if (before === null) return `connected to ${node}`;
     if (gone === null) return waited ? `connected to ${node}, nothing was lost` : null;
     if (gone === node) return `${node} is back, nothing was lost`;
-    return `${gone} ${this.#how}; connected to ${node}, nothing was lost`;
+    return `${gone} ${this.#lossPhrase}; connected to ${node}, nothing was lost`;
   }
 
   #waiting(why: string): string | null {

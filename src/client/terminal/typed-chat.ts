@@ -53,7 +53,10 @@ const NAME = /^[\w.-]{1,35}$/;
 /** Requests whose replies contain conversation lines or their IDs. */
 const SHOWS_LINES = /^(?:search|pins|reactions)\|/;
 
-/** Runs typed lines: sends them to the cluster, and prints the results. */
+/**
+ * Runs typed lines: sends them to the cluster, and prints the results. The protocol's numbered commands are `0` (log in), `1` (create an account),
+ * `2` (list accounts), `3` (send a message) and `5` (delete an account). An account's ID is its name followed by `123`.
+ */
 export class TypedChat {
   readonly conversations: Conversations;
   readonly #client: LineSender;
@@ -61,9 +64,9 @@ export class TypedChat {
   readonly #background = new Coalescer();
   /** The account whose deletion the next line can confirm. */
   #toDelete: string | null = null;
-  #typedBefore = '';
+  #previousLine = '';
   /** The recipient of the last message, if they were offline. */
-  #offline: string | null = null;
+  #offlineRecipient: string | null = null;
 
   constructor(client: LineSender, output: ChatOutput, conversations = new Conversations()) {
     this.#client = client;
@@ -79,8 +82,8 @@ export class TypedChat {
   /** Runs one typed line. Resolves when its reply has been printed. */
   async enter(typed: string): Promise<LineOutcome> {
     const { who } = this.#output;
-    const isRepeated = typed.trim() === this.#typedBefore;
-    this.#typedBefore = typed.trim();
+    const isRepeated = typed.trim() === this.#previousLine;
+    this.#previousLine = typed.trim();
     const parsed = readTypedLine(typed, {
       who,
       partner: this.partner,
@@ -144,11 +147,11 @@ export class TypedChat {
   async #openConversation({
     name,
     text,
-    first,
+    first: setupCommand,
   }: Extract<TypedLine, { kind: 'partner' }>): Promise<LineOutcome> {
-    if (first !== null) {
-      const outcome = await this.#send(first, 'reply');
-      if (outcome === 'refused' && first.startsWith('join|') && this.#client.as === 'device')
+    if (setupCommand !== null) {
+      const outcome = await this.#send(setupCommand, 'reply');
+      if (outcome === 'refused' && setupCommand.startsWith('join|') && this.#client.as === 'device')
         this.#output.printHint(`/rooms lists the rooms that you can join; /create ${name} creates this one`);
       if (outcome !== 'answered') return outcome;
     }
@@ -163,7 +166,7 @@ export class TypedChat {
     }
     this.conversations.partner = name;
     // After a join or create, the reply has already named the room.
-    if (first === null) this.#output.printHint(`you are talking to ${await this.#describeUser(name)}`);
+    if (setupCommand === null) this.#output.printHint(`you are talking to ${await this.#describeUser(name)}`);
     return text === '' ? 'answered' : this.#send(`3|${name}|${text}`, 'delivery');
   }
 
@@ -184,10 +187,10 @@ export class TypedChat {
 
   async #sendFile(path: string): Promise<LineOutcome> {
     const to = this.partner ?? '';
-    const done = async (line: string): Promise<ClientReply> => assertOk(await this.#client.send(line));
+    const runCommand = async (line: string): Promise<ClientReply> => assertOk(await this.#client.send(line));
     try {
       const file = await fileToSend(path);
-      const { id } = await fileMethods({ runCommand: done, escapeField: escapeText }).sendFile(to, file);
+      const { id } = await fileMethods({ runCommand, escapeField: escapeText }).sendFile(to, file);
       this.conversations.recordSent(id);
       this.#printDelivery(`${basename(path)} was sent to ${to}`);
       return 'answered';
@@ -258,7 +261,7 @@ export class TypedChat {
     return (reply?.code === 'ok' ? linesIn(reply)[0]?.id : undefined) ?? 0;
   }
 
-  /** Moves the account's read mark, but never past a line that was not on the screen. */
+  /** Moves the account's read mark, but never past a line that was not on the screen. `heard` means that a line arrived in the open conversation. */
   markRead(name: string, reason: 'opened' | 'heard' = 'heard'): void {
     void this.#background.run(`${reason} ${name}`, async () => {
       const upTo = this.conversations.seenUpTo(name);
@@ -405,8 +408,8 @@ export class TypedChat {
     return chats;
   }
 
-  async #delete(id: string, asked: string | null): Promise<LineOutcome> {
-    if (this.#output.who === 'script' || id === asked) return this.#send(`5|${id}`, 'reply');
+  async #delete(id: string, awaitingConfirmation: string | null): Promise<LineOutcome> {
+    if (this.#output.who === 'script' || id === awaitingConfirmation) return this.#send(`5|${id}`, 'reply');
     this.#toDelete = id;
     this.#output.printError(`This permanently deletes the account ${id}. To confirm, repeat /delete ${id}`);
     return 'not-sent';
@@ -427,9 +430,9 @@ export class TypedChat {
       line.startsWith('reply|') ? 'delivery' : show,
       SHOWS_LINES.test(line) ? await this.#loadContext(reply, 'shown') : undefined,
     );
-    const talk = line.startsWith('talk|') ? parseFields(reply?.lines[0] ?? '').get('room') : undefined;
-    if (talk !== undefined)
-      return this.#openConversation({ kind: 'partner', name: talk, text: '', first: null });
+    const groupRoom = line.startsWith('talk|') ? parseFields(reply?.lines[0] ?? '').get('room') : undefined;
+    if (groupRoom !== undefined)
+      return this.#openConversation({ kind: 'partner', name: groupRoom, text: '', first: null });
     if (outcome === 'answered' && line.startsWith('leave|') && isSameName(line.slice(6), this.partner))
       this.conversations.partner = null;
     if (
@@ -471,15 +474,15 @@ export class TypedChat {
   #shouldShowDelivery(delivery: ClientReply): boolean {
     const [word, to = ''] = delivery.line.split('|', 2);
     if (this.#output.who === 'script' || word === 'reply') return true;
-    const before = this.#offline;
-    this.#offline = wentToMailbox(delivery) ? to : null;
-    return this.#offline !== null && !isSameName(to, before);
+    const before = this.#offlineRecipient;
+    this.#offlineRecipient = wentToMailbox(delivery) ? to : null;
+    return this.#offlineRecipient !== null && !isSameName(to, before);
   }
 
   #formatText(reply: ClientReply): string {
     // Only this client has the secret of a new webhook or app password, so scripts need it printed too.
-    const isForAll = this.#output.who === 'person' || /^(?:hook|app)\|/.test(reply.line);
-    return isForAll ? formatReply(reply, this.conversations) : presentReply(reply);
+    const needsFormatting = this.#output.who === 'person' || /^(?:hook|app)\|/.test(reply.line);
+    return needsFormatting ? formatReply(reply, this.conversations) : presentReply(reply);
   }
 
   #printDelivery(text: string): void {

@@ -2,6 +2,11 @@ import { formOf, type KnownForm } from './slash-commands.ts';
 import type { TerminalForm } from '../../chat/decide/command.ts';
 import { newSecretCode } from '../saved-state.ts';
 
+/*
+ * Parses what is typed in the terminal chat. Each slash command has a template for its protocol line, such as `invite|ROOM|NAME`. The words in
+ * capitals are placeholders, which are filled from the typed arguments or from the context.
+ */
+
 /** The parsed form of a line that a person or a script typed. */
 export type TypedLine =
   | { readonly kind: 'nothing' }
@@ -82,8 +87,8 @@ function readSlash(typed: string, context: ParseContext): TypedLine {
     return invalidLine(
       `Unknown command ${verb}. Type /help for a list, or // to start a message with a slash.`,
     );
-  const meaning = readForm(form, rest, { find: byNumber, ...context });
-  return 'explain' in meaning ? invalidLine(meaning.explain) : readAction(form.does, meaning.parts, context);
+  const result = readForm(form, rest, { find: byNumber, ...context });
+  return 'explain' in result ? invalidLine(result.explain) : readAction(form.does, result.parts, context);
 }
 
 /** Maps a slash command's action and arguments to a `TypedLine`. */
@@ -177,7 +182,7 @@ type ReadPlaceholder = (
 ) => string | Missing | undefined;
 
 /** The placeholders that take one typed word, each with the question to show if it is missing. */
-const QUESTIONS: Readonly<Record<string, string>> = {
+const ONE_WORD_QUESTIONS: Readonly<Record<string, string>> = {
   NAME: 'Who',
   TO: 'To whom',
   NEW: 'Which name, or which #ROOM',
@@ -194,7 +199,7 @@ const QUESTIONS: Readonly<Record<string, string>> = {
 };
 
 /** The placeholders that take the rest of the line. For the WORDS placeholder, a typed `-` means an empty text. */
-const TEXTS = new Set(['TEXT', 'WORDS']);
+const TEXT_PLACEHOLDERS = new Set(['TEXT', 'WORDS']);
 
 /** The placeholders that need no typed argument. */
 const IMPLICIT: Readonly<Record<string, ReadPlaceholder>> = {
@@ -261,7 +266,7 @@ function readForm(
   context: ArgumentContext,
 ): FormResult {
   const [word = '', ...placeholders] = line.split('|');
-  const asked = placeholders.filter(
+  const typedPlaceholders = placeholders.filter(
     (placeholder) =>
       placeholder === placeholder.toUpperCase() && placeholder !== 'ROOM' && !(placeholder in IMPLICIT),
   );
@@ -270,8 +275,11 @@ function readForm(
   let room: string | null = null;
   // The room is the current one, unless the user typed an extra last word that names another.
   if (placeholders.includes('ROOM')) {
-    const isNamed = !asked.some((placeholder) => TEXTS.has(placeholder)) && args.count > asked.length;
-    const named = isNamed && (asked.length === 0 || args.last.startsWith('#')) ? args.takeLast() : null;
+    const hasExtraWord =
+      !typedPlaceholders.some((placeholder) => TEXT_PLACEHOLDERS.has(placeholder)) &&
+      args.count > typedPlaceholders.length;
+    const named =
+      hasExtraWord && (typedPlaceholders.length === 0 || args.last.startsWith('#')) ? args.takeLast() : null;
     room = named === null ? context.partner : roomName(named);
     if (room?.startsWith('#') !== true)
       return { explain: `No room is open. Type /to #ROOM first, then ${typed}` };
@@ -286,7 +294,7 @@ function readForm(
     // An omitted optional argument ends the line.
     if (value === undefined) {
       if (token === 'PASSWORD' || token.includes('/') || typed.includes(`[${token}]`)) break;
-      return { explain: `${QUESTIONS[token] ?? 'What'}? ${typed}` };
+      return { explain: `${ONE_WORD_QUESTIONS[token] ?? 'What'}? ${typed}` };
     }
     const isMissing = value === '' && !args.wasCleared && !typed.includes(`[${token}]`);
     if (isMissing && token === 'TEXT') return { explain: `The text is missing: ${typed}` };
@@ -307,7 +315,7 @@ function readPlaceholder(
   if (read !== undefined) return read(args, context, nextPlaceholders);
   if (placeholder.includes('/')) return readOptions(placeholder.split('/'), args);
   // Anything else is a literal, such as `name` in `profile|name|WORDS`.
-  return placeholder in QUESTIONS ? args.take() : placeholder;
+  return placeholder in ONE_WORD_QUESTIONS ? args.take() : placeholder;
 }
 
 /** Reads any of the known options, in any order. */
@@ -352,6 +360,7 @@ const roomName = (word = ''): string => `#${word.replace(/^#/, '')}`;
 /** The typed arguments that have not been consumed yet. */
 class TypedArguments {
   #rest: string;
+  /** Whether `takeSetting` has read a `-`. */
   wasCleared = false;
 
   constructor(typed: string) {

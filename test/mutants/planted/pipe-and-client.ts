@@ -76,8 +76,8 @@ export const clientBugs: readonly Mutant[] = [
     origin: shippedBy('summitdb', '#5'),
     breaks: 'A command without an answer is given up as certainly not done.',
     file: 'src/client/client-session.ts',
-    find: "  return doubt === 'possible' || standing.kind === 'sent'\n",
-    replace: "  return doubt === 'possible' && sendState.kind === 'markSent'\n",
+    find: "  return doubt === 'possible' || sendState.kind === 'sent'\n",
+    replace: "  return doubt === 'possible' && sendState.kind === 'sent'\n",
   },
   {
     name: 'resent-under-a-new-number',
