@@ -16,6 +16,7 @@ export function groupsOf(newestFirst: readonly Entry[], me: string | null): read
   const groups = new Map<number, Group & { readonly lines: Entry[] }>();
   for (const line of newestFirst) {
     const kind = line.thread === 0 || (me !== null && mentions(line.text, me)) ? 'mention' : 'replies';
+    // A negative key keeps a mention apart from the thread that it starts.
     const key = kind === 'mention' ? -line.id : line.thread;
     const group = groups.get(key) ?? { kind, newest: line, lines: [] };
     groups.set(key, group);

@@ -61,17 +61,17 @@ export const newActivity = (state: ChatState): readonly Entry[] =>
   );
 
 /** Maximum number of individually opened messages that are remembered. */
-const MAX_ALSO = 1_000;
+const MAX_READ_INDIVIDUALLY = 1_000;
 
 /** Marks one message as read, even if it is not loaded yet. Advances `upTo` to just below the oldest unread entry. */
 export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id: number): ReadEntries {
   if (id <= done.upTo || done.also.includes(id)) return done;
-  const now = { ...done, also: [...done.also, id].slice(-MAX_ALSO) };
+  const updated = { ...done, also: [...done.also, id].slice(-MAX_READ_INDIVIDUALLY) };
   // `upTo` must not skip entries that are not loaded yet.
-  if (downTo > done.upTo) return now;
-  const oldestUnread = lines.findLast((line) => isUnreadEntry(now, line));
+  if (downTo > done.upTo) return updated;
+  const oldestUnread = lines.findLast((line) => isUnreadEntry(updated, line));
   const upTo = Math.max(done.upTo, oldestUnread === undefined ? (lines[0]?.id ?? 0) : oldestUnread.id - 1);
-  return { upTo, also: now.also.filter((one) => one > upTo) };
+  return { upTo, also: updated.also.filter((one) => one > upTo) };
 }
 
 /** Derives the initial marks from the rooms' read marks, for a browser that has not shown Activity yet. */
@@ -84,13 +84,13 @@ export function initialReadEntries(
     isComment !== true && id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
   const oldest = lines.findLast((line) => !isRead(line));
   // Unread mentions may lie below the loaded entries.
-  const marks =
+  const roomReadMarks =
     downTo === 0
       ? []
       : [...conversations.values()].flatMap((conversation) =>
           conversation.mentions > 0 ? conversation.readUpTo : [],
         );
-  const upTo = Math.min(oldest === undefined ? (lines[0]?.id ?? 0) : oldest.id - 1, ...marks);
+  const upTo = Math.min(oldest === undefined ? (lines[0]?.id ?? 0) : oldest.id - 1, ...roomReadMarks);
   return { upTo, also: lines.flatMap((line) => (line.id > upTo && isRead(line) ? line.id : [])) };
 }
 
@@ -128,6 +128,7 @@ export function withMentionCounts(state: ChatState): ChatState {
     );
     const shownCount = unread.filter((line) => shown.has(line)).length;
     const mentions = Math.min(shownCount, target.unread);
+    // The count may be lowered only if muted replies were left out, and the loaded entries reach back to the read mark.
     const isTooHigh = shownCount < unread.length && downTo <= target.readUpTo + 1;
     if (target.mentions < mentions || isTooHigh) conversations.set(key, { ...target, mentions });
   }

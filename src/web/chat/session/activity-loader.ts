@@ -29,16 +29,21 @@ export interface EntryPage {
   readonly downTo: number;
 }
 
-/** Loads the user's mentions and thread replies from all rooms, and keeps them up to date. */
+/**
+ * Maintains `state.activity`, the user's list of mentions and thread replies from all rooms. It has two parts:
+ * - The entries are loaded in pages, newest first. `activity|watch` returns a page, and makes the node push new entries as `!activity` notices.
+ * - The marks record which entries are read (`done`) and which threads are muted (`muted`). `MarkStorage` keeps them in the cluster or the browser.
+ */
 export class ActivityLoader {
   readonly #state: Store<ChatState>;
   readonly #request: (line: string) => Promise<ClientReply>;
-  readonly #marks: MarkStorage;
+  readonly #markStorage: MarkStorage;
   /** Whether the node pushes new entries. A node of an earlier release is queried after each reply and mention instead. */
-  #isPushed = true;
+  #nodePushesEntries = true;
   #isSignedOut = false;
-  #loading: Promise<void> = Promise.resolve();
-  #loadingAgain: Promise<void> | null = null;
+  /** The latest request of `load` that has started, and the one that waits for it, if any. */
+  #runningLoad: Promise<void> = Promise.resolve();
+  #queuedLoad: Promise<void> | null = null;
 
   constructor(
     state: Store<ChatState>,
@@ -47,66 +52,67 @@ export class ActivityLoader {
   ) {
     this.#state = state;
     this.#request = request;
-    this.#marks = new MarkStorage(storage, request);
-    let before = state.value;
+    this.#markStorage = new MarkStorage(storage, request);
+    // Reloads the entries whenever the page becomes ready.
+    let lastState = state.value;
     state.listen(() => {
-      const wasReady = isReady(before);
-      before = state.value;
-      if (wasReady || !isReady(before)) return;
+      const wasReady = isReady(lastState);
+      lastState = state.value;
+      if (wasReady || !isReady(lastState)) return;
       // Changes during a disconnection are not reported, and this may be another node.
-      this.#isPushed = true;
+      this.#nodePushesEntries = true;
       void this.load();
     });
     // Picks up the marks that another tab has stored.
-    globalThis.addEventListener?.('storage', ({ key }) => isMarksKey(key) && this.#mergeMarks());
+    globalThis.addEventListener?.('storage', ({ key }) => isMarksKey(key) && this.#mergeStoredMarks());
   }
 
   /** Resolves when the pending calls of `load` have finished. */
   get isLoaded(): Promise<void> {
-    return this.#loadingAgain ?? this.#loading;
+    return this.#queuedLoad ?? this.#runningLoad;
   }
 
   /** Loads the newest entries. A call during a request queues one more request, so that its result is not stale. */
   load(): Promise<void> {
-    this.#loadingAgain ??= this.#loading.then(() => {
-      this.#loadingAgain = null;
-      this.#loading = this.#load(0);
-      return this.#loading;
+    this.#queuedLoad ??= this.#runningLoad.then(() => {
+      this.#queuedLoad = null;
+      this.#runningLoad = this.#loadPage(0);
+      return this.#runningLoad;
     });
-    return this.#loadingAgain;
+    return this.#queuedLoad;
   }
 
   /** Loads the next page of older entries. */
   loadOlder(): Promise<void> {
-    return this.#load(this.#state.value.activity?.downTo ?? 0);
+    return this.#loadPage(this.#state.value.activity?.downTo ?? 0);
   }
 
   /** Loads a page of the user's threads below a message ID, or the newest page; null if the node does not list threads. */
   async threads(below = 0): Promise<EntryPage | null> {
-    const listed = await this.#list('threads', below, readEntry);
-    return typeof listed === 'string' ? null : listed;
+    const page = await this.#fetchPage('threads', below, readEntry);
+    return typeof page === 'string' ? null : page;
   }
 
   /** Handles a new line, which may add or change an entry. */
   onLine(line: ConversationLine): void {
     if (this.#state.value.activity === null || !isRoom(line.conversation)) return;
-    if (!isText(line)) this.#change((activity) => withChange(activity, line));
-    if (mayAffectActivity(this.#state.value, line, this.#isPushed)) void this.load();
+    if (!isText(line)) this.#changeActivity((activity) => withChange(activity, line));
+    if (mayAffectActivity(this.#state.value, line, this.#nodePushesEntries)) void this.load();
   }
 
   /** Handles an `!activity` notice. Its text is a new entry, or empty if the list must be reloaded. */
   onEntry(text: string): void {
     const entry = readEntry(text);
     if (entry === undefined || this.#state.value.activity === null) return void this.load();
-    this.#change((activity) => ({ ...activity, lines: merged([entry], activity.lines) }));
+    this.#changeActivity((activity) => ({ ...activity, lines: mergeEntries([entry], activity.lines) }));
   }
 
   /** Handles an `!activity-marks` notice. The first one moves the marks that the browser has stored to the cluster. */
   onMarks(text: string): void {
-    const isUpgrade = !this.#marks.isShared;
-    this.#marks.onNotice(text);
-    this.#mergeMarks();
-    if (isUpgrade) this.#updateMarks(() => ({}));
+    const isFirstNotice = !this.#markStorage.isShared;
+    this.#markStorage.onNotice(text);
+    this.#mergeStoredMarks();
+    if (isFirstNotice) this.#updateMarks(noChange);
   }
 
   /** Marks the matching entries as read, because they are on screen in their room or thread. */
@@ -116,7 +122,7 @@ export class ActivityLoader {
     if (seen.length === 0) return;
     const lines = entriesOf(this.#state.value);
     this.#updateMarks(({ downTo, done }) => ({
-      done: seen.reduce((now, { id }) => withOpened({ lines, downTo, done: now }, id), done),
+      done: seen.reduce((readSoFar, { id }) => withOpened({ lines, downTo, done: readSoFar }, id), done),
     }));
   }
 
@@ -132,7 +138,7 @@ export class ActivityLoader {
   /** Removes the marks from the browser's storage at sign-out. */
   forget(): void {
     this.#isSignedOut = true;
-    this.#marks.forget(this.#account);
+    this.#markStorage.forget(this.#account);
   }
 
   /** Marks all entries as read. */
@@ -142,48 +148,58 @@ export class ActivityLoader {
     }));
   }
 
-  async #load(below: number): Promise<void> {
+  /** Loads the page of entries below a message ID, or the newest page if `below` is 0, and merges it with the known entries. */
+  async #loadPage(below: number): Promise<void> {
     const stateAtRequest = this.#state.value;
-    let listed = this.#isPushed ? await this.#list('activity|watch', below, readEntry) : 'invalid';
-    if (listed === 'invalid') {
-      this.#isPushed = false;
-      listed = await this.#list('activity', below, parseLegacyEntry);
+    let page = this.#nodePushesEntries
+      ? await this.#fetchPage('activity|watch', below, readEntry)
+      : 'invalid';
+    if (page === 'invalid') {
+      // The node does not support `activity|watch`.
+      this.#nodePushesEntries = false;
+      page = await this.#fetchPage('activity', below, parseLegacyEntry);
     }
-    // A cluster of an earlier version does not support this request.
-    if (typeof listed === 'string' || this.#state.value.account?.id !== stateAtRequest.account?.id) return;
-    const { lines: found, downTo: foundDownTo } = listed;
-    const isFirst = this.#state.value.activity === null;
-    const newest = stateAtRequest.activity?.lines[0]?.id ?? 0;
+    // Stops if the request was refused, as by a cluster without Activity, or if the account has changed meanwhile.
+    if (typeof page === 'string' || this.#state.value.account?.id !== stateAtRequest.account?.id) return;
+    const { lines: pageLines, downTo: pageDownTo } = page;
+    const isFirstLoad = this.#state.value.activity === null;
+    const newestIdAtRequest = stateAtRequest.activity?.lines[0]?.id ?? 0;
     this.#state.change((state) => {
       const known = state.activity;
-      // Keeps the entries that are newer than this reply, such as those pushed during the request.
-      const newer = known?.lines.filter(({ id }) => id >= (below || newest + 1)) ?? [];
-      // Keeps older entries only if they connect to this reply. After a long absence, there may be a gap between them.
-      const older = newest >= foundDownTo ? (known?.lines.filter(({ id }) => id < foundDownTo) ?? []) : [];
-      const lines = merged(found, [...newer, ...older]);
-      const downTo = older.length > 0 ? (known?.downTo ?? 0) : foundDownTo;
-      const { done, muted } = known ?? this.#marks.load(this.#account);
+      // Keeps the entries above this page. For the newest page, those are the ones pushed during the request.
+      const newer = known?.lines.filter(({ id }) => id >= (below || newestIdAtRequest + 1)) ?? [];
+      // Keeps the entries below this page only if they connect to it. After a long absence, there may be a gap between them.
+      const older =
+        newestIdAtRequest >= pageDownTo ? (known?.lines.filter(({ id }) => id < pageDownTo) ?? []) : [];
+      const lines = mergeEntries(pageLines, [...newer, ...older]);
+      const downTo = older.length > 0 ? (known?.downTo ?? 0) : pageDownTo;
+      // `done` is null if no read marks have been stored yet.
+      const { done, muted } = known ?? this.#markStorage.load(this.#account);
       const activity = { lines, downTo, done: done ?? initialReadEntries(state, lines, downTo), muted };
       return withMentionCounts({ ...state, activity });
     });
     // Saves the initial marks. Otherwise a reload would derive them from the rooms' read marks again.
-    if (isFirst) this.#updateMarks(() => ({}));
+    if (isFirstLoad) this.#updateMarks(noChange);
   }
 
   /** Requests pages until one has lines, because a node that is still scanning the history returns none. On a refusal, returns its code. */
-  async #list(question: string, below: number, read: typeof readEntry): Promise<EntryPage | string> {
+  async #fetchPage(
+    question: string,
+    below: number,
+    parseEntry: typeof readEntry,
+  ): Promise<EntryPage | string> {
     const { code, lines, text } = await this.#request(below === 0 ? question : `${question}|${below}`);
     if (code !== 'ok') return code;
     const downTo = Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0);
-    if (lines.length === 0 && downTo > 0) return this.#list(question, downTo, read);
-    return { lines: lines.flatMap((fields) => read(fields) ?? []), downTo };
+    if (lines.length === 0 && downTo > 0) return this.#fetchPage(question, downTo, parseEntry);
+    return { lines: lines.flatMap((fields) => parseEntry(fields) ?? []), downTo };
   }
 
   /** Merges the marks that another tab or device has changed. */
-  #mergeMarks(): void {
-    const { done, muted } = this.#marks.load(this.#account);
+  #mergeStoredMarks(): void {
+    const { done, muted } = this.#markStorage.load(this.#account);
     const wasMuted = this.#state.value.activity?.muted ?? [];
-    this.#change((activity) => ({
+    this.#changeActivity((activity) => ({
       ...activity,
       done: mergeReadEntries(activity.done, done ?? activity.done),
       muted,
@@ -192,13 +208,14 @@ export class ActivityLoader {
     if (wasMuted.some((id) => !muted.includes(id))) void this.load();
   }
 
+  /** Changes the marks in the state, and saves them. */
   #updateMarks(change: (activity: Activity) => Partial<Marks>): void {
-    this.#change((activity) => ({ ...activity, ...change(activity) }));
+    this.#changeActivity((activity) => ({ ...activity, ...change(activity) }));
     const { activity } = this.#state.value;
-    if (activity !== null && !this.#isSignedOut) this.#marks.save(this.#account, activity);
+    if (activity !== null && !this.#isSignedOut) this.#markStorage.save(this.#account, activity);
   }
 
-  #change(change: (activity: Activity) => Activity): void {
+  #changeActivity(change: (activity: Activity) => Activity): void {
     this.#state.change((state) =>
       state.activity === null ? state : { ...state, activity: change(state.activity) },
     );
@@ -209,8 +226,11 @@ export class ActivityLoader {
   }
 }
 
+/** Makes `#updateMarks` save the marks as they are. */
+const noChange = (): Partial<Marks> => ({});
+
 /** Merges two lists of entries, newest first and without duplicates. */
-const merged = (fresh: readonly Entry[], known: readonly Entry[]): readonly Entry[] =>
+const mergeEntries = (fresh: readonly Entry[], known: readonly Entry[]): readonly Entry[] =>
   [...new Map([...known, ...fresh].map((line) => [line.id, line])).values()].sort((a, b) => b.id - a.id);
 
 /**

@@ -17,39 +17,42 @@ export class MarkStorage {
   readonly #storage: BrowserStorage;
   readonly #send: (line: string) => unknown;
   /** The marks last received from or sent to the cluster; null if the cluster does not store marks. */
-  #shared: Marks | null = null;
+  #clusterMarks: Marks | null = null;
 
   constructor(storage: BrowserStorage, send: (line: string) => unknown) {
     this.#storage = storage;
     this.#send = send;
   }
 
+  /** Whether the cluster stores the marks, so that all devices share them. */
   get isShared(): boolean {
-    return this.#shared !== null;
+    return this.#clusterMarks !== null;
   }
 
   /** Records the cluster's marks from the text of an `!activity-marks` notice. */
   onNotice(text: string): void {
     const [upTo, also, muted] = text.split('|');
-    this.#shared = { done: { upTo: Number(upTo), also: idsIn(also) }, muted: idsIn(muted) };
+    this.#clusterMarks = { done: { upTo: Number(upTo), also: idsIn(also) }, muted: idsIn(muted) };
   }
 
   /** The cluster's marks, together with those that the browser stored before an upgrade. `done` is null if there are none yet. */
   load(account: string): { readonly done: Marks['done'] | null; readonly muted: Marks['muted'] } {
-    const [own, shared] = [this.#stored(account), this.#shared];
-    const done = shared === null || shared.done.upTo + shared.done.also.length === 0 ? null : shared.done;
+    const [inBrowser, inCluster] = [this.#readFromBrowser(account), this.#clusterMarks];
+    // Empty marks in the cluster mean that none have been stored yet.
+    const done =
+      inCluster === null || inCluster.done.upTo + inCluster.done.also.length === 0 ? null : inCluster.done;
     return {
-      done: own === null ? done : mergeReadEntries(own.done, done ?? own.done),
-      muted: [...new Set([...(shared?.muted ?? []), ...(own?.muted ?? [])])],
+      done: inBrowser === null ? done : mergeReadEntries(inBrowser.done, done ?? inBrowser.done),
+      muted: [...new Set([...(inCluster?.muted ?? []), ...(inBrowser?.muted ?? [])])],
     };
   }
 
   /** Sends the changes to the cluster, or writes the marks to the browser's storage if the cluster does not store them. */
   save(account: string, marks: Marks): void {
     const { done, muted } = marks;
-    const before = this.#shared;
-    if (before === null) return this.#store(account, JSON.stringify({ ...done, muted }));
-    this.#shared = { done, muted };
+    const before = this.#clusterMarks;
+    if (before === null) return this.#writeToBrowser(account, JSON.stringify({ ...done, muted }));
+    this.#clusterMarks = { done, muted };
     this.forget(account);
     if (done.upTo > before.done.upTo) this.#send(`activity-read|${done.upTo}`);
     for (const id of done.also.toSorted((a, b) => a - b).slice(-MAX_MARKS))
@@ -62,7 +65,7 @@ export class MarkStorage {
     this.#storage.removeItem(KEY + keyOf(account));
   }
 
-  #store(account: string, json: string): void {
+  #writeToBrowser(account: string, json: string): void {
     try {
       this.#storage.setItem(KEY + keyOf(account), json);
     } catch {
@@ -70,7 +73,7 @@ export class MarkStorage {
     }
   }
 
-  #stored(account: string): Marks | null {
+  #readFromBrowser(account: string): Marks | null {
     try {
       const json = this.#storage.getItem(KEY + keyOf(account)) ?? '{}';
       const { upTo, also, muted = [] } = JSON.parse(json) as Partial<Marks['done'] & Marks>;
