@@ -1,11 +1,11 @@
 /*
- * Keeps the page where it was loaded from: it opens although that server is dead, and then finds another one. And it shows notifications, and leads from
- * them to the message. Browsers run this only for pages that came by HTTPS, or from their own machine.
+ * The chat page's service worker. It caches the page, so that the page opens while its server is down and can connect to another one. It also shows
+ * notifications, and opens their messages. Browsers run service workers only for pages from HTTPS or localhost.
  */
 const CACHE = 'conclave';
-/** A server that is silent for so long is taken for dead, if there is a page to show instead. */
+/** How long to wait for the server before the cached page is shown. */
 const TIMEOUT_MS = 3_000;
-/** Files of earlier pages go when there are more than this. */
+/** Beyond this many cached files, those of earlier versions of the page are deleted. */
 const MAX_FILES = 40;
 
 self.addEventListener('install', () => self.skipWaiting());
@@ -15,13 +15,13 @@ self.addEventListener('fetch', (event) => {
   const { request } = event;
   const { origin, pathname } = new URL(request.url);
   if (request.method !== 'GET' || origin !== self.location.origin) return;
-  if (pathname.startsWith('/assets/')) event.respondWith(keptOrLoaded(request));
-  else if (request.mode === 'navigate' && pathname === '/') event.respondWith(loadedOrKept(request));
+  if (pathname.startsWith('/assets/')) event.respondWith(cacheFirst(request));
+  else if (request.mode === 'navigate' && pathname === '/') event.respondWith(networkFirst(request));
 });
 
 /**
- * Chromium forgets a notification if somebody asks for all of them while it is being shown: it stays on the screen, and nobody can take it away. So pages
- * ask with this lock, too.
+ * Shows a notification under a lock, which pages also take to list notifications. Chromium loses track of a notification that is being shown during
+ * `getNotifications`. It then stays on the screen, and no script can close it.
  */
 const notify = (title, options) => {
   const show = () => self.registration.showNotification(title, options);
@@ -29,7 +29,7 @@ const notify = (title, options) => {
   return locks === undefined ? show() : locks.request('conclave-notifications', show);
 };
 
-/** A tab wants a notification shown. It stays when the tab is closed, and knows which one it was. */
+/** Shows a notification for a tab. The notification outlives the tab, and records the tab's ID for a later click. */
 self.addEventListener('message', (event) => {
   const { kind, title, options } = event.data ?? {};
   if (kind !== 'tell') return;
@@ -37,7 +37,7 @@ self.addEventListener('message', (event) => {
   event.waitUntil(notify(title, { ...options, data }));
 });
 
-/** What is said without a page. A page leaves it here in the reader's language. */
+/** The default texts of notifications. The page stores their translations in the cache `conclave-words`. */
 const ENGLISH = {
   aMessage: 'A new message',
   openOnce: 'Open Conclave to renew notifications',
@@ -45,37 +45,39 @@ const ENGLISH = {
   saidIn: '{name} in {room}',
 };
 
-async function words() {
-  const kept = await (await caches.open('conclave-words')).match('/words');
-  return kept === undefined ? ENGLISH : { ...ENGLISH, ...(await kept.json()) };
+async function texts() {
+  const cached = await (await caches.open('conclave-words')).match('/words');
+  return cached === undefined ? ENGLISH : { ...ENGLISH, ...(await cached.json()) };
 }
 
-/** The cluster tells of a message, because no page has shown it. One that a page tells of, too, has the same tag. */
-self.addEventListener('push', (event) => event.waitUntil(tell(event)));
+/** Handles a push for a message that no page has shown. A page's notification for the same message has the same tag, so only one appears. */
+self.addEventListener('push', (event) => event.waitUntil(onPush(event)));
 
-async function tell(event) {
-  const { aMessage, saidIn } = await words();
+async function onPush(event) {
+  const { aMessage, saidIn } = await texts();
   const { account = '', conversation = '', from = '', id = 0, text = '', room } = event.data?.json() ?? {};
   const address = `/#${encodeURIComponent(conversation)}/${id}`;
-  const notice = {
+  const options = {
     body: text === '' ? aMessage : text,
     tag: `conclave-${id}`,
     icon: '/icon-192.png',
     data: { account: account.toLowerCase(), conversation, id, address },
   };
-  const places = { name: from, room: room ?? conversation };
-  const title = conversation.startsWith('#') ? saidIn.replace(/\{(\w+)\}/g, (_, it) => places[it]) : from;
-  await notify(title, notice);
+  const placeholders = { name: from, room: room ?? conversation };
+  const title = conversation.startsWith('#')
+    ? saidIn.replace(/\{(\w+)\}/g, (_, key) => placeholders[key])
+    : from;
+  await notify(title, options);
 }
 
-/** The browser has ended its subscription. Only a page knows whose it was, and can tell the cluster of the next one. */
+/** The browser has ended the push subscription. Only a page knows the account, and can register a new subscription with the cluster. */
 self.addEventListener('pushsubscriptionchange', (event) => event.waitUntil(renew()));
 
 async function renew() {
   const tabs = await chats();
   for (const tab of tabs) tab.postMessage({ kind: 'renew' });
   if (tabs.length > 0) return;
-  const { openOnce, openOnceWhy } = await words();
+  const { openOnce, openOnceWhy } = await texts();
   await notify(openOnce, {
     body: openOnceWhy,
     tag: 'conclave-renew',
@@ -89,7 +91,7 @@ self.addEventListener('notificationclick', (event) => {
   event.waitUntil(show(event.notification.data ?? {}));
 });
 
-/** Shows a message in the tab that told of it, else in another one that is open, else in a new one. */
+/** Opens a message in the tab that requested its notification, or else in another open tab, or else in a new one. */
 async function show({ address = '/', client }) {
   const tabs = await chats();
   const tab = tabs.find(({ id }) => id === client) ?? tabs[0];
@@ -98,46 +100,49 @@ async function show({ address = '/', client }) {
   return tab.focus();
 }
 
+/** Returns the open tabs of the chat page. */
 async function chats() {
   const tabs = await self.clients.matchAll({ type: 'window', includeUncontrolled: true });
   return tabs.filter(({ url }) => new URL(url).pathname === '/');
 }
 
-/** The name of such a file changes with its contents. */
-async function keptOrLoaded(request) {
+/** Serves an asset. A cached copy is never stale, because an asset's name changes with its content. */
+async function cacheFirst(request) {
   const cache = await caches.open(CACHE);
   return (await cache.match(request)) ?? load(cache, request);
 }
 
-async function loadedOrKept(request) {
+/** Serves the page from the server, or from the cache if the server is down. */
+async function networkFirst(request) {
   const cache = await caches.open(CACHE);
-  const kept = await cache.match('/');
-  if (kept === undefined) return load(cache, request);
+  const cached = await cache.match('/');
+  if (cached === undefined) return load(cache, request);
   try {
     const response = await load(cache, request, AbortSignal.timeout(TIMEOUT_MS));
-    // A proxy speaks for a server that it does not reach. Everything else is for the reader: it may ask for a password.
-    return response.status >= 500 ? kept : response;
+    // A 5xx status may come from a proxy whose server is down. The user must see other responses, such as a password prompt.
+    return response.status >= 500 ? cached : response;
   } catch {
-    return kept;
+    return cached;
   }
 }
 
+/** Fetches a file, and caches it if it is valid. */
 async function load(cache, request, signal) {
   const response = await fetch(request, { signal });
   if (!response.ok || !(await isOurs(request, response.clone()))) return response;
   await cache.put(request.mode === 'navigate' ? '/' : request, response.clone());
-  await forgetOldFiles(cache);
+  await deleteOldFiles(cache);
   return response;
 }
 
-/** A network that wants people to sign in first answers everything with its own page. */
+/** Whether a response comes from Conclave. A captive portal answers every request with its own page. */
 async function isOurs(request, response) {
   if (request.mode === 'navigate') return (await response.text()).includes('name="conclave-nodes"');
   return !/html/.test(response.headers.get('content-type') ?? '');
 }
 
-/** The page that is kept needs its files, however old they are. */
-async function forgetOldFiles(cache) {
+/** Deletes the oldest files beyond `MAX_FILES`, except those that the cached page refers to. */
+async function deleteOldFiles(cache) {
   const files = await cache.keys();
   if (files.length <= MAX_FILES) return;
   const page = await (await cache.match('/'))?.text();
