@@ -24,7 +24,7 @@ const TIMEOUT_MS = 5_000;
 const RETRY_AFTER_MS = 5_000;
 
 /** A lazily loaded bundle, which is a script and a style sheet. */
-interface Part<Exports> {
+interface Bundle<Exports> {
   /** Returns the exports; null if they are not loaded yet. */
   readonly cached: () => Exports | null;
   /** Loads the bundle from this page's server, because the browser runs no scripts from other nodes. */
@@ -36,7 +36,7 @@ interface Part<Exports> {
  * @param name the name under which `bin/build/web.js` writes the bundle's URLs into the page's head.
  * @param importBundle imports the bundle on the first attempt.
  */
-function lazyBundle<Exports>(name: string, importBundle: () => Promise<Exports>): Part<Exports> {
+function lazyBundle<Exports>(name: string, importBundle: () => Promise<Exports>): Bundle<Exports> {
   const [script = '', style = ''] =
     globalThis.document
       ?.querySelector(`meta[name="conclave-${name}"]`)
@@ -112,7 +112,7 @@ export function preloadOnInput(): () => void {
     for (const eventName of INPUT_EVENTS) removeEventListener(eventName, load);
     void inside.load();
   };
-  for (const sign of INPUT_EVENTS) addEventListener(sign, load, { passive: true });
+  for (const eventName of INPUT_EVENTS) addEventListener(eventName, load, { passive: true });
   return load;
 }
 
@@ -135,12 +135,12 @@ export function preloadPieces(): Promise<Pieces | null> {
 
 /** Loads a bundle. The result is its exports, the reason for a failure, or null while it is loading. */
 function useBundle<Exports>(
-  part: Part<Exports>,
+  bundle: Bundle<Exports>,
 ): readonly [found: Exports | LoadError | null, load: () => void] {
-  const [found, setFound] = useState<Exports | LoadError | null>(part.cached);
+  const [found, setFound] = useState<Exports | LoadError | null>(bundle.cached);
   const load = (): void => {
     setFound(null);
-    void part.load().then((now) => setFound(() => now));
+    void bundle.load().then((now) => setFound(() => now));
   };
   useEffect(() => {
     if (found === null) load();
@@ -171,8 +171,8 @@ export function lazyDialog<Props extends { readonly onClose: () => void }>(
   return function LazyDialog(props: Props): JSX.Element {
     const [found, load] = useBundle(pieces);
     if (found !== null && typeof found !== 'string') {
-      const Part = choose(found);
-      return <Part {...props} />;
+      const Loaded = choose(found);
+      return <Loaded {...props} />;
     }
     return (
       <Dialog title={say(found === null ? 'loading' : 'notThereYet')} onClose={props.onClose}>
@@ -185,15 +185,15 @@ export function lazyDialog<Props extends { readonly onClose: () => void }>(
 /** Wraps an inline component from the lazy bundle. With `silently`, a failed load shows nothing, because the page works without it. */
 export function lazyComponent<Props extends object>(
   choose: (all: Pieces) => (props: Props) => JSX.Element | null,
-  missed: 'silently' | 'aloud' = 'aloud',
+  onFailure: 'silently' | 'aloud' = 'aloud',
 ): (props: Props) => JSX.Element | null {
   return function LazyComponent(props: Props): JSX.Element | null {
     const [found, load] = useBundle(pieces);
     if (found === null) return null;
     if (typeof found === 'string')
-      return missed === 'silently' ? null : <LoadFailure why={found} load={load} />;
-    const Part = choose(found);
-    return <Part {...props} />;
+      return onFailure === 'silently' ? null : <LoadFailure why={found} load={load} />;
+    const Loaded = choose(found);
+    return <Loaded {...props} />;
   };
 }
 

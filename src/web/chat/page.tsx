@@ -2,7 +2,7 @@
  * The chat page loads in three parts, so that the first visit stays small:
  * 1. This one, with the session and the sign-in card.
  * 2. `view/inside.tsx`, with the conversations, at the first input or sign-in.
- * 3. `pieces.ts`, with the rest. Its node may be gone by then: `later` wraps a component from it, and reports a failed load.
+ * 3. `pieces.ts`, with the rest. Its node may be gone by then: `later.tsx` wraps a component from it, and reports a failed load.
  *
  * English is bundled. Each other language in `words` is built into two JSON files, loaded from any node: `first` before drawing, `rest` with part 3.
  */
@@ -45,7 +45,7 @@ async function registerServiceWorker(): Promise<void> {
 /** The whole page. */
 function App({ tab }: { readonly tab: Tab }): JSX.Element {
   const state = useStore(tab.session.state);
-  const link = useStore(resetLink);
+  const passwordReset = useStore(resetLink);
   const isSignedOut = state.account === null;
   useEffect(() => {
     if (isSignedOut) preloadOnInput();
@@ -67,7 +67,7 @@ function App({ tab }: { readonly tab: Tab }): JSX.Element {
       </main>
     );
   // A password reset link also works for a user who is signed in.
-  if (state.account === null || link !== null)
+  if (state.account === null || passwordReset !== null)
     return (
       <>
         <ConnectionBanner link={state.link} waiting={0} />

@@ -77,13 +77,13 @@ function ClusterPage({ store }: { readonly store: Store }): JSX.Element {
       </div>
       <section class="nodes" aria-label="Each node">
         {view.nodes.map((node, index) => {
-          const actor = live[index];
-          return actor === undefined ? null : (
+          const diagramNode = live[index];
+          return diagramNode === undefined ? null : (
             <NodeCard
               key={node.id}
               view={view}
               node={node}
-              state={actor}
+              state={diagramNode}
               nowMs={nowMs}
               buttons={withPressHook(buttons, () => setReplay(null))}
             />
@@ -111,7 +111,7 @@ const MIN_OUTAGE_MS = 1_500;
 
 const isOutage = ({ kind }: Verdict): boolean => kind === 'no-quorum' || kind === 'electing';
 
-/** Wraps the buttons so that each press first calls `pressed`. The page uses this to stop a replay and show the effect. */
+/** Wraps the buttons so that each press first calls `onPress`. The page uses this to stop a replay and show the effect. */
 function withPressHook(buttons: ButtonsState, onPress: () => void): Buttons | null {
   if (buttons === null || buttons === 'link-was-used') return null;
   return {

@@ -41,15 +41,15 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   const { session, lastName, neighbour } = tab;
   const [registration, setRegistration] = useState(registrationFromPage);
   const [invitation, setInvitation] = useState(invitationFromUrl);
-  const isKnown = lastName !== null || registration === 'closed';
-  const linked = useStore(resetLink);
+  const startsWithSignIn = lastName !== null || registration === 'closed';
+  const reset = useStore(resetLink);
   /** The account that is already signed in here, if any. */
   const currentAccount = session.state.value.account;
   const company = ssoProviderName();
   const [mode, setMode] = useState<Mode>(
-    linked !== null ? 'linked' : isKnown && invitation === '' ? 'sign-in' : 'create',
+    reset !== null ? 'linked' : startsWithSignIn && invitation === '' ? 'sign-in' : 'create',
   );
-  const [name, setName] = useState(linked?.name ?? lastName ?? '');
+  const [name, setName] = useState(reset?.name ?? lastName ?? '');
   /** The account name, typed in an extra field if none can be derived from `name`, or if the derived one is taken. */
   const [account, setAccount] = useState('');
   /** The account name that the cluster last rejected as taken. */
@@ -62,7 +62,7 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
   const [isReturning, setIsReturning] = useState(hasSsoTicket);
   /** Whether this tab is signing in automatically as the account of another open tab. */
   const [isFollowing, setIsFollowing] = useState(
-    tab.isFollower && invitation === '' && linked === null && !isReturning,
+    tab.isFollower && invitation === '' && reset === null && !isReturning,
   );
   const [problem, setProblem] = useState('');
   const card = useRef<HTMLDivElement>(null);
@@ -84,8 +84,8 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
 
   const sendRequest = (): Promise<SignInOutcome> => {
     if (mode === 'create') return session.createAccount(newName, password, invitation.trim());
-    if (mode === 'linked' && linked !== null)
-      return session.signIn(linked.name, `${linked.ticket}|${newPassword}`);
+    if (mode === 'linked' && reset !== null)
+      return session.signIn(reset.name, `${reset.ticket}|${newPassword}`);
     return session.signIn(parsedName.account, mode === 'choose' ? `${password}|${newPassword}` : password);
   };
   const submit = (event: Event): void => {
@@ -93,10 +93,10 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
     if (mode === 'linked' || nameFault(newName.account) === null) void attempt(sendRequest);
     else setProblem(say('nameRule'));
   };
-  const attempt = async (credential: () => Promise<SignInOutcome>): Promise<void> => {
+  const attempt = async (request: () => Promise<SignInOutcome>): Promise<void> => {
     setIsBusy(true);
     setProblem('');
-    const outcome = await credential();
+    const outcome = await request();
     setIsBusy(false);
     switch (outcome.kind) {
       case 'done':
@@ -194,9 +194,9 @@ export function SignIn({ tab, notice, queue }: SignInProps): JSX.Element {
             )}
             {mode === 'linked' ? (
               <>
-                <p>{sayWith('chooseFor', { name: <strong>{linked?.name}</strong> })}</p>
+                <p>{sayWith('chooseFor', { name: <strong>{reset?.name}</strong> })}</p>
                 {/* Lets the browser save the new password under this name. */}
-                <input hidden autocomplete="username" value={linked?.name} readOnly />
+                <input hidden autocomplete="username" value={reset?.name} readOnly />
               </>
             ) : (
               <Field

@@ -61,7 +61,6 @@ export function Attached({ conversation, files, attachments }: AttachedProps): J
   );
 }
 
-/** Whether the user has pressed Send, and the file can still be cancelled. */
 /** The file to scroll into view: one that has failed, or else the next to be uploaded, or else the newest. */
 export const currentFile = <File extends Pick<Attachment, 'state'>>(
   files: readonly File[],
@@ -70,6 +69,7 @@ export const currentFile = <File extends Pick<Attachment, 'state'>>(
   files.find(({ state }) => state.kind === 'on-its-way' || state.kind === 'waiting') ??
   files.at(-1);
 
+/** Whether the user has pressed Send, and the file can still be cancelled. */
 const isSending = ({ state }: Attachment): boolean =>
   ['waiting', 'on-its-way', 'uploaded'].includes(state.kind);
 

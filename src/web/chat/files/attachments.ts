@@ -33,11 +33,11 @@ const PREVIEWED = /^image\/(png|jpeg|gif|webp|avif)$/;
  * If the file is removed, the caption returns to the composer.
  */
 export class Attachments {
-  readonly #waiting: Store<FilesByConversation>;
+  readonly #files: Store<FilesByConversation>;
   readonly #session: FileSession;
   readonly #tools: { readonly prepare: typeof prepare; readonly upload: typeof upload };
   /** The uploads in progress. This map and the next three are indexed by `Attachment.key`. */
-  readonly #running = new Map<number, AbortController>();
+  readonly #uploads = new Map<number, AbortController>();
   readonly #prepared = new Map<number, Promise<void>>();
   /** The captions that are saved with the drafts until their files are posted. */
   readonly #heldCaptions = new Map<number, HeldText>();
@@ -50,7 +50,7 @@ export class Attachments {
   #allPrepared: Promise<void> = Promise.resolve();
 
   constructor(waiting: Store<FilesByConversation>, session: FileSession, tools = { prepare, upload }) {
-    this.#waiting = waiting;
+    this.#files = waiting;
     this.#session = session;
     this.#tools = tools;
   }
@@ -76,7 +76,7 @@ export class Attachments {
   }
 
   remove(conversation: string, { key }: Attachment): void {
-    this.#running.get(key)?.abort();
+    this.#uploads.get(key)?.abort();
     this.#returnCaption(conversation, key);
     const keys = this.#messageKeys.get(key) ?? [];
     this.#drop(key);
@@ -120,7 +120,7 @@ export class Attachments {
   /** Removes all files when another account signs in. */
   clear(): void {
     this.#messageKeys.clear();
-    for (const [conversation, all] of this.#waiting.value)
+    for (const [conversation, all] of this.#files.value)
       for (const file of all) this.remove(conversation, file);
   }
 
@@ -147,7 +147,7 @@ export class Attachments {
     if (file?.state.kind !== 'waiting') return;
     const content = contentOf(file);
     const running = new AbortController();
-    this.#running.set(key, running);
+    this.#uploads.set(key, running);
     const setState = (state: Attachment['state']): void => this.#change(key, { state });
     setState({ kind: 'on-its-way', part: 0 });
     try {
@@ -165,17 +165,17 @@ export class Attachments {
       if (!running.signal.aborted)
         setState({ kind: 'failed', why: (error as Error).message, isFinal: false });
     } finally {
-      this.#running.delete(key);
+      this.#uploads.delete(key);
     }
   }
 
   /** Posts the files of a message once all are uploaded. A failed upload holds back the others until it is retried or removed. */
   #postIfUploaded(keys: readonly number[]): void {
     const files = keys.flatMap((key) => this.#find(key)[1] ?? []);
-    const isLost = ({ state }: Attachment): boolean => state.kind === 'failed' && state.isFinal;
-    if (!files.every((file) => file.state.kind === 'uploaded' || isLost(file))) return;
+    const hasFailedForGood = ({ state }: Attachment): boolean => state.kind === 'failed' && state.isFinal;
+    if (!files.every((file) => file.state.kind === 'uploaded' || hasFailedForGood(file))) return;
     // All commands are queued at once, so that the user's next message follows them, and they survive a reload.
-    const uploaded = files.filter((file) => !isLost(file));
+    const uploaded = files.filter((file) => !hasFailedForGood(file));
     const maxFiles = this.#session.hasVersion6?.() === true ? MAX_FILES : 1;
     for (let at = 0; at < uploaded.length; at += maxFiles) void this.#post(uploaded.slice(at, at + maxFiles));
   }
@@ -192,10 +192,10 @@ export class Attachments {
       // If the command is refused, only its files are retried.
       this.#messageKeys.set(one, keys);
     }
-    const where = commandFor(conversation, replyTo, ids.length);
-    const reply = this.#session.request(`${where}|${ids.join()}|${escapeText(caption)}`, replyTo);
+    const command = commandFor(conversation, replyTo, ids.length);
+    const reply = this.#session.request(`${command}|${ids.join()}|${escapeText(caption)}`, replyTo);
     // From here on, the client library stores the caption.
-    this.#release(key);
+    this.#releaseCaption(key);
     const { code, text } = await reply;
     if (code === 'ok') {
       for (const one of keys) this.#drop(one);
@@ -248,7 +248,7 @@ export class Attachments {
     if (caption !== '') this.#heldCaptions.set(key, this.#session.drafts().hold(conversation, caption));
   }
 
-  #release(key: number): void {
+  #releaseCaption(key: number): void {
     this.#heldCaptions.get(key)?.release();
     this.#heldCaptions.delete(key);
   }
@@ -268,12 +268,12 @@ export class Attachments {
   }
 
   #filesIn(conversation: string): readonly Attachment[] {
-    return this.#waiting.value.get(keyOf(conversation)) ?? [];
+    return this.#files.value.get(keyOf(conversation)) ?? [];
   }
 
   /** Finds a file and its current conversation, which may have been renamed. The file is undefined if it was removed. */
-  #find(key: number): readonly [talk: string, file: Attachment | undefined] {
-    for (const [conversation, all] of this.#waiting.value) {
+  #find(key: number): readonly [conversation: string, file: Attachment | undefined] {
+    for (const [conversation, all] of this.#files.value) {
       const file = all.find((it) => it.key === key);
       if (file !== undefined) return [conversation, file];
     }
@@ -287,7 +287,7 @@ export class Attachments {
   }
 
   #set(conversation: string, next: (all: readonly Attachment[]) => readonly Attachment[]): void {
-    this.#waiting.change((before) =>
+    this.#files.change((before) =>
       new Map(before).set(keyOf(conversation), next(this.#filesIn(conversation))),
     );
   }

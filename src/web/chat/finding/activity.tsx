@@ -144,9 +144,9 @@ function useThreads(
   isShown: boolean,
 ): EntryPage & { readonly loadOlder: () => Promise<void> } {
   const [threadPage, setThreadPage] = useState<EntryPage>({ lines: [], downTo: 0 });
-  const isFollowing = isShown || threadPage.lines.length === 0;
+  const shouldLoad = isShown || threadPage.lines.length === 0;
   useEffect(() => {
-    let isCurrent = isFollowing;
+    let isCurrent = shouldLoad;
     if (isCurrent)
       void session.activity.threads().then((found) => isCurrent && found && setThreadPage(found));
     return () => {

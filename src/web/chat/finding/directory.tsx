@@ -80,16 +80,17 @@ function peopleOf(state: ChatState, query: string, onOpen: () => void): readonly
   const known = new Map([...state.online].map(([key, name]) => [key, { name, displayName: '' }]));
   for (const [key, person] of state.people) known.set(key, person);
   known.delete(keyOf(state.account?.name ?? ''));
-  const isOnline = ({ name }: { readonly name: string }): number => (state.online.has(keyOf(name)) ? 0 : 1);
+  const presenceRank = ({ name }: { readonly name: string }): number =>
+    state.online.has(keyOf(name)) ? 0 : 1;
   const all = [...known.values()].sort(
-    (a, b) => isOnline(a) - isOnline(b) || nameOf(a).localeCompare(nameOf(b)),
+    (a, b) => presenceRank(a) - presenceRank(b) || nameOf(a).localeCompare(nameOf(b)),
   );
   return findNames(all, query.trim(), MAX_SHOWN).map(({ name }) => (
     <li key={name}>
       <PersonEntry
         name={name}
         state={state}
-        otherwise={say(isOnline({ name }) === 0 ? 'online' : 'offlineNow')}
+        otherwise={say(presenceRank({ name }) === 0 ? 'online' : 'offlineNow')}
         onOpen={onOpen}
       />
     </li>

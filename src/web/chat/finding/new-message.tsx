@@ -126,8 +126,7 @@ export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
 function groupOf({ rooms }: ChatState, others: readonly string[]): string | null {
   const keysOf = (names: readonly string[]): string => names.map(keyOf).sort().join();
   return (
-    [...rooms.values()].find(
-      ({ talk: conversation }) => conversation !== null && keysOf(conversation) === keysOf(others),
-    )?.name ?? null
+    [...rooms.values()].find(({ talk: members }) => members !== null && keysOf(members) === keysOf(others))
+      ?.name ?? null
   );
 }

@@ -218,18 +218,19 @@ export function queryOf(typed: string, state: SearchState): string {
 }
 
 /** The text of the current search. */
-let sought = '';
+let currentSearch = '';
 
 /** Searches messages, and stores them in `found`, newest first. An empty text ends the search. @param below continues below this message ID. */
-export async function search({ state, request: ask }: ChatSession, typed: string, below = 0): Promise<void> {
-  sought = typed;
+export async function search({ state, request }: ChatSession, typed: string, below = 0): Promise<void> {
+  currentSearch = typed;
   const set = (change: Partial<ChatState>): void => state.change((now) => ({ ...now, ...change }));
   if (typed === '') return set({ found: null });
   const query = queryOf(typed, state.value);
+  // The request is `search|words|conversation|below`, so an empty conversation field must be added before `below`.
   const rest = below === 0 ? '' : `${query.includes('|') ? '' : '|'}|${below}`;
-  const { lines, text } = await ask(`search|${query}${rest}`);
+  const { lines, text } = await request(`search|${query}${rest}`);
   // Drops the reply if the user has started another search.
-  if (sought !== typed) return;
+  if (currentSearch !== typed) return;
   const found = lines.flatMap((fields) => parseConversationLine(fields) ?? []);
   const before = below === 0 ? [] : (state.value.found ?? []);
   set({ found: [...before, ...found], foundDownTo: Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0) });
@@ -237,8 +238,8 @@ export async function search({ state, request: ask }: ChatSession, typed: string
 
 /** Formats local midnight of a day with its UTC offset: `2026-03-01T00:00+01:00`. */
 function beginningOfDay(year: number, month: number, day: number): string {
-  const two = (number: number): string => String(number).padStart(2, '0');
+  const twoDigits = (number: number): string => String(number).padStart(2, '0');
   const minutes = -new Date(year, month - 1, day).getTimezoneOffset();
   const [hours, rest] = [Math.trunc(Math.abs(minutes) / 60), Math.abs(minutes) % 60];
-  return `${year}-${two(month)}-${two(day)}T00:00${minutes < 0 ? '-' : '+'}${two(hours)}:${two(rest)}`;
+  return `${year}-${twoDigits(month)}-${twoDigits(day)}T00:00${minutes < 0 ? '-' : '+'}${twoDigits(hours)}:${twoDigits(rest)}`;
 }

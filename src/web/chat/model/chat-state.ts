@@ -137,8 +137,8 @@ export function withConversation(
   name: string,
   change: (conversation: Conversation) => Conversation,
 ): ChatState {
-  const talk = state.conversations.get(keyOf(name)) ?? newConversation(name);
-  return { ...state, conversations: new Map(state.conversations).set(keyOf(name), change(talk)) };
+  const conversation = state.conversations.get(keyOf(name)) ?? newConversation(name);
+  return { ...state, conversations: new Map(state.conversations).set(keyOf(name), change(conversation)) };
 }
 
 /** Applies a line that has just arrived. `where` is `seen` if the user is looking at its conversation. */
@@ -183,7 +183,7 @@ function unreadAfter(
 
 /**
  * Applies the cluster's list of conversations. Those that are missing from it are removed, unless they got a new message since the request, or have
- * one to be sent. `asked` is the state at the time of the request.
+ * one to be sent. `stateAtRequest` is the state at the time of the request.
  */
 export function withChats(state: ChatState, chats: readonly Chat[], stateAtRequest: ChatState): ChatState {
   const me = state.account?.name ?? '';
@@ -208,10 +208,10 @@ function withChat(known: Conversation = newConversation(''), chat: Chat, me: str
   }
   const readUpTo = Math.max(known.readUpTo, chat.readUpTo);
   const receivedUpTo = Math.max(known.receivedUpTo, chat.receivedUpTo);
-  const isBehind = known.last > chat.last;
-  const { last, time } = isBehind ? known : chat;
+  const isSummaryBehind = known.last > chat.last;
+  const { last, time } = isSummaryBehind ? known : chat;
   const conversation: Conversation = { ...known, ...chat, last, time, readUpTo, receivedUpTo };
-  if (!isBehind && readUpTo === chat.readUpTo)
+  if (!isSummaryBehind && readUpTo === chat.readUpTo)
     // The cluster's count is capped at `MAX_COUNTED`.
     return chat.unread < MAX_COUNTED
       ? conversation
@@ -221,13 +221,13 @@ function withChat(known: Conversation = newConversation(''), chat: Chat, me: str
   const newLines = linesOf(known).filter(
     (line) => line.id > chat.last && isCountable(line) && keyOf(line.from) !== keyOf(me),
   );
-  const isRead = readUpTo > chat.readUpTo;
-  const unread = isRead ? known.unread : chat.unread + newLines.length;
-  const now = unreadIn(conversation, me) ?? unread;
+  const hasReadFurther = readUpTo > chat.readUpTo;
+  const estimate = hasReadFurther ? known.unread : chat.unread + newLines.length;
+  const unread = unreadIn(conversation, me) ?? estimate;
   return {
     ...conversation,
-    unread: now,
-    mentions: Math.min(Math.max(known.mentions, isRead ? 0 : chat.mentions), now),
+    unread,
+    mentions: Math.min(Math.max(known.mentions, hasReadFurther ? 0 : chat.mentions), unread),
   };
 }
 

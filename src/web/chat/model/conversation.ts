@@ -123,17 +123,18 @@ export function isForMe(state: ChatState, line: ConversationLine): boolean {
   if (line.about === 0 || isInMutedThread(state, line)) return false;
   if (state.activity?.lines.some(({ id }) => id === line.id) === true) return true;
   const conversation = state.conversations.get(keyOf(line.conversation));
-  const answered =
+  const repliedTo =
     state.quoted.get(line.about) ??
     (conversation && linesOf(conversation).findLast(({ id }) => id === line.about));
-  return keyOf(answered?.from ?? '') === keyOf(me);
+  return keyOf(repliedTo?.from ?? '') === keyOf(me);
 }
 
 /** Whether a reply is in a muted thread, as far as the loaded messages show. */
 export function isInMutedThread({ activity, quoted }: ChatState, { id, about }: ConversationLine): boolean {
   if (activity === null || activity.muted.length === 0) return false;
   let first = activity.lines.find((line) => line.id === id)?.thread ?? about;
-  for (let up = quoted.get(first); up && up.about > 0; up = quoted.get(first)) first = up.about;
+  for (let parent = quoted.get(first); parent && parent.about > 0; parent = quoted.get(first))
+    first = parent.about;
   return activity.muted.includes(first);
 }
 
@@ -198,8 +199,8 @@ export function refusalSentence(text: string, shown = (name: string): string => 
   const refusal = refusalIn(text);
   const named = refusal &&
     HAS_NAMED_SUBJECT.test(refusal.reason) && { subject: shown(refusal.subject ?? '') };
-  const own = refusal && answerText(refusal.reason, { ...refusal, ...named });
-  if (own !== null) return own;
+  const translation = refusal && answerText(refusal.reason, { ...refusal, ...named });
+  if (translation !== null) return translation;
   const plain = reasonText(text);
   return `${plain.charAt(0).toUpperCase()}${plain.slice(1)}${/[.!?]$/.test(plain) ? '' : '.'}`;
 }

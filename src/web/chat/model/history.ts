@@ -5,14 +5,14 @@ import { isCountable, isText, keyOf, linesOf, marksAllRead, type Conversation } 
 export function withLine(conversation: Conversation, line: ConversationLine): Conversation {
   const newer = line.id > conversation.last ? { last: line.id, time: line.time } : {};
   const { excerpt } = conversation;
-  const around = excerpt === null ? [] : applyChange(excerpt.pages, line);
+  const excerptPages = excerpt === null ? [] : applyChange(excerpt.pages, line);
   return {
     ...conversation,
     ...newer,
     pages: insert(applyChange(conversation.pages, line), line),
     pins: applyChange([{ key: 0, lines: conversation.pins }], line).flatMap(({ lines }) => lines),
     // A purge may have removed the whole excerpt.
-    excerpt: excerpt === null || around.length === 0 ? null : { ...excerpt, pages: around },
+    excerpt: excerpt === null || excerptPages.length === 0 ? null : { ...excerpt, pages: excerptPages },
   };
 }
 
@@ -254,25 +254,27 @@ export type ReplySummaries = ReadonlyMap<number, ReplySummary>;
  */
 export function summarizeReplies(pages: readonly Page[]): ReplySummaries {
   const rootById = new Map<number, number>();
-  const all = new Map<number, ReplySummary>();
+  const summaries = new Map<number, ReplySummary>();
   /** For each message whose only reply is directly below it: the last line of that reply. */
   const adjacentReplies = new Map<number, ConversationLine>();
-  let before = 0;
+  let previousId = 0;
   for (const line of pages.flatMap(({ lines }) => lines)) {
-    const first = rootById.get(line.about) ?? line.about;
-    if (isReply(line)) rootById.set(line.id, first);
+    const rootId = rootById.get(line.about) ?? line.about;
+    if (isReply(line)) rootById.set(line.id, rootId);
     if (!isText(line) || line.isContinued === true) continue;
     if (line.about > 0) {
-      const count = (all.get(first)?.count ?? 0) + 1;
-      all.set(first, { count, time: line.time });
-      const last = adjacentReplies.get(first);
-      const isSame = last?.id === before && last.from === line.from && line.file?.caption === '';
-      if (line.isComment !== true && (isSame || (count === 1 && before === first)))
-        adjacentReplies.set(first, line);
-      else adjacentReplies.delete(first);
+      const count = (summaries.get(rootId)?.count ?? 0) + 1;
+      summaries.set(rootId, { count, time: line.time });
+      const adjacentReply = adjacentReplies.get(rootId);
+      // A file without a caption, directly after the same author's reply, is part of that reply.
+      const extendsReply =
+        adjacentReply?.id === previousId && adjacentReply.from === line.from && line.file?.caption === '';
+      if (line.isComment !== true && (extendsReply || (count === 1 && previousId === rootId)))
+        adjacentReplies.set(rootId, line);
+      else adjacentReplies.delete(rootId);
     }
-    if (line.isComment !== true) before = line.id;
+    if (line.isComment !== true) previousId = line.id;
   }
-  for (const first of adjacentReplies.keys()) all.delete(first);
-  return all;
+  for (const rootId of adjacentReplies.keys()) summaries.delete(rootId);
+  return summaries;
 }

@@ -14,7 +14,7 @@ export class AnnotationLoader {
   #requested = new Set<string>();
   /** The IDs of the quoted messages that are being loaded. */
   readonly #loadingQuotes = new Set<number>();
-  #shown: string | null = null;
+  #openConversation: string | null = null;
 
   constructor(state: Store<ChatState>, request: (line: string) => Promise<ClientReply>) {
     this.#state = state;
@@ -23,12 +23,12 @@ export class AnnotationLoader {
 
   /** Loads the annotations of a conversation when it is opened, or when more of its lines are loaded. */
   load(name: string): void {
-    this.#shown = name;
+    this.#openConversation = name;
     const { conversations, features } = this.#state.value;
     const conversation = conversations.get(keyOf(name));
     if (conversation === undefined || features !== 'all') return;
     const { pages } = conversation.excerpt ?? conversation;
-    void this.#loadPins(name);
+    void this.#loadPinsOnce(name);
     this.loadPages(name, pages);
   }
 
@@ -41,7 +41,7 @@ export class AnnotationLoader {
   /** Reloads the annotations of the open conversation, because changes may have been missed. */
   reload(): void {
     this.#requested = new Set();
-    if (this.#shown !== null) this.load(this.#shown);
+    if (this.#openConversation !== null) this.load(this.#openConversation);
   }
 
   /** Loads the message that a new line replies to. It may decide whether the line counts as a mention. */
@@ -74,7 +74,7 @@ export class AnnotationLoader {
     return reply.code === 'ok' ? (parseConversationLine(reply.lines[0] ?? '') ?? null) : null;
   }
 
-  async #loadPins(name: string): Promise<void> {
+  async #loadPinsOnce(name: string): Promise<void> {
     if (this.#markRequested(`${keyOf(name)} pins`)) await this.loadPins(name);
   }
 
@@ -113,9 +113,9 @@ export class AnnotationLoader {
   }
 
   /** Records a request key, and returns whether it was new. */
-  #markRequested(what: string): boolean {
-    const isNew = !this.#requested.has(what);
-    this.#requested.add(what);
+  #markRequested(key: string): boolean {
+    const isNew = !this.#requested.has(key);
+    this.#requested.add(key);
     return isNew;
   }
 }

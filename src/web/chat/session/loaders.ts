@@ -40,7 +40,7 @@ export class ListLoader {
   readonly #history: HistoryLoader;
   readonly #people: ProfileLoader;
   #loading: Promise<void> = Promise.resolve();
-  #loadingAgain: Promise<void> | null = null;
+  #queuedLoad: Promise<void> | null = null;
   #previews: 'idle' | 'loading' = 'idle';
 
   constructor(
@@ -58,12 +58,12 @@ export class ListLoader {
   /** Resolves when conversations, rooms and online people are loaded. */
   load(): Promise<void> {
     // A call during a request queues one more request, so that its result is not stale.
-    this.#loadingAgain ??= this.#loading.then(() => {
-      this.#loadingAgain = null;
+    this.#queuedLoad ??= this.#loading.then(() => {
+      this.#queuedLoad = null;
       this.#loading = this.#loadAll();
       return this.#loading;
     });
-    return this.#loadingAgain;
+    return this.#queuedLoad;
   }
 
   async #loadAll(): Promise<void> {
@@ -170,7 +170,7 @@ export class HistoryLoader {
 
   /** Loads what the account has not read, and the lines before it. @returns the conversation. */
   async loadUnread(name: string): Promise<Conversation> {
-    for (let turn = 0; turn < MAX_REQUESTS; turn += 1) {
+    for (let requests = 0; requests < MAX_REQUESTS; requests += 1) {
       const conversation = this.#conversation(name);
       // The user has jumped to another line.
       if (this.#jumpTargets.has(keyOf(name))) return conversation;
@@ -352,7 +352,7 @@ export class ProfileLoader {
   /** Loads the first pages of profiles, and detects whether the cluster supports profiles. */
   async load(): Promise<void> {
     if (this.#isLoaded) return;
-    const round = this.#generation;
+    const generation = this.#generation;
     let rest = '';
     for (let page = 0; page < MAX_PAGES; page += 1) {
       const reply = await this.#request(`people|${rest}`);
@@ -361,7 +361,7 @@ export class ProfileLoader {
         return;
       }
       this.#cache(reply.lines.map(readPerson));
-      this.#isLoaded = round === this.#generation;
+      this.#isLoaded = generation === this.#generation;
       const next = /^more\|(\d+)/.exec(reply.text)?.[1];
       if (next === undefined) return;
       rest = `|${next}`;

@@ -62,7 +62,7 @@ export class Notifier {
   readonly #loadOwnAccount: () => Promise<void>;
   readonly #delayMs: number;
   #isChecking = false;
-  #isOutdated = false;
+  #needsCheck = false;
 
   /** @param loadOwnAccount reloads the do-not-disturb time and the quiet hours, because no notice reports a change on another device. */
   constructor(
@@ -109,20 +109,20 @@ export class Notifier {
   async onLine(line: ConversationLine): Promise<void> {
     if (this.state !== 'on') return;
     const { kind, about, conversation, id } = line;
-    if (kind === 'edit' || kind === 'deletion') return this.#changed(line, about);
-    if (kind === 'clearing') return this.#cleared(line);
+    if (kind === 'edit' || kind === 'deletion') return this.#onEditOrDeletion(line, about);
+    if (kind === 'clearing') return this.#onPurge(line);
     if (!isText(line)) return;
     await new Promise((resolve) => {
       setTimeout(resolve, this.#delayMs);
     });
-    const now = this.#lineNow(conversation, id) ?? line;
-    const note = this.#noteOf(line);
-    if (!isText(now) || !isWanted(this.#state.value, now) || !isStillUnread(this.#state.value, note)) return;
+    const now = this.#currentLine(conversation, id) ?? line;
+    const data = this.#dataOf(line);
+    if (!isText(now) || !isWanted(this.#state.value, now) || !isStillUnread(this.#state.value, data)) return;
     await this.#loadOwnAccount();
     // Meanwhile it may have been read, or deleted.
-    const last = this.#lineNow(conversation, id) ?? now;
-    if (isText(last) && isStillUnread(this.#state.value, note) && !isSilenced(this.#state.value))
-      await this.#show(last, note, 'aloud');
+    const last = this.#currentLine(conversation, id) ?? now;
+    if (isText(last) && isStillUnread(this.#state.value, data) && !isSilenced(this.#state.value))
+      await this.#show(last, data, 'aloud');
   }
 
   /** Removes all notifications of an account. */
@@ -131,7 +131,7 @@ export class Notifier {
       if (notification.data?.account === keyOf(account)) notification.close();
   }
 
-  async #changed({ kind, from, conversation, text }: ConversationLine, id: number): Promise<void> {
+  async #onEditOrDeletion({ kind, from, conversation, text }: ConversationLine, id: number): Promise<void> {
     for (const notification of await this.#display.shown()) {
       const { data } = notification;
       if (data?.id !== id) continue;
@@ -141,11 +141,11 @@ export class Notifier {
   }
 
   /** Closes the notifications of messages that an operator purged. The conversation no longer holds them at this point. */
-  async #cleared(line: ConversationLine): Promise<void> {
+  async #onPurge(line: ConversationLine): Promise<void> {
     const clearing = clearingIn(line);
     for (const notification of await this.#display.shown()) {
       const { conversation = '', id = 0 } = notification.data ?? {};
-      const isThere = this.#lineNow(conversation, id) !== undefined;
+      const isThere = this.#currentLine(conversation, id) !== undefined;
       const isInRange = clearing !== null && id >= clearing.first && id <= clearing.last;
       if (isInRange && !isThere && keyOf(conversation) === keyOf(line.conversation)) notification.close();
     }
@@ -186,11 +186,11 @@ export class Notifier {
   /** Closes the notifications of conversations that were read or left, on any device. Only one check runs at a time. */
   async #withdrawOutdated(): Promise<void> {
     if (this.state !== 'on') return;
-    this.#isOutdated = true;
+    this.#needsCheck = true;
     if (this.#isChecking) return;
     this.#isChecking = true;
-    while (this.#isOutdated) {
-      this.#isOutdated = false;
+    while (this.#needsCheck) {
+      this.#needsCheck = false;
       for (const notification of await this.#display.shown())
         if (notification.data !== null && !isStillUnread(this.#state.value, notification.data))
           notification.close();
@@ -198,12 +198,12 @@ export class Notifier {
     this.#isChecking = false;
   }
 
-  #noteOf({ conversation, id }: ConversationLine): NotificationData {
+  #dataOf({ conversation, id }: ConversationLine): NotificationData {
     const account = keyOf(this.#state.value.account?.name ?? '');
     return { account, conversation, id, address: `/${lineAddress(conversation, id)}` };
   }
 
-  #lineNow(conversation: string, id: number): ConversationLine | undefined {
+  #currentLine(conversation: string, id: number): ConversationLine | undefined {
     const target = this.#state.value.conversations.get(keyOf(conversation));
     return target && linesOf(target).find((line) => line.id === id);
   }
@@ -220,17 +220,17 @@ function isWanted(state: ChatState, line: ConversationLine): boolean {
 /** Whether the account still needs the notification. True for other accounts, and before the read marks are loaded. */
 export function isStillUnread(
   { account, conversations, isLoaded, activity }: ChatState,
-  note: NotificationData,
+  data: NotificationData,
 ): boolean {
-  if (keyOf(account?.name ?? '') !== note.account || !isLoaded) return true;
-  const conversation = conversations.get(keyOf(note.conversation));
+  if (keyOf(account?.name ?? '') !== data.account || !isLoaded) return true;
+  const conversation = conversations.get(keyOf(data.conversation));
   // A reply may have been read in its thread, and a comment is not unread in its room.
-  const reply = activity?.lines.find(({ id, thread }) => id === note.id && thread > 0);
+  const reply = activity?.lines.find(({ id, thread }) => id === data.id && thread > 0);
   if (activity !== null && reply !== undefined) {
     if (!isUnreadEntry(activity.done, reply)) return false;
     if (reply.isComment === true) return conversation !== undefined;
   }
-  return conversation !== undefined && conversation.unread > 0 && conversation.readUpTo < note.id;
+  return conversation !== undefined && conversation.unread > 0 && conversation.readUpTo < data.id;
 }
 
 /** A message from the service worker: a notification was clicked, or the browser has ended the push subscription. */
@@ -246,7 +246,7 @@ type Options = NotificationOptions & { readonly data: NotificationData };
  * Without a service worker, as in private windows, the page shows them itself.
  */
 export class BrowserNotifications implements NotificationDisplay {
-  #own: Notification[] = [];
+  #shownByPage: Notification[] = [];
 
   /** @param onRenew called when the push subscription must be renewed. */
   constructor(onRenew: () => void) {
@@ -261,9 +261,9 @@ export class BrowserNotifications implements NotificationDisplay {
     const worker = (await this.#worker?.getRegistration())?.active;
     if (worker) return worker.postMessage({ kind: 'tell', title, options });
     const notification = new Notification(title, options);
-    this.#own = [...this.#own, notification];
+    this.#shownByPage = [...this.#shownByPage, notification];
     notification.addEventListener('close', () => {
-      this.#own = this.#own.filter((one) => one !== notification);
+      this.#shownByPage = this.#shownByPage.filter((one) => one !== notification);
     });
     notification.addEventListener('click', () => {
       focus();
@@ -279,7 +279,7 @@ export class BrowserNotifications implements NotificationDisplay {
     const shown = await ('locks' in navigator
       ? navigator.locks.request('conclave-notifications', all)
       : all());
-    return [...shown, ...this.#own] as readonly ShownNotification[];
+    return [...shown, ...this.#shownByPage] as readonly ShownNotification[];
   }
 
   /** Service workers are only available over HTTPS or from localhost. */
@@ -342,7 +342,7 @@ export class PushNotifications {
   async state(account: string): Promise<PushState> {
     if (!isSecureContext || !('serviceWorker' in navigator)) return 'unavailable';
     if (!('PushManager' in globalThis)) return isApplePhone() ? 'needs-installing' : 'unavailable';
-    if ((await this.#key()) === null) return 'not-offered';
+    if ((await this.#serverKey()) === null) return 'not-offered';
     if (Notification.permission === 'denied') return 'blocked';
     await this.renew(account);
     return this.#storage.getItem(PUSHED_TO) === account && !this.#hasStopped.value ? 'on' : 'off';
@@ -365,7 +365,7 @@ export class PushNotifications {
   async renew(account: string): Promise<Outcome> {
     if (this.#storage.getItem(PUSHED_TO) !== account || Notification.permission !== 'granted')
       return { kind: 'done' };
-    const key = await this.#key();
+    const key = await this.#serverKey();
     // The cluster does not send push notifications at the moment.
     if (key === null) return { kind: 'done' };
     const { endpoint, keys } = (await ensureSubscription(key))?.toJSON() ?? {};
@@ -398,7 +398,7 @@ export class PushNotifications {
     this.#hasStopped.change(() => false);
   }
 
-  async #key(): Promise<string | null> {
+  async #serverKey(): Promise<string | null> {
     return (await this.#server.linesOf('push-key'))?.[0] ?? null;
   }
 }

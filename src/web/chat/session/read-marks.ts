@@ -12,7 +12,7 @@ export class ReadMarks {
   readonly #request: (line: string) => Promise<ClientReply>;
   readonly #loadCounts: () => Promise<void>;
   /** By conversation: the command to send next; null while one is in flight and none follows it. */
-  readonly #next = new Map<string, string | null>();
+  readonly #queuedCommands = new Map<string, string | null>();
   /** The conversation that the user opened after marking it as unread. Other marked conversations stay unread, even on the screen. */
   #reopened: string | null = null;
 
@@ -36,8 +36,8 @@ export class ReadMarks {
   markRead(name: string, { from, last }: VisibleRange): void {
     const conversation = this.#conversation(name);
     if (conversation === undefined || !this.#state.value.isLoaded) return;
-    const isHeld = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
-    if (isHeld || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
+    const staysUnread = conversation.unreadFrom > 0 && this.#reopened !== keyOf(name);
+    if (staysUnread || last <= conversation.readUpTo || hasUnreadBefore(conversation, from, this.#me)) return;
     if (conversation.unreadFrom === 0) return this.#move(conversation, last, `read|${name}|${last}`);
     // The conversation was marked as unread, so the cluster's read mark is further on. `read` would clear the marking for all lines, so this moves
     // the marking to the next unseen message.
@@ -99,8 +99,8 @@ export class ReadMarks {
       withConversation(state, name, () => ({ ...withRead(conversation, id, this.#me), unreadFrom })),
     );
     this.recount(name);
-    const isInFlight = this.#next.has(name);
-    this.#next.set(name, command);
+    const isInFlight = this.#queuedCommands.has(name);
+    this.#queuedCommands.set(name, command);
     if (!isInFlight) void this.#send(name);
   }
 
@@ -109,11 +109,15 @@ export class ReadMarks {
    * not delayed.
    */
   async #send(name: string): Promise<void> {
-    for (let line = this.#next.get(name); typeof line === 'string'; line = this.#next.get(name)) {
-      this.#next.set(name, null);
+    for (
+      let line = this.#queuedCommands.get(name);
+      typeof line === 'string';
+      line = this.#queuedCommands.get(name)
+    ) {
+      this.#queuedCommands.set(name, null);
       await this.#request(line);
     }
-    this.#next.delete(name);
+    this.#queuedCommands.delete(name);
   }
 
   #conversation(name: string): Conversation | undefined {

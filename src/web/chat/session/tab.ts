@@ -57,16 +57,16 @@ export class Tab {
   readonly neighbour: SignedInTab | null;
   readonly #drafts = new Map<string, Drafts>();
   #lastName: string | null;
-  #open: string | null = null;
+  #openConversation: string | null = null;
   #seen = NOTHING_VISIBLE;
   #isSigningOut = false;
 
   /** Chooses the device for this tab. */
   static async open(storage: BrowserStorage, tabStorage: BrowserStorage): Promise<Tab> {
     const devices = new DeviceStorage(storage, randomName());
-    const conversation = new TabChannel(devices);
+    const channel = new TabChannel(devices);
     const all = devices.all();
-    const open = hasHeldDevice(all) ? await conversation.openTabs() : new Set<string>();
+    const open = hasHeldDevice(all) ? await channel.openTabs() : new Set<string>();
     // After a sign-out, the tab must not continue as another account whose tab was closed.
     const usable =
       tabStorage.getItem(SIGNED_OUT) === null ? all : all.filter(({ account }) => account === null);
@@ -75,7 +75,7 @@ export class Tab {
     );
     tabStorage.setItem(OWN_DEVICE_KEY, device.name);
     const last = device.account ?? all.find(({ account }) => account !== null)?.account;
-    return new Tab({ storage, tabStorage }, devices, conversation, device.name, {
+    return new Tab({ storage, tabStorage }, devices, channel, device.name, {
       lastName: last?.name ?? null,
       neighbour: findSignedInTab(all, open),
     });
@@ -84,14 +84,14 @@ export class Tab {
   private constructor(
     { storage, tabStorage }: { readonly storage: BrowserStorage; readonly tabStorage: BrowserStorage },
     devices: DeviceStorage,
-    conversation: TabChannel,
+    channel: TabChannel,
     device: string,
     { lastName, neighbour }: { readonly lastName: string | null; readonly neighbour: SignedInTab | null },
   ) {
     this.#storage = storage;
     this.#tabStorage = tabStorage;
     this.#devices = devices;
-    this.#tabChannel = conversation;
+    this.#tabChannel = channel;
     this.#device = device;
     this.#lastName = lastName;
     this.neighbour = neighbour;
@@ -101,12 +101,12 @@ export class Tab {
     });
     this.recentEmoji = new RecentEmoji(storage);
     this.#watchState();
-    conversation.onLeft = () => setTimeout(() => void this.#sendAbandoned(), ADOPT_AFTER_MS);
-    conversation.onSignedOut = (account) => this.#signedOutElsewhere(account);
-    conversation.onLogin = async (code) => (await this.session.command(`pass|${code}`)).kind === 'done';
+    channel.onLeft = () => setTimeout(() => void this.#sendAbandoned(), ADOPT_AFTER_MS);
+    channel.onSignedOut = (account) => this.#signedOutElsewhere(account);
+    channel.onLogin = async (code) => (await this.session.command(`pass|${code}`)).kind === 'done';
     addEventListener('pagehide', () => {
       devices.release(device, Date.now());
-      conversation.leave();
+      channel.leave();
     });
     addEventListener('beforeunload', (event) => {
       // Makes the browser ask first.
@@ -144,8 +144,8 @@ export class Tab {
   /** Records the open conversation, and which of its lines are on screen. */
   setView(open: string | null, seen: VisibleRange): void {
     if (this.#isSigningOut) return;
-    if (open !== null && open !== this.#open) this.#rememberOpen(open);
-    this.#open = open;
+    if (open !== null && open !== this.#openConversation) this.#rememberOpen(open);
+    this.#openConversation = open;
     this.#seen = seen;
     this.#markSeen();
   }
@@ -210,7 +210,7 @@ export class Tab {
 
   #forget(account: Account): void {
     this.#isSigningOut = true;
-    this.#open = null;
+    this.#openConversation = null;
     for (const { name } of this.#devices.of(account)) this.#devices.remove(name);
     this.draftsOf(account.name).forget();
     this.recentEmoji.forget();
@@ -232,15 +232,15 @@ export class Tab {
       const now = state.value;
       if (this.#isSigningOut) return;
       // An entry of Activity may be loaded after its message has appeared.
-      if (now.activity?.lines !== activity?.lines) queueMicrotask(() => this.#seeActivity());
+      if (now.activity?.lines !== activity?.lines) queueMicrotask(() => this.#markActivitySeen());
       if (now.account !== null && now.link.kind === 'connected' && renewedFor !== now.account.name) {
         renewedFor = now.account.name;
         void this.#renewPush();
       }
       this.#lastName = now.account?.name ?? this.#lastName;
       if (account === null && now.account !== null) this.#tabStorage.removeItem(SIGNED_OUT);
-      const isSame = now.account === null || now.account.name === account?.name;
-      if (isSame && account !== null && now.refused !== refused)
+      const isSameAccount = now.account === null || now.account.name === account?.name;
+      if (isSameAccount && account !== null && now.refused !== refused)
         this.draftsOf(account.name).saveRefused(now.refused);
       if (account !== null && now.renamed !== renamed)
         for (const [from, to] of now.renamed) {
@@ -262,39 +262,34 @@ export class Tab {
   async #loadNotifiers(): Promise<Notifiers | null> {
     const pieces = await preloadPieces();
     if (pieces === null) return null;
-    const {
-      BrowserNotifications: BrowserNotices,
-      Notifier,
-      PushNotifications: PushNotices,
-      listenForShortcuts,
-    } = pieces;
+    const { BrowserNotifications, Notifier, PushNotifications, listenForShortcuts } = pieces;
     if (this.notifiers.value !== null) return this.notifiers.value;
     listenForShortcuts();
     const notifiers = {
       notifier: new Notifier(
         this.#storage,
-        new BrowserNotices(() => void this.#renewPush()),
+        new BrowserNotifications(() => void this.#renewPush()),
         this.session.state,
         () => this.session.lists.loadOwnAccount(),
       ),
-      push: new PushNotices(this.session, this.#storage, this.hasPushStopped),
+      push: new PushNotifications(this.session, this.#storage, this.hasPushStopped),
     };
     this.notifiers.change(() => notifiers);
     return notifiers;
   }
 
   #markSeen(): void {
-    const open = this.#open;
+    const open = this.#openConversation;
     if (open === null) return;
     const { marks } = this.session;
     if (hasUserFocus()) marks.markRead(open, this.#seen);
-    this.#seeActivity();
+    this.#markActivitySeen();
     // Lines that `#willBeSeen` expected on the screen may not have reached it.
     marks.recount(open, 'after-check');
   }
 
-  #seeActivity(): void {
-    const open = keyOf(this.#open ?? '');
+  #markActivitySeen(): void {
+    const open = keyOf(this.#openConversation ?? '');
     const { first, last } = this.#seen;
     if (hasUserFocus())
       this.session.activity.markRead(
@@ -305,7 +300,7 @@ export class Tab {
 
   /** Whether a new line will appear on the screen. It is not counted as unread then, but only `#markSeen` moves the read mark. */
   #willBeSeen(conversation: string): boolean {
-    const isOpen = this.#open !== null && keyOf(this.#open) === keyOf(conversation);
+    const isOpen = this.#openConversation !== null && keyOf(this.#openConversation) === keyOf(conversation);
     const { unread } = this.session.state.value.conversations.get(keyOf(conversation)) ?? { unread: 0 };
     return isOpen && unread === 0 && this.#seen.isAtEnd && hasUserFocus();
   }
@@ -331,10 +326,10 @@ export class Tab {
 
   /** Sends the messages that closed tabs have left unsent. */
   async #sendAbandoned(): Promise<void> {
-    const isLeft = this.#devices
+    const hasAbandoned = this.#devices
       .all()
       .some(({ name, outgoing }) => name !== this.#device && outgoing.length > 0);
-    if (isLeft)
+    if (hasAbandoned)
       deliverAbandoned(this.#devices, await this.#tabChannel.openTabs(), this.#device, (account, message) => {
         if (keyOf(this.session.state.value.account?.name ?? '') === keyOf(account))
           return this.session.refuse(message);
@@ -435,12 +430,12 @@ class TabChannel {
   /** Asks another tab to activate this login code. Resolves with whether it did. */
   async requestLogin(to: string, code: string): Promise<boolean> {
     this.#broadcast({ kind: 'let-me-in', to, code });
-    const isIn = await new Promise<boolean>((resolve) => {
+    const isActivated = await new Promise<boolean>((resolve) => {
       this.#pendingLogins.set(code, () => resolve(true));
       setTimeout(() => resolve(false), LOGIN_TIMEOUT_MS);
     });
     this.#pendingLogins.delete(code);
-    return isIn;
+    return isActivated;
   }
 
   async #activateCode(code: string): Promise<void> {

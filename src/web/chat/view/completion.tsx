@@ -61,18 +61,20 @@ export function Completion(props: CompletionProps): JSX.Element | null {
   const { keys, field, text, caret } = props;
   const partial = partialWordAt(text, caret);
   /** The option that the user has selected with the arrow keys, and the word that was being completed then. */
-  const [choice, setChoice] = useState<{ readonly of: string; readonly at: number } | null>(null);
+  const [selection, setSelection] = useState<{ readonly of: string; readonly at: number } | null>(null);
   /** The offset of the word for which the user has closed the list. */
   const [closedAt, setClosedAt] = useState<number | null>(null);
   const choices = useChoices(partial, props);
   const isOpen = partial !== null && partial.start !== closedAt && choices.length > 0;
   const [best] = choices;
   const isPreselected = partial !== null && best !== undefined && isPrefixMatch(partial, best.names);
-  const word = `${partial?.start} ${partial?.word}`;
-  const moved = choice?.of === word ? choice.at : null;
-  const move = (to: number): void => setChoice({ of: word, at: (to + choices.length) % choices.length });
+  const wordKey = `${partial?.start} ${partial?.word}`;
+  const selectedIndex = selection?.of === wordKey ? selection.at : null;
+  const move = (to: number): void =>
+    setSelection({ of: wordKey, at: (to + choices.length) % choices.length });
   /** The index of the option that Enter picks; -1 if Enter sends the message. */
-  const at = moved === null ? (isPreselected ? 0 : -1) : Math.min(moved, choices.length - 1);
+  const activeIndex =
+    selectedIndex === null ? (isPreselected ? 0 : -1) : Math.min(selectedIndex, choices.length - 1);
   useEffect(() => {
     if (partial === null) setClosedAt(null);
   }, [partial === null]);
@@ -87,11 +89,11 @@ export function Completion(props: CompletionProps): JSX.Element | null {
     if (!isOpen || (key === 'Enter' && (shiftKey || ctrlKey || metaKey))) return false;
     // A name that was typed to its end needs no second Enter.
     const isFullyTyped =
-      moved === null && text.slice(partial.start, caret).toLowerCase() === best?.text.toLowerCase();
-    if (key === 'ArrowDown') move(at + 1);
-    else if (key === 'ArrowUp') move(Math.max(at, 0) - 1);
-    else if (key === 'Tab') choose(choices[Math.max(at, 0)]);
-    else if (key === 'Enter' && at !== -1 && !isFullyTyped) choose(choices[at]);
+      selectedIndex === null && text.slice(partial.start, caret).toLowerCase() === best?.text.toLowerCase();
+    if (key === 'ArrowDown') move(activeIndex + 1);
+    else if (key === 'ArrowUp') move(Math.max(activeIndex, 0) - 1);
+    else if (key === 'Tab') choose(choices[Math.max(activeIndex, 0)]);
+    else if (key === 'Enter' && activeIndex !== -1 && !isFullyTyped) choose(choices[activeIndex]);
     else if (key === 'Escape') setClosedAt(partial.start);
     else return false;
     return true;
@@ -102,9 +104,9 @@ export function Completion(props: CompletionProps): JSX.Element | null {
       value === '' ? field.current?.removeAttribute(name) : field.current?.setAttribute(name, value);
     setAttribute('aria-autocomplete', 'list');
     setAttribute('aria-controls', isOpen ? LIST : '');
-    setAttribute('aria-activedescendant', isOpen && at !== -1 ? `${LIST}-${at}` : '');
-    document.getElementById(`${LIST}-${at}`)?.scrollIntoView({ block: 'nearest' });
-  }, [isOpen, at]);
+    setAttribute('aria-activedescendant', isOpen && activeIndex !== -1 ? `${LIST}-${activeIndex}` : '');
+    document.getElementById(`${LIST}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' });
+  }, [isOpen, activeIndex]);
   useEffect(
     () => () => {
       keys.current = null;
@@ -118,7 +120,7 @@ export function Completion(props: CompletionProps): JSX.Element | null {
           key={choice.text}
           id={`${LIST}-${index}`}
           role="option"
-          aria-selected={index === at}
+          aria-selected={index === activeIndex}
           // The field keeps the focus.
           onMouseDown={(event) => event.preventDefault()}
           onClick={() => choose(choice)}
@@ -184,12 +186,12 @@ function useChoices(
     return found.sort((a, b) => isExact(b) - isExact(a)).slice(0, MAX_SHOWN);
   }
   if (kind === 'room') return findNames(rooms, word, MAX_SHOWN).map(roomChoice);
-  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, label: called }) => ({
+  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, label }) => ({
     text,
     picture: <span class="emoji">{text}</span>,
     name: `:${names[0] ?? ''}:`,
-    hint: called.replaceAll(' ', '_') === names[0] ? '' : called,
-    names: [...names, called.toLowerCase()],
+    hint: label.replaceAll(' ', '_') === names[0] ? '' : label,
+    names: [...names, label.toLowerCase()],
   }));
 }
 

@@ -15,7 +15,7 @@ import { linesOf, type Conversation } from '../model/conversation.ts';
 import type { ChatSession, Outcome } from '../session/chat-session.ts';
 import { say } from '../words/say.ts';
 
-const AskFirst = lazyComponent((all) => all.ConfirmButton, 'silently');
+const ConfirmButton = lazyComponent((all) => all.ConfirmButton, 'silently');
 const Completion = lazyComponent((all) => all.Completion, 'silently');
 const MentionedOutsiders = lazyComponent((all) => all.MentionedOutsiders, 'silently');
 const SlashCommands = lazyComponent((all) => all.SlashCommands, 'silently');
@@ -88,6 +88,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   const submitText = useRef<(() => void) | null>(null);
   /** Whether a slash command is held back because the code that runs it has not loaded. */
   const [isStuck, setIsStuck] = useState(false);
+  /** The key handler of the autocomplete list, which gets each key first. */
   const keys = useRef<PressKey | null>(null);
   const isNewOrChanged = editing === null || editing.text !== text;
   const hasFiles = editing === null && files?.hasFiles === true;
@@ -95,10 +96,10 @@ export function Composer(props: ComposerProps): JSX.Element {
     MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
   const isSendable = (text.trim() !== '' || hasFiles) && bytesLeft >= 0 && isNewOrChanged;
 
-  const returned = useStore(drafts.revision);
+  const draftRevision = useStore(drafts.revision);
   useLayoutEffect(() => {
     if (editing === null) setText(drafts.of(draftKey));
-  }, [draftKey, editing, returned]);
+  }, [draftKey, editing, draftRevision]);
   // A layout effect, so that the text is set before the next key press.
   useLayoutEffect(() => {
     const savedEdit = drafts.editIn(draftKey);
@@ -113,7 +114,7 @@ export function Composer(props: ComposerProps): JSX.Element {
   }, [answering]);
   useLayoutEffect(() => grow(field.current), [text]);
 
-  const type = (typed: string): void => {
+  const changeText = (typed: string): void => {
     setText(typed);
     if (editing === null) drafts.save(draftKey, typed);
     else drafts.saveEdit(draftKey, { id: editing.id, text: typed });
@@ -125,7 +126,7 @@ export function Composer(props: ComposerProps): JSX.Element {
     // Send it first, then clear the field.
     onSend(written);
     if (written.includes('@')) setSent({ text: written });
-    type('');
+    changeText('');
     field.current?.focus();
   };
   const submit = (): void => {
@@ -175,7 +176,7 @@ export function Composer(props: ComposerProps): JSX.Element {
         session={session}
         onPost={post}
         onType={(typed) => {
-          type(typed);
+          changeText(typed);
           setCaret(typed.length);
         }}
         onRestore={(typed) => drafts.restore(draftKey, typed)}
@@ -202,7 +203,7 @@ export function Composer(props: ComposerProps): JSX.Element {
       {editing !== null && (
         <div class="editing">
           <span>{say('changingMessage')}</span>
-          <AskFirst
+          <ConfirmButton
             key={editing.id}
             question={say('deleteForAll')}
             yes={say('delete')}
@@ -210,7 +211,7 @@ export function Composer(props: ComposerProps): JSX.Element {
             onYes={() => onDelete(editing)}
           >
             {say('deleteIt')}
-          </AskFirst>
+          </ConfirmButton>
           <button type="button" onClick={onStopEditing}>
             {say('cancel')}
           </button>
@@ -245,7 +246,7 @@ export function Composer(props: ComposerProps): JSX.Element {
             placeholder={label}
             value={text}
             onInput={({ currentTarget }) => {
-              type(currentTarget.value);
+              changeText(currentTarget.value);
               trackCaret(currentTarget);
               loadedPieces()?.writeEmoji(currentTarget);
             }}
@@ -260,8 +261,9 @@ export function Composer(props: ComposerProps): JSX.Element {
           <EmojiButton
             recentEmoji={recentEmoji}
             onPick={(emoji) => {
-              const at = field.current;
-              if (at !== null) loadedPieces()?.typeInto(at, at.selectionStart, at.selectionEnd, emoji);
+              const textarea = field.current;
+              if (textarea !== null)
+                loadedPieces()?.typeInto(textarea, textarea.selectionStart, textarea.selectionEnd, emoji);
             }}
           />
         </div>
@@ -280,7 +282,7 @@ export function Composer(props: ComposerProps): JSX.Element {
               type="button"
               onClick={() => {
                 files.onFiles([new File([text], 'message.txt', { type: 'text/plain' })]);
-                type('');
+                changeText('');
               }}
             >
               {say('attachAsFile')}
@@ -357,7 +359,7 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   const { name } = conversation;
   const [answered, setAnswered] = useState<ConversationLine | null>(null);
   const [edited, setEdited] = useState<ConversationLine | null>(null);
-  const [stopped, setStopped] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
+  const [parkedEdit, setParkedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
   // Either message may have been deleted on another device.
   const editing = edited !== null && isNotDeleted(conversation, edited) ? edited : null;
   const answering = answered !== null && isNotDeleted(conversation, answered) ? answered : null;
@@ -395,7 +397,7 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   const parkEdit = (): void => {
     const savedEdit = drafts.editIn(name);
     const isChanged = savedEdit !== null && savedEdit.text !== withoutFile(editing)?.text;
-    if (editing !== null && isChanged) setStopped({ ...savedEdit, line: editing });
+    if (editing !== null && isChanged) setParkedEdit({ ...savedEdit, line: editing });
     drafts.saveEdit(name, null);
   };
   const answer = useCallback(
@@ -408,21 +410,21 @@ export function useSubject(conversation: Conversation, session: ChatSession, dra
   return {
     answering,
     editing,
-    hasStopped: stopped !== null && editing === null,
+    hasStopped: parkedEdit !== null && editing === null,
     answer,
     edit: (line) => {
       if (line.id !== editing?.id) parkEdit();
       setEdited(line);
     },
     resume: () => {
-      if (stopped === null) return;
-      drafts.saveEdit(name, stopped);
-      setEdited(stopped.line);
-      setStopped(null);
+      if (parkedEdit === null) return;
+      drafts.saveEdit(name, parkedEdit);
+      setEdited(parkedEdit.line);
+      setParkedEdit(null);
     },
     stop: (how) => {
       if (how === 'unfinished') parkEdit();
-      else setStopped(null);
+      else setParkedEdit(null);
       drafts.saveEdit(name, null);
       setEdited(null);
     },

@@ -35,7 +35,7 @@ export interface InsideProps {
 /** The signed-in view, with the list of conversations and the open one. */
 export function Inside({ tab, state }: InsideProps): JSX.Element {
   const { session } = tab;
-  const alarms = useStore(tab.notifiers);
+  const notifiers = useStore(tab.notifiers);
   // The incoming message to announce to screen readers.
   const announcement = useStore(tab.announced);
   const hasStopped = useStore(tab.hasPushStopped);
@@ -45,10 +45,10 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
   const [showsAccount, setShowsAccount] = useState(false);
   const name = state.account?.name ?? '';
   const drafts = useMemo(() => tab.draftsOf(name), [tab, name]);
-  const link = useMessageLink(route, session, state.account !== null);
+  const linkStatus = useMessageLink(route, session, state.account !== null);
   // An address with a message ID is resolved by that ID.
-  const displayName = link === null ? route.displayName : undefined;
-  const showsList = open === null && link === null && displayName === undefined && !showsActivity;
+  const displayName = linkStatus === null ? route.displayName : undefined;
+  const showsList = open === null && linkStatus === null && displayName === undefined && !showsActivity;
   const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
   const portrait = useCallback(
     (account: string) => {
@@ -111,8 +111,8 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
           <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />
         ) : open === null ? (
           <div class="nobody">
-            <p role="status">{link ?? say('chooseTalk')}</p>
-            {link !== null && <a href="#">{say('allTalks')}</a>}
+            <p role="status">{linkStatus ?? say('chooseTalk')}</p>
+            {linkStatus !== null && <a href="#">{say('allTalks')}</a>}
           </div>
         ) : (
           <NamesContext.Provider value={names}>
@@ -144,8 +144,8 @@ export function Inside({ tab, state }: InsideProps): JSX.Element {
         <SettingsDialog
           state={state}
           session={session}
-          notifier={alarms?.notifier ?? null}
-          push={alarms?.push ?? null}
+          notifier={notifiers?.notifier ?? null}
+          push={notifiers?.push ?? null}
           drafts={drafts}
           onSignOut={() => void tab.signOut()}
           onClose={() => setShowsAccount(false)}
@@ -206,14 +206,14 @@ function useMessageLink(
 }
 
 /** Shows the number of unread messages in the tab's title and icon, and on the icon of an installed page. */
-function useUnreadBadge({ alerts: calls, others }: UnreadTotals): void {
+function useUnreadBadge({ alerts, others }: UnreadTotals): void {
   useEffect(() => {
-    document.title = calls > 0 ? `(${calls}) Conclave` : others > 0 ? '• Conclave' : 'Conclave';
+    document.title = alerts > 0 ? `(${alerts}) Conclave` : others > 0 ? '• Conclave' : 'Conclave';
     const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
-    icon?.setAttribute('href', calls > 0 ? '/icon-new.svg' : '/icon.svg');
+    icon?.setAttribute('href', alerts > 0 ? '/icon-new.svg' : '/icon.svg');
     // Not all browsers support app badges, and some reject the call in private windows.
-    if ('setAppBadge' in navigator) navigator.setAppBadge(calls).catch(() => undefined);
-  }, [calls, others]);
+    if ('setAppBadge' in navigator) navigator.setAppBadge(alerts).catch(() => undefined);
+  }, [alerts, others]);
 }
 
 /** Returns the current route, as a new object whenever a link is followed. The route is kept in the URL, so that a phone's back button leads to the list. */

@@ -68,7 +68,7 @@ interface MessagePageProps {
   /** The new texts of pending edits, by message ID. */
   readonly edits: ReadonlyMap<number, string>;
   readonly reactions: Conversation['reactions'];
-  /** Called when the row of `awaited` has been rendered. */
+  /** Called when the row of `targetId` has been rendered. */
   readonly onFound: (row: Element, line: ConversationLine) => void;
 }
 
@@ -81,12 +81,13 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
     (line) => (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, replies)),
   );
   const element = useRef<HTMLOListElement>(null);
+  /** The height of the placeholder; null while the rows are rendered. */
   const [height, setHeight] = useState<number | null>(null);
   useEffect(
     () =>
       element.current === null
         ? undefined
-        : watch(element.current, (near, now) => setHeight(near ? null : now)),
+        : watch(element.current, (near, measured) => setHeight(near ? null : measured)),
     [watch],
   );
   // A different preceding line changes the layout of the first row. The measured height is then stale, and would shift the viewport.
@@ -115,13 +116,13 @@ export function MessagePage(props: MessagePageProps): JSX.Element {
           )),
     [isFar, page.lines, lines.length, before, me, received, unread, quoted, edits, reactions, joinText],
   );
-  const found = page.lines.find(({ id }) => id === targetId);
+  const targetLine = page.lines.find(({ id }) => id === targetId);
   useLayoutEffect(() => {
-    if (found === undefined) return;
-    const row = element.current?.querySelector(`[data-id="${found.id}"]`) ?? null;
+    if (targetLine === undefined) return;
+    const row = element.current?.querySelector(`[data-id="${targetLine.id}"]`) ?? null;
     if (row === null) setHeight(null);
-    else onFound(row, found);
-  }, [found, isFar]);
+    else onFound(row, targetLine);
+  }, [targetLine, isFar]);
   return (
     <ol class="lines" ref={element} style={height === null ? { height: '' } : { height: `${height}px` }}>
       {rows}

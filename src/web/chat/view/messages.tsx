@@ -103,24 +103,24 @@ export function Messages(props: MessagesProps): JSX.Element {
     [pages],
   );
   const mayLoad = comments < maxComments;
-  const more = mayLoad ? (
+  const loadMoreControl = mayLoad ? (
     say('loading')
   ) : (
     <button class="as-link" type="button" onClick={() => setMaxComments(comments + MAX_COMMENTS)}>
       {say('loadMore')}
     </button>
   );
-  const loaded = pages[0]?.key ?? 0;
+  const oldestPageKey = pages[0]?.key ?? 0;
   useEffect(() => {
     if (older === 'unknown' || (isTopNear && older === 'more' && mayLoad)) onOlder();
-  }, [isTopNear, isExcerpt, older, conversation.name, loaded, mayLoad]);
-  const newest = pages.at(-1)?.key ?? 0;
+  }, [isTopNear, isExcerpt, older, conversation.name, oldestPageKey, mayLoad]);
+  const newestPageKey = pages.at(-1)?.key ?? 0;
   useEffect(() => {
     if (isExcerpt && isBottomNear && mayLoad) onNewer();
-  }, [isBottomNear, isExcerpt, newest, mayLoad]);
+  }, [isBottomNear, isExcerpt, newestPageKey, mayLoad]);
   useScrollAnchor(scroller, isExcerpt, pages);
 
-  const update = useCallback(() => {
+  const updateIsAtEnd = useCallback(() => {
     const distance = Math.abs(scroller.current?.scrollTop ?? 0);
     setIsAtEnd(distance < AT_END_PX);
   }, []);
@@ -134,8 +134,10 @@ export function Messages(props: MessagesProps): JSX.Element {
     hasScrolled.current = true;
   };
   /** The route whose target line has been scrolled to, and that line's ID. */
-  const [found, setFound] = useState<{ readonly route: Route; readonly id: number } | null>(null);
-  const isTargetPending = route.line !== null && found?.route !== route;
+  const [reachedTarget, setReachedTarget] = useState<{ readonly route: Route; readonly id: number } | null>(
+    null,
+  );
+  const isTargetPending = route.line !== null && reachedTarget?.route !== route;
   // The view stays at the bottom until the target line is loaded.
   const isSettled = isPositioned && (!isTargetPending || hasScrolled.current);
   // Reports the visible lines. At the end, all lines count as seen. Elsewhere, `from: Infinity` keeps them unread until the user scrolls.
@@ -147,7 +149,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   useEffect(visibleRows.check, [isSettled, isTargetPending, isAtNewest, onSeen]);
   useEffect(visibleRows.checkSoon, [pages, older]);
   const onScroll = (): void => {
-    update();
+    updateIsAtEnd();
     if (positionedAtMs.current > 0 && Date.now() - positionedAtMs.current > SETTLED_MS) markScrolled();
     visibleRows.checkSoon();
   };
@@ -162,7 +164,7 @@ export function Messages(props: MessagesProps): JSX.Element {
     if (!readPos.isKnown || seeksUnread) return;
     // While the user is away, the view stays at the first unread message.
     if (isPositioned && isAway()) showUnread(scroller.current);
-    update();
+    updateIsAtEnd();
     setIsPositioned(true);
   }, [readPos.isKnown, seeksUnread, firstUnread, pages]);
   const toEnd = (): void => {
@@ -175,8 +177,8 @@ export function Messages(props: MessagesProps): JSX.Element {
   };
   useLayoutEffect(() => {
     // Scrolls to the user's own new message, unless it was written in the thread panel.
-    const isBeside = document.activeElement?.closest('.thread') instanceof Element;
-    if (waiting.length === 0 || isBeside) return;
+    const isInThreadPanel = document.activeElement?.closest('.thread') instanceof Element;
+    if (waiting.length === 0 || isInThreadPanel) return;
     visibleRows.onJump();
     scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
   }, [waiting.length]);
@@ -186,7 +188,7 @@ export function Messages(props: MessagesProps): JSX.Element {
   const onFound = (row: Element, line: ConversationLine): void => {
     if (seeksUnread) {
       showUnread(scroller.current);
-      update();
+      updateIsAtEnd();
       // Stops repeating once the user scrolls or a line arrives, so that the view is not pulled back to the unread divider.
       const isUnchanged = (): boolean => !hasScrolled.current && newestId.current === conversation.last;
       for (const afterMs of SETTLING_MS)
@@ -196,12 +198,13 @@ export function Messages(props: MessagesProps): JSX.Element {
     }
     visibleRows.onJump();
     highlight(row);
-    setFound({ route, id: line.id });
-    update();
+    setReachedTarget({ route, id: line.id });
+    updateIsAtEnd();
   };
-  const targetId = seeksUnread ? firstUnread : found?.route === route ? null : route.line;
+  const targetId = seeksUnread ? firstUnread : reachedTarget?.route === route ? null : route.line;
   // Looks up the target line again for screen readers, because it may have been edited or deleted.
-  const shown = found && pages.flatMap(({ lines }) => lines).find(({ id }) => id === found.id);
+  const targetLine =
+    reachedTarget && pages.flatMap(({ lines }) => lines).find(({ id }) => id === reachedTarget.id);
 
   const openMenu = (row: HTMLElement): void => {
     const line = pages.flatMap(({ lines }) => lines).find(({ id }) => id === Number(row.dataset['id']));
@@ -234,7 +237,7 @@ export function Messages(props: MessagesProps): JSX.Element {
       >
         <div class="content">
           <div ref={top} class="top">
-            {older === 'nothing' ? intro : more}
+            {older === 'nothing' ? intro : loadMoreControl}
           </div>
           {pages.map((page, index) => (
             <MessagePage
@@ -254,7 +257,7 @@ export function Messages(props: MessagesProps): JSX.Element {
             />
           ))}
           <div ref={bottom} class="bottom">
-            {isExcerpt && more}
+            {isExcerpt && loadMoreControl}
           </div>
           {!isExcerpt && (
             <ol class="lines">
@@ -275,11 +278,11 @@ export function Messages(props: MessagesProps): JSX.Element {
         </div>
       </div>
       <p class="for-readers" role="status">
-        {shown &&
-          shown.kind !== 'deleted' &&
+        {targetLine &&
+          targetLine.kind !== 'deleted' &&
           say('someoneSaid', {
-            name: shownName(shown.from),
-            text: plainTextWithNames(shown.text, shownName),
+            name: shownName(targetLine.from),
+            text: plainTextWithNames(targetLine.text, shownName),
           })}
       </p>
       {hasSkipped && (

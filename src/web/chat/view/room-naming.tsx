@@ -1,4 +1,7 @@
-/* Creating and renaming rooms. A room has a restricted name, such as `#sales-eu`. Since version 6 of the rules, it can also have a display name. */
+/*
+ * Creating and renaming rooms. A room has a restricted name, such as `#sales-eu`. Since version 6 of the rules, it can also have a display name.
+ * The form then shows the restricted name in a second field, which this file calls the address.
+ */
 
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
@@ -84,11 +87,12 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
       if (code !== 'ok') return null;
       // The cluster adds a suffix to an address that is taken.
       const name = fieldReader(lines[0] ?? '')('room') || wanted;
-      const done = [
+      // Updates the state at once, as if these commands had succeeded.
+      const equivalentCommands = [
         `create|${name}|${option}`,
         `room|${name}|display|${name === wanted ? '' : wanted.slice(1)}`,
       ];
-      session.state.change((now) => done.reduce(withCommandApplied, now));
+      session.state.change((now) => equivalentCommands.reduce(withCommandApplied, now));
       void session.lists.load();
       return name;
     });

@@ -287,7 +287,7 @@ function nextMorning(): Date {
 /** Pauses notifications until a chosen time, on all devices. */
 function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
   const [problem, setProblem] = useState('');
-  const until = async (end: Date | null): Promise<void> => {
+  const pauseUntil = async (end: Date | null): Promise<void> => {
     const outcome = await session.command(`profile|quiet|${end?.toISOString() ?? ''}`);
     setProblem(outcome.kind === 'done' ? '' : outcome.why);
     await session.lists.load();
@@ -300,19 +300,21 @@ function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
       {isQuiet(state) ? (
         <>
           <p role="status">{say('quietUntil', { time: expiryText(state.quietUntil) })}</p>
-          <Button onClick={() => void until(null)}>{say('quietEnd')}</Button>
+          <Button onClick={() => void pauseUntil(null)}>{say('quietEnd')}</Button>
         </>
       ) : (
         <>
           <div class="buttons">
-            <Button onClick={() => void until(new Date(Date.now() + HOUR_MS))}>{say('quietHour')}</Button>
-            <Button onClick={() => void until(nextMorning())}>{say('quietMorning')}</Button>
+            <Button onClick={() => void pauseUntil(new Date(Date.now() + HOUR_MS))}>
+              {say('quietHour')}
+            </Button>
+            <Button onClick={() => void pauseUntil(nextMorning())}>{say('quietMorning')}</Button>
           </div>
           <form
             class="ask"
             onSubmit={(event) => {
               event.preventDefault();
-              void until(new Date(chosen));
+              void pauseUntil(new Date(chosen));
             }}
           >
             <label class="field">

@@ -20,7 +20,7 @@ import { memo } from './memo.ts';
 import { locale, say } from '../words/say.ts';
 
 const ActivityEntry = lazyComponent((all) => all.ActivityEntry, 'silently');
-const CompanyReminder = lazyComponent((all) => all.SsoReminder, 'silently');
+const SsoReminder = lazyComponent((all) => all.SsoReminder, 'silently');
 const Directory = lazyDialog((all) => all.Directory);
 const NewMessageDialog = lazyDialog((all) => all.NewMessageDialog);
 const NewRoomDialog = lazyDialog((all) => all.NewRoomDialog);
@@ -154,7 +154,7 @@ export function Sidebar(props: SidebarProps): JSX.Element {
                 {say('pushStopped')}
               </button>
             )}
-            <CompanyReminder state={state} session={session} />
+            <SsoReminder state={state} session={session} />
             <Invitations state={state} />
             {mentioned.length > 0 && (
               <>

@@ -136,7 +136,7 @@ const WithRoomLinks = ({ parts }: PartsProps): JSX.Element => (
 
 const HERE_SUFFIX = HERE.slice('@all'.length);
 
-/** Turns `HERE` back into the mention `@here`. The parser reads it as a mention of everyone, followed by words. */
+/** Turns `@all (here)`, the stored form of `@here`, back into one mention. The parser reads it as a mention of everyone, followed by words. */
 export function withHere(parts: readonly Markup[]): readonly Markup[] {
   const isHere = (mention?: Markup, words?: Markup): boolean =>
     mention?.type === 'mention' &&
@@ -338,8 +338,8 @@ export const namesOf = ({ account, people, online, conversations, rooms }: ChatS
   isRoom: (name) => rooms.has(keyOf(name)),
   title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }),
   linkRooms: roomLinker(rooms.values()),
-  rooms: [...rooms.values()].flatMap(({ name, displayName = '', talk: conversation }) =>
-    conversation === null ? { name: name.slice(1), displayName } : [],
+  rooms: [...rooms.values()].flatMap(({ name, displayName = '', talk: groupMembers }) =>
+    groupMembers === null ? { name: name.slice(1), displayName } : [],
   ),
 });
 

@@ -22,6 +22,7 @@ export function useVisibleRows(
 ): VisibleRows {
   const [from, setFrom] = useState<number | null>(null);
   const { current: tracker } = useRef({
+    /** The range that the last check found. */
     before: NOTHING_VISIBLE,
     scrollTop: 0,
     timer: undefined as ReturnType<typeof setTimeout> | undefined,
@@ -82,7 +83,7 @@ const isCovered = (scroller: HTMLElement): boolean =>
 function rowsOnScreen(scroller: HTMLElement): Pick<VisibleRange, 'first' | 'last'> {
   const rows = scroller.querySelectorAll<HTMLElement>('.message[data-id]');
   const { top, bottom } = scroller.getBoundingClientRect();
-  const endingAbove = (y: number): number => {
+  const countRowsEndingAbove = (y: number): number => {
     let [low, high] = [0, rows.length];
     while (low < high) {
       const middle = (low + high) >> 1;
@@ -92,7 +93,7 @@ function rowsOnScreen(scroller: HTMLElement): Pick<VisibleRange, 'first' | 'last
     return low;
   };
   return {
-    first: Number(rows[endingAbove(top)]?.dataset['id'] ?? Infinity),
-    last: Number(rows[endingAbove(bottom + 1) - 1]?.dataset['id'] ?? 0),
+    first: Number(rows[countRowsEndingAbove(top)]?.dataset['id'] ?? Infinity),
+    last: Number(rows[countRowsEndingAbove(bottom + 1) - 1]?.dataset['id'] ?? 0),
   };
 }

@@ -54,19 +54,25 @@ export function failoversIn(events: readonly ClusterEvent[]): readonly Failover[
   return elections.slice(1).map((won, index) => failoverTo(won, elections[index] ?? won, events));
 }
 
-/** Reconstructs a failover from the events between two won elections, `old` and `won`. */
-function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEvent[]): Failover {
-  const { term } = won.what;
-  const between = events.filter(({ atMs }) => atMs > old.atMs && atMs <= won.atMs);
+/** Reconstructs a failover from the events between two elections that were won. */
+function failoverTo(
+  newElection: RoleChange,
+  oldElection: RoleChange,
+  events: readonly ClusterEvent[],
+): Failover {
+  const { term } = newElection.what;
+  const between = events.filter(({ atMs }) => atMs > oldElection.atMs && atMs <= newElection.atMs);
   const roles = between.filter(isRole);
   // The new leader's role changes since it last followed the old one.
-  const followed = roles.findLastIndex(({ node, what }) => node === won.node && what.leader === old.node);
-  const ownChanges = roles.slice(followed + 1).filter(({ node }) => node === won.node);
+  const followed = roles.findLastIndex(
+    ({ node, what }) => node === newElection.node && what.leader === oldElection.node,
+  );
+  const ownChanges = roles.slice(followed + 1).filter(({ node }) => node === newElection.node);
   // When the first node stopped following the old leader.
-  const leaderLostMs = leaderLostAt(roles, old.node) ?? ownChanges[0]?.atMs ?? won.atMs;
+  const leaderLostMs = leaderLostAt(roles, oldElection.node) ?? ownChanges[0]?.atMs ?? newElection.atMs;
   // The times at which the other nodes last received a message from the old leader.
   const contactTimes = roles.flatMap(({ node, what, atMs }) =>
-    node !== old.node && what.leaderHeardAtMs !== null && atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS
+    node !== oldElection.node && what.leaderHeardAtMs !== null && atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS
       ? [what.leaderHeardAtMs]
       : [],
   );
@@ -74,20 +80,20 @@ function failoverTo(won: RoleChange, old: RoleChange, events: readonly ClusterEv
   const broken = between.find(
     ({ node, what, atMs }) =>
       // If the old leader was re-elected, look for its own lost connections.
-      (old.node === won.node
-        ? node === old.node
-        : node !== old.node && what.kind === 'peer' && what.peer === old.node) &&
+      (oldElection.node === newElection.node
+        ? node === oldElection.node
+        : node !== oldElection.node && what.kind === 'peer' && what.peer === oldElection.node) &&
       what.kind === 'peer' &&
       what.what === 'disconnected' &&
       atMs >= leaderLostMs - MAX_CONTACT_SPREAD_MS,
   );
   const lastHeardMs = contactTimes.length > 0 ? Math.max(...contactTimes) : (broken?.atMs ?? leaderLostMs);
   const firstCommit = events.find(({ what }) => what.kind === 'first-commit' && what.term === term);
-  const endMs = (firstCommit ?? won).atMs + AFTERMATH_MS;
+  const endMs = (firstCommit ?? newElection).atMs + AFTERMATH_MS;
   const isPlanned = ownChanges.some(({ what }) => what.reason === 'asked-to-take-over');
   return {
-    old: { leader: old.node, term: old.what.term },
-    leader: won.node,
+    old: { leader: oldElection.node, term: oldElection.what.term },
+    leader: newElection.node,
     term,
     lastHeardMs: Math.min(lastHeardMs, leaderLostMs),
     startsWith:

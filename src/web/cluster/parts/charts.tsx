@@ -54,7 +54,7 @@ interface ChartProps {
 }
 
 const HEIGHT = 130;
-/** The CSS variables with the colours of the lines, in order. They are not defined in `theme.css`. */
+/** The CSS variables with the colours of the lines, in order. `page.css` defines them. */
 const COLOURS = ['--line-0', '--line-1', '--line-2', '--line-3', '--line-4', '--line-5', '--line-6'];
 /** Dash patterns, so that lines can be told apart without colour. */
 const DASHES = [[], [6, 3], [2, 3], [10, 3, 2, 3], [], [6, 3], [2, 3]];

@@ -178,25 +178,25 @@ const TIMER_RADIUS = 60;
 
 const MIDDLE: Point = { x: WIDTH / 2, y: HEIGHT / 2 };
 
-/** Returns the position of node number `place` among `of` nodes. They lie on an ellipse, the first at the top. Three nodes are shifted down to look centred. */
-function positionOf(index: number, of: number): Point {
-  if (of === 1) return MIDDLE;
-  const angle = (2 * Math.PI * index) / of - Math.PI / 2;
-  const lift = of === 3 ? 46 : 0;
-  const radiusX = of === 3 ? 225 : 240;
-  const radiusY = of === 3 ? 181 : 145;
-  return { x: MIDDLE.x + radiusX * Math.cos(angle), y: MIDDLE.y + lift + radiusY * Math.sin(angle) };
+/** Returns the position of node number `index` among `count` nodes. They lie on an ellipse, the first at the top. Three nodes are shifted down to look centred. */
+function positionOf(index: number, count: number): Point {
+  if (count === 1) return MIDDLE;
+  const angle = (2 * Math.PI * index) / count - Math.PI / 2;
+  const shiftDown = count === 3 ? 46 : 0;
+  const radiusX = count === 3 ? 225 : 240;
+  const radiusY = count === 3 ? 181 : 145;
+  return { x: MIDDLE.x + radiusX * Math.cos(angle), y: MIDDLE.y + shiftDown + radiusY * Math.sin(angle) };
 }
 
-/** Returns the point at fraction `share` of the path between the edges of two nodes. It is offset to the right, so that opposite messages do not overlap. */
+/** Returns the point at this fraction of the path between the edges of two nodes. It is offset to the right, so that opposite messages do not overlap. */
 function pointBetween(from: Point, to: Point, fraction: number): Point {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy);
   const [ux, uy] = [dx / length, dy / length];
   const gap = TIMER_RADIUS + 6;
-  const far = gap + (length - 2 * gap) * fraction;
+  const distance = gap + (length - 2 * gap) * fraction;
   const sideOffset = 7;
-  return { x: from.x + ux * far - uy * sideOffset, y: from.y + uy * far + ux * sideOffset };
+  return { x: from.x + ux * distance - uy * sideOffset, y: from.y + uy * distance + ux * sideOffset };
 }
 
 /** Returns the SVG path data of an arc that runs clockwise from the top. */
