@@ -1,12 +1,12 @@
 import { LOGGED, type ChatCommand, type CommandBody } from './commands/index.ts';
 import {
   changeNothing,
-  originOf,
+  sourceOf,
   type Command,
   type Rule,
   type ClientRequest,
   type Decision,
-  type Origin,
+  type CommandSource,
 } from './decide/command.ts';
 import {
   refuseIfNoSpaceForLine,
@@ -74,15 +74,15 @@ function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
   switch (by) {
     case 'node':
       return (state, ref, _, body) =>
-        ref.number === 0 ? rule(state, ref as never, body, originOf(state, ref, null)) : UNREADABLE;
+        ref.number === 0 ? rule(state, ref as never, body, sourceOf(state, ref, null)) : UNREADABLE;
     case 'connection':
       return (state, ref, request, body) => {
-        const from = originOf(state, ref, request);
+        const from = sourceOf(state, ref, request);
         return rule(state, from as never, body, from);
       };
     case 'anyone':
       return (state, ref, request, body) => {
-        const from = originOf(state, ref, request);
+        const from = sourceOf(state, ref, request);
         return withTrim(
           state,
           decideRequest(state, from, () => rule(state, from as never, body, from)),
@@ -90,7 +90,7 @@ function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
       };
     case 'account':
       return (state, ref, request, body) => {
-        const from = originOf(state, ref, request);
+        const from = sourceOf(state, ref, request);
         return withTrim(
           state,
           decideRequest(state, from, () => {
@@ -133,7 +133,7 @@ export class UnknownRulesError extends Error {
 }
 
 /** Decides a command, if its connection may send one. A client (a connection that sent `hello`) numbers its commands, and each is decided once. */
-export function decideRequest(state: ChatState, from: Origin, decide: () => Decision): Decision {
+export function decideRequest(state: ChatState, from: CommandSource, decide: () => Decision): Decision {
   const status = from.connection?.standing.kind ?? 'none';
   switch (status) {
     case 'none':

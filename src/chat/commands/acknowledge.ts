@@ -1,4 +1,4 @@
-import { changeNothing, command, type Decision, type Origin } from '../decide/command.ts';
+import { changeNothing, command, type Decision, type CommandSource } from '../decide/command.ts';
 import { message } from '../declare/field.ts';
 import { messageId, type ClientKey, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -28,7 +28,7 @@ export const acknowledge = command('acknowledge', {
  * If the account has logged in elsewhere, its messages have moved there too. The reply is then `not-logged-in`, because an `ok` would make this
  * client forget which messages it has shown.
  */
-function receivedByClient(from: Origin, id: MessageId): Decision<never> {
+function receivedByClient(from: CommandSource, id: MessageId): Decision<never> {
   if (from.client === undefined || from.connection === undefined)
     return changeNothing({ kind: 'not-a-client' });
   if (from.login === null) return changeNothing({ kind: 'not-logged-in' });
@@ -42,7 +42,12 @@ function receivedByClient(from: Origin, id: MessageId): Decision<never> {
   return changeNothing({ kind: 'acknowledged' });
 }
 
-function receivedByDevice(state: ChatState, from: Origin, client: ClientKey, id: MessageId): Decision<never> {
+function receivedByDevice(
+  state: ChatState,
+  from: CommandSource,
+  client: ClientKey,
+  id: MessageId,
+): Decision<never> {
   if (from.login === null) return changeNothing({ kind: 'not-logged-in' });
   const upTo = messageId(Math.min(id, state.messages.length));
   return { result: { kind: 'acknowledged' }, changes: [{ kind: 'receive', client, upTo }] };

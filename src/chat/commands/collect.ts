@@ -1,4 +1,4 @@
-import { changeNothing, command, mayUse, type Decision, type Origin } from '../decide/command.ts';
+import { changeNothing, command, mayUse, type Decision, type CommandSource } from '../decide/command.ts';
 import { unlessBanned } from '../decide/logins.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { text } from '../declare/field.ts';
@@ -26,7 +26,11 @@ export const collect = command('collect', {
   binds: 'mail',
 });
 
-function collectMail(state: ChatState, from: Origin, { id }: { readonly id: string }): Decision<never> {
+function collectMail(
+  state: ChatState,
+  from: CommandSource,
+  { id }: { readonly id: string },
+): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
   if (!mayUse(from, account)) return changeNothing({ kind: 'login-first' });

@@ -1,4 +1,4 @@
-import { command, refuse, type Decision, type Origin } from '../decide/command.ts';
+import { command, refuse, type Decision, type CommandSource } from '../decide/command.ts';
 import { createAccount, createPerson, refuseNameAll, type NewAccount } from '../decide/logins.ts';
 import { optional, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
@@ -34,7 +34,11 @@ export const create = command('create', {
 });
 
 /** Creates the account if registration is open to everybody. */
-function createIfRegistrationOpen(state: ChatState, from: Origin, account: NewAccount): Decision<never> {
+function createIfRegistrationOpen(
+  state: ChatState,
+  from: CommandSource,
+  account: NewAccount,
+): Decision<never> {
   const { registration } = state.people;
   if (registration === 'invited') return refuse('invitation-needed', '');
   if (registration === 'closed') return refuse('registration-closed', '');

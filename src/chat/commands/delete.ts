@@ -1,5 +1,5 @@
 import { leaveSomeRooms } from '../decide/departures.ts';
-import { changeNothing, command, mayUse, type Decision, type Origin } from '../decide/command.ts';
+import { changeNothing, command, mayUse, type Decision, type CommandSource } from '../decide/command.ts';
 import { refuseIfAppPassword, unlessBanned } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import type { InFlightEntry } from '../state/containers/message-lists.ts';
@@ -28,7 +28,7 @@ export const deleteAccount = command('delete', {
   about: 'account',
 });
 
-function deleteOwn(state: ChatState, from: Origin, { id }: { readonly id: string }): Decision<never> {
+function deleteOwn(state: ChatState, from: CommandSource, { id }: { readonly id: string }): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'no-account', id });
   if (!mayUse(from, account)) return changeNothing({ kind: 'login-first' });
@@ -46,7 +46,7 @@ function deleteOwn(state: ChatState, from: Origin, { id }: { readonly id: string
 }
 
 /** Counts the account's messages in flight to the requesting connection. Messages pushed to a client count only once it acknowledges them. */
-function countReadInFlight(from: Origin, account: Readonly<Account>): number {
+function countReadInFlight(from: CommandSource, account: Readonly<Account>): number {
   if (from.connection === undefined || account.outstanding === 0) return 0;
   const isRead = (it: InFlightEntry) =>
     it.account === account.index && (it.by === 'collect' || from.client === undefined);

@@ -1,4 +1,4 @@
-import { changeNothing, command, refuse, type Decision, type Origin } from '../decide/command.ts';
+import { changeNothing, command, refuse, type Decision, type CommandSource } from '../decide/command.ts';
 import { evictUnboundClients } from '../decide/logins.ts';
 import { refuseIfReserveFull } from '../decide/limits.ts';
 import { client as clientField, whole } from '../declare/field.ts';
@@ -53,7 +53,7 @@ export const hello = command('hello', {
 export function helloAs(
   kind: 'program' | 'device',
   state: ChatState,
-  from: Origin,
+  from: CommandSource,
   client: ClientKey,
   floor: number,
 ): Decision<never> {

@@ -1,4 +1,4 @@
-import { changeNothing, command, type Decision, type Origin } from '../decide/command.ts';
+import { changeNothing, command, type Decision, type CommandSource } from '../decide/command.ts';
 import { checkProof, logIn, loginProof, type LoginProof } from '../decide/logins.ts';
 import { text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
@@ -42,9 +42,9 @@ export const login = command('login', {
 /** Evaluates the node's password check, and calls `proven` if the password was correct. */
 export function decideLogin(
   state: ChatState,
-  from: Origin,
+  from: CommandSource,
   { id, proof }: Login,
-  proven: (state: ChatState, from: Origin, account: Readonly<Account>) => Decision<never>,
+  proven: (state: ChatState, from: CommandSource, account: Readonly<Account>) => Decision<never>,
 ): Decision<never> {
   const account = accountWithId(state, id);
   if (account === undefined) return changeNothing({ kind: 'not-recognized', id });

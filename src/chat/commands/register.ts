@@ -1,4 +1,4 @@
-import { command, refuse, type Decision, type Origin } from '../decide/command.ts';
+import { command, refuse, type Decision, type CommandSource } from '../decide/command.ts';
 import { createPerson, refuseNameAll, type NewAccount } from '../decide/logins.ts';
 import { digest, optional, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
@@ -35,7 +35,7 @@ export const register = command('register', {
 
 function registerInvited(
   state: ChatState,
-  from: Origin,
+  from: CommandSource,
   { invitation: key, name, passwordHash }: NewAccount & { readonly invitation: string },
 ): Decision<never> {
   const { registration, invitations } = state.people;

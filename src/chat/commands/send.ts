@@ -1,4 +1,11 @@
-import { changeNothing, command, done, refuse, type Decision, type Origin } from '../decide/command.ts';
+import {
+  changeNothing,
+  command,
+  done,
+  refuse,
+  type Decision,
+  type CommandSource,
+} from '../decide/command.ts';
 import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from '../decide/rooms.ts';
 import { refuseIfNoSpaceForLine, enforceQuotas } from '../decide/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
@@ -58,7 +65,7 @@ function sendToUserOrRoom(
   state: ChatState,
   sender: Readonly<Account>,
   body: Send,
-  { at }: Origin,
+  { at }: CommandSource,
 ): Decision<'said'> {
   const { conversations } = state;
   const clock = clockChange(state, at.node, body.wallTimeMs);

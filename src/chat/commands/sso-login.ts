@@ -1,4 +1,4 @@
-import { command, type Decision, internalCommand, type Origin, refuse } from '../decide/command.ts';
+import { command, type Decision, internalCommand, type CommandSource, refuse } from '../decide/command.ts';
 import {
   createPerson,
   displayNameFor,
@@ -80,7 +80,7 @@ function personByMail({ people }: ChatState, mail: string): Person | undefined {
 
 function logInAs(
   state: ChatState,
-  from: Origin,
+  from: CommandSource,
   account: Readonly<Account>,
   { company, mail }: VerifiedIdentity,
 ): Decision<never> {
@@ -118,7 +118,7 @@ function logInAs(
 
 function create(
   state: ChatState,
-  from: Origin,
+  from: CommandSource,
   { company, mail, name, displayName }: VerifiedIdentity,
 ): Decision<never> {
   const account = { name: freeName(state, name), passwordHash: NO_PASSWORD };

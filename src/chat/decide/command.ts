@@ -17,9 +17,9 @@ interface Callers {
   /** An account that is logged in. Other callers get `not-logged-in`. */
   readonly account: Readonly<Account>;
   /** Any connection, logged in or not. */
-  readonly anyone: Origin;
+  readonly anyone: CommandSource;
   /** A connection that opens or closes. Such a command is idempotent, so it is not numbered. */
-  readonly connection: Origin;
+  readonly connection: CommandSource;
   /** A node, for itself or for an operator. It names no connection. */
   readonly node: ConnectionRef;
 }
@@ -31,7 +31,7 @@ export type Rule<By extends Caller, Body, Action extends string = string> = (
   state: ChatState,
   by: Callers[By],
   body: Body,
-  from: Origin,
+  from: CommandSource,
 ) => Decision<Action>;
 
 /** The part of a command's declaration that the log and the rules use. */
@@ -203,7 +203,8 @@ export interface ClientRequest {
 }
 
 /** The connection, client and login that a command comes from. */
-export interface Origin {
+export interface CommandSource {
+  /** The node and number of the connection. The number is 0 for a node's own command. */
   readonly at: ConnectionRef;
   /** Undefined until the connection has logged in, collected mail or sent `hello`. */
   readonly connection: Readonly<Connection> | undefined;
@@ -211,6 +212,7 @@ export interface Origin {
   readonly client: Readonly<Client> | undefined;
   /** The account that it, or its client, is logged in as. */
   readonly login: AccountIndex | null;
+  /** The client's number for this command; null if the command is not numbered. */
   readonly request: ClientRequest | null;
 }
 
@@ -237,7 +239,7 @@ export const done = <const Action extends string>(
 });
 
 /** Looks up the connection, client and login that a command comes from. */
-export function originOf(state: ChatState, ref: ConnectionRef, request: ClientRequest | null): Origin {
+export function sourceOf(state: ChatState, ref: ConnectionRef, request: ClientRequest | null): CommandSource {
   const connection = state.connection(ref);
   const client = currentClient(state, connection);
   const login = loginOfClient(client, connection);
@@ -246,7 +248,7 @@ export function originOf(state: ChatState, ref: ConnectionRef, request: ClientRe
 
 /** Whether this connection may read the account's mailbox and delete the account. It must be logged in as the account, unless that has no password. */
 export const mayUse = (
-  from: Origin,
+  from: CommandSource,
   account: { readonly index: AccountIndex; readonly passwordHash: string | null },
 ): boolean => account.passwordHash === null || from.login === account.index;
 

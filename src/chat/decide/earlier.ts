@@ -1,4 +1,4 @@
-import { changeNothing, type Decision, type Origin } from './command.ts';
+import { changeNothing, type Decision, type CommandSource } from './command.ts';
 import { refuseIfFull } from './limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -60,7 +60,7 @@ export function keepInMailbox(
 /** A login under versions 1 and 2 of the rules, in which no account can be banned. */
 export const logInWithoutPerson = (
   state: ChatState,
-  from: Origin,
+  from: CommandSource,
   { index, name }: Readonly<Account>,
 ): Decision<never> => ({
   result: { kind: 'logged-in', name },

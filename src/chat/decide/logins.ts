@@ -3,7 +3,7 @@ import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { sameConnection, type Account, type LoggedOutBecause, type Session } from '../state/records.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
-import { changeNothing, refuse, type Decision, type Origin } from './command.ts';
+import { changeNothing, refuse, type Decision, type CommandSource } from './command.ts';
 import { UnreadableBytesError } from '../bytes/byte-reader.ts';
 import type { Codec } from '../declare/field.ts';
 import { Person, findAccount, accountWithId, isTaken, nameKey } from '../state/people.ts';
@@ -16,7 +16,11 @@ import { oldestClients } from '../state/presence.ts';
  * logins.
  */
 /** The changes that log the connection, or its client, in as this account, which may be about to be created. */
-export function loginChanges(state: ChatState, from: Origin, account: AccountIndex): readonly Change[] {
+export function loginChanges(
+  state: ChatState,
+  from: CommandSource,
+  account: AccountIndex,
+): readonly Change[] {
   if (from.login === account) return [];
   // Only devices have `receivedUpTo`.
   if (from.client !== undefined && from.client.receivedUpTo !== null)
@@ -34,7 +38,7 @@ export function loginChanges(state: ChatState, from: Origin, account: AccountInd
 /** The changes that log a device in. Unlike a session, a device login does not end other logins. */
 function deviceLoginChanges(
   state: ChatState,
-  from: Origin,
+  from: CommandSource,
   client: ClientKey,
   account: AccountIndex,
 ): readonly Change[] {
@@ -50,7 +54,7 @@ function deviceLoginChanges(
  */
 export function logIn(
   state: ChatState,
-  from: Origin,
+  from: CommandSource,
   { index, name }: Readonly<Account>,
   app = '',
 ): Decision<never> {
@@ -70,17 +74,21 @@ export function logIn(
   };
 }
 
-const appOf = ({ client, connection }: Origin): string => (client ?? connection)?.app ?? '';
+const appOf = ({ client, connection }: CommandSource): string => (client ?? connection)?.app ?? '';
 
 /**
  * Records which app password, if any, a login used. The latest credential determines the login's rights, even if the account stays the same. A new
  * login starts without an app password.
  */
-export const recordAppPassword = (from: Origin, account: AccountIndex, app: string): readonly Change[] =>
+export const recordAppPassword = (
+  from: CommandSource,
+  account: AccountIndex,
+  app: string,
+): readonly Change[] =>
   app === (from.login === account ? appOf(from) : '') ? [] : [{ kind: 'set-app', at: from.at, app }];
 
 /** Refuses a change to an account's credentials if the caller logged in with an app password; otherwise returns null. */
-export const refuseIfAppPassword = (from: Origin): Decision<never> | null =>
+export const refuseIfAppPassword = (from: CommandSource): Decision<never> | null =>
   appOf(from) === '' ? null : refuse('only-logs-in', appOf(from));
 
 /** Revokes an app password, and ends the logins that used it. */
@@ -162,7 +170,7 @@ export interface NewAccount {
 }
 
 /** Creates an account together with its `Person` record. */
-export function createPerson(state: ChatState, from: Origin, account: NewAccount): Decision<never> {
+export function createPerson(state: ChatState, from: CommandSource, account: NewAccount): Decision<never> {
   const { result, changes } = createAccount(state, from, account);
   if (result.kind !== 'created') return { result, changes };
   const now = wallTimeNow(state);
@@ -185,7 +193,7 @@ export const refuseNameAll = (decision: Decision<never>): Decision<never> =>
 
 export function createAccount(
   state: ChatState,
-  from: Origin,
+  from: CommandSource,
   { name, passwordHash }: NewAccount,
 ): Decision<never> {
   if (isTaken(state, name)) return changeNothing({ kind: 'name-taken', name });
@@ -206,7 +214,7 @@ export function createAccount(
 export function endLogins(
   { index, session, devices }: Readonly<Account>,
   because: LoggedOutBecause,
-  except: Origin | null,
+  except: CommandSource | null,
 ): readonly Change[] {
   const changes: Change[] = [
     { kind: 'drop-pass', account: index },
@@ -232,10 +240,10 @@ export function logOut(
   return changes;
 }
 
-const belongsTo = (session: Session, { client, at }: Origin): boolean =>
+const belongsTo = (session: Session, { client, at }: CommandSource): boolean =>
   session.kind === 'client' ? session.client === client?.key : sameConnection(session.at, at);
 
-type ByAccountId = (state: ChatState, from: Origin, body: { readonly id: string }) => Decision<never>;
+type ByAccountId = (state: ChatState, from: CommandSource, body: { readonly id: string }) => Decision<never>;
 
 /**
  * Wraps a rule so that it refuses banned accounts without a password. Such an account needs no login, which is where a ban is otherwise enforced. Up
@@ -258,7 +266,11 @@ export const unlessBanned =
  * The changes that evict an account's oldest clients when another one logs in. An evicted client may come back and resend commands that were already
  * executed. It is therefore kept as expired, for as long as there is space among the clients without an account.
  */
-function evictAccountClients(state: ChatState, from: Origin, account: AccountIndex): readonly Change[] {
+function evictAccountClients(
+  state: ChatState,
+  from: CommandSource,
+  account: AccountIndex,
+): readonly Change[] {
   const { client } = from;
   if (client === undefined || client.boundTo === account) return [];
   const bound = state.accounts.get(account)?.clients ?? [];

@@ -7,7 +7,7 @@ import { isOperatorOf, memberOf, type Member, type Rank, type Room } from '../st
 import type { LineKind } from '../state/message-codec.ts';
 import { Person, findAccount, isTaken } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
-import { changeNothing, done, refuse, type Decision, type Origin } from './command.ts';
+import { changeNothing, done, refuse, type Decision, type CommandSource } from './command.ts';
 import { isRoomVisible, wallTimeNow } from '../state/conversation-tables.ts';
 import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
 import { GROUPS_PER_ROOM, refuseIfFull } from './limits.ts';
@@ -291,7 +291,7 @@ export function memberToRemove(
  */
 export function hidingRooms(
   state: ChatState,
-  { login }: Origin,
+  { login }: CommandSource,
   body: unknown,
   decision: Decision,
 ): Decision {

@@ -2,7 +2,7 @@
  * An order is a command from an operator of the cluster. Each is declared in one file, with its log fields, rule, route, reply and command line. To
  * add one, copy the most similar order, add its kind to `AUDIT_KINDS` (`state/people.ts`), and list it here.
  */
-import type { Origin, Decision } from '../decide/command.ts';
+import type { CommandSource, Decision } from '../decide/command.ts';
 import type { Codec } from '../declare/field.ts';
 import { oneOf, type ValuesOf } from '../declare/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -74,12 +74,12 @@ export function decideOrder(
   state: ChatState,
   _ref: unknown,
   { by, order }: { readonly by: string; readonly order: Order },
-  from: Origin,
+  from: CommandSource,
 ): Decision<never> {
   const decide = ORDERS[order.kind].decide as (
     state: ChatState,
     order: Order,
-    from: Origin,
+    from: CommandSource,
     by: string,
   ) => OrderResult | Decision<never>;
   const outcome = decide(state, order, from, by);

@@ -1,4 +1,4 @@
-import { changeNothing, refuse, type Decision, type Origin } from '../decide/command.ts';
+import { changeNothing, refuse, type Decision, type CommandSource } from '../decide/command.ts';
 import type { Codecs, ValuesOf } from '../declare/group.ts';
 import type { Change } from '../state/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -88,7 +88,7 @@ interface OrderDeclaration<F extends Codecs, Path extends string, G extends Orde
   readonly decide: (
     state: ChatState,
     order: ValuesOf<F>,
-    from: Origin,
+    from: CommandSource,
     by: string,
   ) => OrderResult | Decision<never>;
 
@@ -143,7 +143,7 @@ export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs 
   readonly decide: (
     state: ChatState,
     order: never,
-    from: Origin,
+    from: CommandSource,
     by: string,
   ) => OrderResult | Decision<never>;
   readonly validate?: (order: never, views: PeopleViews) => string | null;
@@ -169,10 +169,10 @@ export const withAccount =
       state: ChatState,
       account: Readonly<Account>,
       order: Order,
-      from: Origin,
+      from: CommandSource,
     ) => Omit<OrderResult, 'subject'> | Decision<never>,
   ) =>
-  (state: ChatState, order: Order, from: Origin): OrderResult | Decision<never> => {
+  (state: ChatState, order: Order, from: CommandSource): OrderResult | Decision<never> => {
     const account = findAccount(state, order.name);
     if (account === undefined) return refuse('no-person', order.name);
     return { subject: account.name, ...decide(state, account, order, from) };
