@@ -21,7 +21,7 @@ export class ByteWriter {
   #start = 0;
   #length = 0;
 
-  /** The number of bytes written since the last `clear` or `taken`. */
+  /** The number of bytes written since the last `clear` or `take`. */
   get writtenBytes(): number {
     return this.#length - this.#start;
   }
@@ -31,7 +31,7 @@ export class ByteWriter {
     this.#length = this.#start;
   }
 
-  /** Returns the bytes written since the last `clear` or `taken`, as a view that is never overwritten. */
+  /** Returns the bytes written since the last `clear` or `take`, as a view that is never overwritten. */
   take(): Uint8Array {
     const taken = this.#bytes.subarray(this.#start, this.#length);
     this.#start = this.#length;

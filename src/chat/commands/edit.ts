@@ -22,7 +22,7 @@ export const edit = command('edit', {
     const decision = rewriteText(state, by, body, seesMessage);
     const [rewritten, ...notifications] = decision.changes;
     if (rewritten === undefined) return decision;
-    // `margins` holds the metadata of messages. The file stays attached only if the new text still links to it.
+    // Records the edit in the message's metadata (its `margin`). The file stays attached only if the new text still links to it.
     const before =
       state.messageMetadata.get(body.message) ?? MessageMetadata.create({ message: body.message });
     const keepsFile = before.file !== null && body.text.includes(`/files/${before.file.id}/`);

@@ -188,7 +188,7 @@ function valueError(setting: Exclude<Setting, 'display'>, to: string): string | 
 
 type By = Readonly<Account>;
 
-/** Applies a setting. `words` is the text of the room's event line, which follows the user's name. Empty `words` means that nothing changes. */
+/** Applies a setting. `eventText` follows the user's name in the room's event line. If it is empty, nothing changes. The changes in `before` are applied first. */
 function applySetting(
   state: ChatState,
   by: By,

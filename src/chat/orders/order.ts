@@ -48,7 +48,7 @@ export const secretInFile = (description: string): Parameter<string> => ({
   defaultValue: '',
   description,
 });
-/** A whole number from 1 to `most`. */
+/** A whole number from 1 to `max`. */
 export const number = (max: number, defaultValue: number, description: string): Parameter<number> => ({
   type: 'number',
   max,
@@ -111,7 +111,7 @@ interface OrderDeclaration<F extends Codecs, Path extends string, G extends Orde
   readonly returnsCount?: true;
   /** Checks the order before the node submits it, for input that released rules wrongly accept. Returns the reason as the end of a sentence, or null. */
   readonly validate?: (order: ValuesOf<F>, views: PeopleViews) => string | null;
-  /** Builds the log fields from the parameters. `stored` is the hash of the secret. */
+  /** Builds the log fields from the parameters. `secretHash` is the hash of the generated secret. */
   readonly toFields: (args: ArgumentsOf<Path, G>, secretHash: string) => ValuesOf<F>;
   /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
   readonly formatReply: (

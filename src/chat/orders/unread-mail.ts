@@ -59,7 +59,7 @@ function collectUnreadSent(
     for (const id of ids) {
       below = id;
       scanned += 1;
-      // Older messages are not counted per sender. `left` may never reach 0, because counted messages may have been removed since.
+      // Older messages are not counted per sender. `remaining` may never reach 0, because counted messages may have been removed since.
       if (id < people.countedFrom) return scanned;
       if (!messages.isWaiting(id)) continue;
       // The recipient's mailbox shows who sent a line without a read of it, unless some of its mail is in flight.

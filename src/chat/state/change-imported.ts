@@ -153,7 +153,7 @@ export function importedEnd({ conversations, messages }: ChatState, index: Conve
     : { importedMs, lastMs: conversations.lines.latestMs(index), eventLines: [] };
 }
 
-/** Removes an imported conversation. A room ends at once. A direct conversation loses up to `most` lines per call, and ends with its last line. */
+/** Removes an imported conversation. A room ends at once. A direct conversation loses up to `max` lines per call, and ends with its last line. */
 export function removeImported(state: ChatState, index: ConversationIndex, max: number): void {
   const it = state.conversations.table.get(index);
   if (it?.kind === 'pair') {

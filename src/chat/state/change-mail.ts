@@ -22,8 +22,8 @@ export interface NewMail {
   /** The account whose mailbox it is for. */
   readonly account: AccountIndex;
   /** The sender's name. */
-  /** When it was sent. */
   readonly from: string;
+  /** When it was sent. */
   readonly wallTimeMs: number;
   readonly text: string | TextInPlace;
   /** The connection to push it to; null: it goes into the mailbox. */

@@ -20,7 +20,7 @@ import { decodeLineHead } from './message-codec.ts';
 import type { ChatState } from './chat-state.ts';
 import { IdList } from './containers/message-lists.ts';
 
-/** Equivalent to `list(taking(16, account))`, but hashed in one loop, because each new reaction rehashes all reactions of its message. */
+/** Equivalent to `list(withMemoryCost(16, account))`, but hashed in one loop, because each new reaction rehashes all reactions of its message. */
 const reactors: Field<readonly AccountIndex[]> = {
   ...list(account),
   hash: (into, accounts) =>

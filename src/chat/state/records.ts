@@ -2,7 +2,7 @@
  * A `record` declares each stored thing once. Its type, copies, snapshot item and hash derive from its fields (`declare/record.ts`).
  * Accounts, clients and connections are here, rooms in `conversation.ts`, people in `people.ts`; single values in `ConversationScalars` and `PeopleScalars`.
  *
- * To add a field, append it as `later(unset, field)`. While it is unset, it is in neither snapshots nor the hash, so older data stays valid.
+ * To add a field, append it as `addedWithDefault(unset, field)`. While it is unset, it is in neither snapshots nor the hash, so older data stays valid.
  * Set it only in `change.ts`, through `alterAccount` and the like, which update the hash.
  *
  * To add a kind of thing, declare a record with new codes and a table: `tables.of(Hook, (it) => it.key)`, with `indexedBy` for other keys. The table

@@ -45,7 +45,7 @@ export function visibleBefore(text: string, at: number): string {
 /** The most UTF-16 units assumed for one grapheme. That is more than any emoji has. */
 const MAX_UNITS = 32;
 
-/** Returns the first `most` graphemes of a text. */
+/** Returns the first `max` graphemes of a text. */
 export function firstGraphemes(text: string, max: number): string {
   if (text.length <= max) return text;
   const piece = text.slice(0, max * MAX_UNITS);
@@ -86,7 +86,7 @@ export function emojiOf(typed: string): string | undefined {
   return emoji.length > LONGEST_EMOJI ? undefined : emoji;
 }
 
-/** Counts the emoji in a text that has nothing else. Returns 0 for other texts, or for more than `most` emoji. */
+/** Counts the emoji in a text that has nothing else. Returns 0 for other texts, or for more than `max` emoji. */
 export function countOnlyEmoji(text: string, max: number): number {
   let at = 0;
   for (let count = 1; count <= max; count += 1) {

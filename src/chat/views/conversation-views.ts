@@ -126,7 +126,7 @@ export class ConversationViews {
     return this.nextLines(account, after, { max, of, scanBudget: Infinity }).lines;
   }
 
-  /** Like `linesAfter`, but scans at most `query.looks` lines, including those that the account may not see. */
+  /** Like `linesAfter`, but scans at most `query.scanBudget` lines, including those that the account may not see. */
   nextLines(account: AccountIndex, after: number, query: LinesQuery): NextLines {
     return this.#linesOf(account).after(after, query);
   }
@@ -170,7 +170,7 @@ export class ConversationViews {
     return lines;
   }
 
-  /** Returns a page of history. `looks` is roughly the most hidden lines to skip. */
+  /** Returns a page of history. `scanBudget` is roughly the most hidden lines to skip. */
   page(account: AccountIndex, conversation: string, query: PageQuery, scanBudget?: number): Page | Refusal {
     return pageOf(this.#state, this.#caches, account, conversation, query, scanBudget);
   }
@@ -326,7 +326,7 @@ export class ConversationViews {
     return shortlistFor(this.#state, account, query);
   }
 
-  /** Scans at most `looks` lines, newest first, and fewer if they are long. */
+  /** Scans at most `scanBudget` lines, newest first, and fewer if they are long. */
   search(account: AccountIndex, query: SearchQuery, scanBudget: number): SearchStep | Refusal {
     return searchStep(this.#state, this.#caches, account, query, scanBudget);
   }

@@ -21,7 +21,7 @@ export class ViewCaches {
   readonly activity = new ActivityIndexer();
 }
 
-/** Returns a page of history before or after a message. Gives up after skipping about `looks` hidden lines. */
+/** Returns a page of history before or after a message. Gives up after skipping about `scanBudget` hidden lines. */
 export function pageOf(
   state: ChatState,
   { edits }: ViewCaches,

@@ -36,7 +36,7 @@ export const devicePushLine = (it: Line, withFlags = false): string => `@${field
 export const roomPushLine = (it: Line): string =>
   isMessage(it) ? `${it.from} in ${it.conversation}: ${singleLineText(it.text)}\n` : `[${eventText(it)}]\n`;
 
-/** Formats a line of history for a person. With `where`, it names the conversation. */
+/** Formats a line of history for a person. With `withConversation`, it names the conversation. */
 export const historyLine = (it: Line, withConversation: boolean): string => {
   const head = `${it.id} ${iso(it.wallTimeMs).slice(0, 16).replace('T', ' ')}`;
   const text = isMessage(it) ? `${it.from}: ${singleLineText(it.text)}` : eventText(it);

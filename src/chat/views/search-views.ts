@@ -99,7 +99,7 @@ export function* shortlistFor(
 /** Searching this many characters for one word costs one unit of work, the same as visiting a line. */
 const CHARACTERS_PER_UNIT = 200;
 
-/** Finds lines that contain all words, newest first. Stops after `looks` units of work, and returns a cursor. */
+/** Finds lines that contain all words, newest first. Stops after `scanBudget` units of work, and returns a cursor. */
 export function searchStep(
   state: ChatState,
   { edits }: ViewCaches,

@@ -128,7 +128,7 @@ export class IdList {
     for (const ids of this.lists) yield* ids;
   }
 
-  /** Removes and returns everything after the first `whole` chunks. */
+  /** Removes and returns everything after the first `fullChunks` chunks. */
   #takeFrom(fullChunks: number): readonly MessageId[] {
     const taken = this.lists.slice(fullChunks).flat();
     this.#chunks = fullChunks === 0 ? NO_CHUNKS : this.#chunks.slice(0, fullChunks);
