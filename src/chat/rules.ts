@@ -15,7 +15,7 @@ import {
   isFullOfBytes,
   refuseIfReserveFull,
 } from './decide/limits.ts';
-import { hidingRooms } from './decide/rooms.ts';
+import { hideRoomInRefusal } from './decide/rooms.ts';
 import type { ChatState } from './state/chat-state.ts';
 import type { ConnectionRef, Client, StoredResult } from './state/records.ts';
 import { NEWEST } from './newest-rules.ts';
@@ -66,7 +66,7 @@ const hidePrivateRooms =
   (rule: AnyRule): AnyRule =>
   (state, by, body, from) => {
     const decision = rule(state, by, body, from);
-    return decision.result.kind === 'refused' ? hidingRooms(state, from, body, decision) : decision;
+    return decision.result.kind === 'refused' ? hideRoomInRefusal(state, from, body, decision) : decision;
   };
 
 /** Wraps a rule in the checks that all commands with its kind of caller share. */

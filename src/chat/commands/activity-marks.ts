@@ -3,7 +3,7 @@ import { flag, message } from '../declare/field.ts';
 import { fault, isFault, lineReader } from '../declare/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { activityMarksOf } from '../state/personal.ts';
-import { subjectOf } from './subject.ts';
+import { findVisibleMessage } from './subject.ts';
 
 /** The most opened entries, and the most muted threads, that an account keeps. The oldest are dropped. */
 const MAX_MARKS = 200;
@@ -39,7 +39,8 @@ export const activityRead = command('activity-read', {
     // A mark beyond the last message would hide future entries.
     const id = messageId(Math.min(wanted, state.messages.length));
     const readUpTo = only ? before.readUpTo : messageId(Math.max(before.readUpTo, id));
-    const opened = [...new Set([...before.opened, ...(id === wanted ? [id] : [])])]
+    const newlyOpened = id === wanted ? [id] : [];
+    const opened = [...new Set([...before.opened, ...newlyOpened])]
       .filter((it) => it > readUpTo)
       .sort((a, b) => a - b)
       .slice(-MAX_MARKS);
@@ -77,7 +78,7 @@ export const mute = command('mute', {
   by: 'account',
   since: 6,
   decide(state, by, { message: id, muted: isMuted }) {
-    const subject = isMuted ? subjectOf(state, by, id) : null;
+    const subject = isMuted ? findVisibleMessage(state, by, id) : null;
     if (subject !== null && 'result' in subject) return subject;
     const before = activityMarksOf(state, by.index);
     const muted = [...before.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);

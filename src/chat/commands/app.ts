@@ -20,8 +20,8 @@ export const app = command('app', {
   by: 'account',
   since: 5,
   decide(state, account, { name, key }, from) {
-    const full = refuseIfAppPassword(from) ?? refuseIfFull(state);
-    if (full !== null) return full;
+    const refusal = refuseIfAppPassword(from) ?? refuseIfFull(state);
+    if (refusal !== null) return refusal;
     const before = state.apps.get(appKey({ account: account.index, name }));
     if (before?.key === key) return done('app-made', { subject: before.name }, []);
     if (before === undefined && state.appsOf.count(account.index) >= MAX_APPS)

@@ -1,5 +1,5 @@
 import { command, refuse, type Decision } from '../decide/command.ts';
-import { doneInRoom, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
+import { doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../decide/rooms.ts';
 import { enforceQuotas } from '../decide/limits.ts';
 import { text, word } from '../declare/field.ts';
 import { added } from '../declare/group.ts';
@@ -62,14 +62,15 @@ export const createRoom = command('found', {
       (displayName === '' || displayName.includes('~') || refusalIn(nameError)?.reason !== 'bad-room-name')
     )
       return fault(nameError);
+    // Before display names existed, such a line failed with `nameError`. Clusters with older rules must still reply with it.
     const newer = nameError === null ? undefined : { since: VERSION_WITH_COMMENTS, until: nameError };
     const displayNameError = displayNameFault(displayName);
     if (displayNameError !== null) return fault(displayNameError, newer);
-    const chosen = nameError === null ? undefined : options.find((it) => it.startsWith(NAME_OPTION));
-    const chosenName = chosen?.slice(NAME_OPTION.length);
+    const nameOption = nameError === null ? undefined : options.find((it) => it.startsWith(NAME_OPTION));
+    const chosenName = nameOption?.slice(NAME_OPTION.length);
     const chosenError = chosenName === undefined ? null : nameFault(chosenName, 'bad-room-name');
     if (chosenError !== null) return fault(chosenError, newer);
-    if (options.some((it) => !['', 'open', 'invited', 'all', chosen].includes(it)))
+    if (options.some((it) => !['', 'open', 'invited', 'all', nameOption].includes(it)))
       return fault('create takes a room, and invited and all if you like, as in create|#room|invited', newer);
     const name = chosenName === undefined ? roomNameFor(displayName) : `#${chosenName}`;
     return {
@@ -103,7 +104,7 @@ function decideCreateRoom(
   if (conversations.findRoom(room) !== undefined) return refuse('room-taken', room);
   const { rooms } = conversations.limits;
   if (conversations.rooms >= rooms) return refuse('too-many-rooms', room, rooms);
-  const refusal = tooManyRooms(state, by, room);
+  const refusal = refuseIfTooManyRooms(state, by, room);
   if (refusal !== null) return refusal;
   const index = conversations.next;
   return doneInRoom(state, 0, displayName === '' ? 'founded' : 'founded-as', room, displayName, [

@@ -52,4 +52,4 @@ const rewriteText = (
   { message: id, text: newText }: Edit,
   sees?: typeof seesMessage,
 ): Decision<'edited'> =>
-  rewrite(state, by, id, { deed: 'edited', as: 'edited', line: 'edit', text: newText }, sees);
+  rewrite(state, by, id, { action: 'edited', newKind: 'edited', announcement: 'edit', text: newText }, sees);

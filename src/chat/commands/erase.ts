@@ -42,7 +42,7 @@ const deleteOwn = (
   id: MessageId,
   sees?: typeof seesMessage,
 ): Decision<'deleted'> =>
-  rewrite(state, by, id, { deed: 'deleted', as: 'deleted', line: 'deletion', text: '' }, sees);
+  rewrite(state, by, id, { action: 'deleted', newKind: 'deleted', announcement: 'deletion', text: '' }, sees);
 
 /** Extends a successful deletion so that it also unpins the message. */
 function withoutPin(state: ChatState, id: MessageId, decision: Decision<'deleted'>): Decision<'deleted'> {

@@ -2,10 +2,10 @@ import { counted, linesFor, question } from '../views/question.ts';
 import { fault } from '../declare/line.ts';
 import type { PageQuery } from '../views/conversation-types.ts';
 
-const PAGE = 20;
+const DEFAULT_LINES = 20;
 const MAX_LINES = 100;
 /** How many lines that the account may not see are skipped in one turn. */
-const HIDDEN_LINES = 500;
+const HIDDEN_LINES_PER_TURN = 500;
 
 /** Lists a conversation's history: the newest lines, or those before or after a message. */
 export const history = question('history', {
@@ -16,7 +16,7 @@ export const history = question('history', {
     const [direction, id] = others;
     const isNewest = direction !== 'before' && direction !== 'after';
     const countText = isNewest ? direction : others[2];
-    const max = countText === undefined || countText === '' ? PAGE : Number(countText);
+    const max = countText === undefined || countText === '' ? DEFAULT_LINES : Number(countText);
     const from = isNewest ? Number.MAX_SAFE_INTEGER : Number(id);
     const isValid = Number.isSafeInteger(from) && from >= 0 && Number.isSafeInteger(max) && max >= 1;
     if (!isValid || others.length > (isNewest ? 1 : 3))
@@ -40,19 +40,23 @@ export const history = question('history', {
   *answer(asker, { conversation, query }) {
     function* read(from: number) {
       yield* asker.views.loadPage(asker.account, conversation, { ...query, from });
-      return asker.views.page(asker.account, conversation, { ...query, from }, HIDDEN_LINES);
+      return asker.views.page(asker.account, conversation, { ...query, from }, HIDDEN_LINES_PER_TURN);
     }
     let page = yield* read(query.from);
-    for (; typeof page !== 'string' && page.hiddenTo !== undefined; page = yield* read(page.hiddenTo)) yield;
+    // A page with `hiddenTo` had only lines that the account may not see, so continue behind them.
+    while (typeof page !== 'string' && page.hiddenTo !== undefined) {
+      yield;
+      page = yield* read(page.hiddenTo);
+    }
     if (typeof page === 'string') return { refused: page, subject: conversation };
     const { lines, more } = page;
     const isBefore = query.direction === 'before';
     const next = isBefore ? lines[0]?.id : lines.at(-1)?.id;
-    const others = `; ${isBefore ? 'older' : 'newer'} ones: history|${conversation}|${query.direction}|${next}`;
+    const moreHint = `; ${isBefore ? 'older' : 'newer'} ones: history|${conversation}|${query.direction}|${next}`;
     return {
       lines: linesFor(asker, lines, false),
       end: more ? 'more' : 'end',
-      words: `${counted(lines.length, 'line')}${more && next !== undefined ? others : ''}`,
+      words: `${counted(lines.length, 'line')}${more && next !== undefined ? moreHint : ''}`,
     };
   },
 });

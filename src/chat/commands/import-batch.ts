@@ -82,6 +82,7 @@ export const importBatch = internalCommand('bring', {
     /** The source chat, and the conversation's ID there. */
     origin: text,
     beginning: conversationSpec,
+    /** The time of the conversation's last line, as the importer expects it; 0 for a new conversation. */
     after: whole,
     authors: list(author),
     lines: list(line),
@@ -116,7 +117,7 @@ export const importBatch = internalCommand('bring', {
     const { importedMs, lastMs, eventLines } = known === undefined ? NOT_IMPORTED : importedEnd(state, known);
     // Once users have written here, only members can be imported, because undoing an import removes everything before its last line.
     if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))
-      return imported(state, origin, lastMs, []);
+      return batchDecision(state, origin, lastMs, []);
     const full = lines.length === 0 ? null : noSpaceToImport(state, lines.length);
     if (full !== null) return full;
     const creation =
@@ -124,7 +125,7 @@ export const importBatch = internalCommand('bring', {
     if ('result' in creation) return creation;
     const index = known ?? conversations.next;
     const stored = storedLines(state, batch);
-    return imported(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
+    return batchDecision(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
       ...creation,
       ...(stored.length > 0 && eventLines.length > 0
         ? [{ kind: 'drop-lines', messages: eventLines } as const]
@@ -150,26 +151,28 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   const { after, lines } = batch;
   const { conversations } = state;
   const index = conversations.findByOrigin(origin);
-  const it = index === undefined ? undefined : conversations.table.get(index);
-  if (it === undefined || (it.kind === 'room' && isBeingImported(it))) return imported(state, origin, 0, []);
-  const lastMs = Math.max(it.lateMs, importedEnd(state, it.index).importedMs);
-  if (lastMs !== after || lines.length === 0) return imported(state, origin, lastMs, []);
+  const conversation = index === undefined ? undefined : conversations.table.get(index);
+  if (conversation === undefined || (conversation.kind === 'room' && isBeingImported(conversation)))
+    return batchDecision(state, origin, 0, []);
+  const lastMs = Math.max(conversation.lateMs, importedEnd(state, conversation.index).importedMs);
+  if (lastMs !== after || lines.length === 0) return batchDecision(state, origin, lastMs, []);
   const { historyLines } = conversations.limits;
   // The imported lines would displace what users wrote here.
-  if (conversations.lines.size(it.index) + lines.length > historyLines)
+  if (conversations.lines.size(conversation.index) + lines.length > historyLines)
     return changeNothing({ kind: 'full', what: 'messages', limit: historyLines });
   const stored = storedLines(state, batch);
   return (
     noSpaceToImport(state, lines.length) ??
-    imported(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
-      { kind: 'append-late-lines', conversation: it.index, lines: stored },
+    batchDecision(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
+      { kind: 'append-late-lines', conversation: conversation.index, lines: stored },
     ])
   );
 }
 
 const NOT_IMPORTED: ImportedEnd = { importedMs: 0, lastMs: 0, eventLines: [] };
 
-const imported = (
+/** The decision for a batch. `wallTimeMs` is the time of the conversation's last line, from which the importer continues. */
+const batchDecision = (
   state: ChatState,
   subject: string,
   wallTimeMs: number,
@@ -309,12 +312,13 @@ function completeRoom(
   state: ChatState,
   index: ConversationIndex,
   conversationSpec: ConversationSpec,
-  lines: number,
+  lineCount: number,
   { members, ...settings }: ValueOf<typeof roomSetup>,
 ): readonly Change[] {
-  const it = state.conversations.table.get(index);
-  if ((it?.kind ?? conversationSpec.kind) === 'pair') return [];
-  const room = it?.kind === 'room' ? it : undefined;
+  // Undefined if this command creates the conversation.
+  const existing = state.conversations.table.get(index);
+  if ((existing?.kind ?? conversationSpec.kind) === 'pair') return [];
+  const room = existing?.kind === 'room' ? existing : undefined;
   const isGroup = room === undefined ? conversationSpec.kind === 'talk' : room.talk !== null;
   const wasCompleted = room !== undefined && !isBeingImported(room);
   if (wasCompleted && isGroup) return [];
@@ -325,7 +329,7 @@ function completeRoom(
   );
   const [[owner] = []] = newMembers;
   if (owner === undefined) return [];
-  const last = messageId(Math.max(1, state.nextMessage + lines - 1));
+  const last = messageId(Math.max(1, state.nextMessage + lineCount - 1));
   return [
     ...newMembers
       .slice(0, Math.max(0, roomMembers - (room?.members ?? 0)))

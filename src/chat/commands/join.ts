@@ -1,5 +1,12 @@
 import { command, refuse } from '../decide/command.ts';
-import { doneInRoom, latestLineMs, findRoom, roomLine, addMember, tooManyRooms } from '../decide/rooms.ts';
+import {
+  doneInRoom,
+  latestLineMs,
+  findRoom,
+  roomLine,
+  addMember,
+  refuseIfTooManyRooms,
+} from '../decide/rooms.ts';
 import { text } from '../declare/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 
@@ -22,7 +29,7 @@ export const join = command('join', {
       return refuse('not-invited', room.name);
     const { roomMembers } = state.conversations.limits;
     if (room.talk === null && room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
-    const refusal = tooManyRooms(state, by, room.name, room.talk === null ? 'rooms' : 'talks');
+    const refusal = refuseIfTooManyRooms(state, by, room.name, room.talk === null ? 'rooms' : 'talks');
     if (refusal !== null) return refusal;
     return doneInRoom(state, latestLineMs(state, room), 'joined', room.name, '', [
       addMember(state, room.index, by.index),

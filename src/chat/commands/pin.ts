@@ -4,7 +4,7 @@ import { message } from '../declare/field.ts';
 import type { AccountIndex } from '../ids.ts';
 import { isOperatorOf, type Room } from '../state/conversation.ts';
 import { MAX_PINS, pinsOf } from '../state/message-metadata.ts';
-import { reactableSubjectOf } from './subject.ts';
+import { findReactableMessage } from './subject.ts';
 
 /** Room operators may pin. In a group conversation, as in direct messages, every member may. */
 export const mayPin = (room: Readonly<Room>, account: AccountIndex): boolean =>
@@ -17,7 +17,7 @@ export const pin = command('pin', {
   by: 'account',
   since: 4,
   decide(state, by, { message: id }) {
-    const subject = reactableSubjectOf(state, by, id);
+    const subject = findReactableMessage(state, by, id);
     if ('result' in subject) return subject;
     const { conversation } = subject;
     if (conversation.kind === 'room' && !mayPin(conversation, by.index))

@@ -32,7 +32,7 @@ export const profile = command('profile', {
   since: 4,
   decide(state, by, { part, words }) {
     const action = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
-    const changed = (to: Profile, subject = words) =>
+    const setProfile = (to: Profile, subject = words) =>
       done(action, { subject: subject === '' ? by.name : subject }, [
         { kind: 'set-profile', account: by.index, to },
       ]);
@@ -40,17 +40,17 @@ export const profile = command('profile', {
       case 'name': {
         const other = findAccount(state, words);
         return other === undefined || other.index === by.index
-          ? changed({ displayName: words })
+          ? setProfile({ displayName: words })
           : refuse('name-of-another', words);
       }
       case 'status':
-        return changed({
+        return setProfile({
           status: words,
           ...(state.people.personOf(by.index).statusUntilMs !== 0 && { statusUntilMs: 0 }),
         });
       case 'until': {
         const statusUntilMs = parseTime(words);
-        return changed({ statusUntilMs }, statusUntilMs === 0 ? by.name : isoTime(statusUntilMs));
+        return setProfile({ statusUntilMs }, statusUntilMs === 0 ? by.name : isoTime(statusUntilMs));
       }
       case 'hours':
         // Quiet hours are private, so they are not stored with `set-profile`.
@@ -58,9 +58,9 @@ export const profile = command('profile', {
           { kind: 'set-person', person: { ...state.people.personOf(by.index), quietHours: words } },
         ]);
       case 'away':
-        return changed({ away: words });
+        return setProfile({ away: words });
       case 'bot':
-        return changed({ isBot: words !== '' }, by.name);
+        return setProfile({ isBot: words !== '' }, by.name);
       case 'quiet': {
         const quietUntilMs = parseTime(words);
         const subject = quietUntilMs === 0 ? by.name : isoTime(quietUntilMs);

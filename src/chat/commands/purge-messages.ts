@@ -9,7 +9,7 @@ import { clearingText } from '../text/room-events.ts';
 import { isAuthoredBy, isText } from '../views/who-sees.ts';
 import type { ConversationIndex, MessageId } from '../ids.ts';
 
-const cleared = group('cleared', {
+const purgedRange = group('cleared', {
   conversation,
   /** A range that covers everything removed from the conversation, by this command and earlier ones. */
   first: message,
@@ -25,13 +25,13 @@ const cleared = group('cleared', {
  */
 export const purgeMessages = internalCommand('unsay', {
   code: 70,
-  fields: { account, messages: list(message), ended: list(cleared) },
+  fields: { account, messages: list(message), ended: list(purgedRange) },
   by: 'node',
   since: 5,
   decide(state, _node, { account: index, messages, ended }) {
     const by = state.accounts.get(index);
     if (by === undefined) return changeNothing({ kind: 'ordered', subject: '', count: 0 });
-    const { unread, underway: inFlight, received, count } = byDelivery(state, by, messages);
+    const { unread, inFlight, received, count } = byDelivery(state, by, messages);
     const seen = new Set([...inFlight, ...received].map((id) => state.messages.lineHead(id)?.conversation));
     const announced = ended.filter(
       (it) => it.isSeen || seen.has(it.conversation) || isOtherSideOnline(state, by, it.conversation),
@@ -62,7 +62,7 @@ interface ByDelivery {
   /** Messages that are still in mailboxes. */
   readonly unread: readonly MailboxEntry[];
   /** Messages in flight. Their texts are erased now, and the lines are removed later. */
-  readonly underway: readonly MessageId[];
+  readonly inFlight: readonly MessageId[];
   readonly received: readonly MessageId[];
   /** How many of all the messages were texts. */
   readonly count: number;
@@ -88,7 +88,7 @@ function byDelivery(state: ChatState, by: Readonly<Account>, ids: readonly Messa
     if (accounts.get(to)?.mailbox.has(id) === true) unread.push({ account: to, message: id });
     else if (isText(head.kind)) inFlight.push(id);
   }
-  return { unread, underway: inFlight, received, count };
+  return { unread, inFlight, received, count };
 }
 
 /** Whether the other user of a direct conversation is online. They may then have seen a message that their device has not acknowledged yet. */

@@ -2,7 +2,7 @@ import { command, done, refuse } from '../decide/command.ts';
 import { refuseIfFull } from '../decide/limits.ts';
 import { message, text } from '../declare/field.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
-import { reactableSubjectOf } from './subject.ts';
+import { findReactableMessage } from './subject.ts';
 
 /** The most different emoji on one message. */
 const MAX_KINDS = 20;
@@ -16,7 +16,7 @@ export const react = command('react', {
   by: 'account',
   since: 4,
   decide(state, by, { message: id, emoji }) {
-    const subject = reactableSubjectOf(state, by, id);
+    const subject = findReactableMessage(state, by, id);
     if ('result' in subject) return subject;
     const metadata = state.messageMetadata.get(id) ?? MessageMetadata.create({ message: id });
     const { reactions } = metadata;

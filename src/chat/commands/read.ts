@@ -5,7 +5,7 @@ import { isFault, lineReader } from '../declare/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { memberOf, sideOf } from '../state/conversation.ts';
 import { findConversation, nameFor } from '../state/conversation-tables.ts';
-import { subjectOf } from './subject.ts';
+import { findVisibleMessage } from './subject.ts';
 
 const readMark = lineReader('read|with|17');
 
@@ -52,7 +52,7 @@ export const unread = command('unread', {
   by: 'account',
   since: 5,
   decide(state, by, { message: from }) {
-    const subject = subjectOf(state, by, from);
+    const subject = findVisibleMessage(state, by, from);
     if ('result' in subject) return subject;
     const { conversation } = subject;
     return done('unread', { subject: nameFor(state, by.index, conversation), id: from }, [

@@ -9,7 +9,7 @@ import { timeOfLine } from '../state/change-lines.ts';
 import { otherSide } from '../state/conversation.ts';
 import { FLAG } from '../state/message-codec.ts';
 import { sendDirect } from './send.ts';
-import { subjectOf } from './subject.ts';
+import { findVisibleMessage } from './subject.ts';
 
 /** Replies to a message in its conversation. The message may be deleted, as the sender may not have seen the deletion yet. */
 export const reply = command('reply', {
@@ -58,7 +58,7 @@ export function replyTo(
   text: ValueOf<typeof textInPlace>,
   flags = 0,
 ): Decision<'replied'> {
-  const subject = subjectOf(state, by, about);
+  const subject = findVisibleMessage(state, by, about);
   if ('result' in subject) return subject;
   const { conversation } = subject;
   const { offsetMs, lines } = state.conversations;

@@ -26,7 +26,9 @@ export const revokeImported = internalCommand('revoke-imported', {
     origin: text,
     /** `rank` is the highest rank that the account may keep. */
     members: list(group('revoked', { account, rank: word('none', 'member', 'speaker') })),
+    /** Makes the room invitation-only. */
     closes: flag,
+    /** Makes the room read-only. */
     archives: flag,
   },
   by: 'node',
@@ -38,16 +40,19 @@ export const revokeImported = internalCommand('revoke-imported', {
     const maxRanks = new Map(members.slice(0, MAX_REVOKED).map((it) => [it.account, it.rank]));
     // Skips webhook bots, and users who were invited here. Invitations to an open room do not count, because people without access can invite each
     // other.
-    for (const it of maxRanks.keys())
-      if (state.hooks.has(it) || (room.entry !== 'open' && inviterOf(room.places.get(it)) !== undefined))
-        maxRanks.delete(it);
+    for (const member of maxRanks.keys())
+      if (
+        state.hooks.has(member) ||
+        (room.entry !== 'open' && inviterOf(room.places.get(member)) !== undefined)
+      )
+        maxRanks.delete(member);
     const owner = ownerAfter(state, room, (it) => maxRanks.get(it) !== 'none');
     const names: string[] = [];
     const changes: Change[] = owner === room.owner ? [] : [{ kind: 'set-owner', room: room.index, owner }];
-    for (const [it, rank] of maxRanks) {
-      const [person, membership] = [state.accounts.get(it), room.places.get(it)];
-      if (person === undefined || it === owner) continue;
-      const removal = { kind: 'revoke-place', room: room.index, account: it } as const;
+    for (const [member, rank] of maxRanks) {
+      const [person, membership] = [state.accounts.get(member), room.places.get(member)];
+      if (person === undefined || member === owner) continue;
+      const removal = { kind: 'revoke-place', room: room.index, account: member } as const;
       const before = changes.length;
       if (membership?.kind === 'invited' && rank === 'none') changes.push(removal);
       else if (membership?.kind === 'member' && rank === 'none')
@@ -59,12 +64,12 @@ export const revokeImported = internalCommand('revoke-imported', {
     if (closes && room.entry === 'open')
       changes.push(
         { kind: 'set-room', room: room.index, to: { entry: 'invited' } },
-        event(room, { kind: 'closed' }),
+        eventLine(room, { kind: 'closed' }),
       );
     if (archives && room.writes !== 'nobody')
       changes.push(
         { kind: 'set-room', room: room.index, to: { writes: 'nobody' } },
-        event(room, { kind: 'writes-nobody' }),
+        eventLine(room, { kind: 'writes-nobody' }),
       );
     if (changes.length === 0) return UNCHANGED;
     const auditEntry = {
@@ -84,8 +89,8 @@ export const revokeImported = internalCommand('revoke-imported', {
 
 const UNCHANGED = changeNothing({ kind: 'ordered', subject: '', count: 0 });
 
-const event = (room: Readonly<Room>, it: RoomEvent): Change =>
-  roomLine(room.index, OPERATOR, 'room', roomEventText(it));
+const eventLine = (room: Readonly<Room>, event: RoomEvent): Change =>
+  roomLine(room.index, OPERATOR, 'room', roomEventText(event));
 
 /**
  * Returns the owner, or else the longest-standing operator or member who stays. If nobody stays, the owner is kept, because a room is deleted when
@@ -97,17 +102,22 @@ function ownerAfter(
   stays: (account: AccountIndex) => boolean,
 ): AccountIndex {
   if (stays(room.owner)) return room.owner;
-  const candidates = [...room.places].flatMap(([it, membership]) =>
-    membership.kind === 'member' && stays(it) && state.accounts.get(it) !== undefined && !state.hooks.has(it)
-      ? [{ it, order: membership.rank === 'operator' ? 0 : 1, since: membership.since }]
+  const candidates = [...room.places].flatMap(([index, membership]) =>
+    membership.kind === 'member' &&
+    stays(index) &&
+    state.accounts.get(index) !== undefined &&
+    !state.hooks.has(index)
+      ? [{ index, order: membership.rank === 'operator' ? 0 : 1, since: membership.since }]
       : [],
   );
   // The account index breaks ties, because imported members share `since`, and the order of `places` differs after a snapshot.
   return (
-    candidates.toSorted((a, b) => a.order - b.order || a.since - b.since || a.it - b.it)[0]?.it ?? room.owner
+    candidates.toSorted((a, b) => a.order - b.order || a.since - b.since || a.index - b.index)[0]?.index ??
+    room.owner
   );
 }
 
+/** The changes that lower a member's rank to speaker, if `maySpeak`, or to plain member. Empty if the rank is not higher than that. */
 function demotion(
   room: Readonly<Room>,
   { index, name }: { readonly index: AccountIndex; readonly name: string },
@@ -118,6 +128,6 @@ function demotion(
   if (membership.rank === 'member' && speaks === membership.speaks) return [];
   return [
     { kind: 'set-place', room: room.index, account: index, place: { ...membership, rank: 'member', speaks } },
-    event(room, { kind: membership.rank === 'operator' ? 'made-member' : 'silenced', name }),
+    eventLine(room, { kind: membership.rank === 'operator' ? 'made-member' : 'silenced', name }),
   ];
 }

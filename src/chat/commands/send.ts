@@ -11,7 +11,7 @@ import { refuseIfNoSpaceForLine, enforceQuotas } from '../decide/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
 import { name, textInPlace, whole } from '../declare/field.ts';
 import { fault } from '../declare/line.ts';
-import { keepInMailbox } from '../decide/earlier.ts';
+import { sendByVersion1 } from '../decide/earlier.ts';
 import type { MessageId } from '../ids.ts';
 import { isBlocked } from '../state/conversation.ts';
 import { timeOfLine } from '../state/change-lines.ts';
@@ -39,7 +39,7 @@ export const send = command('send', {
   since: 3,
   decide: (state, sender, body, from) =>
     enforceQuotas(state, sender, sendToUserOrRoom(state, sender, body, from)),
-  earlier: { 1: keepInMailbox, 2: sendToUserOrRoom },
+  earlier: { 1: sendByVersion1, 2: sendToUserOrRoom },
 
   line: '3|name|text',
   read(rest) {

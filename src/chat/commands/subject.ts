@@ -6,20 +6,20 @@ import type { LineHead } from '../state/message-codec.ts';
 import type { Account } from '../state/records.ts';
 import { isText, sees, seesText, viewerIn } from '../views/who-sees.ts';
 
-/** The message that a command is about. */
-export interface Subject {
+/** The message that a command refers to, as the caller sees it. */
+export interface VisibleMessage {
   readonly head: LineHead;
   readonly conversation: Readonly<Conversation>;
-  /** `deleted` also covers a message whose edited text is hidden from the caller. */
-  readonly reads: 'text' | 'deleted';
+  /** Also true for a message whose edited text is hidden from the caller. */
+  readonly isDeleted: boolean;
 }
 
 /** Looks up a message that the account can see, whoever wrote it, or returns a refusal. Used from version 4 of the rules on. */
-export function subjectOf(
+export function findVisibleMessage(
   state: ChatState,
   by: Readonly<Account>,
   message: MessageId,
-): Subject | Decision<never> {
+): VisibleMessage | Decision<never> {
   const head = state.messages.lineHead(message);
   const viewer = head === undefined ? null : viewerIn(state, null, by.index, head.conversation);
   const isVisible =
@@ -28,29 +28,28 @@ export function subjectOf(
     (isText(head.kind) || head.kind === 'deleted') &&
     sees(viewer, message, head);
   if (!isVisible) return refuse('no-message', `${message}`);
-  const reads = seesText(viewer, message, head) ? 'text' : 'deleted';
-  return { head, conversation: viewer.conversation, reads };
+  return { head, conversation: viewer.conversation, isDeleted: !seesText(viewer, message, head) };
 }
 
 /**
- * Looks up a message that the account may react to or pin. Unlike `subjectOf`, it refuses a deleted message, and a direct message if the other user
+ * Looks up a message that the account may react to or pin. Unlike `findVisibleMessage`, it refuses a deleted message, and a direct message if the other user
  * has blocked the account.
  */
-export function reactableSubjectOf(
+export function findReactableMessage(
   state: ChatState,
   by: Readonly<Account>,
   message: MessageId,
-): Subject | Decision<never> {
-  const subject = subjectOf(state, by, message);
+): VisibleMessage | Decision<never> {
+  const subject = findVisibleMessage(state, by, message);
   if ('result' in subject) return subject;
-  const { conversation, reads } = subject;
-  if (reads === 'deleted') return refuse('deleted-message', `${message}`);
+  const { conversation, isDeleted } = subject;
+  if (isDeleted) return refuse('deleted-message', `${message}`);
   const other = conversation.kind === 'pair' ? otherSide(conversation, by.index) : null;
   return other !== null && isBlocked(state, other.account, by.index)
     ? refuse('blocked-by', other.name)
     : subject;
 }
 
-/** Whether `subjectOf` finds the message for this account. */
+/** Whether `findVisibleMessage` finds the message for this account. */
 export const seesMessage = (state: ChatState, by: Readonly<Account>, message: MessageId): boolean =>
-  !('result' in subjectOf(state, by, message));
+  !('result' in findVisibleMessage(state, by, message));

@@ -5,7 +5,7 @@ import {
   refuseHookBot,
   roomLine,
   addMember,
-  tooManyRooms,
+  refuseIfTooManyRooms,
 } from '../decide/rooms.ts';
 import { checkGroupQuota } from '../decide/limits.ts';
 import { list, text } from '../declare/field.ts';
@@ -45,20 +45,21 @@ export const talk = command('talk', {
     const participants = [...people.keys()].toSorted((a, b) => a - b);
     const index = state.conversations.talkOf(participants);
     const room = index === undefined ? undefined : state.conversations.table.get(index);
-    const known = room?.kind === 'room' ? room : null;
-    const missing = [by, ...others].filter(
-      (it) => (known === null || memberOf(known, it.index) === null) && !isBlocked(state, it.index, by.index),
+    const existing = room?.kind === 'room' ? room : null;
+    const toAdd = [by, ...others].filter(
+      (it) =>
+        (existing === null || memberOf(existing, it.index) === null) && !isBlocked(state, it.index, by.index),
     );
     // A new conversation is refused if all the other users block the caller.
-    const blocker = known === null && missing.length === 1 ? others[0] : undefined;
+    const blocker = existing === null && toAdd.length === 1 ? others[0] : undefined;
     if (blocker !== undefined) return refuse('blocked-by', blocker.name);
-    for (const person of missing) {
-      const refusal = tooManyRooms(state, person, '', 'talks');
+    for (const person of toAdd) {
+      const refusal = refuseIfTooManyRooms(state, person, '', 'talks');
       if (refusal !== null) return person === by ? refusal : refuse('in-too-many-talks', person.name);
     }
-    return known === null
-      ? createGroup(state, by, participants, [...people.values()], missing)
-      : addMembers(state, known.index, known.name, latestLineMs(state, known), missing);
+    return existing === null
+      ? createGroup(state, by, participants, [...people.values()], toAdd)
+      : addMembers(state, existing.index, existing.name, latestLineMs(state, existing), toAdd);
   },
 
   line: 'talk|names',
@@ -81,7 +82,7 @@ function createGroup(
   by: Person,
   participants: readonly AccountIndex[],
   people: readonly Person[],
-  missing: readonly Person[],
+  toAdd: readonly Person[],
 ): Decision<'talking'> {
   const quotaRefusal = checkGroupQuota(state, by.index);
   if (quotaRefusal !== null) return quotaRefusal;
@@ -90,7 +91,7 @@ function createGroup(
     people.map(({ name }) => name),
     index,
   );
-  const { result, changes } = addMembers(state, index, name, 0, missing);
+  const { result, changes } = addMembers(state, index, name, 0, toAdd);
   const ownership = { owner: accountIndex(0), talk: participants, begunBy: by.index };
   const room = { name, entry: 'invited', shows: 'all', ...ownership } as const;
   return { result, changes: [{ kind: 'found-room', room }, ...changes] };
@@ -102,11 +103,11 @@ function addMembers(
   room: Room['index'],
   name: string,
   latestMs: number,
-  missing: readonly Person[],
+  toAdd: readonly Person[],
 ): Decision<'talking'> {
   const changes: readonly Change[] = [
-    ...missing.map(({ index }) => addMember(state, room, index)),
-    ...missing.map((it) => roomLine(room, it, 'joined', '')),
+    ...toAdd.map(({ index }) => addMember(state, room, index)),
+    ...toAdd.map((it) => roomLine(room, it, 'joined', '')),
   ];
   return doneInRoom(state, latestMs, 'talking', name, '', changes);
 }

@@ -2,7 +2,7 @@ import { command, done, refuse } from '../decide/command.ts';
 import { message } from '../declare/field.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import { mayPin } from './pin.ts';
-import { reactableSubjectOf } from './subject.ts';
+import { findReactableMessage } from './subject.ts';
 
 /** Unpins a message. If it is older than the history limits allow, it is then removed. */
 export const unpin = command('unpin', {
@@ -11,7 +11,7 @@ export const unpin = command('unpin', {
   by: 'account',
   since: 4,
   decide(state, by, { message: id }) {
-    const subject = reactableSubjectOf(state, by, id);
+    const subject = findReactableMessage(state, by, id);
     if ('result' in subject) return subject;
     const { conversation } = subject;
     if (conversation.kind === 'room' && !mayPin(conversation, by.index))

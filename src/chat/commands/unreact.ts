@@ -1,6 +1,6 @@
 import { command, done } from '../decide/command.ts';
 import { message, text } from '../declare/field.ts';
-import { subjectOf } from './subject.ts';
+import { findVisibleMessage } from './subject.ts';
 
 /** Removes the caller's own emoji. Does nothing if there is none. */
 export const unreact = command('unreact', {
@@ -9,7 +9,7 @@ export const unreact = command('unreact', {
   by: 'account',
   since: 4,
   decide(state, by, { message: id, emoji }) {
-    const subject = subjectOf(state, by, id);
+    const subject = findVisibleMessage(state, by, id);
     if ('result' in subject) return subject;
     const replyFields = { subject: `${id}`, id };
     const metadata = state.messageMetadata.get(id);

@@ -63,14 +63,14 @@ export const welcome = command('welcome', {
 type By = Readonly<Account>;
 
 /**
- * Whether a missing welcome room may be created. Without configured welcome rooms, only a cluster with no rooms gets one. `others` counts the rooms
+ * Whether a missing welcome room may be created. Without configured welcome rooms, only a cluster with no rooms gets one. `pendingRooms` counts the rooms
  * that this command already creates.
  */
-function mayCreate(state: ChatState, by: By, name: string, others: number): boolean {
+function mayCreate(state: ChatState, by: By, name: string, pendingRooms: number): boolean {
   const { conversations, settings } = state;
-  if (conversations.rooms + others >= conversations.limits.rooms) return false;
+  if (conversations.rooms + pendingRooms >= conversations.limits.rooms) return false;
   if (!settings.has(WELCOME) && conversations.rooms > 0) return false;
-  return checkRoomQuota(state, by.index, name, others) === null;
+  return checkRoomQuota(state, by.index, name, pendingRooms) === null;
 }
 
 function canJoin(

@@ -17,7 +17,7 @@ interface Send {
 }
 
 /** Version 1 of the rules: a message is sent to its recipient, and removed once it has arrived. */
-export function keepInMailbox(
+export function sendByVersion1(
   state: ChatState,
   sender: Readonly<Account>,
   { to, text, wallTimeMs }: Send,
@@ -71,7 +71,7 @@ export const logInWithoutPerson = (
  * Whether the account may read this line, under versions 1 to 3 of the rules. It selects the refusal for changing another user's message. Replicas
  * have stored results that depend on it, so it must not change. `views/who-sees.ts` decides what users are shown.
  */
-export function mayReadByRules(state: ChatState, account: AccountIndex, id: MessageId): boolean {
+export function mayReadBeforeVersion4(state: ChatState, account: AccountIndex, id: MessageId): boolean {
   const line = state.messages.lineHead(id);
   const conversation = line === undefined ? undefined : state.conversations.table.get(line.conversation);
   if (line === undefined || conversation === undefined) return false;

@@ -129,7 +129,7 @@ export function checkGroupQuota(
 }
 
 /** One account's quota of a resource, of which `left` out of `limit` is still free. */
-const quota = (left: number, limit: number, part: number): number => (part * left * left) / limit;
+const quota = (left: number, limit: number, factor: number): number => (factor * left * left) / limit;
 
 const isOver = (taken: number, quota: number): boolean => taken > 0 && taken >= quota;
 

@@ -102,10 +102,10 @@ export function revokeAppPassword(
     session?.kind === 'client' ? state.clients.get(session.client) : session && state.connection(session.at);
   if (usesAppPassword(holder, name))
     changes.push({ kind: 'end-session', account: index, because: 'password' });
-  const logged = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
+  const appDevices = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
   return [
     ...changes,
-    ...logged.map((client): Change => ({ kind: 'end-device-login', client, because: 'password' })),
+    ...appDevices.map((client): Change => ({ kind: 'end-device-login', client, because: 'password' })),
   ];
 }
 

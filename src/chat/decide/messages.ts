@@ -10,7 +10,7 @@ import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn, refusePosting } f
 import { messageId, type MessageId } from '../ids.ts';
 import type { Change } from '../state/change.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
-import { mayReadByRules } from './earlier.ts';
+import { mayReadBeforeVersion4 } from './earlier.ts';
 
 /**
  * Adds a line to a room, or to a direct conversation, where only devices receive it. `to` is `#room`, or the name or ID of an account. Every client
@@ -49,12 +49,16 @@ export function addLineTo<const Action extends string>(
 /** Whether the account can see a message of another account. */
 type VisibilityCheck = (state: ChatState, account: Readonly<Account>, id: MessageId) => boolean;
 
-const seesByEarlierRules: VisibilityCheck = (state, { index }, id) => mayReadByRules(state, index, id);
+const seesByEarlierRules: VisibilityCheck = (state, { index }, id) => mayReadBeforeVersion4(state, index, id);
 
-interface Rewriting<Action extends string> {
-  readonly deed: Action;
-  readonly as: 'edited' | 'deleted';
-  readonly line: 'edit' | 'deletion';
+/** An edit or a deletion of a message. */
+interface Rewrite<Action extends string> {
+  /** Selects the reply text. */
+  readonly action: Action;
+  /** The kind that the message has afterwards. */
+  readonly newKind: 'edited' | 'deleted';
+  /** The kind of the new line that announces the change. */
+  readonly announcement: 'edit' | 'deletion';
   readonly text: string;
 }
 
@@ -63,8 +67,8 @@ export function rewrite<const Action extends string>(
   state: ChatState,
   by: Readonly<Account>,
   id: MessageId,
-  { deed: action, as, line: kind, text }: Rewriting<Action>,
-  sees = seesByEarlierRules,
+  { action, newKind, announcement, text }: Rewrite<Action>,
+  canSee = seesByEarlierRules,
 ): Decision<Action> {
   const noMessage = refuse('no-message', `${id}`);
   const old = state.messages.line(id);
@@ -72,21 +76,22 @@ export function rewrite<const Action extends string>(
   const hasEnded = conversation?.kind === 'room' && conversation.members === 0;
   if (old === undefined || conversation === undefined || hasEnded) return noMessage;
   // To an account that may not read it, the message does not exist.
-  if (old.sender !== by.index) return sees(state, by, id) ? refuse('not-your-message', `${id}`) : noMessage;
+  if (old.sender !== by.index) return canSee(state, by, id) ? refuse('not-your-message', `${id}`) : noMessage;
   const isNotice = old.kind === 'notice';
   if (old.kind !== 'text' && old.kind !== 'edited' && !isNotice) return noMessage;
-  const line = { kind, sender: by.index, from: by.name, about: id, text: '' };
+  const line = { kind: announcement, sender: by.index, from: by.name, about: id, text: '' };
   const changes: Change[] = [
-    { kind: 'rewrite', message: id, as: isNotice && as === 'edited' ? 'notice' : as, text },
+    { kind: 'rewrite', message: id, as: isNotice && newKind === 'edited' ? 'notice' : newKind, text },
   ];
   if (conversation.kind === 'pair') {
     const other = otherSide(conversation, by.index);
-    if (as === 'edited' && isBlocked(state, other.account, by.index)) return refuse('blocked-by', other.name);
+    if (newKind === 'edited' && isBlocked(state, other.account, by.index))
+      return refuse('blocked-by', other.name);
     changes.push({ kind: 'tell-devices', to: other.account, line });
-    if (as === 'deleted') changes.push({ kind: 'take-back', from: other.account, message: id });
+    if (newKind === 'deleted') changes.push({ kind: 'take-back', from: other.account, message: id });
   } else {
     if (memberOf(conversation, by.index) === null) return refuse('not-a-member', conversation.name);
-    const refusal = as === 'edited' ? refusePosting(conversation, by) : null;
+    const refusal = newKind === 'edited' ? refusePosting(conversation, by) : null;
     if (refusal !== null) return refusal;
     changes.push({ kind: 'say', room: conversation.index, line });
   }
@@ -94,7 +99,7 @@ export function rewrite<const Action extends string>(
   return done(action, { subject: `${id}`, id: messageId(state.nextMessage), wallTimeMs }, changes);
 }
 
-/** Blocks or unblocks a person. */
+/** Blocks or unblocks a person. A block covers the message IDs above `after` and up to `upTo`, which is null while it is active. */
 export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   state: ChatState,
   by: Readonly<Account>,
@@ -104,12 +109,12 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
   const person = findAccount(state, name);
   if (person === undefined) return refuse('no-person', name);
   if (person.index === by.index) return refuse('not-yourself', person.name);
-  const last = state.messages.length;
+  const lastMessage = state.messages.length;
   const limit = state.conversations.limits.blocked;
   const before = blocksOf(state, by.index).map((it): Block => {
     // A deleted account has no name by which it could be unblocked.
-    const isOver = it.upTo === null && state.accounts.get(it.whom) === undefined;
-    return isOver ? { ...it, upTo: last } : it;
+    const isOfDeletedAccount = it.upTo === null && state.accounts.get(it.whom) === undefined;
+    return isOfDeletedAccount ? { ...it, upTo: lastMessage } : it;
   });
   const active = before.filter(({ upTo }) => upTo === null);
   const isAlreadyBlocked = active.some(({ whom }) => whom === person.index);
@@ -117,8 +122,11 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
     return refuse('too-many-blocked', person.name, limit);
   let after: readonly Block[] = before;
   if (action === 'unblocked')
-    after = before.map((it) => (it.whom === person.index && it.upTo === null ? { ...it, upTo: last } : it));
-  else if (!isAlreadyBlocked) after = [...before, { whom: person.index, after: last, upTo: null }];
+    after = before.map((it) =>
+      it.whom === person.index && it.upTo === null ? { ...it, upTo: lastMessage } : it,
+    );
+  else if (!isAlreadyBlocked) after = [...before, { whom: person.index, after: lastMessage, upTo: null }];
+  // From version 6 on, ended blocks are not dropped to stay within the limit. A new block is refused instead.
   const keepsAll = state.rules >= VERSION_WITH_COMMENTS;
   const blocks = pruneBlocks(state, after, keepsAll ? Infinity : limit);
   if (keepsAll && after.length > before.length && blocks.length > limit) {

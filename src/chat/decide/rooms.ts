@@ -204,7 +204,7 @@ export function memberForOwner(
 }
 
 /** The refusal if the account cannot be in another room, or in another group conversation; null if it can. */
-export function tooManyRooms(
+export function refuseIfTooManyRooms(
   state: ChatState,
   by: ReadonlyAccount,
   room: string,
@@ -289,7 +289,7 @@ export function memberToRemove(
  * From version 4 of the rules on, replaces a refusal that would reveal an invitation-only room with `no-room`. Callers with a membership record in
  * the room get the real refusal. Under earlier rules, the nodes hide the room themselves.
  */
-export function hidingRooms(
+export function hideRoomInRefusal(
   state: ChatState,
   { login }: CommandSource,
   body: unknown,

@@ -63,10 +63,10 @@ function toLatin(name: string): string {
 /** Returns a key that is equal for confusable names, such as `mal`, `maI` and `ma1`. The case of other letters is ignored. */
 export const skeleton = (name: string): string => normalizeConfusables(toLatin(name), 'l');
 
-/** Replaces look-alike ASCII characters with one form each. `one` is the letter that the digit 1 is read as. */
-const normalizeConfusables = (name: string, one: 'l' | 'i'): string => {
+/** Replaces look-alike ASCII characters with one form each. `digitOneAs` is the letter that the digit 1 is read as. */
+const normalizeConfusables = (name: string, digitOneAs: 'l' | 'i'): string => {
   const normalized = name
-    .replaceAll('1', one)
+    .replaceAll('1', digitOneAs)
     .replaceAll('I', 'l')
     .toLowerCase()
     .replaceAll('0', 'o')

@@ -133,16 +133,17 @@ function beginItem(writer: ByteWriter, kind: number): void {
   writer.byte(kind);
 }
 
-function writeHead(
-  writer: ByteWriter,
-  { rules, limits: inForce, nameList, messages, clientUses, hash, conversations, people }: FrozenState,
-): void {
-  // Use the oldest format that can represent this state.
-  const older = conversations.firstLine === 0 ? FORMAT : WITH_CONVERSATIONS;
-  const withApps = rules < VERSION_WITH_COMMENTS ? WITH_APPS : WITH_FLAGS;
-  const withMetadata = rules < FIRST_WITH_APPS ? WITH_METADATA : withApps;
-  const newer = rules < FIRST_WITH_METADATA ? WITH_PEOPLE : withMetadata;
-  writer.byte(people.countedFrom === 0 ? older : newer);
+/** The oldest snapshot format that can represent this state. */
+function oldestFormatFor({ rules, conversations, people }: FrozenState): number {
+  if (people.countedFrom === 0) return conversations.firstLine === 0 ? FORMAT : WITH_CONVERSATIONS;
+  if (rules < FIRST_WITH_METADATA) return WITH_PEOPLE;
+  if (rules < FIRST_WITH_APPS) return WITH_METADATA;
+  return rules < VERSION_WITH_COMMENTS ? WITH_APPS : WITH_FLAGS;
+}
+
+function writeHead(writer: ByteWriter, state: FrozenState): void {
+  const { rules, limits: inForce, nameList, messages, clientUses, hash } = state;
+  writer.byte(oldestFormatFor(state));
   writer.whole(rules);
   limits.write(writer, inForce);
   writer.whole(nameList.length);

@@ -23,13 +23,13 @@ import { inFlightEntry } from '../state/containers/message-lists.ts';
 /** Restores accounts and their mailboxes from a snapshot. Each method reads one kind of item (`snapshot-format.ts`). */
 export class AccountBuilder {
   readonly #state: ChatState;
-  readonly #mail: MessageBuilder;
+  readonly #messages: MessageBuilder;
   /** The account whose mailbox is being filled. */
   #owner: Account | null = null;
 
-  constructor(state: ChatState, mail: MessageBuilder) {
+  constructor(state: ChatState, messages: MessageBuilder) {
     this.#state = state;
-    this.#mail = mail;
+    this.#messages = messages;
   }
 
   account(reader: ByteReader): void {
@@ -47,7 +47,7 @@ export class AccountBuilder {
   }
 
   mailbox(reader: ByteReader): void {
-    this.#owner = this.#mail.writableAccount(reader.whole());
+    this.#owner = this.#messages.writableAccount(reader.whole());
     if (this.#owner.mailbox.size > 0) throw new SnapshotError('a mailbox is in it twice');
   }
 
@@ -60,7 +60,7 @@ export class AccountBuilder {
       const id = message.read(reader);
       // Up to 0.4.1, a snapshot's mailbox could list messages that arrived after the state was frozen.
       if (id > this.#state.messages.length) continue;
-      this.#mail.place(id);
+      this.#messages.addReference(id);
       if (id <= last) throw new SnapshotError(`a mailbox is out of order at message ${id}`);
       mailbox.add(id);
       last = id;
@@ -80,16 +80,16 @@ interface PendingHeld {
 /** Restores clients and their stored results from a snapshot. Each public method but `finishClient` reads one kind of item. */
 export class ClientBuilder {
   readonly #state: ChatState;
-  readonly #mail: MessageBuilder;
+  readonly #messages: MessageBuilder;
   #client: Client | null = null;
   /** The login of the client that was read last. It is applied once it is clear whether the client is a device. */
   #login: Account | null = null;
   /** The messages of the result that was read last, until all of its items have been read. */
   #pendingHeld: PendingHeld | null = null;
 
-  constructor(state: ChatState, mail: MessageBuilder) {
+  constructor(state: ChatState, messages: MessageBuilder) {
     this.#state = state;
-    this.#mail = mail;
+    this.#messages = messages;
   }
 
   client(reader: ByteReader): void {
@@ -107,7 +107,7 @@ export class ClientBuilder {
       if (isLoggedIn) throw new SnapshotError('a client is logged in as nobody');
       unboundClients.add(client.key);
     } else {
-      const account = this.#mail.writableAccount(boundTo);
+      const account = this.#messages.writableAccount(boundTo);
       account.clients = [...account.clients, client.key];
       if (isLoggedIn) {
         client.account = account.index;
@@ -140,7 +140,7 @@ export class ClientBuilder {
     client.results.set(number, remembered);
     this.#state.hash.add(resultFact(client.key, number, remembered));
     if (account !== 0)
-      this.#pendingHeld = { client, number, owner: this.#mail.writableAccount(account), messages: [] };
+      this.#pendingHeld = { client, number, owner: this.#messages.writableAccount(account), messages: [] };
   }
 
   /** Reads IDs of the mailbox messages that the last result holds. */
@@ -149,7 +149,7 @@ export class ClientBuilder {
     const { messages, owner } = this.#pendingHeld;
     do {
       const id = message.read(reader);
-      this.#mail.place(id);
+      this.#messages.addReference(id);
       messages.push(id);
       owner.outstanding += 1;
     } while (reader.leftBytes > 0);
@@ -178,8 +178,8 @@ export class ClientBuilder {
     const { sender, recipient } = result;
     return {
       ...result,
-      sender: this.#mail.internName(sender),
-      recipient: this.#mail.internName(recipient),
+      sender: this.#messages.internName(sender),
+      recipient: this.#messages.internName(recipient),
     };
   }
 }
@@ -187,14 +187,14 @@ export class ClientBuilder {
 /** Restores connections and their in-flight messages from the items of a snapshot. */
 export class ConnectionBuilder {
   readonly #state: ChatState;
-  readonly #mail: MessageBuilder;
+  readonly #messages: MessageBuilder;
   #node: NodeId | null = null;
   #connection: Connection | null = null;
   #lastInFlight = 0;
 
-  constructor(state: ChatState, mail: MessageBuilder) {
+  constructor(state: ChatState, messages: MessageBuilder) {
     this.#state = state;
-    this.#mail = mail;
+    this.#messages = messages;
   }
 
   /** Sets the node to which the following connections belong. */
@@ -209,7 +209,7 @@ export class ConnectionBuilder {
     connection.ref = ref;
     if (connection.standing.kind === 'current') this.#linkClient(connection.standing.client, ref);
     if (connection.account !== null)
-      logIn(this.#state, this.#mail.writableAccount(connection.account), { kind: 'connection', at: ref });
+      logIn(this.#state, this.#messages.writableAccount(connection.account), { kind: 'connection', at: ref });
     const { nodes, hash } = this.#state;
     nodes.get(ref.node)?.connections.add(ref.number, connection);
     hash.add(Connection.fact(connection));
@@ -225,12 +225,12 @@ export class ConnectionBuilder {
     if (connection === null) throw new SnapshotError('a message is in flight to no connection');
     const entry = inFlightEntry.read(reader);
     const { ordinal } = entry;
-    const owner = this.#mail.writableAccount(entry.account);
+    const owner = this.#messages.writableAccount(entry.account);
     if (ordinal <= this.#lastInFlight || ordinal > connection.lastOrdinal) {
       throw new SnapshotError(`what is in flight to a connection is out of order at ${ordinal}`);
     }
     this.#lastInFlight = ordinal;
-    this.#mail.place(entry.message);
+    this.#messages.addReference(entry.message);
     connection.inFlight.add(entry);
     owner.outstanding += 1;
     this.#state.hash.add(inFlightFact(connection.ref, entry));

@@ -92,11 +92,11 @@ export class ConversationBuilder {
     const room = this.#room;
     if (room === null) throw new SnapshotError('somebody has a place in no room');
     const account = accountIndex(reader.whole());
-    const it = place.read(reader);
+    const relation = place.read(reader);
     if (room.places.has(account)) throw new SnapshotError(`account ${account} is in ${room.name} twice`);
-    room.places.set(account, it);
-    if (it.kind === 'member') this.#state.conversations.countMember(room, account, 1);
-    this.#state.hash.add(relationFact(room.index, account, it));
+    room.places.set(account, relation);
+    if (relation.kind === 'member') this.#state.conversations.countMember(room, account, 1);
+    this.#state.hash.add(relationFact(room.index, account, relation));
     this.#state.conversations.addForAccount(account, room.index);
   }
 
@@ -223,7 +223,7 @@ export class MessageBuilder {
   }
 
   /** Records that a mailbox, a connection's in-flight queue, or a client's result refers to this message. */
-  place(id: MessageId): void {
+  addReference(id: MessageId): void {
     const { firstLine } = this.#state.conversations;
     if (firstLine !== 0 && id >= firstLine) {
       this.#markWaiting(id);

@@ -104,7 +104,7 @@ class StateBuilder {
   readonly #reader = new ByteReader();
   readonly #checkRules: (version: number) => void;
   readonly #conversations: ConversationBuilder;
-  readonly #mail: MessageBuilder;
+  readonly #messages: MessageBuilder;
   readonly #accounts: AccountBuilder;
   readonly #clients: ClientBuilder;
   readonly #connections: ConnectionBuilder;
@@ -116,11 +116,11 @@ class StateBuilder {
   constructor(empty: ChatState, checkRules: (version: number) => void) {
     this.#state = empty;
     this.#conversations = new ConversationBuilder(empty);
-    this.#mail = new MessageBuilder(empty, this.#conversations);
+    this.#messages = new MessageBuilder(empty, this.#conversations);
     this.#checkRules = checkRules;
-    this.#accounts = new AccountBuilder(this.#state, this.#mail);
-    this.#clients = new ClientBuilder(this.#state, this.#mail);
-    this.#connections = new ConnectionBuilder(this.#state, this.#mail);
+    this.#accounts = new AccountBuilder(this.#state, this.#messages);
+    this.#clients = new ClientBuilder(this.#state, this.#messages);
+    this.#connections = new ConnectionBuilder(this.#state, this.#messages);
   }
 
   /** Reads the next item, from `start` to `end` (exclusive). Throws a `SnapshotError`, an `UnreadableBytesError`, or what `checkRules` throws. */
@@ -164,7 +164,7 @@ class StateBuilder {
         readPeople(this.#state, reader);
         break;
       case ITEM.records:
-        this.#mail.records(reader);
+        this.#messages.records(reader);
         break;
       case ITEM.mailbox:
         this.#accounts.mailbox(reader);
@@ -202,8 +202,8 @@ class StateBuilder {
   /** Builds the derived data that depends on all items. Yields about every millisecond. Throws a `SnapshotError` if items are missing. */
   *derive(): Generator<undefined, void> {
     if (this.#section !== LAST_SECTION) throw new SnapshotError('its end is missing');
-    this.#mail.checkReferences();
-    yield* this.#mail.countUnread();
+    this.#messages.checkReferences();
+    yield* this.#messages.countUnread();
     yield* this.#conversations.derive();
   }
 

@@ -295,9 +295,9 @@ export function markExpired(state: ChatState, at: ConnectionRef): void {
 }
 
 /** Marks a connection as having lost its client, and returns its undelivered pushed messages to the mailbox. */
-function detachConnection(state: ChatState, at: ConnectionRef, as: 'replaced' | 'forgotten'): void {
+function detachConnection(state: ChatState, at: ConnectionRef, status: 'replaced' | 'forgotten'): void {
   state.alterConnection(at, (it) => {
-    it.standing = { kind: as };
+    it.standing = { kind: status };
   });
   returnPushes(state, at);
 }

@@ -202,17 +202,24 @@ const OPERATOR = 'an operator';
 /** Adds a line without a sending account, and prompts the participants' devices to reload their unread counts. */
 export function addClearingLine(state: ChatState, index: ConversationIndex, text: string): void {
   const { conversations, presence, pendingChanges } = state;
-  const it = conversations.table.get(index);
+  const conversation = conversations.table.get(index);
   // Nobody reads a room that is still being imported, and the import resumes after its last line.
-  if (it === undefined || conversations.ended.includes(index) || (it.kind === 'room' && isBeingImported(it)))
+  if (
+    conversation === undefined ||
+    conversations.ended.includes(index) ||
+    (conversation.kind === 'room' && isBeingImported(conversation))
+  )
     return;
   const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR, about: 0, text } as const;
-  if (it.kind === 'room') addRoomLine(state, index, line);
+  if (conversation.kind === 'room') addRoomLine(state, index, line);
   else {
     addLine(state, index, line);
-    for (const { account } of [it.first, it.second]) markDevicesDirty(state, account);
+    for (const { account } of [conversation.first, conversation.second]) markDevicesDirty(state, account);
   }
-  const accounts = it.kind === 'room' ? presence.inRoom(state, index) : [it.first.account, it.second.account];
+  const accounts =
+    conversation.kind === 'room'
+      ? presence.inRoom(state, index)
+      : [conversation.first.account, conversation.second.account];
   for (const account of accounts) pendingChanges.listChanged(account);
 }
 

@@ -56,25 +56,25 @@ export function importLines(
   const { lines, limits } = conversations;
   if (!lines.isOpen(index) || imported.length === 0) return;
   const first = state.nextMessage;
-  const before = lines.lastId(index);
+  const lastBeforeImport = lines.lastId(index);
   /** Lines of this command, by their times. */
-  const newest = new Map<number, MessageId>();
+  const idsByTime = new Map<number, MessageId>();
   const pinned = [...pinsOf(state, index)];
-  for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...it } of imported) {
+  for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...others } of imported) {
     const id = state.nextMessage;
-    const about = answersMs === 0 ? 0 : (newest.get(answersMs) ?? lineAt(state, index, answersMs));
+    const about = answersMs === 0 ? 0 : (idsByTime.get(answersMs) ?? lineAt(state, index, answersMs));
     const head = {
       kind,
       conversation: index,
       sender,
       about,
-      flags: flagsOf(state, index, about, it.isComment),
+      flags: flagsOf(state, index, about, others.isComment),
     };
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
     countAsHistory(state, index, id);
     lines.add(index, id, wallTimeMs);
-    newest.set(wallTimeMs, id);
-    const reactions = it.reactions.filter(({ by }) => by.length > 0);
+    idsByTime.set(wallTimeMs, id);
+    const reactions = others.reactions.filter(({ by }) => by.length > 0);
     if (reactions.length > 0 || file !== null)
       setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions, file });
     if (isPinned) pinned.push(id);
@@ -84,7 +84,7 @@ export function importLines(
   // Each pin adds a cost to every later line, and pins never expire.
   for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, index, id);
   trimToLineLimit(state, index, limits.historyLines, 2 * imported.length);
-  skipImportedLines(state, index, before, messageId(state.messages.length));
+  skipImportedLines(state, index, lastBeforeImport, messageId(state.messages.length));
 }
 
 /**
@@ -113,10 +113,10 @@ export function appendLateLines(
   alterConversation(state, index, (it) => {
     it.lateMs = late.at(-1)?.wallTimeMs ?? it.lateMs;
   });
-  const it = state.conversations.table.get(index);
-  if (it?.kind === 'room') state.roomsWithNewLines.add(index);
-  else if (it !== undefined)
-    for (const { account } of [it.first, it.second]) markDevicesDirty(state, account);
+  const conversation = state.conversations.table.get(index);
+  if (conversation?.kind === 'room') state.roomsWithNewLines.add(index);
+  else if (conversation !== undefined)
+    for (const { account } of [conversation.first, conversation.second]) markDevicesDirty(state, account);
 }
 
 /** Removes the account from the room, and prompts its devices to reload their rooms. */
@@ -155,13 +155,14 @@ export function importedEnd({ conversations, messages }: ChatState, index: Conve
 
 /** Removes an imported conversation. A room ends at once. A direct conversation loses up to `max` lines per call, and ends with its last line. */
 export function removeImported(state: ChatState, index: ConversationIndex, max: number): void {
-  const it = state.conversations.table.get(index);
-  if (it?.kind === 'pair') {
+  const conversation = state.conversations.table.get(index);
+  if (conversation?.kind === 'pair') {
     for (const id of state.conversations.lines.of(index).after(0, max)) dropLine(state, id);
-    for (const { account } of [it.first, it.second]) state.pendingChanges.listChanged(account);
+    for (const { account } of [conversation.first, conversation.second])
+      state.pendingChanges.listChanged(account);
     return;
   }
-  const accounts = [...(it?.places.keys() ?? [])];
+  const accounts = [...(conversation?.places.keys() ?? [])];
   for (const account of accounts) revokeRelation(state, index, account);
   if (accounts.length === 0) endConversation(state, index);
 }

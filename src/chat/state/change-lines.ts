@@ -97,7 +97,7 @@ export function trimToLineLimit(
 export type Rewritten = 'edited' | 'deleted' | 'notice';
 
 /** Replaces the text of a stored line after an edit or a deletion. */
-export function rewrite(state: ChatState, id: MessageId, as: Rewritten, text: string): void {
+export function rewrite(state: ChatState, id: MessageId, newKind: Rewritten, text: string): void {
   const line = state.messages.line(id);
   const before = state.messages.factOf(id);
   if (line === undefined || before === undefined) return;
@@ -105,10 +105,10 @@ export function rewrite(state: ChatState, id: MessageId, as: Rewritten, text: st
   if (isHistory) uncountAsHistory(state, line.conversation, id);
   else uncountAsUnread(state, id);
   state.hash.remove(before);
-  state.hash.add(state.messages.rewrite({ ...line, kind: as }, textInPlace(text)));
+  state.hash.add(state.messages.rewrite({ ...line, kind: newKind }, textInPlace(text)));
   if (isHistory) countAsHistory(state, line.conversation, id);
   else countAsUnread(state, id);
-  if (as === 'deleted') dropMetadata(state, id);
+  if (newKind === 'deleted') dropMetadata(state, id);
   const { rewrites } = state.conversations;
   rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
 }

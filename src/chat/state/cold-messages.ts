@@ -7,7 +7,7 @@ import type { MessageSlab } from './message-slab.ts';
 import { offsetsWith } from './search-texts.ts';
 
 /** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
-const PAGES_OF_SLAB = 16;
+const READS_PER_SEARCH_TEXTS = 16;
 /** One shortlist covers at most this many lines, and reads about this many pages. Each takes a millisecond or two. */
 const SHORTLIST_LINES = 8_000;
 const SHORTLIST_PAGES = 128;
@@ -113,7 +113,7 @@ export class ColdMessages {
         let lines = slabs.get(slab);
         if (lines === undefined) slabs.set(slab, (lines = { count: 0, matches: null }));
         lines.count += 1;
-        if (lines.count <= PAGES_OF_SLAB) pages += 1;
+        if (lines.count <= READS_PER_SEARCH_TEXTS) pages += 1;
       }
       if (taken.length < SHORTLIST_LINES && pages <= SHORTLIST_PAGES) continue;
       downTo = id;
@@ -122,7 +122,7 @@ export class ColdMessages {
     const pending = new PendingReads();
     // Where a slab has many of these lines, scan its search texts instead of reading each line.
     for (const [{ searchTexts }, lines] of slabs) {
-      if (word === '' || lines.count < PAGES_OF_SLAB || !searchTexts) continue;
+      if (word === '' || lines.count < READS_PER_SEARCH_TEXTS || !searchTexts) continue;
       const finish = pending.add();
       searchTexts.readAll((bytes) => {
         lines.matches = offsetsWith(word, bytes);

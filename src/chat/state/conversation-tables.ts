@@ -301,34 +301,29 @@ export class ConversationTables implements ConversationScalars {
 
   /** Adds the conversation to the list that `of` returns for the account. */
   addForAccount(account: AccountIndex, conversation: ConversationIndex): void {
-    const before = this.#ofAccount.get(account);
-    if (before === undefined) return void this.#ofAccount.set(account, [conversation]);
-    this.#positions.get(account)?.set(conversation, before.length);
-    before.push(conversation);
+    const list = this.#ofAccount.get(account);
+    if (list === undefined) return void this.#ofAccount.set(account, [conversation]);
+    this.#positions.get(account)?.set(conversation, list.length);
+    list.push(conversation);
   }
 
   /** Removes the conversation from the account's list, by moving the last element into its position. */
   removeForAccount(account: AccountIndex, conversation: ConversationIndex): void {
-    const before = this.#ofAccount.get(account);
-    if (before === undefined) return;
-    if (
-      before.length > LONG_LIST &&
-      !this.#positions.has(account) &&
-      ++this.#longScans % SCANS_PER_INDEX === 0
-    )
-      this.#positions.set(account, new Map(before.map((it, position) => [it, position])));
+    const list = this.#ofAccount.get(account);
+    if (list === undefined) return;
+    if (list.length > LONG_LIST && !this.#positions.has(account) && ++this.#longScans % SCANS_PER_INDEX === 0)
+      this.#positions.set(account, new Map(list.map((it, position) => [it, position])));
     const positions = this.#positions.get(account);
-    const place =
-      positions === undefined ? before.indexOf(conversation) : (positions.get(conversation) ?? -1);
-    if (place === -1) return;
-    const last = before.pop();
+    const at = positions === undefined ? list.indexOf(conversation) : (positions.get(conversation) ?? -1);
+    if (at === -1) return;
+    const last = list.pop();
     positions?.delete(conversation);
-    if (before.length === 0) {
+    if (list.length === 0) {
       this.#ofAccount.delete(account);
       this.#positions.delete(account);
-    } else if (last !== undefined && place < before.length) {
-      before[place] = last;
-      positions?.set(last, place);
+    } else if (last !== undefined && at < list.length) {
+      list[at] = last;
+      positions?.set(last, at);
     }
   }
 

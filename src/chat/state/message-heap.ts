@@ -87,13 +87,13 @@ export class MessageHeap {
     const waste = this.#sealedBytes - this.#sealedLiveBytes;
     if (waste <= WASTE_BYTES || waste <= this.#sealedLiveBytes) return 0;
     let found = 0;
-    let least = 1;
+    let lowestLiveShare = 1;
     for (const [number, slab] of this.#slabs.entries()) {
       if (slab === undefined || number === this.#newest) continue;
-      const share = slab.liveBytes / slab.usedBytes;
-      if (share >= least) continue;
+      const liveShare = slab.liveBytes / slab.usedBytes;
+      if (liveShare >= lowestLiveShare) continue;
       found = number;
-      least = share;
+      lowestLiveShare = liveShare;
     }
     return found;
   }

@@ -161,11 +161,13 @@ export function suspendIntegrations(state: ChatState): void {
 }
 
 export function undecided({ settings, hooks, people }: ChatState): SuspendedFeatures {
-  const isOff = [...hooks.values()].filter(({ account }) => people.personOf(account).ban === RESTORED);
+  const suspendedHooks = [...hooks.values()].filter(
+    ({ account }) => people.personOf(account).ban === RESTORED,
+  );
   const wasOn = (name: string): boolean => settings.get(name)?.value === RESTORED;
   return {
     push: wasOn(PUSH),
-    webhooks: isOff.length,
+    webhooks: suspendedHooks.length,
     ...(wasOn('login') && { login: true }),
     ...(wasOn('mail') && { mail: true }),
   };
@@ -180,12 +182,12 @@ export function suspendedWarning({ push, webhooks, login, mail }: SuspendedFeatu
     [login, 'single sign-on is off', 'login'],
     [mail, 'email is off', 'mail'],
   ] as const;
-  const suspended = parts.filter(([isOpen]) => isOpen === true);
-  const isOff = suspended.map(([, what]) => what);
-  const remedies = suspended.map(([, , word]) => `npx --no conclave people ${word} on (or off)`);
-  return isOff.length === 0
+  const suspended = parts.filter(([isSuspended]) => isSuspended === true);
+  const descriptions = suspended.map(([, description]) => description);
+  const remedies = suspended.map(([, , subcommand]) => `npx --no conclave people ${subcommand} on (or off)`);
+  return descriptions.length === 0
     ? null
-    : `was restored from a backup. In case this is a rehearsal, ${joinWithAnd(isOff)}. To decide, run ${joinWithAnd(remedies)}`;
+    : `was restored from a backup. In case this is a rehearsal, ${joinWithAnd(descriptions)}. To decide, run ${joinWithAnd(remedies)}`;
 }
 
 /** Joins words as in `a, b and c`. */

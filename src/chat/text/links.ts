@@ -51,39 +51,41 @@ export function webAddressAt(text: string, start: number, open: readonly string[
   const isBare = scheme.endsWith('.');
   if (scheme === '' || (isBare && /[.-]/.test(text.charAt(start - 1)))) return null;
   const from = start + (isBare ? 0 : scheme.length);
-  const server = hostEnd(text, matchLength(USER, text, from) + from);
-  const after = server + matchLength(PORT, text, server);
-  const name = text.slice(from, after);
+  const hostEndsAt = hostEnd(text, matchLength(USER, text, from) + from);
+  const portEnd = hostEndsAt + matchLength(PORT, text, hostEndsAt);
+  const authority = text.slice(from, portEnd);
   // Only the host is validated, because the rest cannot make a URL invalid.
   // Without a scheme, the host needs two dots, as in `www.example.com`.
-  if (server === from || (isBare && !/\..*\./.test(name)) || !URL.canParse(`http://${name}`)) return null;
-  const around = text.charAt(start - 1);
-  const ends = ENCLOSING.test(around) ? [...open, around === '‘' ? '’' : around] : open;
-  const endInBrackets = /[/?#]/.test(text.charAt(after)) ? pathEnd(text, after, ends) : after;
+  if (hostEndsAt === from || (isBare && !/\..*\./.test(authority)) || !URL.canParse(`http://${authority}`))
+    return null;
+  const charBefore = text.charAt(start - 1);
+  const ends = ENCLOSING.test(charBefore) ? [...open, charBefore === '‘' ? '’' : charBefore] : open;
+  const endInBrackets = /[/?#]/.test(text.charAt(portEnd)) ? pathEnd(text, portEnd, ends) : portEnd;
   let end = endInBrackets;
-  while (end > after && TRAILING_PUNCTUATION.test(text.charAt(end - 1))) end -= 1;
+  while (end > portEnd && TRAILING_PUNCTUATION.test(text.charAt(end - 1))) end -= 1;
   return { end, endInBrackets, url: `${isBare ? 'http://' : ''}${text.slice(start, end)}` };
 }
 
 /** Returns the end of a host name such as `example.com`, or `start` if there is none. */
 function hostEnd(text: string, start: number): number {
-  const numbers = matchLength(IPV6, text, start);
-  if (numbers > 0) return start + numbers;
+  const ipv6Length = matchLength(IPV6, text, start);
+  if (ipv6Length > 0) return start + ipv6Length;
   let end = start;
   /** The start of the last label, and the end of that label's ASCII prefix. */
-  let last = start;
-  let plain = start;
+  let labelStart = start;
+  let asciiEnd = start;
   for (let char = charAt(text, end); ; char = charAt(text, end)) {
     if (char !== '.' && !HOST_CHAR.test(char)) break;
     if (end - start > MAX_HOST_LENGTH) return start;
     // The last label never mixes scripts, so `example.comを見て` ends after `com`. `bücher.de` continues.
-    if (plain === end && /[a-z0-9-]/i.test(char)) plain += 1;
+    if (asciiEnd === end && /[a-z0-9-]/i.test(char)) asciiEnd += 1;
     end += char.length;
     if (char !== '.') continue;
-    last = end;
-    plain = end;
+    labelStart = end;
+    asciiEnd = end;
   }
-  if (plain > last && plain < end && !/\p{Script=Latin}/u.test(charAt(text, plain))) end = plain;
+  if (asciiEnd > labelStart && asciiEnd < end && !/\p{Script=Latin}/u.test(charAt(text, asciiEnd)))
+    end = asciiEnd;
   while (end > start && /[.-]/.test(text.charAt(end - 1))) end -= 1;
   return end;
 }
@@ -132,11 +134,11 @@ export function mailAddressAround(text: string, sign: number, from: number): Spa
   const isCut = LOCAL_PART_CHAR.test(before) && !isUnspaced(before);
   while (start < sign && !isWordChar(text.charAt(start))) start += 1;
   const end = hostEnd(text, sign + 1);
-  const server = text.slice(sign + 1, end);
+  const domain = text.slice(sign + 1, end);
   // Not `icon@2x.png`, `git@example.com:team/tool` or `@ann@example.com`.
-  const isOther =
-    /^\dx\./.test(server) || /^(?::\S|\/)/.test(text.slice(end, end + 2)) || text.charAt(start - 1) === '@';
-  return isCut || start === sign || isOther || !/\.\p{L}{2,}$/u.test(server) ? null : { start, end };
+  const isLookalike =
+    /^\dx\./.test(domain) || /^(?::\S|\/)/.test(text.slice(end, end + 2)) || text.charAt(start - 1) === '@';
+  return isCut || start === sign || isLookalike || !/\.\p{L}{2,}$/u.test(domain) ? null : { start, end };
 }
 
 /** Groups of digits, some in brackets, separated by spaces or punctuation. */

@@ -75,8 +75,8 @@ function skipMarks(text: string, from: number, step: 1 | -1): number {
 function mayOpen(text: string, start: number, end: number): boolean {
   const edge = skipMarks(text, start, -1);
   const before = visibleBefore(text, edge);
-  const two = text.slice(Math.max(0, edge - 2), edge);
-  const isEdge = isBoundary(before) || OPENS.test(before) || /^(?:[*_~]\/|[\s([{]?["'])$/.test(two);
+  const twoBefore = text.slice(Math.max(0, edge - 2), edge);
+  const isEdge = isBoundary(before) || OPENS.test(before) || /^(?:[*_~]\/|[\s([{]?["'])$/.test(twoBefore);
   return isEdge && startsContent(text, end);
 }
 
@@ -211,8 +211,9 @@ class InlineParser {
   #close(sign: string, count: number): number {
     let left = count;
     for (;;) {
-      const fitting = left === 3 ? [1, 2, 3] : [left, 3];
-      const kinds = fitting.map((many) => sign.repeat(many)).filter((kind) => this.#open.has(kind));
+      // The lengths of the openers that these marks can close. `***` opens, and closes, both bold and italic.
+      const lengths = left === 3 ? [1, 2, 3] : [left, 3];
+      const kinds = lengths.map((length) => sign.repeat(length)).filter((kind) => this.#open.has(kind));
       if (left === 0 || kinds.length === 0) return left;
       const opener = this.#unwindTo(kinds);
       const used = opener.count === 3 && left === 3 ? 1 : Math.min(opener.count, left);
@@ -311,9 +312,9 @@ class InlineParser {
 
   #takePhone(): boolean {
     if (!/[\d+(]/.test(this.#text.charAt(this.#at))) return false;
-    const two = this.#text.slice(Math.max(0, this.#at - 2), this.#at);
+    const twoBefore = this.#text.slice(Math.max(0, this.#at - 2), this.#at);
     const before = visibleBefore(this.#text, this.#at);
-    if (isWordChar(before) || /[.,/#@=&\\_-]/.test(before) || /\d[\s:]$/.test(two)) return false;
+    if (isWordChar(before) || /[.,/#@=&\\_-]/.test(before) || /\d[\s:]$/.test(twoBefore)) return false;
     const found = phoneAt(this.#text, this.#at);
     return found !== null && this.#takeLink(found.end, `tel:${found.number}`);
   }

@@ -82,12 +82,12 @@ export class ActivityIndexer {
 /** Returns the ID just before the newest `lines` stored lines, by binary search. Returns 0 if no more than that many are stored. */
 function lastBefore({ messages }: ChatState, lines: number): number {
   if (messages.live <= lines) return 0;
-  const follow = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
+  const countAfter = (id: number): number => messages.countBetween(id + 1, messages.length + 1);
   let [low, high] = [0, messages.length - lines];
-  if (follow(high) === lines) return high;
+  if (countAfter(high) === lines) return high;
   while (high - low > 1) {
     const middle = Math.floor((low + high) / 2);
-    if (follow(middle) >= lines) low = middle;
+    if (countAfter(middle) >= lines) low = middle;
     else high = middle;
   }
   return low;

@@ -261,7 +261,7 @@ function* unreadMentions(
   room: ConversationIndex,
   chat: ChatSummary,
   isCounted: (line: Line) => boolean,
-  isAbsent = false,
+  ignoresHere = false,
 ): Generator<Pause, number> {
   if (state.conversations.table.get(room)?.kind !== 'room') return 0;
   let turns = 0;
@@ -276,7 +276,7 @@ function* unreadMentions(
     for (const id of ids) {
       const line =
         state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
-      if (line !== null && isCounted(line)) mentions += countMentions(state, account, [id], isAbsent);
+      if (line !== null && isCounted(line)) mentions += countMentions(state, account, [id], ignoresHere);
       scanned += scanCost(line?.text ?? '');
       if (scanned < LINES_PER_TURN) continue;
       scanned = 0;

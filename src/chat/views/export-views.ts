@@ -296,24 +296,27 @@ export class ExportViews {
     }
   }
 
-  #knownRoom(it: Readonly<Conversation>): KnownRoom {
-    const isRoom = it.kind === 'room';
+  #knownRoom(conversation: Readonly<Conversation>): KnownRoom {
+    const isRoom = conversation.kind === 'room';
     const { importedMs, lastMs } =
-      it.origin === ''
-        ? { importedMs: 0, lastMs: this.#state.conversations.lines.latestMs(it.index) }
-        : importedEnd(this.#state, it.index);
-    const lateMs = Math.max(it.lateMs, importedMs);
-    const isKnown = this.takesUpdates && it.origin !== '' && (lateMs > 0 || it.shownFrom === 0);
+      conversation.origin === ''
+        ? { importedMs: 0, lastMs: this.#state.conversations.lines.latestMs(conversation.index) }
+        : importedEnd(this.#state, conversation.index);
+    const lateMs = Math.max(conversation.lateMs, importedMs);
+    const hasLateMs =
+      this.takesUpdates && conversation.origin !== '' && (lateMs > 0 || conversation.shownFrom === 0);
     return {
-      ...(isKnown && { lateMs }),
-      ...(isRoom && it.displayName !== '' && { displayName: it.displayName }),
-      name: isRoom ? it.name : '',
-      lines: this.linesIn(it.index),
+      ...(hasLateMs && { lateMs }),
+      ...(isRoom && conversation.displayName !== '' && { displayName: conversation.displayName }),
+      name: isRoom ? conversation.name : '',
+      lines: this.linesIn(conversation.index),
       lastMs,
       broughtMs: importedMs,
-      isComing: isRoom && isBeingImported(it),
-      origin: it.origin,
-      ...(isRoom && it.origin !== '' && it.talk === null && { access: this.#accessTo(it) }),
+      isComing: isRoom && isBeingImported(conversation),
+      origin: conversation.origin,
+      ...(isRoom &&
+        conversation.origin !== '' &&
+        conversation.talk === null && { access: this.#accessTo(conversation) }),
     };
   }
 

@@ -9,7 +9,7 @@ const HOURS_A_DAY = 24;
 const GROWTH_DAYS = 3;
 /** The assumed size of a line of about 90 characters, used while there are too few lines to measure. */
 const USUAL_LINE_BYTES = 210;
-/** The same for its entry in the index, which is all that counts once its text is exempt. */
+/** The assumed size of a line's index entry. From version 6 of the rules on, only this counts against the memory limit, and the text is exempt. */
 const USUAL_INDEX_BYTES = 24;
 const ENOUGH_LINES = 1_000;
 /** The most lines counted in conversations that are at their limit. */
@@ -38,13 +38,13 @@ export function historyStats(state: ChatState): HistoryStats {
   const { historyDays, historyLines } = conversations.limits;
   const nowHour = Math.floor(state.atMs / HOUR_MS);
   /** The first message that is younger than this many days. */
-  const firstOfLast = (days: number): number =>
+  const firstMessageWithin = (days: number): number =>
     conversations.hours.find(({ hour }) => hour > nowHour - days * HOURS_A_DAY)?.first ?? messages.length + 1;
   const added = Array.from({ length: GROWTH_DAYS }, (_, day) =>
-    messages.countBetween(firstOfLast(day + 1), firstOfLast(day)),
+    messages.countBetween(firstMessageWithin(day + 1), firstMessageWithin(day)),
   );
   const isOldEnough = (conversations.hours[0]?.hour ?? nowHour) <= nowHour - GROWTH_DAYS * HOURS_A_DAY;
-  const yesterday = firstOfLast(1);
+  const firstOfLastDay = firstMessageWithin(1);
   let fullConversations = 0;
   // In a full conversation, each line added in the last day displaced an old one.
   let displaced = 0;
@@ -52,9 +52,9 @@ export function historyStats(state: ChatState): HistoryStats {
     const index = conversationIndex(at);
     if (conversations.lines.size(index) < historyLines) continue;
     fullConversations += 1;
-    displaced += conversations.lines.of(index).after(yesterday - 1, MAX_COUNTED - displaced).length;
+    displaced += conversations.lines.of(index).after(firstOfLastDay - 1, MAX_COUNTED - displaced).length;
   }
-  const expiring = messages.countBetween(conversations.forgottenTo + 1, firstOfLast(historyDays - 1));
+  const expiring = messages.countBetween(conversations.forgottenTo + 1, firstMessageWithin(historyDays - 1));
   const space = spaceLeft(state);
   return {
     lines: conversations.history.messages,
@@ -67,7 +67,10 @@ export function historyStats(state: ChatState): HistoryStats {
   };
 }
 
-/** Mirrors `exceededLimit` in retention.ts. Space for less than 0.1% more lines counts as none, because a full chat hovers just below its limit. */
+/**
+ * Estimates how many more lines fit below each threshold at which history is trimmed (`exceededLimit` in state/retention.ts), and returns the lowest.
+ * Space for less than 0.1% more lines counts as none, because a full chat hovers just below its limit.
+ */
 function spaceLeft(state: ChatState): Pick<HistoryStats, 'linesLeft' | 'limitedBy'> {
   const { limits, messages, exemptBytes } = state;
   const { messages: lines, bytes } = state.conversations.history;

@@ -327,7 +327,7 @@ export function* threadOf(
   const first = viewer === null ? null : visibleLine(viewer, message);
   if (index === undefined || first === null) return null;
   const lines: Line[] = after < message ? [first] : [];
-  const belongs = new ThreadMembership(state, message);
+  const membership = new ThreadMembership(state, message);
   let at = Math.max(after, message);
   for (let scanned = 0; scanned < MAX_SCANNED; scanned += LINES_PER_TURN) {
     const ids = state.conversations.lines.of(index).after(at, LINES_PER_TURN);
@@ -335,12 +335,12 @@ export function* threadOf(
     if (viewer === null) return null;
     for (const id of ids) {
       // Following a long chain of replies up to its start may take several turns.
-      while (!belongs.resolve(id)) {
+      while (!membership.resolve(id)) {
         yield;
         viewer = viewerNow();
         if (viewer === null) return null;
       }
-      const line = belongs.has(id) && viewer !== null ? visibleLine(viewer, id) : null;
+      const line = membership.has(id) && viewer !== null ? visibleLine(viewer, id) : null;
       if (line !== null) lines.push(line);
       at = id;
       if (lines.length === MAX_LINES) return { lines, upTo: at };

@@ -140,8 +140,8 @@ export class PeopleViews {
           accounts.get(maker) !== undefined &&
           memberOf(room, maker) !== null &&
           people.personOf(maker).ban === null;
-        const member = isCreatorPresent ? 'member' : 'nobody-there';
-        const madeBy = maker === 0 ? 'operator' : member;
+        const madeByIfUser = isCreatorPresent ? 'member' : 'nobody-there';
+        const madeBy = maker === 0 ? 'operator' : madeByIfUser;
         const { ban } = people.personOf(hook.account);
         return [{ ...hookSummary(this.#state, hook), room: room.name, madeBy, ...(ban !== null && { ban }) }];
       })
@@ -219,8 +219,8 @@ export class PeopleViews {
   #summary({ index, name, passwordHash, mailbox, outstanding, session, devices }: Readonly<Account>) {
     const { accounts, people, presence, subscriptionsOf, pictures, activityMarks } = this.#state;
     const person = people.personOf(index);
-    const given = person.chooseUntilMs === null ? 'own' : 'to-choose';
-    const password = passwordHash === null ? 'none' : given;
+    const passwordIfSet = person.chooseUntilMs === null ? 'own' : 'to-choose';
+    const password = passwordHash === null ? 'none' : passwordIfSet;
     return {
       ...person,
       name,

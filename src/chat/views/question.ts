@@ -108,14 +108,16 @@ export const namesAnswer = (
     ? { lines: [], words: `${what}: ${names.length === 0 ? 'nobody' : names.join(', ')}` }
     : { lines: names, words: counted(names.length, 'name') };
 
-/** Formats lines of conversations, with all fields for programs. With `where`, lines for people name their conversation. */
+/** Formats lines of conversations, with all fields for programs. With `withConversation`, lines for people name their conversation. */
 export const linesFor = (
   { reader, readable, wantsFlags }: Pick<QuestionContext, 'reader' | 'readable' | 'wantsFlags'>,
   lines: readonly Line[],
-  where: boolean,
+  withConversation: boolean,
 ): Iterable<string> =>
   formatLazily(lines, (line) =>
-    reader === 'person' ? historyLine(readable(line), where) : fieldsOf(readable(line), wantsFlags),
+    reader === 'person'
+      ? historyLine(readable(line), withConversation)
+      : fieldsOf(readable(line), wantsFlags),
   );
 
 /** Formats each line only when it is about to be written. */

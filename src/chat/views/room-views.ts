@@ -79,6 +79,7 @@ export function roomNamesOf({ conversations }: ChatState, account: AccountIndex)
 export function roomFor(state: ChatState, account: AccountIndex, name: string): RoomSummary | null {
   const room = roomNamed(state, name);
   const summary = room === null ? null : summaryFor(state, room, account);
+  // `talk` is a getter of the summary's class, which a spread does not copy.
   return summary === null ? null : { ...summary, talk: summary.talk };
 }
 
@@ -272,7 +273,7 @@ const MAX_NAMES = 5;
 /** The most lines scanned by default. */
 const MAX_SCANNED = 1_000;
 /** How many of the newest lines are scanned if no range is given. */
-const NEWEST = 100;
+const NEWEST_LINES = 100;
 
 /** The reactions to a message, as the account sees them; null if it does not see the message. */
 export function reactionsTo(
@@ -303,7 +304,7 @@ export function reactionsIn(
   const ids =
     between === null
       ? lines
-          .before(Infinity, NEWEST)
+          .before(Infinity, NEWEST_LINES)
           .filter((id) => id >= from)
           .toReversed()
           .slice(0, scanBudget)

@@ -54,7 +54,7 @@ interface CachedCount {
   /** `more` means that the scan stopped early, so there may be unread texts older than the last of `texts`. */
   readonly below: 'more' | 'nothing';
   /** The account's own last text. While it exists, nothing below it is unread. 0 if the scan stopped at the read mark or at `MAX_UNREAD_COUNT`. */
-  readonly answer: MessageId | 0;
+  readonly ownLastText: MessageId | 0;
 }
 
 /**
@@ -67,8 +67,8 @@ export class UnreadTexts {
   readonly #capacity: number;
   #size = 0;
 
-  constructor(most = MAX_CACHED) {
-    this.#capacity = most;
+  constructor(capacity = MAX_CACHED) {
+    this.#capacity = capacity;
   }
 
   /**
@@ -84,11 +84,11 @@ export class UnreadTexts {
     if (before !== undefined && isSame(before.inputs, inputs)) return before.unread;
     // A scan for another unread mark cannot be reused.
     const known = before?.inputs.unreadFrom === marks.unreadFrom ? before : undefined;
-    const { unread: texts, ...counted } = count(viewer, marks, known);
+    const { unread: texts, ...counted } = scanUnread(viewer, marks, known);
     const unread = {
       texts: texts.length,
       mentions: inputs.hasMentions ? countMentions(state, account, texts) : 0,
-      last: lastSeen(viewer, before),
+      last: lastVisible(viewer, before),
     };
     ofAccount.set(conversation.index, { ...counted, inputs, blocks, unread });
     if (cached === undefined) this.#size += 1;
@@ -100,10 +100,10 @@ export class UnreadTexts {
     const known = this.#cache.get(account) ?? new Map<ConversationIndex, CachedCount>();
     this.#cache.delete(account);
     this.#cache.set(account, known);
-    for (const [oldest, its] of this.#cache) {
+    for (const [oldest, counts] of this.#cache) {
       if (this.#size < this.#capacity) break;
-      this.#size -= its.size;
-      its.clear();
+      this.#size -= counts.size;
+      counts.clear();
       if (oldest !== account) this.#cache.delete(oldest);
     }
     return known;
@@ -138,20 +138,21 @@ const isSame = (one: CountInputs, other: CountInputs): boolean =>
   one.muted === other.muted &&
   one.hasMentions === other.hasMentions;
 
-const isReusable = ({ blocks, answer }: CachedCount, viewer: Viewer): boolean =>
-  blocks === viewer.blocks && (answer === 0 || viewer.state.messages.has(answer));
+const isReusable = ({ blocks, ownLastText }: CachedCount, viewer: Viewer): boolean =>
+  blocks === viewer.blocks && (ownLastText === 0 || viewer.state.messages.has(ownLastText));
 
 /** Scans from the newest line down to the first one that is read, or until `MAX_UNREAD_COUNT` is reached. Reuses the previous scan, `before`. */
-function count(
+function scanUnread(
   viewer: Viewer,
   { readUpTo: mark, unreadFrom }: Marks,
   before: CachedCount | undefined,
-): Pick<CachedCount, 'upTo' | 'texts' | 'below' | 'answer'> & { readonly unread: readonly MessageId[] } {
+): Pick<CachedCount, 'upTo' | 'texts' | 'below' | 'ownLastText'> & { readonly unread: readonly MessageId[] } {
   const { state, conversation, account } = viewer;
   const readUpTo = unreadFrom === 0 ? mark : unreadFrom - 1;
+  // `texts` is cached for the next scan. `unread` is the part of it whose text the viewer can see now.
   const texts: MessageId[] = [];
   const unread: MessageId[] = [];
-  let answer: MessageId | 0 = 0;
+  let ownLastText: MessageId | 0 = 0;
   const take = (id: MessageId, head: LineHead): void => {
     texts.push(id);
     if (seesText(viewer, id, head)) unread.push(id);
@@ -160,11 +161,11 @@ function count(
   const scan = (from: number, downTo: number): CachedCount['below'] => {
     for (const id of linesBelow(viewer, from, Math.max(downTo, readUpTo))) {
       const head = state.messages.lineHead(id);
-      if (head === undefined || !isWritten(head)) continue;
+      if (head === undefined || !isTextOrDeleted(head)) continue;
       if (head.sender === account) {
         // Writing counts as reading. Replying does not: the author may have seen only the thread.
         if (unreadFrom !== 0 || head.about !== 0) continue;
-        answer = id;
+        ownLastText = id;
         return 'nothing';
       }
       // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
@@ -184,28 +185,28 @@ function count(
     }
     const lowest = before.texts.at(-1) ?? 0;
     if (unread.length < MAX_UNREAD_COUNT) {
-      answer = before.answer;
+      ownLastText = before.ownLastText;
       below = before.below === 'more' ? scan(lowest, 0) : 'nothing';
     }
   }
   const upTo = state.conversations.lines.lastId(conversation.index);
-  return { upTo, texts, below, answer, unread };
+  return { upTo, texts, below, ownLastText, unread };
 }
 
 /** Returns the newest line that the viewer can see, or 0. */
-function lastSeen(viewer: Viewer, before: CachedCount | undefined): MessageId | 0 {
-  const isSeen = (id: MessageId): boolean => {
+function lastVisible(viewer: Viewer, before: CachedCount | undefined): MessageId | 0 {
+  const isVisible = (id: MessageId): boolean => {
     const head = viewer.state.messages.lineHead(id);
     return head !== undefined && sees(viewer, id, head);
   };
-  for (const id of linesBelow(viewer, Infinity, before?.upTo ?? 0)) if (isSeen(id)) return id;
+  for (const id of linesBelow(viewer, Infinity, before?.upTo ?? 0)) if (isVisible(id)) return id;
   // Messages may have been removed since.
   if (before !== undefined)
-    for (const id of linesBelow(viewer, before.unread.last + 1, 0)) if (isSeen(id)) return id;
+    for (const id of linesBelow(viewer, before.unread.last + 1, 0)) if (isVisible(id)) return id;
   return 0;
 }
 
-const isWritten = ({ kind }: LineHead): boolean => isText(kind) || kind === 'deleted';
+const isTextOrDeleted = ({ kind }: LineHead): boolean => isText(kind) || kind === 'deleted';
 
 /** The conversation's lines below one ID and above another, descending. */
 function* linesBelow({ state, conversation }: Viewer, from: number, downTo: number): Generator<MessageId> {
@@ -224,13 +225,13 @@ function* linesBelow({ state, conversation }: Viewer, from: number, downTo: numb
 
 /**
  * Counts the texts that mention the account by name or `@all`, or reply to its messages. Computed from the texts, never stored.
- * @param isAbsent whether the count is for an email or a push notification, which leave out `@here`.
+ * @param ignoresHere whether to leave out `@here`, as emails and push notifications do.
  */
 export function countMentions(
   state: ChatState,
   account: AccountIndex,
   texts: readonly MessageId[],
-  isAbsent = false,
+  ignoresHere = false,
 ): number {
   const { accounts, people, messages } = state;
   const name = accounts.get(account)?.name;
@@ -244,7 +245,7 @@ export function countMentions(
     // Most replies are at most two steps from the start of their thread.
     const isReply =
       parentLine?.sender === account && !muted.some((it) => it === line.about || it === parentLine.about);
-    return isReply || isMentionedIn(isAbsent ? withoutHere(line.text) : line.text);
+    return isReply || isMentionedIn(ignoresHere ? withoutHere(line.text) : line.text);
   };
   return texts.filter(countsAsMention).length;
 }

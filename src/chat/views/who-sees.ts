@@ -79,8 +79,8 @@ export function viewerIn(
   return conversation === undefined ? null : viewerOf(state, edits, account, conversation);
 }
 
-/** `taken-back` means that the message was edited while its author was blocked, so it appears as deleted. */
-type Visibility = 'whole' | 'taken-back' | 'unseen';
+/** `hidden-by-edit` means that the message was edited while its author was blocked, so it appears as deleted. */
+type Visibility = 'whole' | 'hidden-by-edit' | 'unseen';
 
 /** Returns how much the viewer sees of a message's current text. */
 function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex): Visibility {
@@ -89,7 +89,7 @@ function visibilityOf(viewer: Viewer, message: MessageId, sender: AccountIndex):
   // Without blocks, the time of an edit does not matter. That is the usual case.
   if (blocksAgainst(blocks, sender).length === 0) return 'whole';
   const lastEdit = lastEditOf(viewer, message);
-  return lastEdit !== 0 && isHidden(blocks, sender, lastEdit) ? 'taken-back' : 'whole';
+  return lastEdit !== 0 && isHidden(blocks, sender, lastEdit) ? 'hidden-by-edit' : 'whole';
 }
 
 /** Returns the line of a message's last edit, or 0 if it is unedited. The message's metadata has it, except for edits under versions 2 and 3 of the rules. */

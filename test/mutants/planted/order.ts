@@ -77,7 +77,7 @@ export const orderBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'An import that goes on after it broke off brings some lines again.',
     file: 'src/chat/commands/import-batch.ts',
-    find: '    if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))\n      return imported(state, origin, lastMs, []);\n',
+    find: '    if (lastMs !== after || (lines.length > 0 && lastMs !== importedMs))\n      return batchDecision(state, origin, lastMs, []);\n',
     replace: '',
     heldBy: 'test/chat/commands/bring.test.ts',
   },

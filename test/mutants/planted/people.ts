@@ -21,7 +21,7 @@ export const peopleBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A deleted account stays forever in the rooms that the first command did not leave.',
     file: 'src/chat/decide/departures.ts',
-    find: "return [...changes, { kind: 'begin-departure', account: who.index, name: who.name }];",
+    find: "return [...changes, { kind: 'begin-departure', account: deleted.index, name: deleted.name }];",
     replace: 'return changes;',
   },
   {
