@@ -25,6 +25,7 @@ const rejectingNameAll =
 /** Runs an order, which is an administrative command from a cluster operator, such as adding or banning a user. */
 export const admin = internalCommand('operate', {
   code: 29,
+  /** `by` is the operator's name, for the audit log. */
   fields: { by: text, order },
   by: 'node',
   since: 6,

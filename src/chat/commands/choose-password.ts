@@ -21,7 +21,9 @@ export const choosePassword = internalCommand('choose-password', {
     if (person.ban !== null) return refuse('banned', person.ban);
     // The password is not one-time, so the line was a normal login with `|` in its password. The node must check it again.
     if (person.chooseUntilMs === null) return changeNothing({ kind: 'check-again' });
+    // `chooseUntilMs` is when the one-time password expires.
     if (person.chooseUntilMs < state.atMs) return refuse('password-lapsed', account.name);
+    // The refusal `rests` asks the user to sign in through the provider again.
     if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
     return {
       result: { kind: 'logged-in', name: account.name },

@@ -13,6 +13,7 @@ export const delivered = internalCommand('delivered', {
   decide(_state, from, { upTo }) {
     const first = from.connection?.inFlight.first;
     if (first === undefined || first.ordinal > upTo) return changeNothing({ kind: 'noted' });
+    // Selects the messages by how they were sent: `collect` is those fetched from the mailbox, and `either` includes pushed ones.
     const by = from.client === undefined ? 'either' : 'collect';
     return { result: { kind: 'noted' }, changes: [{ kind: 'deliver', at: from.at, upTo, by }] };
   },

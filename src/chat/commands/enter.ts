@@ -4,7 +4,7 @@ import { digest, text } from '../declare/field.ts';
 import { fault, firstField } from '../declare/line.ts';
 import { accountWithId } from '../state/people.ts';
 
-/** Logs in with a one-time login code (see `createLoginCode`). Like every login, it invalidates the code. */
+/** Logs in with a one-time login code, which is stored as the user's `pass`. `key` is the code's digest. Like every login, it invalidates the code. */
 export const enter = command('enter', {
   code: 31,
   fields: { id: text, key: digest },

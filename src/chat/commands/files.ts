@@ -37,7 +37,7 @@ export const files = command('files', {
       if (refusal !== null) return refusal;
     }
     const { result, changes } = firstLine(state, by, to, first.text);
-    // The first change adds the first line. It is the template for the line of each file.
+    // The first change adds the first line, to a room (`say`) or as a direct message (`tell`). It is the template for the line of each file.
     const [sent] = changes;
     if (sent?.kind !== 'say' && sent?.kind !== 'tell') return changeNothing(result);
     const recipient = sent.kind === 'tell' ? state.accounts.get(sent.to) : undefined;

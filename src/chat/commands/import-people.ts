@@ -19,6 +19,7 @@ const importedUser = group('newcomer', {
   mail: text,
   /** The hash of a one-time password, which the user replaces at the first login. */
   passwordHash: text,
+  /** How long the one-time password is valid. */
   forMs: whole,
 });
 
@@ -28,6 +29,7 @@ const importedUser = group('newcomer', {
  */
 export const importPeople = internalCommand('bring-people', {
   code: 82,
+  /** `by` names the operator, and `from` the export, for the audit log. */
   fields: { by: text, from: text, people: list(importedUser) },
   by: 'node',
   since: 5,

@@ -16,6 +16,7 @@ export const invite = command('invite', {
   decide(state, by, { room: roomName, name }) {
     const room = roomOfMember(state, by, roomName);
     if ('result' in room) return room;
+    // The participants of a group conversation (`talk`) are fixed.
     if (room.talk !== null) return refuse('talk-stays', room.name);
     const person = findAccount(state, name);
     if (person === undefined) return refuse('no-person', name);
@@ -35,6 +36,7 @@ export const invite = command('invite', {
       to: person.index,
       line: { kind: 'invitation', sender: by.index, from: by.name, about: 0, text: room.name },
     };
+    // From version 6 of the rules on, an invitation records who sent it.
     const invited = {
       kind: 'invited',
       ...(state.rules >= VERSION_WITH_COMMENTS && { by: by.index }),

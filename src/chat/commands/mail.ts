@@ -101,7 +101,7 @@ export const renewPassword = internalCommand('renew-password', {
     if (bot !== null) return bot;
     const person = state.people.personOf(index);
     if (person.ban !== null) return refuse('banned', person.ban);
-    // A password would keep working after the provider has revoked the user's access.
+    // Refuses users with a single sign-on identity (`company`). A password would keep working after the provider has revoked the user's access.
     if (person.company !== '') return refuse('rests', providerOf(state)?.name ?? 'your company');
     return {
       result: { kind: 'logged-in', name: account.name },

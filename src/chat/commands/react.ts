@@ -9,7 +9,7 @@ const MAX_KINDS = 20;
 /** The most reactions to one message, over all users and emoji. */
 const MAX_REACTIONS = 1_000;
 
-/** Adds a reaction to a message. Idempotent. */
+/** Adds a reaction to a message's metadata (its `margin`). Idempotent. */
 export const react = command('react', {
   code: 42,
   fields: { message, emoji: text },

@@ -30,7 +30,7 @@ interface VerifiedIdentity {
   readonly displayName: string;
 }
 
-/** Logs in by single sign-on. Links the identity to an existing account, or creates one. */
+/** Logs in by single sign-on. Links the identity (`company`, a digest of the user's ID at the provider) to an existing account, or creates one. */
 export const ssoLogin = command('vouch', {
   code: 77,
   fields: { company: digest, mail: text, name: text, displayName: text },
@@ -78,6 +78,7 @@ function personByMail({ people }: ChatState, mail: string): Person | undefined {
   return others.length === 0 ? only : undefined;
 }
 
+/** Logs in to an existing account, and links the identity to it. */
 function logInAs(
   state: ChatState,
   from: CommandSource,
@@ -116,6 +117,7 @@ function logInAs(
   };
 }
 
+/** Creates an account without a password for a new identity, and logs in. */
 function create(
   state: ChatState,
   from: CommandSource,

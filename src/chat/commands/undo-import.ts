@@ -15,6 +15,7 @@ const MAX_LINES = 1_000;
  */
 export const undoImport = internalCommand('unbring', {
   code: 85,
+  /** `by` names the operator, and `from` the export, for the audit log. `origins` are the conversations' IDs in the export. */
   fields: { by: text, from: text, origins: list(text) },
   by: 'node',
   since: 5,

@@ -2,7 +2,7 @@ import { command, done } from '../decide/command.ts';
 import { message, text } from '../declare/field.ts';
 import { findVisibleMessage } from './subject.ts';
 
-/** Removes the caller's own emoji. Does nothing if there is none. */
+/** Removes the caller's reaction from a message's metadata (its `margin`). Does nothing if there is none. */
 export const unreact = command('unreact', {
   code: 43,
   fields: { message, emoji: text },

@@ -65,6 +65,7 @@ export function enforceQuotas<Action extends string>(
 ): Decision<Action> {
   for (const change of decision.changes) {
     let refusal: Decision<never> | null = null;
+    // `tell` sends a direct message, and `found-room` creates a room.
     if (change.kind === 'tell') refusal = checkMailQuota(state, login, change.to);
     else if (change.kind === 'found-room') refusal = checkRoomQuota(state, login, change.room.name);
     if (refusal !== null) return refusal;
@@ -107,7 +108,7 @@ export function checkRoomQuota(
     : null;
 }
 
-/** Group conversations have their own limits, which are this multiple of the limits for rooms. */
+/** Group conversations ("talks") have their own limits, which are this multiple of the limits for rooms. */
 export const GROUPS_PER_ROOM = 10;
 
 /**
@@ -131,6 +132,7 @@ export function checkGroupQuota(
 /** One account's quota of a resource, of which `left` out of `limit` is still free. */
 const quota = (left: number, limit: number, factor: number): number => (factor * left * left) / limit;
 
+/** Whether an account has used up its quota. Its first message or room is always allowed. */
 const isOver = (taken: number, quota: number): boolean => taken > 0 && taken >= quota;
 
 /** Adds a step that removes a bounded amount of old history to the decision, if any is due. */

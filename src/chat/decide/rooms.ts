@@ -14,7 +14,7 @@ import { GROUPS_PER_ROOM, refuseIfFull } from './limits.ts';
 
 /*
  * Helpers that the rules of several room commands share. A room's `places` map holds each account's membership: member, invited, removed (`barred`)
- * or banned. A helper that returns a value or a `Decision` returns the latter as a refusal.
+ * or banned. A room with `talk` set is a group conversation. A helper that returns a value or a `Decision` returns the latter as a refusal.
  */
 
 type ReadonlyAccount = Readonly<Account>;
@@ -70,6 +70,8 @@ export const addMember = (
 /**
  * The changes for a member who leaves. That member also receives the line about it. If the owner leaves, the room passes to its longest-standing
  * operator, or else to its longest-standing member. If only webhook bots remain, they are deleted, and so is the room.
+ * @param membership the account's record afterwards, such as a ban; null for none.
+ * @param by the name of whoever removed the member; null if they left by themselves.
  */
 export function leaveChanges(
   state: ChatState,
@@ -218,7 +220,10 @@ export function refuseIfTooManyRooms(
   return refuse(of === 'rooms' ? 'too-many-rooms-of-yours' : 'too-many-talks-of-yours', room, limit);
 }
 
-/** A successful decision of a room command. Its result holds the ID and time of the line that the changes add, if they add one. */
+/**
+ * A successful decision of a room command. Its result holds the ID and time of the line that the changes add, if they add one. `latestMs` is the time
+ * of the conversation's previous line. `subject` and `name` fill the reply template, and are usually the room and a user.
+ */
 export function doneInRoom<const Action extends string>(
   state: ChatState,
   latestMs: number,

@@ -85,6 +85,7 @@ export function decideOrder(
   const outcome = decide(state, order, from, by);
   if ('result' in outcome) return outcome;
   const { subject, changes, note = '', count = 0 } = outcome;
+  // `deed` is the stored name of an audit entry.
   const number = state.people.deedsEver + 1;
   const deed = { number, atMs: wallTimeNow(state), by, what: order.kind, subject, note };
   return { result: { kind: 'ordered', subject, count }, changes: [...changes, { kind: 'note-deed', deed }] };

@@ -94,6 +94,7 @@ interface OrderDeclaration<F extends Codecs, Path extends string, G extends Orde
 
   /** The version of the rules that introduced the order. Defaults to `FIRST_SINCE`. Operators are not offered the order before that version is released. */
   readonly since?: number;
+  /** The HTTP method of the order's route. */
   readonly method: 'POST' | 'DELETE';
   /** The HTTP route. */
   readonly path: Path;

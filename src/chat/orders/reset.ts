@@ -10,7 +10,7 @@ export const reset = order('reset', {
     const bot = refuseHookBot(state, account);
     if (bot !== null) return bot;
     const before = state.people.personOf(account.index);
-    // The operator has verified the user, which counts as a fresh single sign-on.
+    // The operator has verified the user, which counts as a fresh single sign-on. `company` is the identity for that, and `companyMs` its time.
     const companyMs = before.company === '' ? 0 : state.atMs;
     const person = { ...before, companyMs, chooseUntilMs: state.atMs + forMs };
     return {

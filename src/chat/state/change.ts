@@ -316,6 +316,7 @@ const CHANGES = {
   'note-deed': ({ people }: ChatState, it: Has<{ deed: AuditEntry }>) => people.appendAudit(it.deed),
 } as const;
 
+/** The fields of a change, besides its kind. */
 type Has<Fields> = Readonly<Fields>;
 type Changes = typeof CHANGES;
 type FieldsOf<Apply> = Apply extends (state: ChatState, it: infer Fields) => void ? Fields : never;

@@ -34,6 +34,7 @@ type LimitKind = 'messages' | 'bytes';
 /** Whether there is history to remove. */
 export const needsTrimming = (state: ChatState): boolean => {
   const { ended, thinningFrom, forgottenTo, firstLine } = state.conversations;
+  // Before version 2 of the rules, there is no history.
   if (firstLine === 0) return false;
   return (
     ended.length > 0 ||
@@ -96,6 +97,7 @@ const isNearByteLimit = ({ limitedBytes, limits }: ChatState): boolean =>
 function trimFloodedConversation(state: ChatState, exceeded: LimitKind, maxDrops: number): number {
   const { people, conversations, messages } = state;
   const latest = messageId(messages.length);
+  // This applies from version 3 of the rules on, which sets `countedFrom`.
   const index = people.countedFrom === 0 ? undefined : messages.lineHead(latest)?.conversation;
   if (index === undefined || !conversations.history.isAboveAverage(index, exceeded)) return 0;
   let drops = 0;
@@ -162,7 +164,7 @@ function drainEndedConversation(state: ChatState): void {
   for (const id of lines) dropLine(state, id);
 }
 
-/** Shortens the conversations that exceed the line limit after it was lowered. */
+/** Shortens the conversations that exceed the line limit after it was lowered. `thinningFrom` is the next conversation to check, or 0 when done. */
 function enforceLineLimit(state: ChatState): void {
   const { conversations } = state;
   for (let scanned = 0; scanned < MAX_SCANNED && conversations.thinningFrom !== 0; scanned++) {

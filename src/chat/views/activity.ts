@@ -16,7 +16,7 @@ import { visibleLine, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 const LINES_PER_TURN = 50;
 /** After this many lines, the scan stops and returns a cursor to continue from. */
 const MAX_SCANNED = 100_000;
-/** A scan that stops early continues to a multiple of this, because the last candidate may be a message that the account must not know of. */
+/** A scan that stops early continues down to a multiple of this ID. An exact cursor could reveal the ID of a message that is hidden from the account. */
 const CURSOR_STEP = 1_024;
 const MAX_LINES = 50;
 /** Replies that are listed with each thread, and how many are checked to find them. */

@@ -197,7 +197,10 @@ export class ConversationViews {
     return it === undefined ? null : summaryOf(this.#state, this.#caches, account, it);
   }
 
-  /** Like `chat`, but it also counts mentions before the newest 100 unread texts, and for `unseen` those in comments, and no `@here`. Yields about every millisecond. */
+  /**
+   * Like `chat`, but also counts the mentions before the newest 100 unread texts. Yields about every millisecond.
+   * @param counts `unseen` is for email reminders. It adds mentions in comments, and leaves out `@here` and messages that were marked as unread again.
+   */
   *fullChat(
     account: AccountIndex,
     conversation: ConversationIndex,

@@ -239,6 +239,7 @@ export class ExportViews {
     return this.#state.rules >= VERSION_WITH_IMPORTS;
   }
 
+  /** Whether a repeated import can revoke rights and append late lines. */
   get takesUpdates(): boolean {
     return this.#state.rules >= VERSION_WITH_IMPORT_UPDATES;
   }

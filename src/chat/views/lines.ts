@@ -137,6 +137,7 @@ const OWN_ROLE = {
 const OWN_RANK = { operator: ', you are an operator', banned: ', you are banned' } as const;
 const WRITERS = { all: '', operators: ', only operators write', nobody: ', archived' } as const;
 
+/** Formats an entry of the list of rooms, for a program or a person. */
 export const roomLine = (it: RoomSummary, reader: 'program' | 'person'): string => {
   const { name, entry, members, shows, role, rank, topic, writes, topics, speaks } = it;
   const rankField = rank === null ? '' : `;rank=${rank}`;
@@ -150,6 +151,7 @@ export const roomLine = (it: RoomSummary, reader: 'program' | 'person'): string 
   return `[${withDisplayName(name, it.displayName)} ${words}${topic === '' ? '' : `: ${singleLineText(topic)}`}]`;
 };
 
+/** Formats an entry of a room's list of members, for a program or a person. */
 export const memberLine = (it: MemberSummary, reader: 'program' | 'person'): string => {
   const { name, role, isOperator, speaks, isOnline, displayName } = it;
   if (reader === 'person') {
