@@ -36,6 +36,8 @@ export class LeaderDuties<Result> {
   /** Null until a leader can accept commands. It may still be loading a snapshot, or scanning its log. */
   #intake: LeaderIntake | null = null;
   #logEnd: LogEndSessions | null = null;
+  /** Each node's latest incarnation request that arrived while `#intake` was null. Its sender would repeat it only after an election timeout. */
+  readonly #earlyRequests = new Map<NodeId, IncarnationPayload>();
   #lagging: readonly NodeId[] = [];
   #proposalRefusal: ProposalRefusal | null = null;
   #changeRefusal: ChangeRefusal | null = null;
@@ -90,6 +92,7 @@ export class LeaderDuties<Result> {
     this.#lagging = [];
     this.#intake = null;
     this.#logEnd = null;
+    this.#earlyRequests.clear();
     this.#ticksUnready = 0;
     if (this.#parts.core.role !== 'leader') return;
     this.#policy = new MembershipPolicy(this.#parts.settings.electionTicks);
@@ -140,7 +143,10 @@ export class LeaderDuties<Result> {
   }
 
   onIncarnationRequest(from: NodeId, payload: IncarnationPayload): void {
-    if (!this.#isDiskFull) this.#readyIntake()?.acceptIncarnation(from, payload);
+    if (this.#policy === null || this.#isDiskFull) return;
+    const intake = this.#readyIntake();
+    if (intake === null) this.#earlyRequests.set(from, payload);
+    else intake.acceptIncarnation(from, payload);
   }
 
   administer(request: Exclude<AdminWish, { kind: 'take-snapshot' }>, done: AdminDone): void {
@@ -204,6 +210,8 @@ export class LeaderDuties<Result> {
     } else {
       this.#clock.observe(core.log.lastClusterTimeMs, nowMs());
       this.#intake = new LeaderIntake(sessions, this.#clock);
+      for (const [from, payload] of this.#earlyRequests) this.onIncarnationRequest(from, payload);
+      this.#earlyRequests.clear();
     }
   }
 

@@ -154,8 +154,9 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.resendAll();
   }
 
-  /** Presumes the commands in flight lost, so that they are resent. Called on a role change, a new connection or a timeout. */
+  /** Presumes the commands or the incarnation request in flight lost, so that they are resent. Called on a role change, a new connection or a timeout. */
   resendAll(): void {
+    this.#ownIncarnation.expireRequest();
     this.#submitter.resendAll();
     this.#backoffTicks = 0;
     this.#ticksWithoutProgress = 0;
@@ -297,6 +298,11 @@ class OwnIncarnation {
     if (this.#phase.kind === 'wanted' && this.#phase.ticksUntilRequest > 0) {
       this.#phase = { kind: 'wanted', ticksUntilRequest: this.#phase.ticksUntilRequest - 1 };
     }
+  }
+
+  /** Lets the next request go out at once. */
+  expireRequest(): void {
+    if (this.#phase.kind === 'wanted') this.#phase = { kind: 'wanted', ticksUntilRequest: 0 };
   }
 
   /** Returns the nonce to request an incarnation with, or null if none is needed or the last request has not timed out. */

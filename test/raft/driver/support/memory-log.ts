@@ -1,7 +1,7 @@
 import { decodeEntry } from '../../../../src/raft/codec/entries-and-messages.ts';
 import { alignLogWithSnapshot } from '../../../../src/raft/core/align-log.ts';
 import type { HardState } from '../../../../src/raft/core/effect.ts';
-import type { Entry } from '../../../../src/raft/core/entry.ts';
+import { withoutContent, type Entry } from '../../../../src/raft/core/entry.ts';
 import { NO_INDEX, NO_TERM, type LogIndex } from '../../../../src/raft/core/ids.ts';
 import type { LogPosition } from '../../../../src/raft/core/snapshot-meta.ts';
 import type { Lack } from '../../../../src/files/disk.ts';
@@ -18,6 +18,8 @@ export class MemoryLog {
   /** What is kept for commands that stand before a new leader’s no-op. */
   reserveBytes = Number.MAX_SAFE_INTEGER;
   lacks: Lack = 'nothing';
+  /** Whether `recover` leaves all commands on the disk, like a start on a long log. */
+  isLong = false;
   readonly #owe: (answer: () => void) => void;
 
   constructor(owe: (answer: () => void) => void) {
@@ -63,7 +65,10 @@ export class MemoryLog {
   markEnd(): void {}
 
   recover(): RecoveredLog {
-    return { hardState: this.hardState, base: this.base, entries: [...this.entries], tornTail: null };
+    const entries = this.entries.map((entry) =>
+      this.isLong && entry.kind === 'commands' ? withoutContent(entry) : entry,
+    );
+    return { hardState: this.hardState, base: this.base, entries, tornTail: null };
   }
 
   /** Makes the log one that goes on from this snapshot, as opening a folder does. */
