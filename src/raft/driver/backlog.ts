@@ -15,6 +15,14 @@ const MAX_ENTRIES = 256;
 /** Attempts for one read, because a disk error may be transient. */
 const MAX_READ_ATTEMPTS = 4;
 
+/** The error that stops a node whose disk does not return entries that the node has yet to apply. */
+export const unreadableEntriesError = (after: LogIndex): DiskError =>
+  new DiskError(
+    'io',
+    '',
+    `the unapplied entries after ${after} cannot be read from the disk. No committed entry is lost. Check the disk, then restart this node`,
+  );
+
 interface BacklogParts {
   readonly core: Raft;
   readonly applier: AppliedSessions;
@@ -86,12 +94,7 @@ export class Backlog {
     const entries = this.#unapplied(MAX_ENTRIES, maxBytes);
     this.#readBack.dropUpTo(appliedIndex);
     if (!entries.some(isStored)) return entries;
-    if (this.#failures >= MAX_READ_ATTEMPTS)
-      throw new DiskError(
-        'io',
-        '',
-        `the unapplied entries after ${appliedIndex} cannot be read from the disk. No committed entry is lost. Check the disk, then restart this node`,
-      );
+    if (this.#failures >= MAX_READ_ATTEMPTS) throw unreadableEntriesError(appliedIndex);
     const loaded = entries.map((entry) =>
       isStored(entry) ? (this.#readBack.get(entry.index) ?? entry) : entry,
     );

@@ -4,6 +4,7 @@ import type { LogView } from '../core/log-view.ts';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import { recordBytes } from '../storage/records.ts';
 import type { StoredSnapshot } from '../storage/stores.ts';
+import { unreadableEntriesError } from './backlog.ts';
 import type { AdminDone } from './membership-policy.ts';
 import type { PeerProgress } from '../core/raft.ts';
 import type { ReplicaParts } from './make-replica.ts';
@@ -158,9 +159,13 @@ export class Snapshots<Result> {
     this.#ticksToSettle = Math.max(0, this.#ticksToSettle - 1);
   }
 
-  /** Advances taking, sending and loading. Returns a snapshot that has finished loading. Throws if a stored snapshot cannot be read. */
+  /**
+   * Advances taking, sending and loading. Returns a snapshot that has finished loading. Throws if a stored snapshot cannot be read, or an uncommitted
+   * entry that a follower needs. No snapshot can replace such an entry, and this leader's heartbeats would keep the others from electing another.
+   */
   turn(): LoadedSnapshot | null {
     const { core, settings } = this.#parts;
+    if ((this.#unreadableLogAt ?? 0) > core.commitIndex) throw unreadableEntriesError(core.commitIndex);
     if (this.#isStarting && this.#hasAppliedLong) this.#ticksToSettle = settings.snapshots.stallTicks;
     if (this.#isDue) {
       this.#ticksToRetry = null;

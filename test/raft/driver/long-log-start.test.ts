@@ -1,5 +1,6 @@
 /* After a start on a long log, all commands are only on the disk, including the uncommitted ones. */
 import { expect, it } from 'vitest';
+import { DiskError } from '../../../src/files/disk.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
 const { electionTicks } = LAB_SETTINGS;
@@ -101,4 +102,15 @@ it('a node truncates an uncommitted tail that is only on the disk', () => {
   lab.start(old);
   expect(lab.pass(100, () => allServe(lab))).toBe(true);
   expect(old.log.entries[tailIndex - 1]!.kind).toBe('noop');
+});
+
+it('a leader that cannot read its uncommitted tail stops, so that the others can elect another', () => {
+  const { lab, old, others } = stoppedWithTail();
+  old.log.readEntries = (_, done) => done(null);
+  for (const node of [old, others[0]!]) lab.start(node);
+  expect(lab.pass(100, () => lab.leader === old)).toBe(true);
+  lab.start(others[1]!);
+  expect(() => lab.pass(10 * electionTicks)).toThrow(DiskError);
+  lab.kill(old);
+  expect(lab.pass(100, () => allServe(lab))).toBe(true);
 });
