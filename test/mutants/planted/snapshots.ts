@@ -159,7 +159,7 @@ export const snapshotBugs: readonly Mutant[] = [
       'A follower was here with another folder while its snapshot was on its way: its leader waits for that one for ever.',
     file: 'src/raft/driver/snapshots.ts',
     find: "if (progress === 'snapshot' && !this.#outbox.isSendingTo(id))",
-    replace: "if (onProgress === 'snapshot' && id === '')",
+    replace: "if (progress === 'snapshot' && id === '')",
     heldBy: 'test/raft/driver/unmounted-volume.test.ts',
   },
   {
