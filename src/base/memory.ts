@@ -2,7 +2,7 @@
 
 /** The size of a slab: a block of memory that is allocated at once and then cut into pieces. */
 export const SLAB_BYTES = 256 * 1024;
-/** The share of bytes that V8 counts is one in this many. See `allocateUncounted`. */
+/** Of this many bytes from `allocateUncounted`, V8 counts one. */
 const COUNTED_ONE_IN = 4;
 
 let allocatedBytes = 0;

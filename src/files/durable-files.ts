@@ -136,8 +136,8 @@ const isRoot = (): boolean => process.getuid?.() === 0;
 /** Changes the owner of an open file just created at `path` to `owner`, by default the folder's owner. Never changes the target of a symlink. */
 export function adoptFile(file: number, path: string, owner?: Owner): void {
   if (!isRoot()) return;
-  const [open, there] = [fstatSync(file), lstatSync(path)];
-  if (open.ino !== there.ino || open.dev !== there.dev) return;
+  const [opened, atPath] = [fstatSync(file), lstatSync(path)];
+  if (opened.ino !== atPath.ino || opened.dev !== atPath.dev) return;
   ignoringRefusal(() => fchownSync(file, ...idsOf(owner ?? lstatSync(dirname(path)))));
 }
 

@@ -7,7 +7,7 @@ import { isStored, type Entry } from '../../src/raft/core/entry.ts';
 import { Applier } from '../../src/raft/driver/applier.ts';
 import { replicatedStateHash } from '../../src/raft/driver/node-status.ts';
 import { SnapshotLoader } from '../../src/raft/driver/snapshot-state.ts';
-import { TurnTime } from '../../src/raft/driver/core-runner.ts';
+import { TurnTime } from '../../src/raft/driver/turn-time.ts';
 import { openRaftFolder, type RaftFolder } from '../../src/raft/runtime/raft-folder.ts';
 
 /** The state that a node of today's program comes to by what lies in its folder, without a process and without others. */

@@ -21,7 +21,7 @@ export function getU64(view: DataView, offset: number): number {
   const high = view.getUint32(offset + 4, true);
   if (high > 0x1f_ffff) throw new CodecError(`the number at byte ${offset} is above 2^53 - 1`);
   const low = view.getUint32(offset, true);
-  // V8 would store the sum as a boxed number, in every entry of the log.
+  // V8 stores the result of the multiplication as a heap number even if it is small, which would enlarge every log entry.
   return high === 0 ? low : high * TWO_TO_32 + low;
 }
 

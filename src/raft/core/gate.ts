@@ -41,6 +41,7 @@ export class Gate {
     return this.#withheld;
   }
 
+  /** Restores the messages that `toJSON` returned. */
   recall(withheld: readonly Withheld[]): void {
     this.#withheld = [...withheld];
   }

@@ -83,6 +83,7 @@ export class Log implements LogView {
     if (from > to) return [];
     if (from <= this.#base.index || to > this.lastIndex)
       invariantViolated(`no entries ${from} to ${to}: ${this.#extent()}`);
+    // Binary search for the last entry that fits into `maxBytes`.
     let last: number = from;
     for (let high: number = to; last < high;) {
       const middle = Math.ceil((last + high) / 2);

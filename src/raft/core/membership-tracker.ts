@@ -37,6 +37,7 @@ export class MembershipTracker {
     return this.#configurations;
   }
 
+  /** Restores the memberships that `toJSON` returned. */
   recall(configurations: readonly Configuration[]): void {
     this.#setConfigurations([...configurations]);
   }

@@ -21,7 +21,8 @@ import {
   type LoadedSnapshot,
 } from './snapshot-state.ts';
 import { recordBytes } from '../storage/records.ts';
-import type { CoreRunner, TurnTime } from './core-runner.ts';
+import type { CoreRunner } from './core-runner.ts';
+import type { TurnTime } from './turn-time.ts';
 import type { ReplicaParts } from './make-replica.ts';
 import type { Replica } from './replica.ts';
 
@@ -264,9 +265,9 @@ export class ApplyTurn<Result> {
   readonly #copies = new CommandCopies();
   #readsReady: ReadyRead[] = [];
 
-  constructor({ ownSession: own, runner, time }: Replica<Result>, parts: ReplicaParts<Result>) {
+  constructor({ ownSession, runner, time }: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#parts = parts;
-    this.#ownSession = own;
+    this.#ownSession = ownSession;
     this.#runner = runner;
     this.#time = time;
   }
@@ -299,8 +300,8 @@ export class ApplyTurn<Result> {
     const entries = backlog.next(APPLY_BYTES_PER_TURN);
     if (entries.length === 0) return;
     const time = settings.splitsEntries === true ? this.#time : null;
-    // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be between entries, where snapshots are taken.
     const beganMs = settings.snapshots.everyApplyMs === undefined ? null : nowMs();
+    // A turn that finishes a partly applied entry starts no other. Otherwise a busy node would never be between entries, where snapshots are taken.
     const continues = applier.isMidEntry;
     for (const entry of entries) {
       applier.apply(memory === null ? entry : this.#copies.copy(entry), this.#ownSession, time);

@@ -8,9 +8,9 @@ import type { Program } from './payloads.ts';
 
 /** Bytes of entries that are read ahead of being applied. */
 const READ_AHEAD_BYTES = 1024 * 1024;
-/** Short entries are limited by their number. More would outlive two scavenges, and fill the old generation. */
+/** The most entries that are read ahead. More would wait so long that V8 moves them to its old generation, which it rarely collects. */
 const READ_AHEAD_ENTRIES = 1_024;
-/** The most entries that `next` returns. A turn applies a few hundred, and the rest would be collected again in every turn. */
+/** The most entries that `next` returns. A turn applies only a few hundred, so listing more would be wasted work. */
 const MAX_ENTRIES = 256;
 /** Attempts for one read, because a disk error may be transient. */
 const MAX_READ_ATTEMPTS = 4;
@@ -35,16 +35,17 @@ interface BacklogParts {
 
 /**
  * Supplies the committed entries that are not applied yet. On a node that applies more slowly than the majority commits, they would fill the memory.
- * So the excess is evicted like applied entries, and read back from disk when needed. The node keeps following, voting and acknowledging.
+ * So the excess is evicted like applied entries, and read back from disk when needed, as is a long log after a start.
+ * The node keeps following, voting and acknowledging meanwhile.
  *
  * A leader needs each node's last sequence number in the log (its `Session`). The backlog computes the sessions before it evicts entries, so that the
- * node can lead at once. That is impossible while a snapshot is loading. If the node is elected before it has applied the entries that arrived
- * meanwhile, it transfers leadership.
+ * node can lead at once. That is impossible while a snapshot is loading, and for commands that a start left on disk. If the node is elected and
+ * cannot apply such entries within an election timeout, it transfers leadership.
  */
 export class Backlog {
   readonly #parts: BacklogParts;
   readonly #readBack = new ReadBackEntries();
-  #reading: 'nothing' | 'some' | 'with-the-next-tick' = 'nothing';
+  #readState: 'idle' | 'reading' | 'retry-on-tick' = 'idle';
   /** The number of consecutive failed reads. */
   #failures = 0;
   /** The sessions as of the last evicted entry, which a leader needs. */
@@ -56,11 +57,11 @@ export class Backlog {
 
   /** True if a read failed and is retried on the next tick. */
   get waitsForTick(): boolean {
-    return this.#reading === 'with-the-next-tick';
+    return this.#readState === 'retry-on-tick';
   }
 
   tick(): void {
-    if (this.waitsForTick) this.#reading = 'nothing';
+    if (this.waitsForTick) this.#readState = 'idle';
   }
 
   /** The most recent sessions that are known without scanning the log. */
@@ -98,13 +99,13 @@ export class Backlog {
     const loaded = entries.map((entry) =>
       isStored(entry) ? (this.#readBack.get(entry.index) ?? entry) : entry,
     );
-    const missing = loaded.findIndex(isStored);
+    const firstMissing = loaded.findIndex(isStored);
     const { lastIndex } = this.#readBack;
-    const isHalfUsed =
+    const isWindowHalfEmpty =
       lastIndex - appliedIndex < READ_AHEAD_ENTRIES / 2 &&
       core.log.bytesBetween(appliedIndex, lastIndex) < READ_AHEAD_BYTES / 2;
-    if (missing !== -1 || isHalfUsed) this.#readAhead();
-    return missing === -1 ? loaded : loaded.slice(0, missing);
+    if (firstMissing !== -1 || isWindowHalfEmpty) this.#readAhead();
+    return firstMissing === -1 ? loaded : loaded.slice(0, firstMissing);
   }
 
   #unapplied(maxEntries: number, maxBytes: number): readonly Entry[] {
@@ -115,15 +116,15 @@ export class Backlog {
 
   #readAhead(): void {
     const { store, schedule } = this.#parts;
-    if (this.#reading !== 'nothing') return;
+    if (this.#readState !== 'idle') return;
     const ahead = this.#unapplied(READ_AHEAD_ENTRIES, READ_AHEAD_BYTES);
     const stored = ahead.filter(isStored);
     const missing = stored.filter(({ index }) => this.#readBack.get(index) === undefined);
     // Unless the first stored entry is missing, wait until half of the read-ahead window can be refilled at once.
     if (missing.length === 0 || (missing[0] !== stored[0] && 2 * missing.length < ahead.length)) return;
-    this.#reading = 'some';
+    this.#readState = 'reading';
     store.readEntries?.(missing, (read, transient) => {
-      this.#reading = read === null ? 'with-the-next-tick' : 'nothing';
+      this.#readState = read === null ? 'retry-on-tick' : 'idle';
       if (read !== null) this.#failures = 0;
       else if (transient === undefined) this.#failures += 1;
       for (const entry of read ?? []) this.#readBack.add(entry);
@@ -133,8 +134,8 @@ export class Backlog {
 }
 
 /**
- * Entries that were read from disk and are not applied yet, in a ring by index. A `Map` would keep applied entries alive until a full collection,
- * through the tables that it has replaced.
+ * Entries that were read from disk and are not applied yet, in a ring by index. They never collide, because reads end at most `READ_AHEAD_ENTRIES`
+ * after the applied index. A `Map` would keep applied entries alive until a full garbage collection, through the hash tables that it has outgrown.
  */
 class ReadBackEntries {
   readonly #ring = Array.from<Entry | undefined>({ length: READ_AHEAD_ENTRIES });

@@ -128,7 +128,7 @@ interface PeerLiveness {
   /** Ticks since its last message other than a pre-vote. */
   ticksUnheard: number;
   /** Ticks since its log last grew, while it is behind the commit index. */
-  ticksStanding: number;
+  ticksStalled: number;
   matchIndex: number;
 }
 
@@ -149,7 +149,7 @@ export class FailureDetector {
   watch(peers: readonly NodeId[]): void {
     for (const peer of this.#nodes.keys()) if (!peers.includes(peer)) this.#nodes.delete(peer);
     for (const peer of peers) {
-      if (!this.#nodes.has(peer)) this.#nodes.set(peer, { ticksUnheard: 0, ticksStanding: 0, matchIndex: 0 });
+      if (!this.#nodes.has(peer)) this.#nodes.set(peer, { ticksUnheard: 0, ticksStalled: 0, matchIndex: 0 });
     }
   }
 
@@ -161,19 +161,19 @@ export class FailureDetector {
   /** Called when the peer has received a snapshot chunk. That counts as progress although its log has not grown. */
   recordSnapshotProgress(peer: NodeId): void {
     const node = this.#nodes.get(peer);
-    if (node !== undefined) node.ticksStanding = 0;
+    if (node !== undefined) node.ticksStalled = 0;
   }
 
   /** Resets all timers when this node becomes leader. */
   restart(): void {
     for (const node of this.#nodes.values())
-      Object.assign(node, { ticksUnheard: 0, ticksStanding: 0, matchIndex: 0 });
+      Object.assign(node, { ticksUnheard: 0, ticksStalled: 0, matchIndex: 0 });
   }
 
   tick(): void {
     for (const node of this.#nodes.values()) {
       node.ticksUnheard += 1;
-      node.ticksStanding += 1;
+      node.ticksStalled += 1;
     }
   }
 
@@ -181,13 +181,13 @@ export class FailureDetector {
   recordMatchIndex(peer: NodeId, matchIndex: number, commitIndex: number): void {
     const node = this.#nodes.get(peer);
     if (node === undefined) return;
-    if (matchIndex > node.matchIndex || matchIndex >= commitIndex) node.ticksStanding = 0;
+    if (matchIndex > node.matchIndex || matchIndex >= commitIndex) node.ticksStalled = 0;
     node.matchIndex = matchIndex;
   }
 
   silentNodes(): readonly NodeId[] {
-    const isSilent = ({ ticksUnheard, ticksStanding }: PeerLiveness): boolean =>
-      ticksUnheard >= this.#limitTicks || ticksStanding >= this.#limitTicks;
+    const isSilent = ({ ticksUnheard, ticksStalled }: PeerLiveness): boolean =>
+      ticksUnheard >= this.#limitTicks || ticksStalled >= this.#limitTicks;
     return [...this.#nodes].filter(([, node]) => isSilent(node)).map(([peer]) => peer);
   }
 

@@ -230,9 +230,9 @@ export class MembershipPolicy {
    * Updates the addresses of members that have moved, once the addresses have been stable for a while. Two processes with copies of one folder would
    * otherwise take turns changing them.
    */
-  #relocation({ members, folders, addresses: places }: PolicyInput): MembersPayload | null {
+  #relocation({ members, folders, addresses }: PolicyInput): MembersPayload | null {
     const known = members.members.filter(({ id, folderId }) => folders.get(id) === folderId);
-    const moved = movedMembers(known, places);
+    const moved = movedMembers(known, addresses);
     const who = moved.map(({ id, peer, client, http }) => [id, peer, client, http].join()).join(' ');
     this.#moved = { who, ticks: who === this.#moved.who ? this.#moved.ticks + 1 : 0 };
     if (moved.length === 0 || this.#moved.ticks < this.#retryTicks) return null;

@@ -62,10 +62,13 @@ export class NodeCore extends Raft {
   }
 
   override step(input: Input): readonly Effect[] {
-    const named = this.#withServers(input);
-    if (named.kind === 'receive' && !this.#leaders.accepts(named.from, named.message, this.#termView))
+    const coreInput = this.#withServers(input);
+    if (
+      coreInput.kind === 'receive' &&
+      !this.#leaders.accepts(coreInput.from, coreInput.message, this.#termView)
+    )
       return [];
-    const effects = super.step(named);
+    const effects = super.step(coreInput);
     this.recorder.endStep();
     this.#leaders.observe(this.#termView);
     if (effects.length === 0) return effects;

@@ -5,7 +5,8 @@ import { votersOf, type Membership, type Standing } from '../core/membership.ts'
 import type { Message } from '../core/messages.ts';
 import { ApplyTurn } from './applier.ts';
 import { ClusterMembers, DiskSpace, MembershipNotifier } from './peers.ts';
-import { CoreRunner, TurnTime, type OtherEffect } from './core-runner.ts';
+import { CoreRunner, type OtherEffect } from './core-runner.ts';
+import { TurnTime } from './turn-time.ts';
 import { REMOVED_REASON, SUPERSEDED_REASON, type NodeCore } from './node-core.ts';
 import { decodeFrameOf, type Frame, type RefusalReason } from './frames.ts';
 import { LeaderDuties } from './leader-duties.ts';
@@ -108,8 +109,8 @@ export class Replica<Result> {
     this.runner.hedge();
     this.runner.flush();
     this.runner.persist();
-    // Releases only entries that were committed before this turn. All messages have been sent by now.
-    this.runner.release(this.#parts.backlog);
+    // Evicts only entries that were committed before this turn. All messages have been sent by now.
+    this.runner.evictCommands(this.#parts.backlog);
     this.diskSpace.endTurn();
     this.time.nextPart();
     const loaded = this.snapshots.turn();

@@ -1,7 +1,7 @@
 import { isUint8Array } from 'node:util/types';
 import type { SnapshotMeta } from '../core/snapshot-meta.ts';
 import type { SnapshotReader, SnapshotStore, SnapshotWriter, StoredSnapshot } from '../storage/stores.ts';
-import type { TurnTime } from './core-runner.ts';
+import type { TurnTime } from './turn-time.ts';
 import type { NodeId, StateMachine, StateRestore } from '../../base/ordered-log.ts';
 import { CodecError, getU64, putU64, viewOf } from '../codec/bytes.ts';
 import { assertReadable, type Nonce, type Program, type Versions } from './payloads.ts';

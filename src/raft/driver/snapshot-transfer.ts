@@ -33,7 +33,7 @@ interface SnapshotOutboxParts {
   readonly onAbandoned: (to: NodeId) => void;
   /** Called when the file cannot be read. It is not sent again. */
   readonly onDamaged: (stored: StoredSnapshot, why: string) => void;
-  /** Whether the snapshot was reported as `onDamaged`. */
+  /** Whether the snapshot was reported to `onDamaged`. */
   readonly isDamaged: (stored: StoredSnapshot) => boolean;
 }
 
@@ -53,10 +53,10 @@ export class SnapshotOutbox {
   /** Starts sending the newest snapshot to a follower, replacing any transfer in progress. */
   begin(to: NodeId, term: Term, meta: SnapshotMeta): void {
     this.#end(to);
-    const { store, settings, nowMs, schedule, onAbandoned: gaveUp, isDamaged } = this.#parts;
+    const { store, settings, nowMs, schedule, onAbandoned, isDamaged } = this.#parts;
     const { newest } = store;
     if (newest === null || newest.meta.index < meta.index || isDamaged(newest)) {
-      gaveUp(to);
+      onAbandoned(to);
       return;
     }
     const sender = new SnapshotSender(to, term, { ...idOf(newest), index: newest.meta.index }, settings);

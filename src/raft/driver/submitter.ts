@@ -106,7 +106,7 @@ export class Submitter {
 
   /** Ends the incarnation. Returns the unapplied submissions in order, which will never be applied. */
   end(): readonly SubmissionId[] {
-    const waiting = this.#waiting.items().filter(({ status: standing }) => standing === 'kept');
+    const waiting = this.#waiting.items().filter(({ status }) => status === 'kept');
     const voided = [...this.numbered, ...waiting.map(({ id }) => id)];
     this.#window.clear();
     this.#waiting.clear();

@@ -249,16 +249,16 @@ export function assertReplicaMachine(machine: unknown): void {
       throw new ReplicaOptionsError(`machine.${name} must be a method, not ${describeValue(methods[name])}.`);
 }
 
-/** Wraps a machine, adding no-op defaults for its missing methods. `isAsync` is called whenever `apply` returns a promise. */
+/** Wraps a machine, adding no-op defaults for its missing methods. `onAsyncApply` is called whenever `apply` returns a promise. */
 export function withDefaultMethods<Result>(
   machine: ReplicaMachine<Result>,
-  isAsync = (): void => undefined,
+  onAsyncApply = (): void => undefined,
 ): StateMachine<Result> {
   const withDefaults: StateMachine<Result> = {
     genesis: (body) => machine.genesis?.(body),
     apply(command) {
       const result = machine.apply(command);
-      if (isPromise(result)) isAsync();
+      if (isPromise(result)) onAsyncApply();
       return result;
     },
     incarnationChanged: (change) => machine.incarnationChanged?.(change),

@@ -403,7 +403,7 @@ function tryScanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly 
   }
 }
 
-/** Finds the wanted entries among the records of a piece. Throws `CodecError`. */
+/** Finds the wanted entries among the records of a block. Throws `CodecError`. */
 function scanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly EntryId[]): BlockScan {
   const file: RecordFile = { bytes, view: viewOf(bytes) };
   const entries: Entry[] = [];
@@ -415,8 +415,8 @@ function scanBlock(bytes: Uint8Array, identity: Uint8Array, wanted: readonly Ent
     if (header === null) return { entries, end, neededBytes: 'nothing' };
     const whole = recordBytes(header.length);
     if (end + whole > bytes.byteLength) return { entries, end, neededBytes: whole };
-    const name = wanted[entries.length];
-    if (name !== undefined && isWantedEntry(file, end + RECORD_HEADER_BYTES, header, name)) {
+    const next = wanted[entries.length];
+    if (next !== undefined && isWantedEntry(file, end + RECORD_HEADER_BYTES, header, next)) {
       const record = decodeBody(file, end + RECORD_HEADER_BYTES, header);
       if (record.kind === 'entry') entries.push(record.entry);
     }

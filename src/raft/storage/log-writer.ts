@@ -306,9 +306,9 @@ class LogWriter implements DiskLogStore {
   retryReserve(): void {
     if (this.#state === 'failed') return;
     if (this.#refused !== null) {
-      const { lack, retry: again } = this.#refused;
+      const { lack, retry } = this.#refused;
       this.#refused = { lack, retry: null };
-      again?.();
+      retry?.();
     }
     this.#reserver.retry();
   }

@@ -39,7 +39,7 @@ import {
   type TermRuns,
 } from './log-reader.ts';
 
-/** The segment before the first needed one, that one, and the last, which may be unused. */
+/** The most files that a short log has: one that the snapshot covers, the one being written, and the reserved next one. */
 const SHORT_LOG_SEGMENTS = 3;
 
 /** A problem that makes a log unusable as it is. */
@@ -63,7 +63,10 @@ interface RecoverOptions {
   readonly folderIds: readonly string[];
   /** The position of the newest snapshot, if any. The entries that it covers need not be in the log. */
   readonly snapshot: LogPosition | null;
-  /** Which commands stay in memory (default: all). The rest are reread when applied. `of-short-log` keeps the last two segments, or none. */
+  /**
+   * Which commands stay in memory (default: all). The rest are reread when needed.
+   * `of-short-log` keeps those of a short log's last two files, and none of a long log.
+   */
   readonly keptCommands?: 'all' | 'of-short-log';
 }
 
@@ -144,6 +147,7 @@ function recoverRun(
   return minimal.kept === null ? recovery : minimal;
 }
 
+/** Reads the segments of `run` from index `start` on. `leftovers` are the segments of earlier runs, which the snapshot covers. */
 function walk(
   { disk, folderIds, snapshot, keptCommands = 'all' }: RecoverOptions,
   run: readonly number[],
@@ -153,12 +157,13 @@ function walk(
   const snapshotIndex = snapshot?.index ?? 0;
   const logWalk = new LogWalk(disk, folderIds);
   const last = run.at(-1);
-  // The end of a long log would wait in memory until everything before it is applied.
+  // A long log keeps no commands, because its last ones would occupy memory until all others are applied.
   const isShort = run.length - start <= SHORT_LOG_SEGMENTS;
-  const keptFrom = keptCommands === 'all' ? 0 : isShort ? (last ?? 0) - 1 : Infinity;
+  const keepsCommands = (sequence: number): boolean =>
+    keptCommands === 'all' || (isShort && sequence >= (last ?? 0) - 1);
   try {
     for (const sequence of run.slice(start))
-      logWalk.visit(sequence, sequence === last ? 'last' : 'inner', sequence >= keptFrom);
+      logWalk.visit(sequence, sequence === last ? 'last' : 'inner', keepsCommands(sequence));
     const found = logWalk.finish();
     const { base } = found.log;
     const sequence = run[start] ?? 0;

@@ -191,7 +191,7 @@ export class PieceReader implements SnapshotReader {
   #pieces = 0;
   #isClosed = false;
 
-  /** `closed` is called once, when the reader is closed. */
+  /** `onClose` is called once, when the reader is closed. */
   constructor(disk: DiskReader, name: string, fileBytes: number, onClose: () => void) {
     this.#disk = disk;
     this.#name = name;
@@ -293,7 +293,7 @@ export class VerifiedFile implements SnapshotFile {
   #summedBytes = 0;
   #checksum = 0;
 
-  /** `closed` is called when the file is closed. */
+  /** `onClose` is called when the file is closed. */
   constructor(disk: Disk, name: string, stored: StoredSnapshot, onClose: () => void) {
     this.stored = stored;
     this.#disk = disk;

@@ -196,10 +196,10 @@ class OwnSnapshot implements SnapshotWriter {
   #checksum = 0;
   #isAbandoned = false;
 
-  constructor(meta: SnapshotMeta, part: PartFile, end: SnapshotListener) {
+  constructor(meta: SnapshotMeta, part: PartFile, listener: SnapshotListener) {
     this.#meta = meta;
     this.#part = part;
-    this.#listener = end;
+    this.#listener = listener;
     const head = encodeHead(meta);
     this.#count(head);
     this.#head = [head];
@@ -286,10 +286,10 @@ class ReceivedSnapshot implements SnapshotReceiver {
   #tooLong = false;
   #isAbandoned = false;
 
-  constructor(file: SnapshotFileId, part: PartFile, end: SnapshotListener) {
+  constructor(file: SnapshotFileId, part: PartFile, listener: SnapshotListener) {
     this.file = file;
     this.#part = part;
-    this.#listener = end;
+    this.#listener = listener;
   }
 
   get received(): number {

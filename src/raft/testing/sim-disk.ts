@@ -34,13 +34,13 @@ interface Operation extends PendingOperation {
   /** Applies the effect of a failure, after a full disk or a failed sync. */
   readonly fail: () => void;
   /** Applies the effect that may survive if the process dies before completion. Called only if `KeepSector` returns true. */
-  readonly half: (() => void) | null;
+  readonly interrupt: (() => void) | null;
   readonly done: DiskDone;
 }
 
-type SideEffects = Pick<Operation, 'takes' | 'fail' | 'half'>;
+type SideEffects = Pick<Operation, 'takes' | 'fail' | 'interrupt'>;
 
-const NO_SIDE_EFFECTS: SideEffects = { takes: 0, fail: () => undefined, half: null };
+const NO_SIDE_EFFECTS: SideEffects = { takes: 0, fail: () => undefined, interrupt: null };
 
 /**
  * A deterministic in-memory disk that loses what a real one may lose. Nothing completes by itself. The simulator completes the `pending` calls in any
@@ -193,7 +193,7 @@ export class SimDisk implements Disk {
     this.#enqueue('write', name, write.bytes.byteLength, () => write.complete(), done, {
       takes: file.size - before,
       fail: () => file.dropWrite(write.bytes),
-      half: null,
+      interrupt: null,
     });
   }
 
@@ -216,12 +216,12 @@ export class SimDisk implements Disk {
       this.#files.set(name, new SimFile(name, new Uint8Array(bytes)));
       this.#syncFolder();
     };
-    const half = (): void => {
+    const interrupt = (): void => {
       if (bytes > this.freeBytes) return;
       this.#consumeSpace(bytes);
       finish();
     };
-    this.#enqueue('reserve', name, bytes, finish, done, { ...NO_SIDE_EFFECTS, takes: bytes, half });
+    this.#enqueue('reserve', name, bytes, finish, done, { ...NO_SIDE_EFFECTS, takes: bytes, interrupt });
   }
 
   read(name: string, offset: number, into: Uint8Array, done: DiskReadDone): void {
@@ -243,13 +243,13 @@ export class SimDisk implements Disk {
       this.#files.set(name, new SimFile(name, new Uint8Array()));
       this.#unpublished.add(name);
     };
-    this.#enqueue('create', name, 0, finish, done, { ...NO_SIDE_EFFECTS, half: finish });
+    this.#enqueue('create', name, 0, finish, done, { ...NO_SIDE_EFFECTS, interrupt: finish });
   }
 
   publish(from: string, to: string, done: DiskDone): void {
     const file = this.#file(from);
     const finish = (): void => this.#rename(from, to, file);
-    this.#enqueue('publish', from, 0, finish, done, { ...NO_SIDE_EFFECTS, half: finish });
+    this.#enqueue('publish', from, 0, finish, done, { ...NO_SIDE_EFFECTS, interrupt: finish });
   }
 
   removeNow(names: readonly string[]): void {
@@ -263,7 +263,7 @@ export class SimDisk implements Disk {
 
   remove(name: string): void {
     const finish = (): void => this.#remove(name);
-    this.#enqueue('remove', name, 0, finish, () => undefined, { ...NO_SIDE_EFFECTS, half: finish });
+    this.#enqueue('remove', name, 0, finish, () => undefined, { ...NO_SIDE_EFFECTS, interrupt: finish });
   }
 
   /** Corrupts a file directly, to test that damage is detected. */
@@ -299,14 +299,14 @@ export class SimDisk implements Disk {
     bytes: number,
     finish: () => void,
     done: DiskDone,
-    half: SideEffects = NO_SIDE_EFFECTS,
+    sideEffects: SideEffects = NO_SIDE_EFFECTS,
   ): void {
     this.#calls += 1;
-    this.#pending.push({ id: this.#calls, kind, file, bytes, finish, done, ...half });
+    this.#pending.push({ id: this.#calls, kind, file, bytes, finish, done, ...sideEffects });
   }
 
   #dropPending(keep: KeepSector): void {
-    for (const { file, half } of this.#pending) if (half !== null && keep(file, 0)) half();
+    for (const { file, interrupt } of this.#pending) if (interrupt !== null && keep(file, 0)) interrupt();
     this.#pending = [];
   }
 

@@ -79,7 +79,7 @@ export const boundsBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'What the disk refused once is not asked for again: the node applies nothing any more.',
     file: 'src/raft/driver/backlog.ts',
-    find: "if (this.waitsForTick) this.#reading = 'nothing';",
+    find: "if (this.waitsForTick) this.#readState = 'idle';",
     replace: '',
     heldBy: 'test/raft/driver/backlog.test.ts',
   },

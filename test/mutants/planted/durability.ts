@@ -54,7 +54,7 @@ export const durabilityBugs: readonly Mutant[] = [
     name: 'hard-state-of-turn-lost',
     origin: plantedByUs,
     breaks: 'Of two votes or terms in one turn only the first is written.',
-    file: 'src/raft/driver/core-runner.ts',
+    file: 'src/raft/driver/persist-batcher.ts',
     find: 'if (effect.hardState !== null) this.#hardState = effect.hardState;',
     replace: 'this.#hardState ??= effect.hardState;',
   },

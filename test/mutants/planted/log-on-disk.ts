@@ -112,7 +112,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     breaks:
       'A batch that the disk had no room for is not written again: nothing is ever acknowledged after it.',
     file: 'src/raft/storage/log-writer.ts',
-    find: '      again?.();\n',
+    find: '      retry?.();\n',
     replace: '      if (lack !== lack) retry?.();\n',
     heldBy: 'test/raft/storage/log-writing.test.ts',
   },
@@ -162,7 +162,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     name: 'stored-commands-sent-without-bytes',
     origin: plantedByUs,
     breaks: 'Commands that have left memory are sent to a follower as they are there: empty.',
-    file: 'src/raft/driver/core-runner.ts',
+    file: 'src/raft/driver/disk-backed-sends.ts',
     find: 'entries.some(isStored);',
     replace: 'entries.some(isStored) && entries.length < 0;',
     heldBy: 'test/raft/driver/stored-commands.test.ts',
@@ -171,7 +171,7 @@ export const logOnDiskBugs: readonly Mutant[] = [
     name: 'freed-while-others-are-read',
     origin: plantedByUs,
     breaks: 'A command leaves memory while others of its message are read from the disk, and is sent empty.',
-    file: 'src/raft/driver/core-runner.ts',
+    file: 'src/raft/driver/disk-backed-sends.ts',
     find: '      queue[0] = { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) };\n',
     replace:
       '      queue.shift();\n      this.#send(to, { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) });\n',

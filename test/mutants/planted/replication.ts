@@ -205,7 +205,7 @@ export const replicationBugs: readonly Mutant[] = [
     name: 'unreadable-entry-not-told',
     origin: shippedBy('Conclave', '0.4.0'),
     breaks: 'A follower that lacks an entry which its leader cannot read stays behind for ever.',
-    file: 'src/raft/driver/core-runner.ts',
+    file: 'src/raft/driver/disk-backed-sends.ts',
     find: '    if (times >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);\n',
     replace: '',
     heldBy: 'test/raft/driver/stored-commands.test.ts',

@@ -80,9 +80,9 @@ export const serverBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A disk forgets its vote, two nodes lead one term, and their logs differ for ever.',
     file: 'src/raft/driver/node-core.ts',
-    find: "if (named.kind === 'receive' && !this.#leaders.accepts(named.from, named.message, this.#termView))\n      return [];",
+    find: "if (\n      coreInput.kind === 'receive' &&\n      !this.#leaders.accepts(coreInput.from, coreInput.message, this.#termView)\n    )\n      return [];",
     replace:
-      "if (named.kind !== 'receive' && named.kind === 'tick') this.#leaders.leaderOf(this.#termView.term);",
+      "if (coreInput.kind !== 'receive' && coreInput.kind === 'tick') this.#leaders.leaderOf(this.#termView.term);",
     heldBy: 'test/raft/driver/one-term-led-twice.test.ts',
   },
   {

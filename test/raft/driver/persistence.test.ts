@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term, ticket } from '../../../src/raft/core/ids.ts';
-import { PersistBatcher } from '../../../src/raft/driver/core-runner.ts';
+import { PersistBatcher } from '../../../src/raft/driver/persist-batcher.ts';
 
 const entry = (index: number, inTerm: number): Entry =>
   sealEntry(term(inTerm), logIndex(index), { kind: 'noop', clusterTimeMs: 0, payload: new Uint8Array() });

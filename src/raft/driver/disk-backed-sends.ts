@@ -1,0 +1,104 @@
+import type { NodeId } from '../../base/ordered-log.ts';
+import { isStored, type Entry } from '../core/entry.ts';
+import type { LogIndex } from '../core/ids.ts';
+import type { AppendEntries, Message } from '../core/messages.ts';
+import type { ReplicaStore } from './make-replica.ts';
+
+/** Failed reads of the same entries before they count as damaged. A disk error may be transient. */
+const MAX_READ_ATTEMPTS = 4;
+/** The size at which the table of failed reads is cleared. */
+const MAX_TRACKED_FAILURES = 100;
+
+/**
+ * Sends AppendEntries whose commands must first be read from disk. Later AppendEntries to the same peer queue behind them, because a follower rejects
+ * entries that arrive out of order. To Raft this is a slow network, and a failed read is a lost message. A queued message belongs to its term, and
+ * must not be sent after that term ends.
+ */
+export class DiskBackedSends {
+  readonly #store: Pick<ReplicaStore, 'readEntries'>;
+  readonly #send: (to: NodeId, message: AppendEntries) => void;
+  readonly #onUnreadable: (upTo: LogIndex) => void;
+  /** The queued messages for each peer. The first of each queue is being read. */
+  readonly #waiting = new Map<NodeId, AppendEntries[]>();
+
+  /** The number of failed reads, by the index of their first entry. */
+  readonly #failures = new Map<LogIndex, number>();
+
+  /** `send` sends a complete message in the next turn. `onUnreadable` reports that some entry up to that index is permanently unreadable. */
+  constructor(
+    store: Pick<ReplicaStore, 'readEntries'>,
+    send: (to: NodeId, message: AppendEntries) => void,
+    onUnreadable: (upTo: LogIndex) => void,
+  ) {
+    this.#store = store;
+    this.#send = send;
+    this.#onUnreadable = onUnreadable;
+  }
+
+  /** Queues the message and returns true if it needs a disk read, or must wait behind one that does. */
+  queueIfNeeded(to: NodeId, message: Message): boolean {
+    if (message.kind !== 'append-entries') return false;
+    const waiting = this.#waiting.get(to);
+    if (waiting !== undefined) waiting.push(message);
+    else if (!hasStored(message)) return false;
+    else {
+      const queue = [message];
+      this.#waiting.set(to, queue);
+      this.#read(to, queue);
+    }
+    return true;
+  }
+
+  /** Drops the messages queued for this peer. */
+  forget(peer: NodeId): void {
+    this.#waiting.delete(peer);
+  }
+
+  /** Drops all queued messages. */
+  forgetAll(): void {
+    this.#waiting.clear();
+    this.#failures.clear();
+  }
+
+  /** Reads the evicted commands of the queue's first message. */
+  #read(to: NodeId, queue: AppendEntries[]): void {
+    const [message] = queue;
+    const stored = message?.entries.filter(isStored) ?? [];
+    this.#store.readEntries?.(stored, (read, transient) => {
+      if (this.#waiting.get(to) !== queue || message === undefined) return;
+      if (read === null) {
+        // Treat the whole queue as lost in transit. The leader will probe this follower again.
+        this.#waiting.delete(to);
+        if (transient === undefined) this.#countFailure(stored);
+        return;
+      }
+      const byIndex = new Map(read.map((entry) => [entry.index, entry]));
+      queue[0] = { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) };
+      // More of the message's entries may have been evicted during the read.
+      this.#drain(to, queue);
+    });
+  }
+
+  #countFailure(stored: readonly Entry[]): void {
+    const [first] = stored;
+    const last = stored.at(-1);
+    if (first === undefined || last === undefined) return;
+    const times = (this.#failures.get(first.index) ?? 0) + 1;
+    if (this.#failures.size === MAX_TRACKED_FAILURES) this.#failures.clear();
+    this.#failures.set(first.index, times);
+    if (times >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);
+  }
+
+  /** Sends the complete messages at the front of the queue, and starts reading for the next one. */
+  #drain(to: NodeId, queue: AppendEntries[]): void {
+    for (let next = queue[0]; next !== undefined && !hasStored(next); next = queue[0]) {
+      queue.shift();
+      this.#send(to, next);
+    }
+    if (queue.length === 0) this.#waiting.delete(to);
+    else this.#read(to, queue);
+  }
+}
+
+/** Whether the message has entries whose commands are only on disk. */
+const hasStored = ({ entries }: AppendEntries): boolean => entries.some(isStored);

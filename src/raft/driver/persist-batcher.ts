@@ -1,0 +1,60 @@
+import type { Effect, HardState } from '../core/effect.ts';
+import type { Entry } from '../core/entry.ts';
+import type { LogIndex, Ticket } from '../core/ids.ts';
+import type { LogPosition } from '../core/snapshot-meta.ts';
+import type { LogBatch } from '../storage/stores.ts';
+
+export type Persist = Extract<Effect, { kind: 'persist' }>;
+
+/** Merges the persist effects of one turn into one batch. It takes one write and one sync, and is confirmed by the highest ticket (the core's number for a write). */
+export class PersistBatcher {
+  #ticket: Ticket | null = null;
+  #hardState: HardState | null = null;
+  #reset: LogPosition | null = null;
+  #truncateFrom: LogIndex | null = null;
+  #entries: Entry[] = [];
+
+  add(effect: Persist): void {
+    this.#ticket = effect.ticket;
+    if (effect.hardState !== null) this.#hardState = effect.hardState;
+    if (effect.reset !== null) this.#resetTo(effect.reset);
+    if (effect.truncateFrom !== null) this.#truncate(effect.truncateFrom);
+    for (const entry of effect.entries) this.#entries.push(entry);
+  }
+
+  /** Returns the batch and starts a new one. Returns null if there is nothing to persist. */
+  take(): { readonly batch: LogBatch; readonly ticket: Ticket } | null {
+    if (this.#ticket === null) return null;
+    const batch = {
+      hardState: this.#hardState,
+      reset: this.#reset,
+      truncateFrom: this.#truncateFrom,
+      entries: this.#entries,
+    };
+    const ticket = this.#ticket;
+    this.#ticket = null;
+    this.#hardState = null;
+    this.#reset = null;
+    this.#truncateFrom = null;
+    this.#entries = [];
+    return { batch, ticket };
+  }
+
+  /** Resets the log to continue after this position. That discards all collected and stored entries. */
+  #resetTo(reset: LogPosition): void {
+    this.#reset = reset;
+    this.#truncateFrom = null;
+    this.#entries = [];
+  }
+
+  #truncate(from: LogIndex): void {
+    const first = this.#entries[0];
+    if (this.#reset !== null || (first !== undefined && first.index < from)) {
+      this.#entries = this.#entries.filter((entry) => entry.index < from);
+      return;
+    }
+    // All collected entries are truncated. Any earlier ones are already in the store, which must truncate them.
+    this.#entries = [];
+    this.#truncateFrom = this.#truncateFrom === null || from < this.#truncateFrom ? from : this.#truncateFrom;
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * Milliseconds after which a turn starts no more work, so that heartbeats and sockets are not starved. The entries after a snapshot arrive in
+ * megabytes, and a freshly started process needs ten times as long for them.
+ */
+const TURN_MS = 8;
+/** The part of `TURN_MS` for processing inputs. The rest is for the work that they cause. */
+const INPUT_MS = 4;
+/** The minimum for each later part of a turn. Without it, a process that competes for a CPU could take in more than it applies. */
+const MIN_PART_MS = 2;
+
+/** The time budget that the parts of a turn share. Each part does some work before it checks the budget, so all of them make progress. */
+export class TurnTime {
+  readonly #nowMs: () => number;
+  #beganMs = 0;
+  #untilMs = 0;
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  /** Starts a turn with the budget for its inputs, and returns the start time. */
+  begin(): number {
+    this.#beganMs = this.#nowMs();
+    this.#untilMs = this.#beganMs + INPUT_MS;
+    return this.#beganMs;
+  }
+
+  /** Starts the next part of the turn. */
+  nextPart(): void {
+    this.#untilMs = Math.max(this.#beganMs + TURN_MS, this.#nowMs() + MIN_PART_MS);
+  }
+
+  /** Whether the current part has time left. */
+  get hasTimeLeft(): boolean {
+    return this.#nowMs() < this.#untilMs;
+  }
+}
