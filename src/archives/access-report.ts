@@ -42,7 +42,7 @@ export function accessReport(
 const indented = (command: string): string => `  ${command}`;
 
 function withoutAccount({ people }: Archive, plan: Plan): readonly string[] {
-  const planned = new Set(plan.people.map(({ what }) => what.id));
+  const planned = new Set(plan.people.map(({ source }) => source.id));
   const named = (standing: ArchivePerson['standing'], title: string): readonly string[] => {
     const names = people
       .filter((it) => it.standing === standing && !planned.has(it.id))
@@ -63,7 +63,7 @@ function withoutAccount({ people }: Archive, plan: Plan): readonly string[] {
 }
 
 function roomAccess(plan: Plan): readonly string[] {
-  const rooms = plan.rooms.filter(({ as, is }) => as === 'room' && is === 'new');
+  const rooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
   const open = rooms.filter(({ entry }) => entry === 'open');
   const filled = rooms.filter(({ entry, members }) => entry === 'open' || members.length > 0);
   const list = (title: string, names: readonly string[]): readonly string[] =>
@@ -75,7 +75,9 @@ function roomAccess(plan: Plan): readonly string[] {
     ),
     ...list(
       'By invitation, because not everybody is in their team or workspace',
-      filled.filter(({ what, entry }) => what.kind === 'open' && entry !== 'open').map(({ name }) => name),
+      filled
+        .filter(({ source, entry }) => source.kind === 'open' && entry !== 'open')
+        .map(({ name }) => name),
     ),
     ...list(
       'Not imported, because they are private and no member gets an account',
@@ -85,7 +87,8 @@ function roomAccess(plan: Plan): readonly string[] {
       'Owned by an ordinary member, because no creator or admin can own them',
       filled
         .filter(
-          ({ what, hasFallbackOwner, members }) => hasFallbackOwner && what.name !== '' && members.length > 0,
+          ({ source, hasFallbackOwner, members }) =>
+            hasFallbackOwner && source.name !== '' && members.length > 0,
         )
         .map(({ name, members }) => `${name} (${plan.person(members[0] ?? '')})`),
     ),
@@ -93,9 +96,9 @@ function roomAccess(plan: Plan): readonly string[] {
 }
 
 function sharedMail({ people }: Plan, { cluster }: Commands): readonly string[] {
-  const shared = people.filter(({ is, hasSharedMail }) => is !== 'known' && hasSharedMail === true);
+  const shared = people.filter(({ status, hasSharedMail }) => status !== 'known' && hasSharedMail === true);
   if (shared.length === 0) return [];
-  const names = shared.map(({ name, what }) => `${name} (${visibleText(what.mail)})`);
+  const names = shared.map(({ name, source }) => `${name} (${visibleText(source.mail)})`);
   return [
     `No email address is stored for people who share theirs with another account: ${truncatedList(names)}`,
     `After the import, set one with: ${cluster('people address NAME ADDRESS')}`,

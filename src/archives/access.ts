@@ -52,29 +52,32 @@ export function reviewAccess(
     origin.startsWith(`${archive.origin} `);
   const accounts = new Map(facts.people.map((person) => [person.account, person]));
   const peopleByOrigin = new Map(archive.people.map((person) => [originOf(archive, person), person]));
-  const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.what), room]));
+  const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.source), room]));
+  // The rooms that were completely imported from this workspace. `isComing` marks an unfinished import.
   const rooms = facts.rooms.flatMap((room) =>
     isFromThisExport(room) && room.access !== undefined && !room.isComing
-      ? [{ room, access: room.access, there: planned.get(room.origin) }]
+      ? [{ room, access: room.access, plannedRoom: planned.get(room.origin) }]
       : [],
   );
 
   /** Returns the room's members and invited users who have no access in the export. */
   function outsidersOf(
     { members, invited, invitedBy = [], entry: clusterEntry }: RoomAccess,
-    { what, entry }: PlannedRoom,
+    { source, entry }: PlannedRoom,
   ): readonly KnownPerson[] {
-    if (entry === 'open' || !listsMembers(what) || peopleByOrigin.size === 0) return [];
-    const listed = new Set(what.members);
+    if (entry === 'open' || !listsMembers(source) || peopleByOrigin.size === 0) return [];
+    const listed = new Set(source.members);
     const mayRead = (person: ArchivePerson | undefined): boolean =>
       person !== undefined &&
       person.standing !== 'left' &&
-      (listed.has(person.id) || (what.kind === 'open' && what.team?.members?.has(person.id) === true));
+      (listed.has(person.id) || (source.kind === 'open' && source.team?.members?.has(person.id) === true));
     const hasAccess = (account: number): boolean =>
       mayRead(peopleByOrigin.get(accounts.get(account)?.origin ?? ''));
     // Accounts that were invited in the cluster are exempt. In an open room, an invitation counts only if the inviter has access in the export.
     const invitedHere = new Set(
-      invitedBy.filter(([, by]) => clusterEntry !== 'open' || hasAccess(by)).map(([it]) => it),
+      invitedBy
+        .filter(([, inviter]) => clusterEntry !== 'open' || hasAccess(inviter))
+        .map(([invitee]) => invitee),
     );
     return [...members, ...invited]
       .filter((account) => !invitedHere.has(account))
@@ -83,15 +86,15 @@ export function reviewAccess(
   }
 
   return {
-    exposures: rooms.flatMap(({ room, access, there: plannedRoom }) => {
+    exposures: rooms.flatMap(({ room, access, plannedRoom }) => {
       if (plannedRoom === undefined) return [];
       const exposure = {
         room,
         access,
         isOpen: access.entry === 'open' && plannedRoom.entry !== 'open',
-        isWritable: access.writes !== 'nobody' && plannedRoom.what.writes === 'nobody',
+        isWritable: access.writes !== 'nobody' && plannedRoom.source.writes === 'nobody',
         outsiders: outsidersOf(access, plannedRoom),
-        hasUnknownMembers: !listsMembers(plannedRoom.what) || peopleByOrigin.size === 0,
+        hasUnknownMembers: !listsMembers(plannedRoom.source) || peopleByOrigin.size === 0,
       };
       return isLeaking(exposure) || exposure.isWritable ? [exposure] : [];
     }),
@@ -102,9 +105,9 @@ export function reviewAccess(
       return [{ name: account.name, standing: person?.standing ?? 'missing' }];
     }),
     vanished: rooms
-      .filter(({ access, there: plannedRoom }) => plannedRoom === undefined && access.entry === 'open')
+      .filter(({ access, plannedRoom }) => plannedRoom === undefined && access.entry === 'open')
       .map(({ room, access }) => ({ room, access, isOpen: true, isWritable: false, outsiders: [] })),
-    owners: rooms.flatMap(({ room, access, there: plannedRoom }) => {
+    owners: rooms.flatMap(({ room, access, plannedRoom }) => {
       const owner = accounts.get(access.owner);
       const id = peopleByOrigin.get(owner?.origin ?? '')?.id;
       if (
@@ -116,8 +119,8 @@ export function reviewAccess(
         return [];
       // The import chose the owner arbitrarily if it is the first admitted member. Any other owner got the room by a transfer in the cluster.
       const isArbitrary =
-        plannedRoom.what.owners?.includes(id) === false &&
-        plannedRoom.what.members.find((it) => plan.admitted.has(it)) === id;
+        plannedRoom.source.owners?.includes(id) === false &&
+        plannedRoom.source.members.find((it) => plan.admitted.has(it)) === id;
       const rightful = plan.person(plannedRoom.members[0] ?? '');
       return isArbitrary && rightful !== undefined ? [{ room: room.name, owner: owner.name, rightful }] : [];
     }),

@@ -28,14 +28,14 @@ const MAX_DEPTH = 12;
 
 /** Opens an export as a folder, a single file or a zip, depending on the path. @throws {ArchiveError} if there is nothing to read. */
 export async function openFiles(path: string): Promise<ArchiveFiles> {
-  const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
+  const stats = await stat(path).catch((error: NodeJS.ErrnoException) => {
     throw new ArchiveError(
       error.code === 'ENOENT' ? `there is no file ${path}.` : `${path} cannot be read (${error.code}).`,
     );
   });
-  if (found.isDirectory()) return folderFiles(path);
+  if (stats.isDirectory()) return folderFiles(path);
   if (/\.(?:z\d\d|zip\.\d{3}|\d{3})$/i.test(path)) throw splitArchive(path);
-  if (/\.(?:jsonl?|txt)$/i.test(path)) return singleFile(path, found.size);
+  if (/\.(?:jsonl?|txt)$/i.test(path)) return singleFile(path, stats.size);
   if (/\.(?:sqlite|db)$/i.test(path)) throw slackdumpArchive(path);
   if (/\.(?:tar|t?gz|bz2|xz|zst|7z|rar)$/i.test(path))
     throw new ArchiveError(`${path} is not a zip file. Unpack it, and import the folder. ${CONVERT_OTHERS}`);
@@ -74,13 +74,13 @@ function singleFile(path: string, bytes: number): ArchiveFiles {
 /** Lists a folder. Symbolic links are skipped, because they could point anywhere. */
 async function folderFiles(folder: string): Promise<ArchiveFiles> {
   const sizes = new Map<string, number>();
-  const open: string[] = [''];
-  for (let at = open.pop(); at !== undefined; at = open.pop()) {
-    const inside = await opendir(join(folder, at)).catch((error: Error) => throwUnreadable(error));
-    for await (const entry of inside) {
+  const pendingFolders: string[] = [''];
+  for (let at = pendingFolders.pop(); at !== undefined; at = pendingFolders.pop()) {
+    const directory = await opendir(join(folder, at)).catch((error: Error) => throwUnreadable(error));
+    for await (const entry of directory) {
       const name = `${at}${entry.name}`;
       if (CLUTTER.test(name) || CLUTTER.test(`${name}/`)) continue;
-      if (entry.isDirectory() && name.split('/').length < MAX_DEPTH) open.push(`${name}/`);
+      if (entry.isDirectory() && name.split('/').length < MAX_DEPTH) pendingFolders.push(`${name}/`);
       if (entry.isFile()) {
         const { size } = await stat(join(folder, name)).catch((error: Error) => throwUnreadable(error));
         sizes.set(name, size);

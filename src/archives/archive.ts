@@ -194,7 +194,7 @@ export class ArchiveNotes {
   }
 
   /** The count of each kind of content that cannot be imported. */
-  get lost(): ReadonlyMap<string, number> {
+  get unsupported(): ReadonlyMap<string, number> {
     return this.#unsupported;
   }
 }
@@ -263,7 +263,7 @@ export function* splitText(text: string): Generator<string> {
 const CONTROL_CHARACTERS = /(?![\n\t])\p{Cc}/gu;
 
 const encoder = new TextEncoder();
-const room = new Uint8Array(MAX_TEXT_BYTES);
+const lineBuffer = new Uint8Array(MAX_TEXT_BYTES);
 
 /** The length of the longest prefix that fits into a line without splitting a character. */
-const charactersInLine = (text: string): number => encoder.encodeInto(text, room).read;
+const charactersInLine = (text: string): number => encoder.encodeInto(text, lineBuffer).read;

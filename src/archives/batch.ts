@@ -49,11 +49,13 @@ export interface RoomSetup extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topic
 export interface Batch {
   /** The key that links the conversation to the export (see `originOf`). */
   readonly origin: string;
+  /** What the cluster creates if the conversation does not exist yet. */
   readonly beginning: ConversationSpec;
   /** The expected time of the conversation's last line. If it differs, the batch is not applied. */
   readonly after: number;
   readonly authors: { account: number; name: string }[];
   readonly lines: BatchLine[];
+  /** The members and settings to apply after these lines. Null while more history follows. */
   readonly opening: RoomSetup | null;
   /** Set if the lines are appended after posts made in the cluster. */
   readonly isLate?: true;
@@ -108,18 +110,18 @@ export class BatchBuilder {
     reactions: BatchLine['reactions'],
   ): void {
     const key = `${author.account} ${author.name}`;
-    const by = this.#authors.get(key) ?? this.#people.push({ ...author }) - 1;
-    this.#authors.set(key, by);
+    const authorIndex = this.#authors.get(key) ?? this.#people.push({ ...author }) - 1;
+    this.#authors.set(key, authorIndex);
     const uploaded = file !== null && 'checksum' in file ? file : null;
     const text =
       uploaded !== null
         ? textWithFile(line.text, { ...uploaded, isGone: false })
-        : `${line.text}${file === null ? '' : `${line.text === '' ? '' : '\n'}${missingFile(file)}`}`;
+        : withMissingFile(line.text, file);
     if (line.isComment === true && this.#destination.hasComments === true) this.#comments.push(this.size);
     this.#lines.push({
-      by,
+      by: authorIndex,
       laterMs: line.atMs - this.#lastMs,
-      answersBeforeMs: line.answersMs === 0 ? 0 : line.atMs - line.answersMs,
+      answersBeforeMs: line.replyToMs === 0 ? 0 : line.atMs - line.replyToMs,
       kind: line.kind,
       text: this.#destination.isLate === true ? withTime(text, line.atMs) : text,
       reactions,
@@ -132,12 +134,20 @@ export class BatchBuilder {
 
   build(opening: RoomSetup | null): Batch {
     const { origin, beginning, lastMs, isLate, displayName = '' } = this.#destination;
-    const newer = {
+    const optionalFields = {
       ...(isLate === true && { isLate }),
       ...(displayName !== '' && { displayName }),
       ...(this.#comments.length > 0 && { comments: this.#comments }),
     };
-    return { origin, beginning, after: lastMs, authors: this.#people, lines: this.#lines, opening, ...newer };
+    return {
+      origin,
+      beginning,
+      after: lastMs,
+      authors: this.#people,
+      lines: this.#lines,
+      opening,
+      ...optionalFields,
+    };
   }
 }
 
@@ -152,6 +162,12 @@ const storedFileOf = ({ id, name, type, bytes, checksum }: UploadedFile): BatchL
   bytes,
   checksum,
 });
+
+/** Appends a line that names the file which could not be imported, if there is one. */
+function withMissingFile(text: string, file: Pick<ArchiveFile, 'name' | 'bytes'> | null): string {
+  if (file === null) return text;
+  return text === '' ? missingFile(file) : `${text}\n${missingFile(file)}`;
+}
 
 const missingFile = ({ name, bytes }: Pick<ArchiveFile, 'name' | 'bytes'>): string =>
   `(file not imported: ${sanitizeFileName(name)}${bytes > 0 ? `, ${fileSizeText(bytes)}` : ''})`;

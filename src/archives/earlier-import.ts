@@ -22,10 +22,12 @@ export function withEarlierOrigin(archive: Archive, facts: Pick<ImportFacts, 'pe
   const named = archive.rooms.filter(({ name }) => name !== '');
   const origin = [...workspaces].find((it) => {
     if (!archive.couldHaveOrigin(it)) return false;
-    const here = facts.rooms.filter((room) => room.origin.startsWith(`${it} `) && /^#[^~]+$/.test(room.name));
+    const importedRooms = facts.rooms.filter(
+      (room) => room.origin.startsWith(`${it} `) && /^#[^~]+$/.test(room.name),
+    );
     const common = named.filter((room) => known.has(originOf({ origin: it }, room)));
     // More than half of the rooms must match, because two companies can share a few channels.
-    return 2 * common.length > Math.min(here.length, named.length);
+    return 2 * common.length > Math.min(importedRooms.length, named.length);
   });
   return origin === undefined ? archive : { ...archive, origin };
 }
@@ -42,14 +44,18 @@ export function withReusedNames(
 ): Archive {
   if (archive.format === 'Slack') return archive;
   const known = new Map(facts.people.map((person) => [person.origin, person]));
-  const isSame = new Set(same.map((name) => name.toLowerCase()));
+  const confirmedNames = new Set(same.map((name) => name.toLowerCase()));
   const storedIds = new Map<string, string>();
   for (const { id, mail } of archive.people) {
-    const { name = '', mail: earlier = '' } = known.get(originOf(archive, { id })) ?? {};
-    const stored = `${id}@${createHash('sha256').update(mailKey(mail)).digest('hex').slice(0, 12)}`;
-    const differs = mail !== '' && earlier !== '' && mailKey(mail) !== mailKey(earlier);
-    if (known.has(originOf(archive, { id: stored })) || (differs && !isSame.has(name.toLowerCase())))
-      storedIds.set(id, stored);
+    const { name = '', mail: earlierMail = '' } = known.get(originOf(archive, { id })) ?? {};
+    // The other person's ID is the username plus a hash of the address.
+    const replacementId = `${id}@${createHash('sha256').update(mailKey(mail)).digest('hex').slice(0, 12)}`;
+    const differs = mail !== '' && earlierMail !== '' && mailKey(mail) !== mailKey(earlierMail);
+    if (
+      known.has(originOf(archive, { id: replacementId })) ||
+      (differs && !confirmedNames.has(name.toLowerCase()))
+    )
+      storedIds.set(id, replacementId);
   }
   return { ...archive, storedIds };
 }
@@ -87,6 +93,7 @@ export async function findGaps(
   const known = new Map(facts.rooms.map((room) => [room.origin, room]));
   const exposed = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
   const rooms = archive.rooms.map((room) => known.get(originOf(archive, room)));
+  // For each room that was imported before, the times of its lines in this export.
   const times = rooms.map((): number[] => []);
   for (const { room, start, end } of lines.ranges())
     if (rooms[room] !== undefined)
@@ -95,6 +102,7 @@ export async function findGaps(
   const gaps: Gap[] = [];
   for (const [at, room] of rooms.entries()) {
     if (room === undefined) continue;
+    // `broughtMs` is the time of the last imported line, so the two are equal if nobody has posted since.
     const isRemovable = room.lastMs === room.broughtMs;
     const isLate = appendLateAfter(room, times[at]?.length ?? 0, facts.limits.historyLines) !== null;
     const add = (reason: Gap['reason'], missing: readonly number[]): void => {
@@ -103,8 +111,8 @@ export async function findGaps(
     };
     const older = times[at]?.filter((ms) => ms <= room.broughtMs) ?? [];
     const newer = times[at]?.filter((ms) => ms > (room.lateMs ?? room.broughtMs)) ?? [];
-    const here = older.length === 0 ? null : await readClusterLines(room.origin);
-    const present = new Set(here?.times ?? older);
+    const clusterLines = older.length === 0 ? null : await readClusterLines(room.origin);
+    const present = new Set(clusterLines?.times ?? older);
     add(
       'older',
       older.filter((ms) => !present.has(ms)),

@@ -54,13 +54,13 @@ export type Progress = { readonly people: number } | { readonly lines: number };
 export interface ImportResult {
   readonly lines: number;
   /** Lines that are not newer than the last imported line of their conversation. */
-  readonly known: number;
+  readonly alreadyImported: number;
   /** The number of oldest lines skipped for lack of space. */
-  readonly leftBehind: number;
+  readonly skippedForSpace: number;
   /** Rooms in which somebody has posted since the last import, so that newer lines of the export were skipped. */
-  readonly changed: readonly string[];
+  readonly changedRooms: readonly string[];
   /** The number of private rooms skipped because no member has an account. */
-  readonly deserted: number;
+  readonly desertedRooms: number;
   readonly missingFiles: number;
 }
 
@@ -89,13 +89,13 @@ interface RoomProgress {
    * - `deserted`: it is private, and no member has an account.
    * - `exposed`: people without access in the export can read it.
    */
-  standing: 'open' | 'written' | 'changed' | 'deserted' | 'exposed';
+  state: 'open' | 'written' | 'changed' | 'deserted' | 'exposed';
   /** How many of its oldest lines exceed the history limit. */
   toSkip: number;
   /** Whether it still needs its members and settings, which are sent after all lines. */
-  isToOpen: boolean;
+  needsSetup: boolean;
   /** The accounts that wrote its imported lines. */
-  readonly wrote: Set<number>;
+  readonly authors: Set<number>;
   /** Whether its lines are appended after posts made in the cluster. */
   readonly isLate: boolean;
   readonly displayName: string;
@@ -134,7 +134,7 @@ export class ImportRun {
   }
 
   async run(): Promise<ImportResult> {
-    const newcomers = this.#plan.people.filter(({ is }) => is !== 'known');
+    const newcomers = this.#plan.people.filter(({ status }) => status !== 'known');
     if (newcomers.length > 0)
       await this.#target.createAccounts(newcomers, this.#archive.origin, (people) =>
         this.#onProgress({ people }),
@@ -146,27 +146,27 @@ export class ImportRun {
       const account = byOrigin.get(originOf(this.#archive, person));
       if (account !== undefined) this.#accounts.set(person.id, account);
     }
-    const known = new Map(facts.rooms.map((room) => [room.origin, room]));
+    const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
     this.#authorNames = authorNames(this.#archive.people.filter(({ id }) => !this.#accounts.has(id)));
-    this.#rooms = this.#plan.rooms.map((room, at) => this.#progressOf(room, at, known, facts));
+    this.#rooms = this.#plan.rooms.map((room, at) => this.#progressOf(room, at, roomsByOrigin, facts));
     // Nothing is imported into a room that people without access in the export can read.
     const { exposures } = reviewAccess(this.#archive, this.#plan, facts);
     const exposed = new Set(exposures.filter(isLeaking).map(({ room }) => room.origin));
-    for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.standing = 'exposed';
+    for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.state = 'exposed';
     await this.#addNewcomers(newcomers);
     await this.#importAll(excessLines(this.#survey.lines.size, this.#archive.origin, facts));
     // Add members only after all rooms are complete.
     for (const progress of this.#rooms)
-      if (progress.isToOpen)
+      if (progress.needsSetup)
         await this.#send(progress, new BatchBuilder(progress).build(this.#roomSetupOf(progress)));
     return {
       lines: this.#lines,
-      known: this.#alreadyImported,
-      leftBehind: this.#skippedForSpace,
-      changed: this.#rooms.flatMap(({ standing, beginning }) =>
-        standing !== 'changed' ? [] : [beginning.kind === 'room' ? beginning.name : 'a private conversation'],
+      alreadyImported: this.#alreadyImported,
+      skippedForSpace: this.#skippedForSpace,
+      changedRooms: this.#rooms.flatMap(({ state, beginning }) =>
+        state !== 'changed' ? [] : [beginning.kind === 'room' ? beginning.name : 'a private conversation'],
       ),
-      deserted: this.#rooms.filter(({ standing }) => standing === 'deserted').length,
+      desertedRooms: this.#rooms.filter(({ state }) => state === 'deserted').length,
       missingFiles: this.#missingFiles,
     };
   }
@@ -174,12 +174,12 @@ export class ImportRun {
   #progressOf(
     planned: PlannedRoom,
     at: number,
-    known: ReadonlyMap<string, KnownRoom>,
+    roomsByOrigin: ReadonlyMap<string, KnownRoom>,
     facts: ImportFacts,
   ): RoomProgress {
-    const { what: room, name, as, entry } = planned;
+    const { source: room, name, form, entry } = planned;
     const origin = originOf(this.#archive, room);
-    const there = known.get(origin);
+    const existing = roomsByOrigin.get(origin);
     const members = new Map(
       planned.members.flatMap((id) => {
         const account = this.#accounts.get(id);
@@ -187,11 +187,12 @@ export class ImportRun {
       }),
     );
     const [one = 0, other = one] = members.keys();
-    const aside = [...this.#plan.aside].find(([old]) => old.toLowerCase() === name.toLowerCase())?.[1] ?? '';
+    const aside =
+      [...this.#plan.roomRenames].find(([old]) => old.toLowerCase() === name.toLowerCase())?.[1] ?? '';
     const isDeserted = members.size === 0 && entry !== 'open';
-    const lines = this.#survey.linesOf[at] ?? 0;
-    const lateMs = appendLateAfter(there, lines, facts.limits.historyLines);
-    const isWritten = lateMs === null && there !== undefined && !hasNoLocalPosts(there);
+    const lines = this.#survey.linesPerRoom[at] ?? 0;
+    const lateMs = appendLateAfter(existing, lines, facts.limits.historyLines);
+    const isBlockedByPosts = lateMs === null && existing !== undefined && !hasNoLocalPosts(existing);
     return {
       planned,
       isLate: lateMs !== null,
@@ -199,30 +200,31 @@ export class ImportRun {
       hasComments: facts.takesUpdates === true,
       origin,
       beginning:
-        as === 'pair'
+        form === 'pair'
           ? { kind: 'pair', one, other }
-          : as === 'talk'
+          : form === 'talk'
             ? this.#groupSpecOf(room, members)
             : { kind: 'room', name, topic: topicOf(planned), aside },
       members,
-      opened: there?.isComing === false ? there : null,
-      lastMs: there?.lateMs ?? there?.broughtMs ?? 0,
-      standing: isDeserted ? 'deserted' : isWritten ? 'written' : 'open',
+      opened: existing?.isComing === false ? existing : null,
+      lastMs: existing?.lateMs ?? existing?.broughtMs ?? 0,
+      state: isDeserted ? 'deserted' : isBlockedByPosts ? 'written' : 'open',
       toSkip: lines - facts.limits.historyLines,
       // Exports also list conversations that have no messages.
-      isToOpen: as !== 'pair' && !isDeserted && there?.isComing !== false && (as === 'room' || lines > 0),
-      wrote: new Set(),
+      needsSetup:
+        form !== 'pair' && !isDeserted && existing?.isComing !== false && (form === 'room' || lines > 0),
+      authors: new Set(),
     };
   }
 
   /** Describes a group conversation, or a direct conversation with somebody who has no account. The topic names the missing participants. */
   #groupSpecOf(room: ArchiveRoom, members: RoomProgress['members']): ConversationSpec {
-    const there = new Set(members.values());
+    const withAccount = new Set(members.values());
     const nameOf = (id: string): string =>
       accountName([this.#plan.person(id) ?? '', 'somebody'], () => false);
-    const gone = room.members.filter((id) => !there.has(id)).map((id) => `${nameOf(id)}~`);
+    const withoutAccount = room.members.filter((id) => !withAccount.has(id)).map((id) => `${nameOf(id)}~`);
     const { format } = this.#archive;
-    const from = `from ${format}${gone.length === 0 ? '' : `, with ${gone.join(', ')}`}`;
+    const from = `from ${format}${withoutAccount.length === 0 ? '' : `, with ${withoutAccount.join(', ')}`}`;
     return {
       kind: 'talk',
       people: [...members.keys()],
@@ -233,14 +235,14 @@ export class ImportRun {
 
   /** Adds the people who are new in this export to the rooms of an earlier import. */
   async #addNewcomers(newcomers: readonly PlannedPerson[]): Promise<void> {
-    const newcomerIds = new Set(newcomers.map(({ what }) => what.id));
+    const newcomerIds = new Set(newcomers.map(({ source }) => source.id));
     for (const progress of this.#rooms) {
-      const some = [...progress.members].filter(([, id]) => newcomerIds.has(id));
-      if (progress.opened !== null && some.length > 0)
+      const newMembers = [...progress.members].filter(([, id]) => newcomerIds.has(id));
+      if (progress.opened !== null && newMembers.length > 0)
         await addMembers(
           this.#target,
           progress.opened,
-          some.map(([account]) => withRank(progress, account)),
+          newMembers.map(([account]) => withRank(progress, account)),
         );
     }
   }
@@ -248,18 +250,18 @@ export class ImportRun {
   /** Imports all lines, period by period and several rooms at a time. @param toSkip how many of the oldest lines do not fit. */
   async #importAll(toSkip: number): Promise<void> {
     const running = new Set<Promise<void>>();
-    const latest = new Map<number, Promise<void>>();
+    const lastWorkByRoom = new Map<number, Promise<void>>();
     let failure: unknown = null;
     for (const range of this.#survey.lines.ranges()) {
       while (running.size >= CONCURRENCY) await Promise.race(running);
       if (failure !== null) break;
-      const before = latest.get(range.room) ?? Promise.resolve();
+      const before = lastWorkByRoom.get(range.room) ?? Promise.resolve();
       const work: Promise<void> = before
         .then(() => (failure === null ? this.#importRange(range, toSkip) : undefined))
         .catch((error: unknown) => void (failure ??= error))
         .finally(() => running.delete(work));
       running.add(work);
-      latest.set(range.room, work);
+      lastWorkByRoom.set(range.room, work);
     }
     await Promise.all(running);
     if (failure !== null) throw failure;
@@ -267,7 +269,7 @@ export class ImportRun {
 
   async #importRange({ room, start, end }: LineRange, toSkip: number): Promise<void> {
     const progress = this.#rooms[room];
-    if (progress === undefined || progress.standing === 'deserted') return;
+    if (progress === undefined || progress.state === 'deserted') return;
     const { lines } = this.#survey;
     let batch = new BatchBuilder(progress);
     const send = async (): Promise<void> => {
@@ -278,16 +280,17 @@ export class ImportRun {
     };
     for (let at = start; at < end; at += 1) {
       const atMs = lines.timeAt(at);
+      // `progress.toSkip` counts down the room's own limit. `toSkip` is a position in the order of all lines, for the cluster's limit.
       progress.toSkip -= 1;
       if (atMs <= progress.lastMs) this.#alreadyImported += 1;
-      else if (progress.standing === 'exposed') continue;
-      else if (progress.standing !== 'open') progress.standing = 'changed';
+      else if (progress.state === 'exposed') continue;
+      else if (progress.state !== 'open') progress.state = 'changed';
       else if (progress.toSkip >= 0 || at < toSkip) this.#skippedForSpace += 1;
       else {
         const line = lines.lineAt(at);
         const author = this.#authorOf(line);
-        if (author.account !== 0 && this.#plan.admitted.has(line.by)) progress.wrote.add(author.account);
-        batch.add(line, author, await this.#fileOf(line, progress.planned.what), this.#reactionsTo(line));
+        if (author.account !== 0 && this.#plan.admitted.has(line.by)) progress.authors.add(author.account);
+        batch.add(line, author, await this.#fileOf(line, progress.planned.source), this.#reactionsTo(line));
         if (batch.isFull) await send();
       }
     }
@@ -300,16 +303,17 @@ export class ImportRun {
       case 'done': {
         progress.lastMs = answer.lastMs;
         const lastMs = batch.lines.reduce((ms, { laterMs }) => ms + laterMs, batch.after);
-        if (answer.lastMs !== lastMs) progress.standing = 'changed';
+        // A different end means that somebody posted first, and the batch was not applied.
+        if (answer.lastMs !== lastMs) progress.state = 'changed';
         return;
       }
       case 'taken':
         // It was created meanwhile. A room gets another name, and a direct conversation becomes a group conversation.
         progress.beginning =
           progress.beginning.kind === 'pair'
-            ? this.#groupSpecOf(progress.planned.what, progress.members)
+            ? this.#groupSpecOf(progress.planned.source, progress.members)
             : anotherName(progress, this.#plan);
-        progress.isToOpen = true;
+        progress.needsSetup = true;
         return this.#send(progress, { ...batch, beginning: progress.beginning });
       case 'full':
         throw new FullError();
@@ -320,15 +324,15 @@ export class ImportRun {
 
   /** Returns the members and settings that a room gets after its history. An open room without listed members gets its authors, or else any one account. */
   #roomSetupOf(progress: RoomProgress): RoomSetup {
-    const { planned, members, wrote } = progress;
-    const { what, entry } = planned;
-    const isListed = what.members.length > 0 || entry !== 'open';
-    const all = new Set([...members.keys(), ...(isListed && members.size > 0 ? [] : wrote)]);
-    if (all.size === 0)
-      all.add([...this.#plan.admitted].flatMap((id) => this.#accounts.get(id) ?? [])[0] ?? 0);
-    const { shows, writes, topics } = what;
+    const { planned, members, authors } = progress;
+    const { source, entry } = planned;
+    const isListed = source.members.length > 0 || entry !== 'open';
+    const accounts = new Set([...members.keys(), ...(isListed && members.size > 0 ? [] : authors)]);
+    if (accounts.size === 0)
+      accounts.add([...this.#plan.admitted].flatMap((id) => this.#accounts.get(id) ?? [])[0] ?? 0);
+    const { shows, writes, topics } = source;
     return {
-      members: [...all].slice(0, MAX_MEMBERS).map((it) => withRank(progress, it)),
+      members: [...accounts].slice(0, MAX_MEMBERS).map((it) => withRank(progress, it)),
       entry,
       shows,
       writes,
@@ -338,6 +342,7 @@ export class ImportRun {
 
   #authorOf({ by, from }: SortedLine): { readonly account: number; readonly name: string } {
     const account = this.#accounts.get(by);
+    // The cluster shows an account's own name, so `name` is only a placeholder here.
     if (account !== undefined) return { account, name: 'somebody' };
     const listed = this.#archive.format === 'Conclave' ? undefined : this.#authorNames.get(by);
     return { account: 0, name: listed ?? authorName(from) };
@@ -345,10 +350,10 @@ export class ImportRun {
 
   #reactionsTo({ reactions }: SortedLine): BatchLine['reactions'] {
     return reactions.slice(0, MAX_EMOJI).flatMap(({ emoji, by }) => {
-      const known = [...new Set(by)].map((id) => this.#accounts.get(id) ?? 0);
+      const reactors = [...new Set(by)].map((id) => this.#accounts.get(id) ?? 0);
       // Each 0 is somebody without an account. They come last, so that the limit drops them first.
-      const withoutAccount = this.#takesUpdates ? known.filter((it) => it === 0) : [];
-      const accounts = [...new Set(known.filter((it) => it !== 0)), ...withoutAccount];
+      const withoutAccount = this.#takesUpdates ? reactors.filter((it) => it === 0) : [];
+      const accounts = [...new Set(reactors.filter((it) => it !== 0)), ...withoutAccount];
       return accounts.length === 0 ? [] : [{ emoji, by: accounts.slice(0, MAX_REACTIONS) }];
     });
   }
@@ -363,8 +368,8 @@ export class ImportRun {
   ): Promise<UploadedFile | ArchiveFile | null> {
     if (file === null) return null;
     const [anybody = 0] = this.#accounts.values();
-    const own = { ...file, id: `${id} ${atMs} ${file.id}` };
-    const uploaded = await this.#target.upload(own, this.#accounts.get(by) ?? anybody);
+    const perMessageFile = { ...file, id: `${id} ${atMs} ${file.id}` };
+    const uploaded = await this.#target.upload(perMessageFile, this.#accounts.get(by) ?? anybody);
     if (uploaded === null) this.#missingFiles += 1;
     return uploaded ?? file;
   }
@@ -372,7 +377,7 @@ export class ImportRun {
 
 const withRank = ({ planned, members }: RoomProgress, account: number): RoomSetup['members'][number] => ({
   account,
-  rank: planned.what.ranks.get(members.get(account) ?? '') ?? 'member',
+  rank: planned.source.ranks.get(members.get(account) ?? '') ?? 'member',
 });
 
 /** Adds members to an imported room that is in use. The room keeps its settings. */
@@ -409,7 +414,7 @@ const MAX_REACTIONS = 50;
 
 function anotherName({ beginning, planned }: RoomProgress, plan: Plan): ConversationSpec {
   const before = beginning.kind === 'room' ? beginning.name.slice(1) : '';
-  const people = planned.what.members.map((id) => plan.person(id) ?? '').join('-');
+  const people = planned.source.members.map((id) => plan.person(id) ?? '').join('-');
   const name = accountName([before, people, 'room'], (it) => it === before);
   return { kind: 'room', name: `#${name}`, topic: topicOf(planned), aside: '' };
 }
@@ -420,6 +425,6 @@ const excessLines = (lines: number, origin: string, facts: ImportFacts): number 
 
 /** The number of lines in the cluster's history that did not come from this origin. */
 export function otherLines(origin: string, { history, rooms }: ImportFacts): number {
-  const own = rooms.filter((room) => room.origin.startsWith(`${origin} `));
-  return Math.max(0, history - own.reduce((sum, room) => sum + room.lines, 0));
+  const importedRooms = rooms.filter((room) => room.origin.startsWith(`${origin} `));
+  return Math.max(0, history - importedRooms.reduce((sum, room) => sum + room.lines, 0));
 }

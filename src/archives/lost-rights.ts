@@ -62,7 +62,7 @@ export async function findLostRights(
     origin.startsWith(`${archive.origin} `);
   const review = reviewAccess(archive, plan, facts);
   const exposures = new Map(review.exposures.map((it) => [it.room.origin, it]));
-  const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.what), room]));
+  const planned = new Map(plan.rooms.map((room) => [originOf(archive, room.source), room]));
   const ids = new Map(archive.people.map((person) => [originOf(archive, person), person.id]));
   const people = new Map(facts.people.map((it) => [it.account, { ...it, id: ids.get(it.origin) }]));
 
@@ -90,13 +90,13 @@ export async function findLostRights(
 
   const banned = review.accounts.filter(({ standing }) => standing === 'left').map(({ name }) => name);
   if (rooms.length + banned.length === 0) return NOTHING_LOST;
-  if (
-    facts.rooms.some(
-      (it) => isFromThisExport(it) && Math.max(it.broughtMs, it.lateMs ?? 0) > lastMs + SAME_TIME_MS,
-    )
-  )
+  const hasNewerImport = facts.rooms.some(
+    (it) => isFromThisExport(it) && Math.max(it.broughtMs, it.lateMs ?? 0) > lastMs + SAME_TIME_MS,
+  );
+  if (hasNewerImport)
     return { ...NOTHING_LOST, doubt: 'This export ends before an earlier one, so no access is taken away.' };
-  if (2 * banned.length > facts.people.filter((it) => isFromThisExport(it) && it.isBanned !== true).length)
+  const activeAccounts = facts.people.filter((it) => isFromThisExport(it) && it.isBanned !== true).length;
+  if (2 * banned.length > activeAccounts)
     return {
       ...NOTHING_LOST,
       doubt: 'Most people are deactivated in this export, so no access is taken away.',
@@ -115,16 +115,19 @@ const isPromoted = (name: string, events: readonly RoomEvent[]): boolean =>
 /** Members with a higher rank here than in the export. Slack's export has no operators. */
 function demotedIn(
   { owner, operators = [], speakers = [], invitedBy = [] }: RoomAccess,
-  { what }: PlannedRoom,
+  { source }: PlannedRoom,
   format: Archive['format'],
   people: ReadonlyMap<number, KnownPerson & { readonly id: string | undefined }>,
 ): readonly Revoked[] {
   const invited = new Set(invitedBy.map(([account]) => account));
-  const ranked = [...(format === 'Slack' ? [] : operators), ...(what.writes === 'operators' ? speakers : [])];
+  const ranked = [
+    ...(format === 'Slack' ? [] : operators),
+    ...(source.writes === 'operators' ? speakers : []),
+  ];
   return ranked.flatMap((account): readonly Revoked[] => {
     const { id, name = '' } = people.get(account) ?? {};
     if (id === undefined || account === owner || invited.has(account)) return [];
-    const rank = what.ranks.get(id) ?? 'member';
+    const rank = source.ranks.get(id) ?? 'member';
     return rank === 'operator' || (rank === 'speaker' && speakers.includes(account))
       ? []
       : [{ account, name, rank }];

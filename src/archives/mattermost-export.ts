@@ -41,15 +41,15 @@ type RecordHandler = (kind: string, record: Fields, lineNumber: number) => void;
 export async function openMattermost(files: ArchiveFiles, name: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
   const records = new Records(files, name, maxBytes, notes);
-  const lists = new DirectoryBuilder();
-  await records.each((kind, record) => lists.addRecord(kind, record), 'lists');
-  const [people, rooms] = [lists.people(), lists.rooms()];
+  const directory = new DirectoryBuilder();
+  await records.each((kind, record) => directory.addRecord(kind, record), 'lists');
+  const [people, rooms] = [directory.people(), directory.rooms()];
   if (rooms.length === 0 && people.size === 0)
     throw new ArchiveError(
       `${visibleText(name)} has neither people nor rooms. Mattermost's bulk format has one JSON object a line, such as {"type":"version","version":1}.`,
     );
   const roomIndexes = new Map(rooms.map(({ id }, at) => [id, at]));
-  const { isOurs, team } = lists;
+  const { isOurs, team } = directory;
   return {
     format: isOurs ? 'Conclave' : 'Mattermost',
     origin: `${isOurs ? 'conclave' : 'mattermost'} ${team}`,
@@ -89,16 +89,16 @@ class Records {
   }
 
   /** Makes one pass over the file. Malformed lines are noted only in the pass for posts. */
-  async each(take: RecordHandler, what: 'lists' | 'posts'): Promise<void> {
+  async each(take: RecordHandler, pass: 'lists' | 'posts'): Promise<void> {
     let lineNumber = 0;
     for await (const line of linesOf(this.#files, this.#name, this.#maxBytes)) {
       lineNumber += 1;
       const note = (reason: string): void => {
-        if (what === 'posts') this.#notes.addMalformed(`${this.#name}, line ${lineNumber}`, reason);
+        if (pass === 'posts') this.#notes.addMalformed(`${this.#name}, line ${lineNumber}`, reason);
       };
       if (typeof line !== 'string') note(line.message);
       // The pass for lists skips posts, which are most of the lines and slow to parse.
-      else if (line.trim() !== '' && !(what === 'lists' && line.startsWith('{"type":"post"'))) {
+      else if (line.trim() !== '' && !(pass === 'lists' && line.startsWith('{"type":"post"'))) {
         const record = parseRecord(line);
         if (record === null) note('is not valid JSON');
         else {
@@ -278,13 +278,13 @@ class DirectoryBuilder {
     if (name === '') return;
     const id = name.toLowerCase();
     const conclaveProps = this.isOurs ? fieldsOf(record['conclave']) : {};
-    const whole = `${nameOf(record['first_name'])} ${nameOf(record['last_name'])}`.trim();
+    const fullName = `${nameOf(record['first_name'])} ${nameOf(record['last_name'])}`.trim();
     const mail = textOf(record['email']);
     const teams = listOf(record['teams']).map(fieldsOf);
     this.#people.set(id, {
       id,
       name: nameOf(conclaveProps['name']) || nameOf(name),
-      displayName: nameOf(record['nickname']) || whole || nameOf(record['display_name']),
+      displayName: nameOf(record['nickname']) || fullName || nameOf(record['display_name']),
       mail: mail.endsWith(PLACEHOLDER_DOMAIN) ? '' : mail,
       standing: kind === 'bot' || conclaveProps['bot'] === true ? 'bot' : statusOf(record, teams),
     });

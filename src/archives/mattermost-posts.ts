@@ -46,8 +46,8 @@ const convertMattermostText = (text: string, names: Names, team: string): string
         return newName === undefined ? all : `#${newName}`;
       }
       const [name, end] = splitMention(person);
-      const called = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
-      return called === undefined ? all : `@${called}${end}`;
+      const mentioned = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
+      return mentioned === undefined ? all : `@${mentioned}${end}`;
     }),
   );
 
@@ -179,22 +179,24 @@ export class PostReader {
   }
 }
 
-function reactionsIn(post: Fields, ours: Fields, notes: ArchiveNotes): readonly ArchiveReaction[] {
-  const own = listOf(ours['reactions']).flatMap((it) => {
+function reactionsIn(post: Fields, conclaveProps: Fields, notes: ArchiveNotes): readonly ArchiveReaction[] {
+  const conclaveReactions = listOf(conclaveProps['reactions']).flatMap((it) => {
     const { emoji, by } = fieldsOf(it);
-    const read = emojiOf(textOf(emoji));
-    return read === undefined ? [] : [{ emoji: read, by: textsOf(by).map((name) => name.toLowerCase()) }];
+    const validEmoji = emojiOf(textOf(emoji));
+    return validEmoji === undefined
+      ? []
+      : [{ emoji: validEmoji, by: textsOf(by).map((name) => name.toLowerCase()) }];
   });
-  if (own.length > 0) return own;
-  const found = new Map<string, string[]>();
+  if (conclaveReactions.length > 0) return conclaveReactions;
+  const usersByEmoji = new Map<string, string[]>();
   for (const it of listOf(post['reactions'])) {
     const reaction = fieldsOf(it);
     const emoji = emojiByName(textOf(reaction['emoji_name']));
     const by = textOf(reaction['user']).toLowerCase();
-    const known = found.get(emoji ?? '');
+    const known = usersByEmoji.get(emoji ?? '');
     if (emoji === undefined) notes.addUnsupported('reactions with custom emoji');
-    else if (known === undefined) found.set(emoji, [by]);
+    else if (known === undefined) usersByEmoji.set(emoji, [by]);
     else known.push(by);
   }
-  return [...found].map(([emoji, by]) => ({ emoji, by }));
+  return [...usersByEmoji].map(([emoji, by]) => ({ emoji, by }));
 }

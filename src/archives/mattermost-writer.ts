@@ -322,12 +322,12 @@ class RecordWriter {
   /** The messages of a conversation, each with all its replies. */
   *#posts(conversation: ConversationIndex): Generator<object> {
     const threads = this.#chat.threadsIn(conversation);
-    const answers = new Set([...threads.values()].flat());
+    const replyIds = new Set([...threads.values()].flat());
     const moved = this.#movedTimes(conversation);
     const postsOf = (line: LineForExport): readonly Post[] =>
       this.#postsOf({ ...line, wallTimeMs: moved.get(line.id) ?? line.wallTimeMs });
     for (const line of this.#chat.textsIn(conversation)) {
-      if (answers.has(line.id)) continue;
+      if (replyIds.has(line.id)) continue;
       const [first, ...others] = postsOf(line);
       const replies = (threads.get(line.id) ?? []).flatMap((id: MessageId) => {
         const reply = this.#chat.text(id);
@@ -348,10 +348,11 @@ class RecordWriter {
    */
   #movedTimes(conversation: ConversationIndex): ReadonlyMap<MessageId, number> {
     const moved = new Map<MessageId, number>();
-    let freeMs = 1;
+    // The earliest time that the next message may have. A long text takes one millisecond for each of its parts.
+    let nextFreeMs = 1;
     for (const { id, wallTimeMs, text } of this.#chat.textsIn(conversation)) {
-      if (wallTimeMs < freeMs) moved.set(id, freeMs);
-      freeMs = Math.max(freeMs, wallTimeMs) + messagesOf(text).length;
+      if (wallTimeMs < nextFreeMs) moved.set(id, nextFreeMs);
+      nextFreeMs = Math.max(nextFreeMs, wallTimeMs) + messagesOf(text).length;
     }
     return moved;
   }

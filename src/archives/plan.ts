@@ -13,13 +13,14 @@ export interface Choices {
   readonly guests?: readonly string[];
 }
 
-/** The plan for a person or room. `new`: to be created. `known`: created by an earlier import. `same`: matched to an existing account by the operator. */
-export interface Planned<What> {
+/** The plan for a person or room. */
+export interface Planned<Source> {
   /** The person or room as the export describes it. */
-  readonly what: What;
+  readonly source: Source;
   /** The name in the cluster. */
   readonly name: string;
-  readonly is: 'new' | 'known' | 'same';
+  /** `new`: to be created. `known`: created by an earlier import. `same`: matched to an existing account by the operator. */
+  readonly status: 'new' | 'known' | 'same';
 }
 
 /** `pair` is a direct conversation, or notes to oneself. `talk` is a group conversation. Neither has a name. */
@@ -41,7 +42,7 @@ interface Membership {
 
 /** `name` begins with `#`, and is empty for a conversation without a name of its own. */
 export interface PlannedRoom extends Planned<ArchiveRoom>, Membership {
-  readonly as: RoomForm;
+  readonly form: RoomForm;
   /** The original name, if the cluster can show it and `name` does not. */
   readonly displayName?: string;
 }
@@ -55,13 +56,17 @@ export interface Plan extends Names {
   /** Whether the cluster's version supports the newer import features (see `ImportFacts`). */
   readonly takesUpdates?: boolean;
   /** Existing accounts that have the name of a person in the export, and may or may not belong to that person. */
-  readonly doubtful: readonly string[];
-  /** The accounts in `ambiguous` that were imported before, with another email address. */
-  readonly readdressed: readonly { readonly name: string; readonly here: string; readonly there: string }[];
+  readonly ambiguousNames: readonly string[];
+  /** The accounts in `ambiguousNames` that were imported before, with another email address. */
+  readonly mailChanges: readonly {
+    readonly name: string;
+    readonly clusterMail: string;
+    readonly exportMail: string;
+  }[];
   /** Existing rooms that have the name of a room in the export. */
-  readonly met: readonly KnownRoom[];
+  readonly conflictingRooms: readonly KnownRoom[];
   /** The new names of the existing rooms that are renamed, by old name. */
-  readonly aside: ReadonlyMap<string, string>;
+  readonly roomRenames: ReadonlyMap<string, string>;
 }
 
 /**
@@ -90,12 +95,13 @@ export function planFor(
   const admitted = new Set([...regulars, ...archive.people.filter(isInvited).map(({ id }) => id)]);
   const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
   const trusted = new Set(regulars.filter((id) => !banned.has(originOf(archive, { id }))));
-  const {
-    people,
-    doubtful: ambiguous,
-    readdressed,
-  } = planPeople(archive, facts.people, choices.same ?? [], admitted);
-  const accounts = new Map(people.map(({ what, name }) => [what.id, name]));
+  const { people, ambiguousNames, mailChanges } = planPeople(
+    archive,
+    facts.people,
+    choices.same ?? [],
+    admitted,
+  );
+  const accounts = new Map(people.map(({ source, name }) => [source.id, name]));
   const taken = new Set([...facts.people, ...people].map(({ name }) => name.toLowerCase()));
   // People without an account are mentioned too, and must not be mistaken for an account with their name.
   const personNames = new Map([
@@ -105,27 +111,23 @@ export function planFor(
     ]),
     ...accounts,
   ]);
-  const {
-    rooms,
-    met: conflicts,
-    aside: renames,
-  } = planRooms(
+  const { rooms, conflictingRooms, roomRenames } = planRooms(
     archive,
     facts.rooms,
     choices.takeNames,
-    (room) => ({ as: formOf(room, admitted), ...membershipOf(room, regulars, admitted, trusted) }),
+    (room) => ({ form: formOf(room, admitted), ...membershipOf(room, regulars, admitted, trusted) }),
     ({ members }) => members.map((id) => personNames.get(id) ?? '').join('-'),
   );
-  const roomNames = new Map(rooms.map(({ what, name }) => [what.id, name.slice(1)]));
+  const roomNames = new Map(rooms.map(({ source, name }) => [source.id, name.slice(1)]));
   return {
     people: withSharedMail(people, facts.people),
     admitted,
     rooms: facts.takesUpdates === true ? withDisplayNames(rooms, facts.rooms) : rooms,
     takesUpdates: facts.takesUpdates === true,
-    doubtful: ambiguous,
-    readdressed,
-    met: conflicts,
-    aside: renames,
+    ambiguousNames,
+    mailChanges,
+    conflictingRooms,
+    roomRenames,
     person: (id) => personNames.get(id),
     room: (id) => roomNames.get(id) || undefined,
   };
@@ -145,6 +147,7 @@ function membershipOf(
   const couldJoin = (id: string): boolean => kind === 'open' && team?.members?.has(id) !== false;
   const present = new Set(members.filter((id) => admitted.has(id)));
   const candidates = owners.filter((id) => trusted.has(id));
+  // Prefer a creator or admin who is a member, then one who could have joined.
   const rightful = candidates.find((id) => present.has(id)) ?? candidates.find(couldJoin);
   const owner = rightful ?? [...present].find((id) => trusted.has(id));
   return {
@@ -160,12 +163,12 @@ function withSharedMail(
 ): readonly PlannedPerson[] {
   const holders = new Map<string, Set<string>>();
   const newcomers = people
-    .filter(({ is }) => is !== 'known')
-    .map(({ name, what }) => ({ name, mail: what.mail }));
+    .filter(({ status }) => status !== 'known')
+    .map(({ name, source }) => ({ name, mail: source.mail }));
   for (const { name, mail = '' } of [...known, ...newcomers])
     if (mail !== '') holders.set(mailKey(mail), (holders.get(mailKey(mail)) ?? new Set<string>()).add(name));
   const isShared = ({ mail }: ArchivePerson): boolean => (holders.get(mailKey(mail))?.size ?? 0) > 1;
-  return people.map((it) => (isShared(it.what) ? { ...it, hasSharedMail: true } : it));
+  return people.map((it) => (isShared(it.source) ? { ...it, hasSharedMail: true } : it));
 }
 
 /** The maximum size of a group conversation. */
@@ -185,13 +188,13 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
   readonly #byOrigin: Map<string, Known>;
   readonly #taken: Set<string>;
   /** The next suffix to try for each contested name. This avoids rescanning when thousands want the same name. */
-  readonly #numbers = new Map<string, number>();
+  readonly #nextSuffixes = new Map<string, number>();
   readonly #prefix: string;
-  readonly #from: string;
+  readonly #originPrefix: string;
 
   /** @param prefix the prefix of all names. @param from the origin of the export. */
   constructor(known: readonly Known[], prefix: '' | '#', from: string) {
-    this.#from = `${from} `;
+    this.#originPrefix = `${from} `;
     this.#byName = new Map(known.map((it) => [it.name.toLowerCase(), it]));
     this.#byOrigin = new Map(known.filter(({ origin }) => origin !== '').map((it) => [it.origin, it]));
     this.#taken = new Set(this.#byName.keys());
@@ -205,20 +208,20 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
   /** The current holder of the wanted name, unless it was imported from the same workspace. */
   findByName(wanted: readonly string[]): Known | undefined {
     const known = this.#byName.get(`${this.#prefix}${accountName(wanted, () => false)}`.toLowerCase());
-    return known?.origin.startsWith(this.#from) === true ? undefined : known;
+    return known?.origin.startsWith(this.#originPrefix) === true ? undefined : known;
   }
 
   /** Reserves and returns a free name, derived from the candidates in `wanted`. */
   reserve(wanted: readonly string[]): string {
     const key = accountName(wanted, () => false).toLowerCase();
-    const from = this.#numbers.get(key) ?? 2;
+    const firstSuffix = this.#nextSuffixes.get(key) ?? 2;
     let tries = 0;
     const isTaken = (it: string): boolean => {
       tries += 1;
       return this.#taken.has(`${this.#prefix}${it}`.toLowerCase());
     };
-    const name = accountName(wanted, isTaken, from);
-    if (tries > 1) this.#numbers.set(key, from + tries - 1);
+    const name = accountName(wanted, isTaken, firstSuffix);
+    if (tries > 1) this.#nextSuffixes.set(key, firstSuffix + tries - 1);
     this.#taken.add(`${this.#prefix}${name}`.toLowerCase());
     return `${this.#prefix}${name}`;
   }
@@ -234,29 +237,30 @@ function planPeople(
   known: readonly KnownPerson[],
   same: readonly string[],
   admitted: ReadonlySet<string>,
-): Pick<Plan, 'people' | 'doubtful' | 'readdressed'> {
+): Pick<Plan, 'people' | 'ambiguousNames' | 'mailChanges'> {
   const namesInUse = new NamesInUse(known, '', archive.origin);
-  const isSame = new Set(same.map((name) => name.toLowerCase()));
-  const readdressed = archive.people.flatMap((what) => {
-    const earlier = namesInUse.findByOrigin(originOf({ origin: archive.origin }, what));
-    return earlier === undefined || namesInUse.findByOrigin(originOf(archive, what)) !== undefined
+  const confirmedNames = new Set(same.map((name) => name.toLowerCase()));
+  // People whose ID has an account from an earlier import, but who got a replacement ID because their address differs.
+  const mailChanges = archive.people.flatMap((source) => {
+    const earlier = namesInUse.findByOrigin(originOf({ origin: archive.origin }, source));
+    return earlier === undefined || namesInUse.findByOrigin(originOf(archive, source)) !== undefined
       ? []
-      : [{ name: earlier.name, here: earlier.mail ?? '', there: what.mail }];
+      : [{ name: earlier.name, clusterMail: earlier.mail ?? '', exportMail: source.mail }];
   });
-  const ambiguous = readdressed.map(({ name }) => name);
-  const people = archive.people.flatMap((what): readonly Planned<ArchivePerson>[] => {
-    const imported = namesInUse.findByOrigin(originOf(archive, what));
+  const ambiguousNames = mailChanges.map(({ name }) => name);
+  const people = archive.people.flatMap((source): readonly Planned<ArchivePerson>[] => {
+    const imported = namesInUse.findByOrigin(originOf(archive, source));
     // A person who was imported before keeps the account, even if they have since left the source chat.
-    if (imported !== undefined) return [{ what, name: imported.name, is: 'known' }];
-    if (!admitted.has(what.id)) return [];
-    const wanted = [what.name, what.mail.split('@')[0] ?? '', what.displayName, 'person'];
-    const other = namesInUse.findByName(wanted);
-    if (other !== undefined && isSame.has(other.name.toLowerCase()))
-      return [{ what, name: other.name, is: 'same' }];
-    if (other !== undefined) ambiguous.push(other.name);
-    return [{ what, name: namesInUse.reserve(wanted), is: 'new' }];
+    if (imported !== undefined) return [{ source, name: imported.name, status: 'known' }];
+    if (!admitted.has(source.id)) return [];
+    const wanted = [source.name, source.mail.split('@')[0] ?? '', source.displayName, 'person'];
+    const nameHolder = namesInUse.findByName(wanted);
+    if (nameHolder !== undefined && confirmedNames.has(nameHolder.name.toLowerCase()))
+      return [{ source, name: nameHolder.name, status: 'same' }];
+    if (nameHolder !== undefined) ambiguousNames.push(nameHolder.name);
+    return [{ source, name: namesInUse.reserve(wanted), status: 'new' }];
   });
-  return { people, doubtful: ambiguous, readdressed };
+  return { people, ambiguousNames, mailChanges };
 }
 
 /** Chooses the name and form of every room. @param membersOf builds a name from the members, for a room that has none. */
@@ -264,36 +268,40 @@ function planRooms(
   archive: Pick<Archive, 'origin' | 'storedIds' | 'rooms'>,
   known: readonly KnownRoom[],
   takeNames: boolean,
-  shapeOf: (room: ArchiveRoom) => Membership & { readonly as: RoomForm },
+  shapeOf: (room: ArchiveRoom) => Membership & { readonly form: RoomForm },
   membersOf: (room: ArchiveRoom) => string,
-): Pick<Plan, 'rooms' | 'met' | 'aside'> {
+): Pick<Plan, 'rooms' | 'conflictingRooms' | 'roomRenames'> {
   const namesInUse = new NamesInUse(known, '#', archive.origin);
-  const conflicts: KnownRoom[] = [];
-  const renames = new Map<string, string>();
-  const uses = new Map<string, number>();
-  for (const { name } of archive.rooms) uses.set(name, (uses.get(name) ?? 0) + 1);
-  const rooms = archive.rooms.map((what): PlannedRoom => {
-    const shape = { what, ...shapeOf(what) };
-    const imported = namesInUse.findByOrigin(originOf(archive, what));
+  const conflictingRooms: KnownRoom[] = [];
+  const roomRenames = new Map<string, string>();
+  const nameCounts = new Map<string, number>();
+  for (const { name } of archive.rooms) nameCounts.set(name, (nameCounts.get(name) ?? 0) + 1);
+  const rooms = archive.rooms.map((source): PlannedRoom => {
+    const shape = { source, ...shapeOf(source) };
+    const imported = namesInUse.findByOrigin(originOf(archive, source));
     if (imported !== undefined) {
       // It keeps its form, even if a member has got or lost an account since.
-      const as = imported.name === '' ? 'pair' : shape.as === 'pair' ? 'talk' : shape.as;
-      return { ...shape, as, name: imported.name, is: 'known' };
+      const form = imported.name === '' ? 'pair' : shape.form === 'pair' ? 'talk' : shape.form;
+      return { ...shape, form, name: imported.name, status: 'known' };
     }
-    if (shape.as !== 'room') return { ...shape, name: '', is: 'new' };
-    const members = what.name === '' ? membersOf(what) : '';
-    if (members !== '') return { ...shape, name: namesInUse.reserve([members, 'room']), is: 'new' };
-    const team = (uses.get(what.name) ?? 0) > 1 ? (what.team?.name ?? '') : '';
-    const wanted = [team === '' ? what.name : `${what.name}-${team}`, 'room'];
-    const other = namesInUse.findByName(wanted);
-    if (other !== undefined) conflicts.push(other);
-    if (other !== undefined && takeNames) {
-      renames.set(other.name, namesInUse.reserve([`${other.name.slice(1, MAX_BEFORE_OLD)}.old`]));
-      namesInUse.release(other);
+    if (shape.form !== 'room') return { ...shape, name: '', status: 'new' };
+    const members = source.name === '' ? membersOf(source) : '';
+    if (members !== '') return { ...shape, name: namesInUse.reserve([members, 'room']), status: 'new' };
+    // Rooms that share a name in the export get their team's name as a suffix.
+    const team = (nameCounts.get(source.name) ?? 0) > 1 ? (source.team?.name ?? '') : '';
+    const wanted = [team === '' ? source.name : `${source.name}-${team}`, 'room'];
+    const nameHolder = namesInUse.findByName(wanted);
+    if (nameHolder !== undefined) conflictingRooms.push(nameHolder);
+    if (nameHolder !== undefined && takeNames) {
+      roomRenames.set(
+        nameHolder.name,
+        namesInUse.reserve([`${nameHolder.name.slice(1, MAX_BEFORE_OLD)}.old`]),
+      );
+      namesInUse.release(nameHolder);
     }
-    return { ...shape, name: namesInUse.reserve(wanted), is: 'new' };
+    return { ...shape, name: namesInUse.reserve(wanted), status: 'new' };
   });
-  return { rooms, met: conflicts, aside: renames };
+  return { rooms, conflictingRooms, roomRenames };
 }
 
 /** Where a name is cut, counting its `#`, to leave space for `.old`. */
@@ -313,16 +321,19 @@ function withDisplayNames(
   const names = [...known, ...rooms].flatMap(({ name, displayName = '' }) => [name.slice(1), displayName]);
   const taken = new Set(['', ...names].map((it) => it.toLowerCase()));
   return rooms.map((room) => {
-    const { name, title = name } = room.what;
+    const { name, title = name } = room.source;
     const displayName = title.normalize('NFC').replaceAll(/\s+/g, ' ').trim();
     const isFree = !taken.has(displayName.toLowerCase()) && displayNameFault(displayName) === null;
-    if (room.as !== 'room' || room.is !== 'new' || !isFree) return room;
+    if (room.form !== 'room' || room.status !== 'new' || !isFree) return room;
     taken.add(displayName.toLowerCase());
     return { ...room, displayName };
   });
 }
 
-/** Whether the room's last line was imported with its original time, so that more lines can follow in order. */
+/**
+ * Whether the room's last line was imported with its original time, so that more lines can follow in order. `broughtMs` is the time of the last such
+ * line. `lateMs` is later than that once lines were appended after posts made in the cluster.
+ */
 export const hasNoLocalPosts = ({ lastMs, broughtMs, lateMs = broughtMs }: KnownRoom): boolean =>
   lastMs === broughtMs && lateMs === broughtMs;
 
@@ -343,12 +354,12 @@ export function appendLateAfter(
 
 /** The topic of a room. It begins with the original name if the new names do not show it. */
 export function topicOf({
-  what: { name, title = name, topic },
-  name: here,
+  source: { name, title = name, topic },
+  name: clusterName,
   displayName,
 }: PlannedRoom): string {
   const parts =
-    displayName !== undefined || lettersOf(here).includes(lettersOf(title)) ? [topic] : [title, topic];
+    displayName !== undefined || lettersOf(clusterName).includes(lettersOf(title)) ? [topic] : [title, topic];
   const text = parts.filter((it) => it.trim() !== '').join(': ');
   return text.replaceAll(/\s+/g, ' ').trim().slice(0, MAX_TOPIC);
 }

@@ -43,30 +43,30 @@ const NEARLY_FULL = 1.1;
 /** Returns the lines of the whole report. `facts` is the cluster's current state, or null if no cluster responds. */
 export function reportOn(
   archive: Archive,
-  found: Survey,
+  survey: Survey,
   plan: Plan,
   facts: ImportFacts | null,
   nowMs: number,
   { cluster }: Pick<Commands, 'cluster'> = DEFAULT_COMMANDS,
 ): readonly string[] {
   return [
-    `${headline(archive, found, plan)}.`,
+    `${headline(archive, survey, plan)}.`,
     '',
-    ...section('new', [importedContent(archive, found)]),
-    ...section('needs', diskSpace(found)),
-    ...section('changes', conversions(archive, found, plan)),
-    ...lossSections(archive, found, plan),
+    ...section('new', [importedContent(archive, survey)]),
+    ...section('needs', diskSpace(survey)),
+    ...section('changes', conversions(archive, survey, plan)),
+    ...lossSections(archive, survey, plan),
     ...section(
       'over the limit',
-      facts === null ? [] : exceededLimits(archive, found, plan, facts, nowMs, cluster),
+      facts === null ? [] : exceededLimits(archive, survey, plan, facts, nowMs, cluster),
     ),
     ...section('conflicts', nameConflicts(plan)),
   ];
 }
 
 /** The part of the report that is repeated after an import. */
-export const lossSections = (archive: Archive, found: Survey, plan: Plan): readonly string[] => [
-  ...section('not imported', unsupportedContent(archive, found, plan)),
+export const lossSections = (archive: Archive, survey: Survey, plan: Plan): readonly string[] => [
+  ...section('not imported', unsupportedContent(archive, survey, plan)),
   ...section('unreadable', malformedRecords(archive)),
 ];
 
@@ -98,9 +98,9 @@ function headline(
   return `${format}${when}: ${parts.join(', ')}`;
 }
 
-function importedContent({ rooms }: Archive, { answers, files }: Survey): string {
+function importedContent({ rooms }: Archive, { replies, files }: Survey): string {
   return [
-    `messages with their times and authors${answers > 0 ? ', replies' : ''}, reactions and pins`,
+    `messages with their times and authors${replies > 0 ? ', replies' : ''}, reactions and pins`,
     ...(rooms.some(({ topic }) => topic !== '') ? ['topics'] : []),
     'members',
     ...(files > 0 ? ['files'] : []),
@@ -112,18 +112,18 @@ function diskSpace({ lines, textBytes, fileBytes }: Survey): readonly string[] {
   return bytes < NOTABLE_BYTES ? [] : [`up to ${fileSizeText(bytes)} of disk space on each node`];
 }
 
-function conversions({ format, people }: Archive, { answers }: Survey, plan: Plan): readonly string[] {
-  const groups = plan.rooms.filter(({ as, is }) => as === 'talk' && is === 'new').length;
-  const planned = new Set(plan.people.map(({ what }) => what.id));
+function conversions({ format, people }: Archive, { replies }: Survey, plan: Plan): readonly string[] {
+  const groups = plan.rooms.filter(({ form, status }) => form === 'talk' && status === 'new').length;
+  const planned = new Set(plan.people.map(({ source }) => source.id));
   const left = people.filter(({ id, standing }) => standing === 'left' && !planned.has(id)).length;
   const rooms = plan.rooms.filter(({ displayName }) => displayName === undefined);
-  const renamed = [...rooms, ...plan.people].flatMap(({ what, name, is }) =>
-    is !== 'new' || name === '' || what.name === '' || sameName(what.name, name)
+  const renamed = [...rooms, ...plan.people].flatMap(({ source, name, status }) =>
+    status !== 'new' || name === '' || source.name === '' || sameName(source.name, name)
       ? []
-      : [`${visibleText(what.name)} becomes ${name}`],
+      : [`${visibleText(source.name)} becomes ${name}`],
   );
   return [
-    ...(answers > 0 && format !== 'Conclave' ? ['Threads become replies in the room.'] : []),
+    ...(replies > 0 && format !== 'Conclave' ? ['Threads become replies in the room.'] : []),
     ...(groups > 0
       ? [
           `${counted(groups, 'conversation')} with several people, or with a person without an account, ${groups === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
@@ -138,8 +138,8 @@ function conversions({ format, people }: Archive, { answers }: Survey, plan: Pla
   ];
 }
 
-const sameName = (there: string, here: string): boolean =>
-  there.toLowerCase() === here.replace(/^#/, '').toLowerCase();
+const sameName = (inExport: string, inCluster: string): boolean =>
+  inExport.toLowerCase() === inCluster.replace(/^#/, '').toLowerCase();
 
 /** Lists the first names, and counts the rest. */
 export function truncatedList(names: readonly string[]): string {
@@ -152,14 +152,14 @@ function unsupportedContent(
   { reactions }: Survey,
   { people, takesUpdates }: Plan,
 ): readonly string[] {
-  const accounts = new Set(people.map(({ what }) => what.id));
+  const accounts = new Set(people.map(({ source }) => source.id));
   const orphans = [...reactions].reduce((sum, [id, count]) => sum + (accounts.has(id) ? 0 : count), 0);
   return [
-    ...notes.lost,
+    ...notes.unsupported,
     ['reactions by people without an account', takesUpdates === true ? 0 : orphans] as const,
   ]
     .filter(([, count]) => count > 0)
-    .map(([what, count]) => `${what}: ${count.toLocaleString('en')}`);
+    .map(([label, count]) => `${label}: ${count.toLocaleString('en')}`);
 }
 
 function malformedRecords({ notes }: Archive): readonly string[] {
@@ -175,21 +175,24 @@ function malformedRecords({ notes }: Archive): readonly string[] {
 /** Lists the cluster limits that the export exceeds, and the commands that raise them. */
 function exceededLimits(
   archive: Archive,
-  { lines, linesOf, textBytes, largestFile, largestShare, fileBytes }: Survey,
+  { lines, linesPerRoom, textBytes, largestFile, largestSenderBytes, fileBytes }: Survey,
   plan: Plan,
   facts: ImportFacts,
   nowMs: number,
   cluster: Commands['cluster'],
 ): readonly string[] {
   const { limits, people, rooms, takes: supportsImports, fileBytes: fileBytesHere } = facts;
-  const found: string[] = [];
+  const sentences: string[] = [];
   const exceeds = (problem: string, limit: string, needed: number, canRaise = true): void =>
-    void found.push(problem, ...(canRaise ? [`  ${cluster(`limits ${limit}=${Math.ceil(needed)}`)}`] : []));
+    void sentences.push(
+      problem,
+      ...(canRaise ? [`  ${cluster(`limits ${limit}=${Math.ceil(needed)}`)}`] : []),
+    );
   const number = (count: number): string => Math.max(0, Math.floor(count)).toLocaleString('en');
 
-  const maxLines = linesOf.reduce((largest, count) => Math.max(largest, count), 0);
+  const maxLines = linesPerRoom.reduce((largest, count) => Math.max(largest, count), 0);
   if (maxLines > limits.historyLines) {
-    const name = plan.rooms[linesOf.indexOf(maxLines)]?.name || 'A private conversation';
+    const name = plan.rooms[linesPerRoom.indexOf(maxLines)]?.name || 'A private conversation';
     const problem = `${name} has ${counted(maxLines, 'message')}, but each conversation keeps only ${number(limits.historyLines)}.`;
     exceeds(problem, 'historyLines', maxLines);
   }
@@ -212,12 +215,12 @@ function exceededLimits(
     const problem = `The messages need about ${number(Math.ceil(neededMb))} MB of memory on each node, but history may use only ${number(historyMb)} MB.`;
     exceeds(problem, 'memoryMB', (HEADROOM * neededMb) / share, supportsImports);
   }
-  const newAccounts = plan.people.filter(({ is }) => is === 'new').length;
+  const newAccounts = plan.people.filter(({ status }) => status === 'new').length;
   if (people.length + newAccounts > limits.accounts) {
     const problem = `The import adds ${counted(newAccounts, 'account')}, but the cluster has space for ${number(limits.accounts - people.length)}.`;
     exceeds(problem, 'accounts', people.length + newAccounts, supportsImports);
   }
-  const newRooms = plan.rooms.filter(({ as, is }) => as === 'room' && is === 'new');
+  const newRooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
   const roomsHere = rooms.filter(({ name }) => name !== '' && !name.includes('~')).length;
   if (roomsHere + newRooms.length > limits.rooms) {
     const problem = `The import adds ${counted(newRooms.length, 'room')}, but the cluster has space for ${number(limits.rooms - roomsHere)}.`;
@@ -233,41 +236,41 @@ function exceededLimits(
     exceeds(problem, 'fileMB', largestFile / MEGABYTE);
   }
   // After an earlier import, the cluster's files include those of the export.
-  const isFirst = rooms.every(({ origin }) => !origin.startsWith(`${archive.origin} `));
-  const otherFiles = isFirst ? fileBytesHere : 0;
+  const isFirstImport = rooms.every(({ origin }) => !origin.startsWith(`${archive.origin} `));
+  const otherFiles = isFirstImport ? fileBytesHere : 0;
   if (fileBytes + otherFiles > limits.files) {
     const problem = `The files have ${fileSizeText(fileBytes)}, but the cluster has space for ${fileSizeText(Math.max(0, limits.files - otherFiles))}.`;
     exceeds(problem, 'filesMB', (fileBytes + otherFiles) / MEGABYTE);
   }
-  if (largestShare > limits.filesOfSender) {
-    const problem = `One person has ${fileSizeText(largestShare)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.`;
-    exceeds(problem, 'filesOfSenderMB', largestShare / MEGABYTE);
+  if (largestSenderBytes > limits.filesOfSender) {
+    const problem = `One person has ${fileSizeText(largestSenderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.`;
+    exceeds(problem, 'filesOfSenderMB', largestSenderBytes / MEGABYTE);
   }
   if (limits.historyDays < LONG_DAYS && lines.size > 0) {
     const problem = `Messages are kept for ${counted(limits.historyDays, 'day')}, so those imported today are deleted on ${dayOf(nowMs + limits.historyDays * DAY_MS)}.`;
-    found.push(problem, `  ${cluster('limits history=keep')}`);
+    sentences.push(problem, `  ${cluster('limits history=keep')}`);
   }
-  return found;
+  return sentences;
 }
 
 /** A retention of at least this many days gets no warning. */
 const LONG_DAYS = 3_650;
 
 /** The question to the operator about existing accounts that have the same names as people in the export. */
-export const sameNameQuestion = ({ doubtful, readdressed }: Plan): string =>
+export const sameNameQuestion = ({ ambiguousNames, mailChanges }: Plan): string =>
   [
-    `Accounts here have the same names as people in the export: ${truncatedList(doubtful)}.`,
-    ...readdressed.map(({ name, here, there }) =>
-      visibleText(`${name} has the address ${here} here, but ${there} in the export.`),
+    `Accounts here have the same names as people in the export: ${truncatedList(ambiguousNames)}.`,
+    ...mailChanges.map(({ name, clusterMail, exportMail }) =>
+      visibleText(`${name} has the address ${clusterMail} here, but ${exportMail} in the export.`),
     ),
-    `If they are the same people, add --same ${doubtful.join(',')}. Otherwise add --same nobody.`,
+    `If they are the same people, add --same ${ambiguousNames.join(',')}. Otherwise add --same nobody.`,
   ].join(' ');
 
 function nameConflicts(plan: Plan): readonly string[] {
-  const { doubtful, met, aside } = plan;
-  const rooms = met.filter(({ name }) => !aside.has(name));
+  const { ambiguousNames, conflictingRooms, roomRenames } = plan;
+  const rooms = conflictingRooms.filter(({ name }) => !roomRenames.has(name));
   return [
-    ...(doubtful.length > 0 ? [sameNameQuestion(plan)] : []),
+    ...(ambiguousNames.length > 0 ? [sameNameQuestion(plan)] : []),
     ...rooms.map(
       ({ name, lines }) =>
         `${name} exists here, with ${counted(lines, 'message')}. With --take-names, it becomes ${name}.old, and the imported room gets the name.`,

@@ -82,10 +82,10 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
   const isOrganization = grid.length > 0 || topUsers.length === 0;
   const users = [...topUsers, ...orgUsers, ...grid.flatMap((it) => it.users)];
   const gridUsers = grid.map((it) => it.users);
-  const home = new UserClassifier(isOrganization ? users : topUsers, gridUsers, isOrganization);
+  const classifier = new UserClassifier(isOrganization ? users : topUsers, gridUsers, isOrganization);
   const people = new Map<string, ArchivePerson>();
   for (const [at, user] of users.entries()) {
-    const person = home.personOf(user);
+    const person = classifier.personOf(user);
     if (person === null) notes.addMalformed(`users.json, person ${at + 1}`, 'has no ID or no name');
     else if (person.id !== HIDDEN_USER_ID && !people.has(person.id)) {
       // The export of one workspace also lists the rest of its organization.
@@ -115,7 +115,7 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
   const [firstRoom = ''] = rooms.keys();
   return {
     format: 'Slack',
-    origin: `slack ${home.team || firstRoom}`,
+    origin: `slack ${classifier.team || firstRoom}`,
     couldHaveOrigin: (origin) => origins.has(origin),
     people: [...people.values()],
     rooms: [...rooms.values()],

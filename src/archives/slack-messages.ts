@@ -111,14 +111,14 @@ export class SlackMessages {
     }
   }
 
-  async readRoom(at: number, room: RoomDays, into: LineSink, names: Names): Promise<void> {
+  async readRoom(roomIndex: number, room: RoomDays, into: LineSink, names: Names): Promise<void> {
     /** The line numbers of thread roots by timestamp, and of files by ID. */
     const parents = new Map<string, number>();
     let seen = new Set<string>();
     for await (const { day, content } of this.#read(room.days)) {
       const seenBefore = seen;
       seen = new Set();
-      for (const { message, time, place: position } of this.#sorted(listOf(content), day)) {
+      for (const { message, time, position } of this.#sorted(listOf(content), day)) {
         // Some exports repeat messages, and some have timestamps in whole seconds.
         const key = `${time} ${textOf(message['user'])} ${textOf(message['text'])}`;
         const isRepeated = seen.has(key) || seenBefore.has(key);
@@ -126,14 +126,15 @@ export class SlackMessages {
         if (isRepeated) continue;
         const thread = textOf(message['thread_ts']);
         const file = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
-        const commented = message['subtype'] === 'file_comment' ? parents.get(file) : undefined;
-        const own = commented === undefined ? message : { ...message, file: undefined, files: [] };
-        const lines = this.#linesOf(own, time, room, names, `${day}, message ${position}`);
-        const replyTo = commented ?? (thread === time ? -1 : (parents.get(thread) ?? -1));
-        const first = addMessage(into, at, lines, replyTo);
+        // A comment on a file becomes a reply to the line with that file, and does not repeat the file.
+        const commentedLine = message['subtype'] === 'file_comment' ? parents.get(file) : undefined;
+        const ownContent = commentedLine === undefined ? message : { ...message, file: undefined, files: [] };
+        const lines = this.#linesOf(ownContent, time, room, names, `${day}, message ${position}`);
+        const replyTo = commentedLine ?? (thread === time ? -1 : (parents.get(thread) ?? -1));
+        const first = addMessage(into, roomIndex, lines, replyTo);
         if (first === -1) continue;
         if (thread === time) parents.set(time, first);
-        if (file !== '' && commented === undefined) parents.set(file, first);
+        if (file !== '' && commentedLine === undefined) parents.set(file, first);
       }
     }
   }
@@ -153,15 +154,15 @@ export class SlackMessages {
   *#sorted(
     messages: readonly unknown[],
     day: string,
-  ): Iterable<{ readonly message: Fields; readonly time: string; readonly place: number }> {
+  ): Iterable<{ readonly message: Fields; readonly time: string; readonly position: number }> {
     const found = messages.flatMap((it, at) => {
       const message = fieldsOf(it);
       const time = asText(message['ts']);
-      if (/^\d{1,11}(?:\.\d{1,9})?$/.test(time)) return [{ message, time, place: at + 1 }];
+      if (/^\d{1,11}(?:\.\d{1,9})?$/.test(time)) return [{ message, time, position: at + 1 }];
       this.#notes.addMalformed(`${day.slice(this.#root.length)}, message ${at + 1}`, 'has no time');
       return [];
     });
-    yield* found.sort((a, b) => Number(a.time) - Number(b.time) || a.place - b.place);
+    yield* found.sort((a, b) => Number(a.time) - Number(b.time) || a.position - b.position);
   }
 
   /** A message becomes several lines if it is very long, or has several files. */

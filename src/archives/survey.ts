@@ -8,6 +8,8 @@ import { openSlack, slackFolder } from './slack-export.ts';
 import { grown } from '../base/memory.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 
+/* Opens an export, and reads all its lines once. The result is a `Survey`: the lines sorted by time, and statistics for the report. */
+
 /**
  * Opens an export of another chat or of `conclave export`. It can be a zip, a folder or a single file.
  * @param maxBytes the maximum number of bytes read into memory at once.
@@ -54,7 +56,7 @@ const MAX_BYTES = 64 * 2 ** 30;
 /** A line with its final position in its room. */
 export interface SortedLine extends ArchiveLine {
   /** The time of the line that this one replies to; 0 for none. Times are unique within a room. */
-  readonly answersMs: number;
+  readonly replyToMs: number;
 }
 
 /** The lines of one room in one period, as a range of positions in the sorted order. */
@@ -116,7 +118,7 @@ export class LineStore implements LineSink {
     return this.#count;
   }
 
-  add(room: number, line: ArchiveLine, answers: number): number {
+  add(room: number, line: ArchiveLine, replyTo: number): number {
     const number = this.#count;
     if (number === this.#rooms.length) this.#grow();
     const { atMs, by, from, kind, text, reactions, file, isPinned, isComment } = line;
@@ -124,7 +126,7 @@ export class LineStore implements LineSink {
     const bytes = Buffer.from(JSON.stringify([by, from, kind, text, reactions, file, ...flags]));
     this.#rooms[number] = room;
     this.#times[number] = atMs;
-    this.#parents[number] = answers + 1;
+    this.#parents[number] = replyTo + 1;
     this.#starts[number] = this.#written + this.#unwrittenBytes;
     this.#sizes[number] = bytes.length;
     this.#unwritten.push(bytes);
@@ -144,16 +146,16 @@ export class LineStore implements LineSink {
     );
     let [room, latest, month, rangeCount] = [-1, 0, 0, 0];
     for (const number of byTime) {
-      const isNext = rooms[number] !== room;
-      if (isNext) [room, latest] = [rooms[number] ?? 0, 0];
+      const isNewRoom = rooms[number] !== room;
+      if (isNewRoom) [room, latest] = [rooms[number] ?? 0, 0];
       // Make times strictly increasing within a conversation.
       latest = Math.max(latest + 1, times[number] ?? 0);
       times[number] = latest;
       const itsMonth = monthOf(latest);
-      if (isNext || itsMonth !== month) rangeCount += 1;
+      if (isNewRoom || itsMonth !== month) rangeCount += 1;
       month = itsMonth;
     }
-    // `ranges` is the number of ranges with one-month periods. Lengthen the period until the average range reaches the target size.
+    // `rangeCount` is the number of ranges with one-month periods. Lengthen the period until the average range reaches the target size.
     this.#months = Math.max(1, Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)));
     const periods = new Uint32Array(count);
     for (const number of byTime) periods[number] = this.#periodOf(times[number] ?? 0);
@@ -210,7 +212,7 @@ export class LineStore implements LineSink {
     ];
     const atMs = this.#times[number] ?? 0;
     const parent = this.#parents[number] ?? 0;
-    const answersMs = parent === 0 ? 0 : (this.#times[parent - 1] ?? 0);
+    const replyToMs = parent === 0 ? 0 : (this.#times[parent - 1] ?? 0);
     return {
       atMs,
       by,
@@ -222,7 +224,7 @@ export class LineStore implements LineSink {
       isPinned: isPinned === 1,
       ...(isComment === 1 && { isComment: true }),
       // With skewed clocks, a reply can be older than its parent.
-      answersMs: answersMs < atMs ? answersMs : 0,
+      replyToMs: replyToMs < atMs ? replyToMs : 0,
     };
   }
 
@@ -283,15 +285,15 @@ export interface Survey {
   readonly firstMs: number;
   readonly lastMs: number;
   /** The number of lines, by room index. */
-  readonly linesOf: readonly number[];
+  readonly linesPerRoom: readonly number[];
   readonly textBytes: number;
   readonly files: number;
   readonly fileBytes: number;
   readonly largestFile: number;
   /** The largest total file size of any one sender, in bytes. */
-  readonly largestShare: number;
+  readonly largestSenderBytes: number;
   /** The number of replies. */
-  readonly answers: number;
+  readonly replies: number;
   /** The number of reactions by each person. */
   readonly reactions: ReadonlyMap<string, number>;
 }
@@ -305,13 +307,13 @@ export async function survey(
   names: Names,
   onProgress: (lines: number) => void,
 ): Promise<Survey> {
-  const counter = new SurveyCollector(archive.rooms.length, onProgress);
+  const collector = new SurveyCollector(archive.rooms.length, onProgress);
   try {
-    await archive.readLines(counter, names);
-    counter.lines.finish();
-    return counter;
+    await archive.readLines(collector, names);
+    collector.lines.finish();
+    return collector;
   } catch (error) {
-    counter.lines.close();
+    collector.lines.close();
     throw error;
   }
 }
@@ -321,50 +323,50 @@ class SurveyCollector implements LineSink, Survey {
   readonly lines = new LineStore();
   readonly #onProgress: (lines: number) => void;
   #reportedMs = performance.now();
-  readonly linesOf: number[];
+  readonly linesPerRoom: number[];
   readonly #files = new Set<string>();
   firstMs = Infinity;
   lastMs = 0;
   textBytes = 0;
   fileBytes = 0;
   largestFile = 0;
-  largestShare = 0;
+  largestSenderBytes = 0;
   /** Total file size by sender, in bytes. */
-  readonly #shares = new Map<string, number>();
-  answers = 0;
+  readonly #bytesBySender = new Map<string, number>();
+  replies = 0;
   readonly reactions = new Map<string, number>();
 
   constructor(rooms: number, onProgress: (lines: number) => void) {
     this.#onProgress = onProgress;
-    this.linesOf = Array.from({ length: rooms }, () => 0);
+    this.linesPerRoom = Array.from({ length: rooms }, () => 0);
   }
 
   get files(): number {
     return this.#files.size;
   }
 
-  add(room: number, line: ArchiveLine, answers: number): number {
+  add(room: number, line: ArchiveLine, replyTo: number): number {
     const { atMs, by, text, file } = line;
     this.firstMs = Math.min(this.firstMs, atMs);
     this.lastMs = Math.max(this.lastMs, atMs);
-    this.linesOf[room] = (this.linesOf[room] ?? 0) + 1;
+    this.linesPerRoom[room] = (this.linesPerRoom[room] ?? 0) + 1;
     this.textBytes += text.length;
-    if (answers !== -1) this.answers += 1;
+    if (replyTo !== -1) this.replies += 1;
     for (const reaction of line.reactions)
       for (const id of reaction.by) this.reactions.set(id, (this.reactions.get(id) ?? 0) + 1);
     if (file !== null && !this.#files.has(file.id)) {
       this.#files.add(file.id);
       this.fileBytes += file.bytes;
       this.largestFile = Math.max(this.largestFile, file.bytes);
-      const share = (this.#shares.get(by) ?? 0) + file.bytes;
-      this.#shares.set(by, share);
-      if (by !== '') this.largestShare = Math.max(this.largestShare, share);
+      const senderBytes = (this.#bytesBySender.get(by) ?? 0) + file.bytes;
+      this.#bytesBySender.set(by, senderBytes);
+      if (by !== '') this.largestSenderBytes = Math.max(this.largestSenderBytes, senderBytes);
     }
     const nowMs = performance.now();
     if (nowMs - this.#reportedMs > PROGRESS_INTERVAL_MS) {
       this.#reportedMs = nowMs;
       this.#onProgress(this.lines.size);
     }
-    return this.lines.add(room, line, answers);
+    return this.lines.add(room, line, replyTo);
   }
 }

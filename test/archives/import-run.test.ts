@@ -64,7 +64,7 @@ const day = (...messages: readonly (readonly [user: string, text: string, second
 describe('an import', () => {
   it('brings rooms, and whoever has left keeps their name', async () => {
     const path = await place.zip('a.zip', slackWith(day(['U3', 'bye', 1])));
-    expect(await imported(path)).toMatchObject({ lines: 3, known: 0, changed: [] });
+    expect(await imported(path)).toMatchObject({ lines: 3, alreadyImported: 0, changedRooms: [] });
     expect(read('ann', '#general')).toEqual([...HELLO, ['cem~', 'bye']]);
     expect(chat.names()).toEqual(['ann', 'ben']);
   });
@@ -73,7 +73,7 @@ describe('an import', () => {
     const path = await place.zip('a.zip', slackWith());
     await imported(path);
     const hash = chat.machine.stateHash();
-    expect(await imported(path)).toMatchObject({ lines: 0, known: 2 });
+    expect(await imported(path)).toMatchObject({ lines: 0, alreadyImported: 2 });
     expect(chat.machine.stateHash()).toBe(hash);
   });
 
@@ -87,7 +87,7 @@ describe('an import', () => {
     );
     await expect(imported(path, { mostBatches: 2 })).rejects.toThrow('the cable is out');
     expect(read('ann', '#general')).toBe('no-room');
-    expect(await imported(path)).toMatchObject({ lines: 0, known: 3 });
+    expect(await imported(path)).toMatchObject({ lines: 0, alreadyImported: 3 });
     expect([read('ann', '#general'), read('ann', '#other')]).toEqual([HELLO, [['ben', 'there']]]);
   });
 
@@ -110,8 +110,8 @@ describe('an import', () => {
     });
     expect(await imported(await place.zip('friday.zip', friday))).toMatchObject({
       lines: 1,
-      known: 3,
-      changed: ['#other'],
+      alreadyImported: 3,
+      changedRooms: ['#other'],
     });
     expect(read('ann', '#general')).toEqual([...HELLO, ['ann', 'a week later']]);
   });
@@ -145,7 +145,7 @@ describe('an import', () => {
         ),
       }),
     );
-    expect(await imported(path)).toMatchObject({ lines: 5, deserted: 1 });
+    expect(await imported(path)).toMatchObject({ lines: 5, desertedRooms: 1 });
     const PSST = [['ann', 'psst']];
     expect([read('ben', 'ann'), read('ann', talk('#ann-cem~')), read('ben', talk('#ann-ben-cem~'))]).toEqual([
       PSST,
@@ -213,7 +213,7 @@ describe('an import', () => {
     chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
     const later = [1, 2, 3].map((second): [string, string, number] => ['U1', `${second}`, second]);
     const path = await place.zip('a.zip', slackWith(day(...later)));
-    expect(await imported(path)).toMatchObject({ lines: 4, leftBehind: 1 });
+    expect(await imported(path)).toMatchObject({ lines: 4, skippedForSpace: 1 });
     expect(read('ann', '#general')).toHaveLength(4);
   });
 

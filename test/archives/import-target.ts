@@ -39,10 +39,10 @@ const clusterOf = (
   return {
     facts: async () => chat.machine.whole().facts(),
     async createAccounts(people, from) {
-      const coming = people.map(({ what, name, is, hasSharedMail }) => ({
-        origin: originOf(archive, what),
+      const coming = people.map(({ source, name, status, hasSharedMail }) => ({
+        origin: originOf(archive, source),
         account: accountIndex(
-          is === 'same'
+          status === 'same'
             ? (chat.machine
                 .whole()
                 .facts()
@@ -50,8 +50,8 @@ const clusterOf = (
             : 0,
         ),
         name,
-        displayName: what.displayName,
-        mail: hasSharedMail === true ? '' : what.mail,
+        displayName: source.displayName,
+        mail: hasSharedMail === true ? '' : source.mail,
         passwordHash: 'x',
         forMs: 1,
       }));

@@ -60,7 +60,7 @@ it('says when the answered line was written, however they came', () => {
   store.add(0, line('first', { atMs: AUGUST }), -1);
   store.add(0, line('between', { atMs: AUGUST + 1 }), 0);
   store.finish();
-  expect([0, 1, 2].map((place) => store.lineAt(place).answersMs)).toEqual([0, 0, AUGUST]);
+  expect([0, 1, 2].map((place) => store.lineAt(place).replyToMs)).toEqual([0, 0, AUGUST]);
 });
 
 it('keeps texts of any size, and all that belongs to a line', () => {
@@ -74,7 +74,7 @@ it('keeps texts of any size, and all that belongs to a line', () => {
   });
   for (let at = 0; at < 40; at += 1) store.add(0, { ...whole, atMs: AUGUST + at }, -1);
   store.finish();
-  expect(store.lineAt(0)).toEqual({ ...whole, atMs: AUGUST, answersMs: 0 });
+  expect(store.lineAt(0)).toEqual({ ...whole, atMs: AUGUST, replyToMs: 0 });
   expect(store.lineAt(39).text).toBe(long);
   expect(store.size).toBe(40);
 });

@@ -100,11 +100,11 @@ describe("Mattermost's export", () => {
     expect(await linesIn(archive)).toMatchObject([
       { text: 'a cat', file: { name: 'cat.png', bytes: 5, from: 'archive', at: 'data/2020/ab12/cat.png' } },
       { text: 'second', isPinned: true, reactions: [{ emoji: '👍', by: ['ben', 'ann'] }] },
-      { text: 'an answer', by: 'ben', answersMs: AT + 5 },
+      { text: 'an answer', by: 'ben', replyToMs: AT + 5 },
       { text: '/me waves' },
       { text: 'a dog', file: { name: 'dog.png', bytes: 0, at: '' } },
     ]);
-    expect(archive.notes.lost).toEqual(new Map([['files that are not in the export', 1]]));
+    expect(archive.notes.unsupported).toEqual(new Map([['files that are not in the export', 1]]));
   });
 
   it('mentions people and rooms as they are called here', async () => {
@@ -282,7 +282,7 @@ describe('a chat that goes out', () => {
     // The two told each other before there was a clock.
     const lines = (await linesIn(open)).toSorted((a, b) => Number(b.atMs > AT) - Number(a.atMs > AT));
     const answered = (ms: number): string => lines.find(({ atMs }) => atMs === ms)?.text ?? '';
-    expect(lines.map((it) => [it.room, it.by, it.text, answered(it.answersMs), it.kind])).toEqual([
+    expect(lines.map((it) => [it.room, it.by, it.text, answered(it.replyToMs), it.kind])).toEqual([
       ['Lobby', 'ben.b', 'hello there', '', 'edited'],
       ['Lobby', 'ann', 'an answer', 'hello there', 'text'],
       ['Lobby', 'cem', 'an answer to the answer', 'an answer', 'text'],

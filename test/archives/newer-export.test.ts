@@ -185,8 +185,8 @@ describe('messages that are older than a post here', () => {
   it('follow it once, with their original time in the text', async () => {
     const later = slack(['ann', 'ben'], { messages });
     expect(await dryRun(later)).toMatch(/appends +#den: 2 newer messages/);
-    expect(await imported(later)).toMatchObject({ lines: 2, known: 1, changed: [] });
-    expect(await imported(later)).toMatchObject({ lines: 0, known: 3, changed: [] });
+    expect(await imported(later)).toMatchObject({ lines: 2, alreadyImported: 1, changedRooms: [] });
+    expect(await imported(later)).toMatchObject({ lines: 0, alreadyImported: 3, changedRooms: [] });
     expect(await dryRun(later)).toBe('');
     expect(texts()).toEqual([
       'one',

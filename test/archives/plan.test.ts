@@ -29,8 +29,8 @@ const ARCHIVE = {
 const OLD = { lastMs: 1, broughtMs: 1, isComing: false };
 const NOBODY = { people: [], rooms: [] };
 const NO_CHOICE = { same: null, takeNames: false };
-const namesOf = (places: readonly { readonly name: string; readonly is: string }[]) =>
-  places.map(({ name, is }) => `${name} ${is}`);
+const namesOf = (places: readonly { readonly name: string; readonly status: string }[]) =>
+  places.map(({ name, status }) => `${name} ${status}`);
 
 describe('a plan', () => {
   it('gives accounts to those who are still there, and names that are possible here', () => {
@@ -58,10 +58,10 @@ describe('a plan', () => {
   it('takes nobody for the same person by name alone', () => {
     const facts = { ...NOBODY, people: [{ account: 1, name: 'Ann', origin: '' }] };
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
-    expect(plan.doubtful).toEqual(['Ann']);
+    expect(plan.ambiguousNames).toEqual(['Ann']);
     expect(namesOf(plan.people)[0]).toBe('ann2 new');
     const decided = planFor(ARCHIVE, facts, { ...NO_CHOICE, same: ['ann'] });
-    expect(decided.doubtful).toEqual([]);
+    expect(decided.ambiguousNames).toEqual([]);
     expect(namesOf(decided.people)[0]).toBe('Ann same');
   });
 
@@ -79,17 +79,17 @@ describe('a plan', () => {
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
     expect(namesOf(plan.people)).toEqual(['anna known', 'Zoe.Weiss new', 'cem known']);
     expect(namesOf(plan.rooms)).toEqual(['#lobby known', '#buro new', ' new']);
-    expect(plan.met).toEqual([]);
+    expect(plan.conflictingRooms).toEqual([]);
   });
 
   it('leaves rooms their names, or gives them to those that come', () => {
     const general = { name: '#General', lines: 12, ...OLD, origin: '' };
     const facts = { ...NOBODY, rooms: [general, { name: '#general.old', lines: 1, ...OLD, origin: '' }] };
     const plan = planFor(ARCHIVE, facts, NO_CHOICE);
-    expect([plan.met, namesOf(plan.rooms)[0]]).toEqual([[general], '#general2 new']);
+    expect([plan.conflictingRooms, namesOf(plan.rooms)[0]]).toEqual([[general], '#general2 new']);
     const taken = planFor(ARCHIVE, facts, { ...NO_CHOICE, takeNames: true });
     expect(namesOf(taken.rooms)[0]).toBe('#general new');
-    expect(taken.aside).toEqual(new Map([['#General', '#General.old2']]));
+    expect(taken.roomRenames).toEqual(new Map([['#General', '#General.old2']]));
   });
 });
 

@@ -91,7 +91,7 @@ describe("Slack's export", () => {
         },
       ],
     });
-    expect((await linesIn(archive)).map(({ text, answersMs }) => [text, answersMs])).toEqual([
+    expect((await linesIn(archive)).map(({ text, replyToMs }) => [text, replyToMs])).toEqual([
       ['lunch?', 0],
       ['between', 0],
       ['gone', 0],
@@ -113,7 +113,7 @@ describe("Slack's export", () => {
       { emoji: '👍', by: users },
       { emoji: '👏🏻', by: ['U2'] },
     ]);
-    expect(open?.notes.lost).toEqual(new Map([['reactions with custom emoji', 1]]));
+    expect(open?.notes.unsupported).toEqual(new Map([['reactions with custom emoji', 1]]));
   });
 
   it('has files on its server or in the archive, and says which it no longer has', async () => {
@@ -148,7 +148,7 @@ describe("Slack's export", () => {
       ['', 'archive', '__uploads/F22222/cat.png'],
       ['see\nBudget https://docs.example/1', undefined, undefined],
     ]);
-    expect(open?.notes.lost).toEqual(new Map([['files that Slack no longer has', 2]]));
+    expect(open?.notes.unsupported).toEqual(new Map([['files that Slack no longer has', 2]]));
     expect(open?.notes.malformedCount).toBe(0);
   });
 
@@ -312,7 +312,7 @@ describe("Slack's export", () => {
     );
     expect(lines).toMatchObject([
       { text: 'here', file: { id: 'F1' } },
-      { text: 'nice', by: 'U2', file: null, answersMs: lines[0]?.atMs },
+      { text: 'nice', by: 'U2', file: null, replyToMs: lines[0]?.atMs },
     ]);
   });
 

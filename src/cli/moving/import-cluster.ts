@@ -104,20 +104,20 @@ export class ImportCluster implements ImportTarget, RightsTarget {
     for (let at = 0; at < people.length; at += BATCH_SIZE) {
       const batch: object[] = [];
       const rows: string[] = [];
-      for (const { what, name, is, hasSharedMail } of people.slice(at, at + BATCH_SIZE)) {
+      for (const { source, name, status, hasSharedMail } of people.slice(at, at + BATCH_SIZE)) {
         const secret = oneTimeSecret();
         batch.push({
-          origin: originOf(this.#archive ?? { origin: this.#from }, what),
-          account: is === 'same' ? (accounts.get(name) ?? 0) : 0,
+          origin: originOf(this.#archive ?? { origin: this.#from }, source),
+          account: status === 'same' ? (accounts.get(name) ?? 0) : 0,
           name,
-          displayName: displayNameOf(what),
-          mail: hasSharedMail === true ? '' : what.mail.slice(0, MAX_MAIL),
+          displayName: displayNameOf(source),
+          mail: hasSharedMail === true ? '' : source.mail.slice(0, MAX_MAIL),
           // Hash one password at a time, because each takes 32 MB.
-          passwordHash: is === 'same' ? '' : await hashed(secret),
+          passwordHash: status === 'same' ? '' : await hashed(secret),
           forMs: WELCOME_DAYS * DAY_MS,
         });
-        if (is === 'same') continue;
-        rows.push([what.mail, what.displayName, name, secret, this.#page ?? ''].map(csvField).join(','));
+        if (status === 'same') continue;
+        rows.push([source.mail, source.displayName, name, secret, this.#page ?? ''].map(csvField).join(','));
         this.accountsCreated += 1;
         onProgress(this.accountsCreated);
       }
@@ -205,8 +205,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
       const body = await this.#open(file);
       if (body === null) return null;
       const path = `/files?ticket=${ticket}&name=${encodeURIComponent(file.name)}`;
-      const sent = await postFile(this.#node, path, body).catch(() => null);
-      if (sent !== null && sent.status !== UNAVAILABLE) return sent.file;
+      const result = await postFile(this.#node, path, body).catch(() => null);
+      if (result !== null && result.status !== UNAVAILABLE) return result.file;
       // Either reading the file failed, or the node did.
       if (body.errored !== null) readFailures += 1;
       else if (performance.now() > untilMs)
@@ -283,7 +283,7 @@ interface UploadResult {
 /** Uploads a file. */
 function postFile(at: string, path: string, body: Readable): Promise<UploadResult> {
   return new Promise((resolve, reject) => {
-    const sent = request(
+    const outgoing = request(
       `http://${at}${path}`,
       { method: 'POST', agent: false, timeout: 120_000 },
       (reply) => {
@@ -293,8 +293,8 @@ function postFile(at: string, path: string, body: Readable): Promise<UploadResul
           .then(resolve, reject);
       },
     );
-    sent.on('timeout', () => sent.destroy(new Error('timed out'))).on('error', reject);
-    pipeline(body, sent).catch(reject);
+    outgoing.on('timeout', () => outgoing.destroy(new Error('timed out'))).on('error', reject);
+    pipeline(body, outgoing).catch(reject);
   });
 }
 

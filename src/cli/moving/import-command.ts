@@ -48,6 +48,7 @@ export async function importCommand(file: string, options: ImportOptions): Promi
     throw new CliError('--undo and --restrict cannot be combined. Pass one of them.');
   if (options.undo === true)
     return undoImport(file, options, options.readMb * MEGABYTE, commandsFor(file, options));
+  // A string is the reason why no cluster responded. `facts.takes` is whether the cluster supports imports.
   const answer = await fetchImportFacts(options);
   const facts = typeof answer === 'string' ? null : answer;
   const reason = typeof answer === 'string' ? answer.replace(/^nothing was done: /, '') : IMPORTS_UNSUPPORTED;
@@ -60,8 +61,8 @@ export async function importCommand(file: string, options: ImportOptions): Promi
     const plan = planFor(archive, facts ?? NO_FACTS, choicesOf(archive, options));
     const job = { archive, plan, options, commands: commandsFor(file, options) };
     if (facts === null) {
-      await withSurvey(job, async (found) =>
-        printLines(...dryRun(job, found, null, null), '', 'This was a dry run.'),
+      await withSurvey(job, async (surveyed) =>
+        printLines(...dryRun(job, surveyed, null, null), '', 'This was a dry run.'),
       );
       printError(`warning: names, limits and access were not compared with a cluster: ${reason}`);
       return EXIT.ok;
@@ -126,44 +127,44 @@ function commandsFor(file: string, options: ImportOptions): Commands {
 }
 
 /** Reads all messages of the export, passes the resulting survey to `use`, and releases it afterwards. */
-async function withSurvey({ archive, plan }: Job, use: (found: Survey) => Promise<void>): Promise<void> {
+async function withSurvey({ archive, plan }: Job, use: (surveyed: Survey) => Promise<void>): Promise<void> {
   const progress = new Progress();
-  const found = await survey(archive, plan, (lines) =>
+  const surveyed = await survey(archive, plan, (lines) =>
     progress.show(`${counted(lines, 'message')} read`),
   ).finally(() => progress.end());
   try {
-    await use(found);
+    await use(surveyed);
   } finally {
-    found.lines.close();
+    surveyed.lines.close();
   }
 }
 
 const dryRun = (
   { archive, plan, commands }: Job,
-  found: Survey,
+  surveyed: Survey,
   facts: ImportFacts | null,
   differences: Differences | null,
 ): readonly string[] => [
-  ...reportOn(archive, found, plan, facts, Date.now(), commands),
+  ...reportOn(archive, surveyed, plan, facts, Date.now(), commands),
   ...accessReport(archive, plan, differences, commands),
 ];
 
 async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFacts): Promise<void> {
   const { archive, plan, options, commands } = job;
-  const isUndecided = plan.doubtful.length > 0 && options.same === undefined;
+  const isUndecided = plan.ambiguousNames.length > 0 && options.same === undefined;
   if (options.yes === true && isUndecided)
     throw new CliError(`nothing was imported. ${sameNameQuestion(plan)}`);
-  await withSurvey(job, async (found) => {
+  await withSurvey(job, async (surveyed) => {
     const lost =
       options.keepAccess === true
         ? NOTHING_LOST
-        : await findLostRights(archive, found, plan, facts, (origin) => cluster.linesOf(origin));
+        : await findLostRights(archive, surveyed, plan, facts, (origin) => cluster.linesOf(origin));
     // Revoke first, so that users who lose access cannot read the new messages.
     const revokes = options.yes === true && lost.rooms.length + lost.banned.length > 0;
     if (revokes) await revokeLostRights(lost, archive.format, cluster);
     const after = revokes ? await cluster.facts() : afterRevoking(facts, lost);
     const review = reviewAccess(archive, plan, after);
-    const gaps = await findGaps(archive, found, after, review, async (origin) =>
+    const gaps = await findGaps(archive, surveyed, after, review, async (origin) =>
       review.isIncomplete ? null : cluster.linesOf(origin),
     );
     const differences = { review, gaps, lost, joined: await whoJoined(cluster, review) };
@@ -171,12 +172,12 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       const next = facts.takes
         ? `To import${isUndecided ? ' them as different people' : ''}: ${commands.again(`${isUndecided ? '--same nobody ' : ''}--yes`)}`
         : `Note that ${IMPORTS_UNSUPPORTED}`;
-      printLines(...dryRun(job, found, facts, differences), '', `Nothing was changed. ${next}`);
+      printLines(...dryRun(job, surveyed, facts, differences), '', `Nothing was changed. ${next}`);
       return;
     }
-    printLines(...summaryOf(await runImport(job, found, cluster), gaps, cluster.accountsCreated));
+    printLines(...summaryOf(await runImport(job, surveyed, cluster), gaps, cluster.accountsCreated));
     const notes = [
-      ...lossSections(archive, found, plan),
+      ...lossSections(archive, surveyed, plan),
       ...accessReport(archive, plan, differences, commands),
     ];
     if (notes.length > 0) printLines('', ...notes, '');
@@ -197,15 +198,15 @@ async function whoJoined(
 
 async function runImport(
   { archive, plan, commands }: Job,
-  found: Survey,
+  surveyed: Survey,
   cluster: ImportCluster,
 ): Promise<ImportResult> {
   const progress = new Progress();
-  const run = new ImportRun(archive, found, plan, cluster, (done) =>
+  const run = new ImportRun(archive, surveyed, plan, cluster, (step) =>
     progress.show(
-      'people' in done
-        ? counted(done.people, 'account')
-        : `${done.lines.toLocaleString('en')} of ${counted(found.lines.size, 'message')}`,
+      'people' in step
+        ? counted(step.people, 'account')
+        : `${step.lines.toLocaleString('en')} of ${counted(surveyed.lines.size, 'message')}`,
     ),
   );
   try {
@@ -221,26 +222,26 @@ async function runImport(
   }
 }
 
-function summaryOf(done: ImportResult, all: readonly Gap[], accounts: number): readonly string[] {
+function summaryOf(result: ImportResult, all: readonly Gap[], accounts: number): readonly string[] {
   const gaps = all.filter(({ reason }) => reason !== 'late');
   const sum = (some: readonly Gap[]): number => some.reduce((total, { count }) => total + count, 0);
-  const present = done.known - sum(gaps.filter(({ reason }) => reason === 'older'));
+  const present = result.alreadyImported - sum(gaps.filter(({ reason }) => reason === 'older'));
   const reported = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));
   const lines: readonly (readonly [count: number, text: string])[] = [
-    [1, `Imported ${counted(done.lines, 'message')}.`],
+    [1, `Imported ${counted(result.lines, 'message')}.`],
     [present, `${counted(present, 'message was', 'messages were')} already here.`],
     [sum(gaps), `${counted(sum(gaps), 'message')} could not be added.`],
     [
-      done.leftBehind,
-      `Skipped the oldest ${counted(done.leftBehind, 'message')}, because of the cluster's limits.`,
+      result.skippedForSpace,
+      `Skipped the oldest ${counted(result.skippedForSpace, 'message')}, because of the cluster's limits.`,
     ],
     [
-      done.missingFiles,
-      `${counted(done.missingFiles, 'file was', 'files were')} not imported. Messages show their names instead.`,
+      result.missingFiles,
+      `${counted(result.missingFiles, 'file was', 'files were')} not imported. Messages show their names instead.`,
     ],
     [
-      done.deserted,
-      `Skipped ${counted(done.deserted, 'private conversation')} in which nobody has an account.`,
+      result.desertedRooms,
+      `Skipped ${counted(result.desertedRooms, 'private conversation')} in which nobody has an account.`,
     ],
     [
       accounts,
@@ -249,7 +250,7 @@ function summaryOf(done: ImportResult, all: readonly Gap[], accounts: number): r
   ];
   return [
     ...lines.filter(([count]) => count > 0).map(([, text]) => text),
-    ...done.changed
+    ...result.changedRooms
       .filter((room) => !reported.has(room))
       .map(
         (room) =>
@@ -260,7 +261,7 @@ function summaryOf(done: ImportResult, all: readonly Gap[], accounts: number): r
 
 /** `conclave import FILE --restrict ROOMS`: takes away the access that the export does not grant. */
 async function restrict({ archive, plan, options, commands }: Job, cluster: ImportCluster): Promise<number> {
-  if (plan.readdressed.length > 0 && options.same === undefined)
+  if (plan.mailChanges.length > 0 && options.same === undefined)
     throw new CliError(`nothing was changed. ${sameNameQuestion(plan)}`);
   // A killed run may have left its temporary account in a room.
   await deleteTemporaryAccounts(cluster);

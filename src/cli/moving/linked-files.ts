@@ -37,7 +37,7 @@ export class LinkedFiles {
   }
 
   /**
-   * Starts a download. Returns null if the file is gone, or is larger than `mostBytes`. The stream fails if the download is cut short.
+   * Starts a download. Returns null if the file is gone, or is larger than `maxBytes`. The stream fails if the download is cut short.
    * @throws {CliError} if the server stays unavailable, which does not mean that the file is missing.
    */
   async open(link: string, maxBytes: number): Promise<Readable | null> {

@@ -31,7 +31,9 @@ export async function undoImport(
     if (toRemove.length + toKeep.length === 0) throw nothingFrom(file, facts);
     const lines = toRemove.reduce((sum, room) => sum + room.lines, 0);
     const kept =
-      toKeep.length === 0 ? [] : [`${inWords(toKeep)}, because somebody has posted there since the import.`];
+      toKeep.length === 0
+        ? []
+        : [`${describeRooms(toKeep)}, because somebody has posted there since the import.`];
     if (options.yes === true) {
       const count = await removeAll(cluster, from, toRemove);
       printLines(`Removed ${counted(count, 'imported conversation')}.`, ...kept.map((it) => `Kept ${it}`));
@@ -41,7 +43,7 @@ export async function undoImport(
       `${from} was imported here.`,
       '',
       ...section('removes', [
-        toRemove.length === 0 ? 'nothing' : `${inWords(toRemove)}, with ${counted(lines, 'message')}`,
+        toRemove.length === 0 ? 'nothing' : `${describeRooms(toRemove)}, with ${counted(lines, 'message')}`,
       ]),
       ...section('keeps', [
         ...kept,
@@ -63,17 +65,17 @@ async function removeAll(
   toRemove: readonly KnownRoom[],
 ): Promise<number> {
   let count = 0;
-  let left = toRemove;
-  for (let lines = Infinity; left.length > 0;) {
-    for (let at = 0; at < left.length; at += BATCH_SIZE)
+  let remaining = toRemove;
+  for (let lines = Infinity; remaining.length > 0;) {
+    for (let at = 0; at < remaining.length; at += BATCH_SIZE)
       count += await cluster.undo(
         from,
-        left.slice(at, at + BATCH_SIZE).map(({ origin }) => origin),
+        remaining.slice(at, at + BATCH_SIZE).map(({ origin }) => origin),
       );
-    left = importedFrom(from, await cluster.facts()).toRemove;
-    const now = left.reduce((sum, room) => sum + room.lines, 0);
-    if (now >= lines) break;
-    lines = now;
+    remaining = importedFrom(from, await cluster.facts()).toRemove;
+    const remainingLines = remaining.reduce((sum, room) => sum + room.lines, 0);
+    if (remainingLines >= lines) break;
+    lines = remainingLines;
   }
   return count;
 }
@@ -98,7 +100,7 @@ function nothingFrom(file: string, { rooms }: ImportFacts): CliError {
   );
 }
 
-function inWords(rooms: readonly KnownRoom[]): string {
+function describeRooms(rooms: readonly KnownRoom[]): string {
   const named = rooms.flatMap(({ name }) => (name === '' || name.includes('~') ? [] : [name]));
   const others = rooms.length - named.length;
   return [

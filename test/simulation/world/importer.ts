@@ -139,23 +139,23 @@ export class Importer {
     // Who has no account yet would be taken for a newcomer.
     if (SAME.some((name) => before?.people.some((it) => it.name === name) !== true)) return;
     const plan = planFor(ARCHIVE, before ?? { people: [], rooms: [] }, { same: SAME, takeNames: false });
-    const newcomers = plan.people.filter(({ is }) => is !== 'known');
+    const newcomers = plan.people.filter(({ status }) => status !== 'known');
     if (newcomers.length > 0) yield this.#welcome(newcomers, before);
     const facts = this.#facts();
     if (facts === null) return;
     const accounts = new Map(facts.people.map(({ origin, account }) => [origin, account]));
     const accountOf = (id: string): number => accounts.get(originOf(ARCHIVE, { id })) ?? 0;
     const opening: Bring[] = [];
-    for (const { what: room, name, as } of plan.rooms) {
+    for (const { source: room, name, form } of plan.rooms) {
       const known = facts.rooms.find(({ origin }) => origin === originOf(ARCHIVE, room));
       const [one = 0, other = 0] = room.members.map(accountOf);
-      if (as === 'talk' || (as === 'pair' && (one === 0 || other === 0))) continue;
+      if (form === 'talk' || (form === 'pair' && (one === 0 || other === 0))) continue;
       const beginning =
-        as === 'pair'
+        form === 'pair'
           ? ({ kind: 'pair', one: accountIndex(one), other: accountIndex(other) } as const)
           : ({ kind: 'room', name, topic: room.topic, aside: '' } as const);
       const lastMs = yield* bringLines(room, beginning, known, one);
-      if (as === 'room' && lastMs !== null && known?.isComing !== false)
+      if (form === 'room' && lastMs !== null && known?.isComing !== false)
         opening.push({ ...partOf(room, beginning, lastMs, []), opening: openingOf(room, accountOf) });
     }
     for (const it of opening) yield it;
@@ -185,13 +185,13 @@ export class Importer {
 
   #welcome(newcomers: readonly Planned<ArchivePerson>[], facts: ImportFacts | null): OutsideCommand {
     const accounts = new Map(facts?.people.map(({ name, account }) => [name, account]));
-    const people = newcomers.map(({ what, name, is }) => ({
-      origin: originOf(ARCHIVE, what),
-      account: accountIndex(is === 'same' ? (accounts.get(name) ?? 0) : 0),
+    const people = newcomers.map(({ source, name, status }) => ({
+      origin: originOf(ARCHIVE, source),
+      account: accountIndex(status === 'same' ? (accounts.get(name) ?? 0) : 0),
       name,
-      displayName: what.displayName,
-      mail: what.mail,
-      passwordHash: is === 'same' ? '' : `simulated$${MADE}`,
+      displayName: source.displayName,
+      mail: source.mail,
+      passwordHash: status === 'same' ? '' : `simulated$${MADE}`,
       forMs: DAY_MS,
     }));
     return { kind: 'bring-people', by: 'mover', from: ARCHIVE.origin, people };
