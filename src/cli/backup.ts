@@ -44,11 +44,11 @@ export async function backupCommand(file: string, options: BackupOptions): Promi
         `To verify it:   npx --no conclave backup --verify ${shown}`,
         `To restore it:  npx --no conclave restore ${shown}`,
       );
-      if (files.brought > 0)
+      if (files.copied > 0)
         printLines(
-          `Saved ${files.brought} files to ${backupFilesFolder(shown)} (${formatSize(files.bytes)}). Keep that folder next to the backup.`,
+          `Saved ${files.copied} files to ${backupFilesFolder(shown)} (${formatSize(files.bytes)}). Keep that folder next to the backup.`,
         );
-      for (const sentence of describeFiles({ ...files, brought: 0 })) printError(`warning: ${sentence}`);
+      for (const sentence of describeFiles({ ...files, copied: 0 })) printError(`warning: ${sentence}`);
       return EXIT.ok;
     }
     failures.push(saved);
@@ -180,7 +180,7 @@ export async function backupFiles(
   }
   const wanted = new Set(files.map(({ id }) => id));
   for (const name of existing) if (!wanted.has(name)) await rm(join(folder, name), { force: true });
-  return { brought: files.length - missing.length, missing, problem: null, bytes };
+  return { copied: files.length - missing.length, missing, problem: null, bytes };
 }
 
 /**
@@ -247,8 +247,8 @@ async function checksumOf(file: string): Promise<string> {
 }
 
 /** Returns lines that report the included and missing files; none if there are no files. */
-export function describeFiles({ brought, missing, problem }: RestoredFiles): readonly string[] {
-  const found = brought === 0 ? [] : [`It includes ${brought} ${brought === 1 ? 'file' : 'files'}.`];
+export function describeFiles({ copied, missing, problem }: RestoredFiles): readonly string[] {
+  const found = copied === 0 ? [] : [`It includes ${copied} ${copied === 1 ? 'file' : 'files'}.`];
   if (missing.length === 0) return found;
   // File names are user input.
   const names = missing.slice(0, 5).map(visibleText).join(', ');

@@ -27,7 +27,7 @@ export interface FileStoreOptions {
   readonly inspect: (path: string) => Promise<FileInfo>;
   /** Logs a warning for the operator. */
   readonly warn: (sentence: string) => void;
-  /** The interval of background checks, 250 ms by default. With a longer one, call `look` whenever the process wakes. */
+  /** The interval of background checks, 250 ms by default. With a longer one, call `FileStore.tickIfDue` whenever the process wakes. */
   readonly lookEveryMs?: number;
 }
 
@@ -35,8 +35,8 @@ export interface FileStoreOptions {
 interface Uploads {
   /** Returns the upload with this ID, if a client is sending it to this node now. */
   arrivalOf(id: string): Arrival | undefined;
-  /** Stores a file that another node is sending. */
-  take(id: string, body: Readable, known: () => Upload | null): Promise<void>;
+  /** Stores a file that another node is sending. `metadata` returns null until the metadata has arrived. */
+  take(id: string, body: Readable, metadata: () => Upload | null): Promise<void>;
 }
 
 /** Replicates uploaded files, by sending them to other nodes and fetching them from there. `FileKeeper` decides what to copy, and receives the results. */

@@ -195,10 +195,10 @@ export class IncomingFile {
 
   /** Calls must not overlap. @throws {FileFolderError} `full` */
   async write(chunk: Uint8Array): Promise<void> {
-    const { writeQueue: writing } = this.#folder;
+    const { writeQueue } = this.#folder;
     await this.#folder.countWrite(chunk.byteLength);
     this.#hash.update(chunk);
-    await writing
+    await writeQueue
       .run(async () => {
         for (let at = 0; at < chunk.byteLength;) {
           const { bytesWritten } = await this.#handle.write(chunk, at, chunk.byteLength - at, this.#bytes);
@@ -209,7 +209,7 @@ export class IncomingFile {
       .catch(rethrowAsFolderError);
     if (this.#bytes - this.#synced < SYNC_EVERY_BYTES) return;
     this.#synced = this.#bytes;
-    await writing.run(() => this.#handle.datasync()).catch(rethrowAsFolderError);
+    await writeQueue.run(() => this.#handle.datasync()).catch(rethrowAsFolderError);
   }
 
   /** The SHA-256 of the file. No write may follow. */
@@ -229,9 +229,9 @@ export class IncomingFile {
     const acceptedChecksum = expectedChecksum ?? (await this.#folder.storedChecksum(this.id)) ?? checksum;
     if (acceptedChecksum !== checksum)
       throw new FileFolderError('taken', 'a different file already has this name');
-    const { writeQueue: writing, path: folder } = this.#folder;
+    const { writeQueue, path: folder } = this.#folder;
     const file = this.#folder.pathOf(this.id);
-    await writing
+    await writeQueue
       .run(async () => {
         await this.#handle.sync();
         await this.#handle.close();

@@ -7,7 +7,7 @@ export type FileTask =
   /** Fetch the file from another node. The outcome is `onFetched` or `onFetchFailed`. */
   | { readonly kind: 'fetch'; readonly id: string; readonly from: NodeId }
   | { readonly kind: 'remove'; readonly id: string }
-  /** Ends a `spread` call, once. The outcome is `safe` if a majority has the file on disk, and `failed` after a timeout or a failed upload. */
+  /** Ends a `replicate` call, once. The outcome is `safe` if a majority has the file on disk, and `failed` after a timeout or a failed upload. */
   | { readonly kind: 'settled'; readonly id: string; readonly outcome: 'safe' | 'failed' };
 
 export interface FileMember {

@@ -77,7 +77,7 @@ export class FileStore {
     this.#keeper = new FileKeeper(options.self, (task) => this.#runTask(task));
     this.#copies = new Copies(options, this.#keeper, {
       arrivalOf: (id) => this.#arrivals.get(id)?.arrival,
-      take: (id, body, known) => this.#receiveCopy(id, body, known),
+      take: (id, body, metadata) => this.#receiveCopy(id, body, metadata),
     });
     this.#scrubber = new Scrubber(
       options.folder,
@@ -173,6 +173,7 @@ export class FileStore {
     const file = await this.#options.folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
     try {
+      // `stopped` rejects, so this throws the reason for the abort.
       if (arrival.isAborted) await arrival.stopped;
       arrival.begin(file);
       const settled = this.#waitForReplication(id);
@@ -226,21 +227,21 @@ export class FileStore {
     }
   }
 
-  /** Stores a copy from another node. @param known returns the file's metadata, or null until it has arrived. @throws {UploadError | FileFolderError} */
-  receiveCopy(id: string, body: AsyncIterable<Uint8Array>, known: () => Upload | null): Promise<void> {
-    return this.#track(this.#receiveCopy(id, body, known));
+  /** Stores a copy from another node. @param metadata returns the file's metadata, or null until it has arrived. @throws {UploadError | FileFolderError} */
+  receiveCopy(id: string, body: AsyncIterable<Uint8Array>, metadata: () => Upload | null): Promise<void> {
+    return this.#track(this.#receiveCopy(id, body, metadata));
   }
 
-  async #receiveCopy(id: string, body: AsyncIterable<Uint8Array>, known: () => Upload | null): Promise<void> {
+  async #receiveCopy(id: string, body: Incoming['body'], metadata: () => Upload | null): Promise<void> {
     const { folder } = this.#options;
-    const file = await folder.begin(id, known()?.bytes);
+    const file = await folder.begin(id, metadata()?.bytes);
     this.#keeper.beginArrival(id);
     try {
       for await (const chunk of body) {
         await file.write(chunk);
         await this.#throttle.pace(chunk.byteLength, folder.writeQueue.takeBusyMs());
       }
-      const upload = known();
+      const upload = metadata();
       if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
       await file.commit(upload, this.#findNamed(id)?.checksum);
       this.#recordUpload(upload);
@@ -283,9 +284,9 @@ export class FileStore {
     if (held !== null) return path;
     if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
     this.#readLogChanges();
-    const here = this.#waiters.wait(id, withinMs);
+    const arrived = this.#waiters.wait(id, withinMs);
     this.#keeper.prioritize(id, Date.now());
-    await here;
+    await arrived;
     return this.#keeper.has(id) ? path : null;
   }
 
@@ -345,7 +346,7 @@ export class FileStore {
     const changes = named?.takeChanges();
     if (named === null || changes === undefined) return;
     // Files sent before this node caught up never count as recent, because the node may lack them after losing its disk.
-    const isNew = this.#isCaughtUp;
+    const wasCaughtUp = this.#isCaughtUp;
     this.#isCaughtUp = this.#options.isCurrent();
     if (changes.kind === 'everything') {
       const ids = Array.from(named.all(), ({ id }) => id);
@@ -355,7 +356,7 @@ export class FileStore {
       for (const id of changes.removed) this.#keeper.removeNamed(id);
       for (const id of changes.added) {
         this.#unsent.forget(id);
-        this.#keeper.addNamed(id, isNew ? recentUntil(named.sentMs(id), Date.now()) : null);
+        this.#keeper.addNamed(id, wasCaughtUp ? recentUntil(named.sentMs(id), Date.now()) : null);
         this.#inBackground(this.#copies.repairIfDifferent(id));
       }
     }
@@ -374,10 +375,10 @@ export class FileStore {
     const { folder } = this.#options;
     this.#folderIdentity = await folder.identity();
     const files = await folder.list();
-    const there = new Set(files.map(({ id }) => id));
+    const listedIds = new Set(files.map(({ id }) => id));
     // A file that arrived during the listing is not in it, so each is checked again.
     for (const id of this.#keeper.held)
-      if (!there.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
+      if (!listedIds.has(id) && (await folder.statFile(id)) === null) this.#keeper.removeHeld(id);
     for (const { id, bytes, sinceMs } of files) {
       if ((this.#findNamed(id)?.bytes ?? bytes) !== bytes) this.#repair(id);
       if (!this.#keeper.has(id)) this.#recordHeld(id, sinceMs);
@@ -389,8 +390,8 @@ export class FileStore {
   async #countUnsent(files: readonly HeldFile[]): Promise<void> {
     for (const { id, sinceMs } of files) {
       if (Date.now() - sinceMs > UNNAMED_FOR_MS || this.#findNamed(id) !== null) continue;
-      const notes = await this.#options.folder.readMetadata(id);
-      if (notes !== null) this.#unsent.add(id, notes.account, notes.bytes);
+      const metadata = await this.#options.folder.readMetadata(id);
+      if (metadata !== null) this.#unsent.add(id, metadata.account, metadata.bytes);
     }
   }
 
@@ -484,9 +485,9 @@ export class FileStore {
 
   /** Registers an operation, so that `close` waits for it. */
   #track<Done>(work: Promise<Done>): Promise<Done> {
-    const over = (): void => void this.#work.delete(work);
+    const untrack = (): void => void this.#work.delete(work);
     this.#work.add(work);
-    work.then(over, over);
+    work.then(untrack, untrack);
     return work;
   }
 

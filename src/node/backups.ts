@@ -141,7 +141,7 @@ async function withDisk<Read>(path: string, read: (disk: NodeDisk) => Promise<Re
 /** The result of copying a chat's files. */
 export interface RestoredFiles {
   /** The number of files that were copied or linked. */
-  readonly brought: number;
+  readonly copied: number;
   /** The names of the files that were not copied. */
   readonly missing: readonly string[];
   /** The system error for the first file that existed but could not be copied; null if there was none. */
@@ -177,7 +177,7 @@ export async function restoreFiles(
   }
   if (files.length > 0) syncFolder(into);
   if (files.length > 0 && how === 'copied') adoptTree(into, nodeFolder);
-  return { brought: files.length - missing.length, missing, problem };
+  return { copied: files.length - missing.length, missing, problem };
 }
 
 /** The size of a file in bytes; null if it does not exist. */

@@ -48,14 +48,14 @@ export class ClusterEvents implements EventStream {
   readonly #recent = new RecentEvents();
   readonly #subscribers = new Set<StreamListener>();
   /** Null while there are no subscribers. */
-  #sampling: { readonly watch: EventAggregator; readonly timer: NodeJS.Timeout } | null = null;
+  #sampling: { readonly aggregator: EventAggregator; readonly timer: NodeJS.Timeout } | null = null;
   #seq = 0;
   /** The last known leader. When a role change is reported, the core already has the new state. */
   #leader: string | null = null;
   /** Whether the next commit is the first of this leader's term. */
-  #leaderTerm: 'new' | 'other' = 'other';
+  #awaitsFirstCommit = false;
   /** Whether the members have changed since subscribers last received them in an `about` message. */
-  #members: 'changed' | 'told' = 'told';
+  #haveMembersChanged = false;
 
   constructor(parts: ClusterEventsParts) {
     this.#parts = parts;
@@ -77,24 +77,24 @@ export class ClusterEvents implements EventStream {
 
   /** Handles an event from the Raft observer. */
   onEvent(event: RaftEvent): void {
-    this.#sampling?.watch.measure(event);
+    this.#sampling?.aggregator.measure(event);
     const happening = happeningOf(event, () => this.#lastMoments());
     if (happening !== null) this.#publish(happening);
     switch (event.kind) {
       case 'role-changed':
         this.#leader = event.leader ?? this.#leader;
-        this.#leaderTerm = event.role === 'leader' ? 'new' : 'other';
+        this.#awaitsFirstCommit = event.role === 'leader';
         return;
       case 'commit':
-        if (this.#leaderTerm === 'other') return;
-        this.#leaderTerm = 'other';
+        if (!this.#awaitsFirstCommit) return;
+        this.#awaitsFirstCommit = false;
         return this.#publish({
           kind: 'first-commit',
           term: this.#parts.core()?.term ?? 0,
           index: event.index,
         });
       case 'membership-changed':
-        this.#members = 'changed';
+        this.#haveMembersChanged = true;
         return;
       default:
     }
@@ -102,16 +102,16 @@ export class ClusterEvents implements EventStream {
 
   #startSampling() {
     const { nowMs, core, appliedIndex, countCommands } = this.#parts;
-    this.#members = 'told';
-    const watch = new EventAggregator({ nowMs, core, appliedIndex: appliedIndex(), countCommands });
-    return { watch, timer: setInterval(() => this.#sample(watch), SAMPLE_EVERY_MS) };
+    this.#haveMembersChanged = false;
+    const aggregator = new EventAggregator({ nowMs, core, appliedIndex: appliedIndex(), countCommands });
+    return { aggregator, timer: setInterval(() => this.#sample(aggregator), SAMPLE_EVERY_MS) };
   }
 
   #lastMoments(): LastMoments {
-    const watch = this.#sampling?.watch;
+    const aggregator = this.#sampling?.aggregator;
     return {
-      leaderHeardAtMs: (this.#leader === null ? null : watch?.heardAtMs.get(this.#leader)) ?? null,
-      committedAtMs: watch?.committedAtMs ?? null,
+      leaderHeardAtMs: (this.#leader === null ? null : aggregator?.heardAtMs.get(this.#leader)) ?? null,
+      committedAtMs: aggregator?.committedAtMs ?? null,
     };
   }
 
@@ -123,12 +123,12 @@ export class ClusterEvents implements EventStream {
     this.#send(happened, 'needed');
   }
 
-  #sample(watch: EventAggregator): void {
-    if (this.#members === 'changed') this.#send(this.#about(), 'needed');
-    this.#members = 'told';
+  #sample(aggregator: EventAggregator): void {
+    if (this.#haveMembersChanged) this.#send(this.#about(), 'needed');
+    this.#haveMembersChanged = false;
     const { node, tickMs, uncountedMs, core, connections, files, nowMs } = this.#parts;
     const atMs = nowMs();
-    const { appliedIndex, heardAtMs, traffic, meters } = watch;
+    const { appliedIndex, heardAtMs, traffic, meters } = aggregator;
     const measured = { appliedIndex, heardAtMs, sent: traffic.take(), meters: meters.take(atMs) };
     const timing = { tickMs, uncountedMs: uncountedMs() };
     this.#send(

@@ -3,7 +3,7 @@ import type { RaftEvent } from '../raft/driver/node-status.ts';
 import type { Spread, StreamMeters, StreamTraffic } from '../transport/http/stream-message.ts';
 import type { Message } from '../raft/core/messages.ts';
 
-interface WatchParts {
+interface AggregatorParts {
   readonly nowMs: () => number;
   readonly core: () => Raft | null;
   /** The applied index when measuring starts. */
@@ -17,11 +17,11 @@ export class EventAggregator {
   readonly traffic = new Traffic();
   /** The time of each peer's last message. */
   readonly heardAtMs = new Map<string, number>();
-  readonly #parts: WatchParts;
+  readonly #parts: AggregatorParts;
   #appliedIndex: number;
   #committedAtMs: number | null = null;
 
-  constructor(parts: WatchParts) {
+  constructor(parts: AggregatorParts) {
     this.#parts = parts;
     this.#appliedIndex = parts.appliedIndex;
     this.meters = new Meters(parts.nowMs(), parts.core()?.commitIndex ?? 0);
@@ -96,9 +96,9 @@ class Meters {
     this.#commitIndex = commitIndex;
   }
 
-  appended(lastIndex: number, commands: number, as: 'leader' | 'other', nowMs: number): void {
+  appended(lastIndex: number, commands: number, role: 'leader' | 'other', nowMs: number): void {
     this.#commands += commands;
-    if (as === 'leader' && this.#pendingAppends.length < MAX_PENDING_APPENDS)
+    if (role === 'leader' && this.#pendingAppends.length < MAX_PENDING_APPENDS)
       this.#pendingAppends.push({ index: lastIndex, atMs: nowMs });
   }
 

@@ -76,8 +76,8 @@ export class SyncTimes {
     const total = recent.reduce((sum, count) => sum + count, 0);
     if (total < MIN_SAMPLES) return null;
     let covered = 0;
-    const place = recent.findIndex((count) => (covered += count) >= total * 0.99);
-    return (BOUNDS_SECONDS[place] ?? BOUNDS_SECONDS.at(-1) ?? 0) * 1_000;
+    const bucketIndex = recent.findIndex((count) => (covered += count) >= total * 0.99);
+    return (BOUNDS_SECONDS[bucketIndex] ?? BOUNDS_SECONDS.at(-1) ?? 0) * 1_000;
   }
 
   #rotateWindow(): void {

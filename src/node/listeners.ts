@@ -118,20 +118,18 @@ export async function openTlsListeners(
     if (ircTls !== undefined) {
       const hosts = await listenHosts(ircTls);
       const reach = hosts.every(isLoopback) ? 'loopback' : 'network';
-      const entered = (stream: Socket, tcp: Socket): void =>
+      const onConnection = (stream: Socket, tcp: Socket): void =>
         irc.accept({ stream, tcp, reach, remoteAddress: tcp.remoteAddress ?? 'unknown' });
-      listeners.push(
-        await openTlsListener({ address: ircTls, listenHosts: hosts, context, onConnection: entered }),
-      );
+      listeners.push(await openTlsListener({ address: ircTls, listenHosts: hosts, context, onConnection }));
     }
     if (https !== undefined) {
-      const entered = (socket: Socket): void => http.accept(socket);
+      const onConnection = (socket: Socket): void => http.accept(socket);
       listeners.push(
         await openTlsListener({
           address: https,
           listenHosts: await listenHosts(https),
           context,
-          onConnection: entered,
+          onConnection,
         }),
       );
     }
@@ -157,7 +155,7 @@ interface TlsListenerOptions {
   readonly onConnection: (socket: TLSSocket, tcp: Socket) => void;
 }
 
-/** A port for connections with TLS. It only does the handshake, and passes the connections to `entered`. */
+/** A port for connections with TLS. It only does the handshake, and passes the connections to `onConnection`. */
 interface TlsListener {
   /** The bound address, with the actual port. */
   readonly address: Address;

@@ -110,10 +110,10 @@ export class LoginsAndMail {
       return;
     }
     const { mail: before = '', name = '' } = this.#parts.views.people()?.at(body.account) ?? {};
-    const isOther = before !== '' && before.toLowerCase() !== body.mail.toLowerCase();
+    const isChanged = before !== '' && before.toLowerCase() !== body.mail.toLowerCase();
     this.#parts.submit(body, (outcome, result) => {
       // Notify the old address, because an attacker may have set the new one to reset the password.
-      if (isOther && result?.kind === 'ordered') this.accountMail.send(addressChangedEmail(before, name));
+      if (isChanged && result?.kind === 'ordered') this.accountMail.send(addressChangedEmail(before, name));
       done(outcome, result);
     });
   }
@@ -122,8 +122,8 @@ export class LoginsAndMail {
    * Returns the confirmation page and the command for an email link, or null if the link is invalid or expired. A `confirm` link confirms an address,
    * and an `end` link unsubscribes.
    */
-  resolveLink(what: 'confirm' | 'end', ticket: string, words: MailWords) {
-    if (what === 'end') {
+  resolveLink(purpose: 'confirm' | 'end', ticket: string, words: MailWords) {
+    if (purpose === 'end') {
       const account = this.accountMail.verifyUnsubscribeTicket(ticket);
       return account === null
         ? null

@@ -66,7 +66,7 @@ export class MembershipMonitor {
   #disagreement: string | null = null;
   #wasCurrent = false;
   #lastLimitsWarning: string | null = null;
-  #belongs: 'to-it' | 'no-more' = 'to-it';
+  #isRemoved = false;
   #snapshotAt: string | null = null;
 
   constructor(parts: MembershipMonitorParts) {
@@ -107,9 +107,9 @@ export class MembershipMonitor {
     if (disagreement !== null && disagreement !== this.#disagreement) logger.warn(disagreement);
     this.#disagreement = disagreement;
     this.#wasCurrent ||= isCurrent();
-    const { ignoredLimits: notTaken } = this;
-    if (notTaken !== null && notTaken !== this.#lastLimitsWarning) logger.warn(notTaken);
-    this.#lastLimitsWarning = notTaken;
+    const { ignoredLimits } = this;
+    if (ignoredLimits !== null && ignoredLimits !== this.#lastLimitsWarning) logger.warn(ignoredLimits);
+    this.#lastLimitsWarning = ignoredLimits;
     this.warnIfRemoved();
     if (now.length > 0) notifyClients(now);
   }
@@ -127,9 +127,9 @@ export class MembershipMonitor {
   /** Warns once if this node was removed. Peers may report a removal that never reaches this node's log. */
   warnIfRemoved(): void {
     const { self, logger, isRemoved } = this.#parts;
-    const before = this.#belongs;
-    this.#belongs = isRemoved() ? 'no-more' : 'to-it';
-    if (this.#belongs === 'no-more' && before === 'to-it') logger.warn(removalSentence(self));
+    const wasRemoved = this.#isRemoved;
+    this.#isRemoved = isRemoved();
+    if (this.#isRemoved && !wasRemoved) logger.warn(removalSentence(self));
   }
 }
 
@@ -137,7 +137,7 @@ const ENDPOINTS = ['peer', 'client', 'http'] as const;
 
 /**
  * Describes the corrections that a configuration file needs; null if there are none. Pure.
- * The file's nodes are compared with `members`, from the log. Its addresses are compared with `places`, which connected nodes report for themselves,
+ * The file's nodes are compared with `members`, from the log. Its addresses are compared with `reportedAddresses`, which connected nodes report for themselves,
  * so those of disconnected nodes are not checked.
  * Nothing is checked if the log does not list this node, which is a bigger problem, or if the file is `joined.json`, which is expected to be out of
  * date.

@@ -76,8 +76,8 @@ export class NodeHistory {
     const machine = this.#parts.machine();
     // Any client can request the status, so the figures of a large chat are recomputed only once a minute, or when its limits change.
     const { messages } = machine.counts();
-    const age = messages < LARGE_MESSAGES ? performance.now() : Math.floor(performance.now() / MINUTE_MS);
-    const key = JSON.stringify([age, machine.limits, machine.conversations()?.limits]);
+    const period = messages < LARGE_MESSAGES ? performance.now() : Math.floor(performance.now() / MINUTE_MS);
+    const key = JSON.stringify([period, machine.limits, machine.conversations()?.limits]);
     if (this.#figures?.key !== key) this.#figures = { key, value: machine.historyFigures() };
     const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
     const { unpreparedBytes } = machine.coldMessages;

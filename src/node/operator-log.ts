@@ -294,8 +294,8 @@ const NO_LEADER_POLLS = 5;
 export class RaftLogLines {
   readonly #self: NodeId;
   readonly #logger: Logger;
-  /** `being-read` while the node replays the entries from before its start. */
-  #log: 'being-read' | 'read' = 'being-read';
+  /** Whether the node is still replaying the entries from before its start. */
+  #isReplaying = true;
   #pollsWithoutLeader = 0;
 
   constructor(self: NodeId, logger: Logger) {
@@ -305,8 +305,8 @@ export class RaftLogLines {
 
   onEvent(event: RaftEvent): void {
     // An incarnation is one run of a node, as recorded in the log. Entries after this run's record are new.
-    if (event.kind === 'incarnation-began') this.#log = 'read';
-    if (this.#log === 'being-read' && IN_THE_LOG.has(event.kind)) return;
+    if (event.kind === 'incarnation-began') this.#isReplaying = false;
+    if (this.#isReplaying && IN_THE_LOG.has(event.kind)) return;
     // This node's own full disk already has a warning.
     if (event.kind === 'disk-room' && event.node === this.#self) return;
     logRaftEvent(this.#logger, event);

@@ -11,7 +11,7 @@ const WINDOW_MS = 60_000;
 
 /**
  * Measures how long the event loop is blocked, which delays heartbeats. It has no timer, so it never wakes an idle process.
- * Instead, active code calls `look`. The loop's active time since the previous call is an upper bound for the longest pause.
+ * Instead, active code calls `measure`. The loop's active time since the previous call is an upper bound for the longest pause.
  */
 export class EventLoopWatch {
   #measuredAtMs = performance.now();

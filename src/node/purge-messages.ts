@@ -33,8 +33,8 @@ type Parts = Pick<Replication, 'isCurrentWithin'> & {
  */
 export async function purgeMessages(parts: Parts, by: string, order: PurgeMessages): Promise<Outcome> {
   if (!(await parts.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return ['refused'];
-  let written = await find(parts, order);
-  const found = written.reduce((sum, { texts }) => sum + texts, 0);
+  let authored = await find(parts, order);
+  const found = authored.reduce((sum, { texts }) => sum + texts, 0);
   const [outcome, orderResult] = await outcomeOf((done) =>
     parts.service.nodeCommands.operate(by, { ...order, found }, done),
   );
@@ -42,15 +42,15 @@ export async function purgeMessages(parts: Parts, by: string, order: PurgeMessag
   const account = parts.machine.people()?.byName(orderResult.subject)?.account;
   if (account === undefined) return ['done', orderResult];
   let count = 0;
-  for (let round = 1; written.length > 0 && round <= MAX_ROUNDS; round += 1) {
+  for (let round = 1; authored.length > 0 && round <= MAX_ROUNDS; round += 1) {
     if (round > 1) await sleep(parts.pauseMs ?? PAUSE_MS);
     const last = parts.machine.conversations()?.last;
-    for (const command of commandsFor(account, written, { round, last })) {
+    for (const command of commandsFor(account, authored, { round, last })) {
       const removed = await remove(parts, command);
       if (removed === null) return ['in-doubt'];
       count += removed;
     }
-    written = await find(parts, order);
+    authored = await find(parts, order);
   }
   return ['done', { ...orderResult, count }];
 }
@@ -87,22 +87,23 @@ async function find(
  */
 export function* commandsFor(
   account: AccountIndex,
-  written: readonly AuthoredLines[],
+  authored: readonly AuthoredLines[],
   { round = 1, last = messageId(0) }: { readonly round?: number; readonly last?: MessageId | undefined },
 ): Generator<Removal> {
   const kind = 'unsay';
   let messages: MessageId[] = [];
   let ended: Ended[] = [];
-  for (const which of ['waiting', 'received'] as const) {
-    for (const it of written) {
-      const { conversation, texts, received } = it;
-      const ids = it[which].toReversed();
-      const isLast = which === 'received' || received.length === 0;
+  // `waiting` lists the undelivered messages, and `received` the others. `texts` counts those that are neither events nor deleted.
+  for (const group of ['waiting', 'received'] as const) {
+    for (const lines of authored) {
+      const { conversation, texts, received } = lines;
+      const ids = lines[group].toReversed();
+      const isLast = group === 'received' || received.length === 0;
       for (const [index, id] of ids.entries()) {
         messages.push(id);
         // Add the history line with the conversation's final ID. A later round that only finds leftovers of in-flight messages adds no second line.
         if (isLast && (texts > 0 || round === 1) && index === ids.length - 1) {
-          const first = messageId(Math.min(id, it.waiting[0] ?? id));
+          const first = messageId(Math.min(id, lines.waiting[0] ?? id));
           ended.push({ conversation, first, last, isSeen: received.length > 0 });
         }
         if (messages.length < MAX_REMOVED) continue;

@@ -100,7 +100,7 @@ export class Replication {
   #isLeaving = false;
   #awaited: { readonly condition: () => boolean; readonly resolve: () => void } | null = null;
   /** Whether to check the members after this turn. It is set at startup, on a membership change, and when this node has caught up. */
-  #members: 'to-be-looked-at' | 'seen' = 'to-be-looked-at';
+  #shouldCheckMembers = true;
 
   constructor(parts: ReplicationParts) {
     this.#parts = parts;
@@ -125,7 +125,7 @@ export class Replication {
       Object.assign(options, optionsNow());
       if (PROXIES.some((key) => changed.has(key))) this.#service.proxiesChanged();
       // Send the nodes' addresses to the clients again.
-      this.#members = 'to-be-looked-at';
+      this.#shouldCheckMembers = true;
       this.#turns.schedule();
     });
     this.history = new NodeHistory({
@@ -381,8 +381,8 @@ export class Replication {
       // An invariant is broken or the log is unreadable, so continuing is unsafe. Or the disk failed during startup.
       return halt.trigger(error);
     }
-    if (this.#members === 'to-be-looked-at') {
-      this.#members = 'seen';
+    if (this.#shouldCheckMembers) {
+      this.#shouldCheckMembers = false;
       this.membershipMonitor.check();
     }
     if (this.#awaited?.condition() === true) this.#awaited.resolve();
@@ -399,10 +399,10 @@ export class Replication {
       case 'incarnation-began':
       case 'standing-changed':
       case 'peer-connected':
-        this.#members = 'to-be-looked-at';
+        this.#shouldCheckMembers = true;
         return;
       case 'cluster-founded':
-        this.#members = 'to-be-looked-at';
+        this.#shouldCheckMembers = true;
         this.#initialUpgrade.founded();
         return this.membershipMonitor.onEvent(event);
       case 'snapshot-taken':

@@ -168,13 +168,13 @@ export class SettingsFile {
   /** Warns for as long as the file contradicts a shared setting, and once when a key that is still in force leaves it. */
   #warnOfIgnored(written: ClusterConfig): void {
     // No operator writes `joined.json`.
-    const [before = [], now = []] = [this.#written, written].map((config) =>
+    const [before = [], current = []] = [this.#written, written].map((config) =>
       this.#shared === null || config.origin === 'joined' ? [] : ignoredIn(config, this.#shared),
     );
-    const different = now.filter(({ inFile, inForce }) => inFile !== inForce);
+    const different = current.filter(({ inFile, inForce }) => inFile !== inForce);
     this.#alarms.ignored(new Map(different.map((it) => [it.name, ignoredSettingWarning(it, written.file)])));
     for (const { name, inFile, inForce } of before)
-      if (inFile === inForce && now.every((it) => it.name !== name))
+      if (inFile === inForce && current.every((it) => it.name !== name))
         this.#logger.warn(
           { setting: name },
           `${name} was removed from ${written.file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run npx --no conclave ${settingsArguments([[name, '']])}`,
@@ -234,16 +234,16 @@ const PEER_LIMITS = [
 const ADVERTISED_ENDPOINTS = ['clientTls', 'https'] as const;
 
 /** Returns the effective configuration of a running node whose file changed to `written`. Pure. */
-function effectiveConfig(now: ClusterConfig, written: ClusterConfig, self: NodeId): ClusterConfig {
-  const peerLimits = Object.fromEntries(PEER_LIMITS.map((key) => [key, now.limits[key]]));
+function effectiveConfig(current: ClusterConfig, written: ClusterConfig, self: NodeId): ClusterConfig {
+  const peerLimits = Object.fromEntries(PEER_LIMITS.map((key) => [key, current.limits[key]]));
   const limits = { ...written.limits, ...peerLimits };
-  if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = now.limits.lineBytes;
+  if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = current.limits.lineBytes;
   const { openAccounts, strangers, log, shared } = written;
   // Enabling TLS needs a restart, because its ports are opened at startup.
-  const tls = now.tls && written.tls ? written.tls : (now.tls ?? null);
+  const tls = current.tls && written.tls ? written.tls : (current.tls ?? null);
   return {
-    ...now,
-    nodes: effectiveNodes(now, written, self),
+    ...current,
+    nodes: effectiveNodes(current, written, self),
     openAccounts,
     strangers,
     log,
@@ -257,13 +257,15 @@ function effectiveConfig(now: ClusterConfig, written: ClusterConfig, self: NodeI
  * This node's listen addresses change only at startup. While such a change is pending, the other nodes keep their old addresses too. They were
  * probably edited together, and nothing listens at the new ones yet.
  */
-function effectiveNodes(now: ClusterConfig, written: ClusterConfig, self: NodeId): readonly NodeConfig[] {
+function effectiveNodes(current: ClusterConfig, written: ClusterConfig, self: NodeId): readonly NodeConfig[] {
   const isOwn = ({ id }: NodeConfig): boolean => id === self;
-  const [own, ownWritten] = [now.nodes.find(isOwn), written.nodes.find(isOwn)];
-  const waits = ENDPOINTS.some((address) => textOf(own?.[address]) !== textOf(ownWritten?.[address]));
+  const [own, ownWritten] = [current.nodes.find(isOwn), written.nodes.find(isOwn)];
+  const isAddressPending = ENDPOINTS.some(
+    (address) => textOf(own?.[address]) !== textOf(ownWritten?.[address]),
+  );
   return written.nodes.map((node) => {
-    const known = now.nodes.find(({ id }) => id === node.id);
-    if (known === undefined || !(waits || isOwn(node))) return node;
+    const known = current.nodes.find(({ id }) => id === node.id);
+    if (known === undefined || !(isAddressPending || isOwn(node))) return node;
     const { publicUrl: _, ...addresses } = known;
     return node.publicUrl === undefined ? addresses : { ...addresses, publicUrl: node.publicUrl };
   });

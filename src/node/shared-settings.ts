@@ -77,7 +77,7 @@ export function settingsSource(
   };
 }
 
-/** Parses the stored settings; null while they still come from the files. */
+/** Parses the stored settings; null while they still come from the files. The key `MOVED_FROM` exists once a leader has copied them into the log. */
 export function valuesOfStored(stored: SettingsReplica['stored']): SharedValues | null {
   if (stored?.has(MOVED_FROM) !== true) return null;
   const texts = [...stored].toSorted(([a], [b]) => (a < b ? -1 : 1));
@@ -102,33 +102,33 @@ export class SharedSettings {
   readonly #parts: SharedSettingsParts;
   readonly #path: string;
   /** The stored texts that are in force. Null until the node has caught up. */
-  #seen: string | null = null;
+  #appliedJson: string | null = null;
   #values: SharedValues | null;
   #saveAtMs = Infinity;
   #copyAtMs = 0;
   /** Whether the node has yet to use the cluster's settings for the first time. */
-  #isNew: boolean;
+  #awaitsFirstUse: boolean;
 
   constructor(parts: SharedSettingsParts) {
     this.#parts = parts;
     this.#path = join(parts.folder, NOTES_FOLDER, 'shared-settings.json');
     this.#values = this.#load();
-    this.#isNew = this.#values === null;
+    this.#awaitsFirstUse = this.#values === null;
     parts.file.applyShared(this.#values, 'silently');
   }
 
   /** Call this several times a second. */
   poll(replica: SettingsReplica, nowMs: number): void {
-    if (this.#seen === null && !replica.hasCaughtUp()) return;
+    if (this.#appliedJson === null && !replica.hasCaughtUp()) return;
     const { stored } = replica;
     const missing = this.#missing(replica);
     if (missing !== null && nowMs >= this.#copyAtMs) this.#copyIntoLog(missing, replica, nowMs);
     // The file stays in force until the cluster has stored what it lacks.
-    if (missing !== null && this.#isNew) return;
-    if (stored?.has(MOVED_FROM) === true) this.#isNew = false;
-    const seen = JSON.stringify([...(stored ?? [])]);
-    if (seen !== this.#seen) {
-      this.#seen = seen;
+    if (missing !== null && this.#awaitsFirstUse) return;
+    if (stored?.has(MOVED_FROM) === true) this.#awaitsFirstUse = false;
+    const storedJson = JSON.stringify([...(stored ?? [])]);
+    if (storedJson !== this.#appliedJson) {
+      this.#appliedJson = storedJson;
       this.#values = valuesOfStored(stored);
       this.#parts.file.applyShared(this.#values);
       this.#saveAtMs = nowMs;
@@ -142,7 +142,7 @@ export class SharedSettings {
     if (stored?.has(MOVED_FROM) === false)
       return isLeader ? { ...sharedIn(file.written), [MOVED_FROM]: node } : null;
     const url = file.written.nodes.find(({ id }) => id === node)?.publicUrl;
-    const values = this.#isNew && url !== undefined ? valuesOfStored(stored) : null;
+    const values = this.#awaitsFirstUse && url !== undefined ? valuesOfStored(stored) : null;
     return values !== null && publicUrlIn(values, node) === undefined ? { [`${node}.publicUrl`]: url } : null;
   }
 
@@ -153,7 +153,7 @@ export class SharedSettings {
     operate(node, { kind: 'settings', values }, (outcome, result) => {
       const isRefused = outcome === 'done' && result?.kind !== 'ordered';
       this.#copyAtMs = nowMs + (isRefused ? AFTER_REFUSAL_MS : COPY_RETRY_MS);
-      if (isRefused && !(MOVED_FROM in missing)) this.#isNew = false;
+      if (isRefused && !(MOVED_FROM in missing)) this.#awaitsFirstUse = false;
       else if (isRefused)
         logger.warn(
           `the lists of proxies in ${file.written.file} are too long for the log, so each node still uses its own file. Name networks instead of single addresses`,

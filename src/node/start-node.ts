@@ -89,11 +89,11 @@ export async function startNode(options: StartNodeOptions): Promise<RunningNode>
   });
   logRecovered(logger, folder);
   const watch = new EventLoopWatch();
-  const open: Closeable[] = [folder];
+  const resources: Closeable[] = [folder];
   try {
-    return await openServices(options, self, { folder, halt, alarms, watch, open });
+    return await openServices(options, self, { folder, halt, alarms, watch, resources });
   } catch (error) {
-    await closeAll(open);
+    await closeAll(resources);
     throw error;
   }
 }
@@ -109,7 +109,7 @@ interface Opened {
   readonly alarms: Alarms;
   readonly watch: EventLoopWatch;
   /** The resources to close, in the order in which they were opened. */
-  readonly open: Closeable[];
+  readonly resources: Closeable[];
 }
 
 /** A route on the peer port. */
@@ -120,17 +120,17 @@ const FEW_CONNECTIONS = 1_000;
 async function openServices(
   { config: initialConfig, logger, release, recentLog = [] }: StartNodeOptions,
   self: NodeConfig,
-  { folder, halt, alarms, watch, open }: Opened,
+  { folder, halt, alarms, watch, resources }: Opened,
 ): Promise<RunningNode> {
   // Settings, keys and connection limits.
   const settings = new SettingsFile(initialConfig, self.id, logger, alarms);
-  open.push(settings);
+  resources.push(settings);
   const folderPath = nodeDataDir(initialConfig, self.id);
   const shared = new SharedSettings({ node: self.id, folder: folderPath, file: settings, logger });
   // This object is updated in place when the file changes.
   const config = settings.inForce;
   const keys = openNodeKeys(config, logger, alarms);
-  if (keys !== null) open.push(keys);
+  if (keys !== null) resources.push(keys);
   const peerLog = new PeerLog(logger, alarms);
   const others = config.nodes.filter(({ id }) => id !== self.id);
   const filesLimit = openFilesLimit();
@@ -155,7 +155,7 @@ async function openServices(
     logger,
     credentials: () => keys?.credentials ?? PLAIN,
   });
-  open.push(files);
+  resources.push(files);
   const links = new PeerLinks({
     self: self.id,
     listenOn: self.peer,
@@ -195,7 +195,7 @@ async function openServices(
     watch,
     maxConnections: () => bounds().clients,
   });
-  open.push(replication);
+  resources.push(replication);
   const { node, pipe, service } = replication;
   sharePasswordHashing(self.id, replication, files);
 
@@ -206,11 +206,11 @@ async function openServices(
   );
   const client = await listenForClients(pipe, self.client, await listenHosts(self.client));
   const folderKey = keys === null ? new FolderKey(folderPath) : null;
-  if (folderKey !== null) open.push(folderKey);
+  if (folderKey !== null) resources.push(folderKey);
   const disk = new DiskWatch(folderPath);
-  open.push(disk);
+  resources.push(disk);
   const backupNotes = new BackupNotes(folderPath);
-  open.push(backupNotes);
+  resources.push(backupNotes);
   let certificate: Certificate | undefined;
   let irc: IrcServer | undefined;
   const source = statusSource({
@@ -334,8 +334,8 @@ async function openServices(
     },
     onProxied: () => alarms.proxiedWithoutSecret(),
   });
-  open.push(http);
-  open.push(irc);
+  resources.push(http);
+  resources.push(irc);
   const ircAddress =
     self.irc === undefined ? undefined : await irc.listen(self.irc, await listenHosts(self.irc), 'loopback');
   const tlsListeners = await openTlsListeners({
@@ -348,10 +348,10 @@ async function openServices(
     irc,
     listenHosts,
   });
-  open.push(...tlsListeners);
+  resources.push(...tlsListeners);
   certificate = tlsListeners.find((part) => part instanceof Certificate);
   // Registered before opening, because one address may already be bound when the next one fails.
-  open.push(links);
+  resources.push(links);
   await links.open(await listenHosts(self.peer));
   if (keys !== null) keys.onCredentialsChanged = () => links.credentialsChanged();
   logger.info(
@@ -372,7 +372,7 @@ async function openServices(
   let stopping: Promise<void> | null = null;
   const stop = async (): Promise<void> => {
     if (!halt.halted) await replication.leave();
-    await closeAll(open);
+    await closeAll(resources);
   };
   return {
     addresses: {
@@ -422,8 +422,8 @@ function ircContextOf({ config, self, logger, release, replication, files, site 
 const othersIn = ({ node }: Replication, self: NodeId): readonly NodeId[] =>
   node.snapshot().members.flatMap(({ id }) => (id === self ? [] : id));
 
-async function closeAll(open: readonly Closeable[]): Promise<void> {
-  for (const part of open.toReversed()) await part.close();
+async function closeAll(resources: readonly Closeable[]): Promise<void> {
+  for (const part of resources.toReversed()) await part.close();
 }
 
 /** The configuration has no such node. The message is a sentence for an operator. */

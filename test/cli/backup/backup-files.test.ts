@@ -34,5 +34,5 @@ it('an earlier backup keeps its files when a node does not say which there are',
 
 it('a node of a release without files has none', async () => {
   status = 404;
-  expect(await backup()).toMatchObject({ brought: 0, missing: [] });
+  expect(await backup()).toMatchObject({ copied: 0, missing: [] });
 });

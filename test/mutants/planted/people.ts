@@ -164,8 +164,8 @@ export const peopleBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'After an interruption, devices are told of only a part of what was removed.',
     file: 'src/node/purge-messages.ts',
-    find: 'const ids = it[which].toReversed();',
-    replace: 'const ids = [...it[which]];',
+    find: 'const ids = lines[group].toReversed();',
+    replace: 'const ids = [...lines[group]];',
     heldBy: UNSAYING,
   },
   {
