@@ -53,7 +53,7 @@ export async function sendAdminRequest(
   }
 }
 
-/** Sends the request and follows redirects. If the named leader is unreachable, returns `no-leader` so that the caller retries, unless `isLast` is set. */
+/** Sends the request and follows redirects. If the named leader is unreachable, returns `no-leader` so that the caller retries, unless `isLastAttempt` is set. */
 async function sendToLeader(
   http: string,
   request: AdminRequest,

@@ -141,7 +141,7 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
     await wait(plan.runMs);
     plan.onEnd?.();
     const seconds = loop.end();
-    for (const talker of senders) talker.stop();
+    for (const sender of senders) sender.stop();
     await settled(senders, plan.settleMs ?? SETTLE_MS);
     const unanswered = senders.reduce((sum, sender) => sum + sender.open, 0);
     const withListeners = loop.pushed.count > 0;
@@ -157,7 +157,7 @@ export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
       unanswered,
     };
   } finally {
-    for (const talker of senders) talker.close();
+    for (const sender of senders) sender.close();
   }
 }
 

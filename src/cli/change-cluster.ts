@@ -2,7 +2,7 @@
 /*
  * To add a subcommand, follow `snapshotCommand`:
  * 1. Declare it in `buildProgram` (`commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its code lazily, so that others start quickly.
- * 2. Use `queryCluster` for the nodes' status and `runRequest` for a route. Print with `say`, return an `EXIT` code, and throw a `CliError` with the fix.
+ * 2. Use `queryCluster` for the nodes' status and `runRequest` for a route. Print with `printLines`, return an `EXIT` code, and throw a `CliError` with the fix.
  * 3. Build its text in a pure function such as `renderStatus`, and document it in docs/running.md.
  */
 import { existsSync } from 'node:fs';

@@ -33,19 +33,19 @@ export async function demoCommand(): Promise<number> {
       void lines.splice(0, lines.push(`${node} | ${formatLogLine(line, withoutColours)}`) - KEPT_LINES),
     onExit: () => undefined,
   });
-  const ending = new AbortController();
+  const abort = new AbortController();
   const stopListening = onStopSignals({
-    stop: () => ending.abort(new Stopped()),
+    stop: () => abort.abort(new Stopped()),
     stopNow: () => cluster.kill(),
   });
   const timer = setTimeout(
-    () => ending.abort(new Error(`timed out after ${TIMEOUT_MS / 1_000} s`)),
+    () => abort.abort(new Error(`timed out after ${TIMEOUT_MS / 1_000} s`)),
     TIMEOUT_MS,
   );
   try {
     say(`Starting a three-node cluster in ${folder.path}.`);
-    const demo = runDemo({ config: folder.config, cluster, say, signal: ending.signal });
-    const clean = await Promise.race([demo, aborted(ending.signal)]);
+    const demo = runDemo({ config: folder.config, cluster, say, signal: abort.signal });
+    const clean = await Promise.race([demo, aborted(abort.signal)]);
     say(
       clean
         ? paint('green', 'Passed: no acknowledged message was lost or duplicated.')
@@ -54,12 +54,12 @@ export async function demoCommand(): Promise<number> {
     if (!clean) process.stderr.write(`${lines.join('\n')}\n`);
     return clean ? EXIT.ok : EXIT.failed;
   } catch (error) {
-    if (ending.signal.reason instanceof Stopped) {
+    if (abort.signal.reason instanceof Stopped) {
       say('Stopped, and deleted the temporary cluster.');
       return EXIT.failed;
     }
     process.stderr.write(
-      `${lines.join('\n')}\nconclave: the demo failed: ${reasonOf(error, ending.signal)}\n`,
+      `${lines.join('\n')}\nconclave: the demo failed: ${reasonOf(error, abort.signal)}\n`,
     );
     return EXIT.failed;
   } finally {
@@ -140,7 +140,7 @@ async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boo
     `${leader.node} has restarted and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
   );
   const report = await verifyDelivery(senders, addressesFrom(config, leader.node));
-  for (const speaker of senders) await speaker.close();
+  for (const sender of senders) await sender.close();
   return printReport(report, senders, say);
 }
 

@@ -61,9 +61,9 @@ export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-onl
   const config = configHere(options, (fault) => faults.push(fault.message));
   const quietly = { ...options, onFault: () => undefined };
   const cluster = await queryCluster(quietly);
-  const here =
+  const localSettings =
     config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
-  const settings = [...here, ...(await settingsOfNodes(cluster, config))];
+  const settings = [...localSettings, ...(await settingsOfNodes(cluster, config))];
   const webhooks = scope === 'all' ? await webhooksOf(quietly) : [];
   const { wrong: externalProblems, notes } =
     scope === 'all' ? await checkExternalServices(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
@@ -162,7 +162,7 @@ export interface Findings {
   readonly known?: readonly string[];
 }
 
-const upIn = ({ answers }: Examination): readonly NodeStatus[] =>
+const runningNodes = ({ answers }: Examination): readonly NodeStatus[] =>
   answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
 
 const DAY_MS = 24 * 3_600_000;
@@ -176,9 +176,9 @@ const PUSH_UNDECIDED =
 /** Runs all checks on the collected status and configuration. Pure. */
 export function examine(examination: Examination): Findings {
   const { answers, settings } = examination;
-  const up = upIn(examination);
+  const up = runningNodes(examination);
   const verdict = judgeCluster(answers);
-  const parts = [checkDisks(up), files(up, verdict), checkBackups(up, examination.nowMs)];
+  const parts = [checkDisks(up), checkFiles(up, verdict), checkBackups(up, examination.nowMs)];
   const known = [
     ...parts.flatMap((part) => part.known ?? []),
     ...redundantSettings(settings),
@@ -230,11 +230,12 @@ export function examine(examination: Examination): Findings {
   };
 }
 
+/** Whether the node failed to authenticate, so that its status is unknown. */
 const isUnproved = (answer: NodeAnswer): boolean => answer.kind === 'down' && answer.isUnproved === true;
 
 function unreachableNodes(examination: Examination): readonly string[] {
   const { answers } = examination;
-  const up = upIn(examination);
+  const up = runningNodes(examination);
   return answers.flatMap((answer) => {
     if (answer.kind === 'up') return [];
     return answer.isUnproved === true
@@ -246,7 +247,7 @@ function unreachableNodes(examination: Examination): readonly string[] {
 }
 
 function differentVersions(examination: Examination): readonly string[] {
-  const versions = groupByMessage(upIn(examination), ({ version }) => [version]);
+  const versions = groupByMessage(runningNodes(examination), ({ version }) => [version]);
   return versions.length < 2
     ? []
     : [`The nodes run different versions (${versions.join('; ')}). Install the newest one on all machines`];
@@ -256,7 +257,8 @@ function differentVersions(examination: Examination): readonly string[] {
 function outdatedFile(examination: Examination): readonly string[] {
   const { config, members } = examination;
   if (config === null || members.length === 0) return [];
-  if (upIn(examination).some(({ disagreement }) => disagreement?.includes(config.file) === true)) return [];
+  if (runningNodes(examination).some(({ disagreement }) => disagreement?.includes(config.file) === true))
+    return [];
   const named = new Set<string>(config.nodes.map(({ id }) => id));
   const missing = members.filter(({ id }) => !named.has(id)).map(({ id }) => id);
   const gone = [...named].filter((id) => members.every((member) => member.id !== id));
@@ -315,13 +317,15 @@ const MIN_FREE_BYTES = 1e9;
 
 /** Checks each node's free disk space, and estimates when it will run out. Pure. */
 function checkDisks(up: readonly NodeStatus[]): Findings {
-  const young = up.filter(({ disk }) => disk && disk.shrunk.inMs < MIN_TREND_MS).map(({ node }) => node);
+  const withoutTrend = up
+    .filter(({ disk }) => disk && disk.shrunk.inMs < MIN_TREND_MS)
+    .map(({ node }) => node);
   return {
     toDo: groupByMessage(up, (status) => (status.disk ? lowDiskSpace(status.disk, status) : [])),
     unknown:
-      young.length === 0
+      withoutTrend.length === 0
         ? []
-        : [`when the disks of ${joinWithAnd(young)} will be full (needs an hour of data)`],
+        : [`when the disks of ${joinWithAnd(withoutTrend)} will be full (needs an hour of data)`],
   };
 }
 
@@ -352,11 +356,11 @@ const OVERSHOOT = 1 / 8;
 const MEGABYTE = 2 ** 20;
 
 /** Checks that all nodes have all uploaded files, and reports their size and the remaining allowance. Pure. */
-function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): Findings {
-  const known = up.flatMap(({ files: fileStatus }) => (fileStatus === undefined ? [] : [fileStatus]));
-  const [first] = known;
-  if (first === undefined || known.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
-  const most = known.reduce((one, other) => (other.count > one.count ? other : one), first);
+function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): Findings {
+  const fileStatuses = up.flatMap(({ files: fileStatus }) => (fileStatus === undefined ? [] : [fileStatus]));
+  const [first] = fileStatuses;
+  if (first === undefined || fileStatuses.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
+  const most = fileStatuses.reduce((one, other) => (other.count > one.count ? other : one), first);
   const left = (most.mostBytes ?? most.bytes) - most.bytes;
   const allowanceText =
     left <= 0
@@ -380,8 +384,9 @@ function files(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): 
 /** Warns if the disk will be full before the limit for files is reached. */
 function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[] {
   if (fileStatus?.mostBytes === undefined || !disk) return [];
-  const toCome = fileStatus.mostBytes * (1 + OVERSHOOT) - fileStatus.bytes;
-  if (disk.freeBytes >= toCome) return [];
+  const remainingBytes = fileStatus.mostBytes * (1 + OVERSHOOT) - fileStatus.bytes;
+  if (disk.freeBytes >= remainingBytes) return [];
+  // The largest file limit that fits this disk, rounded down to 100 MB.
   const fitsMB =
     100 * Math.floor((fileStatus.bytes + disk.freeBytes - MIN_FREE_BYTES) / (1 + OVERSHOOT) / MEGABYTE / 100);
   const fix =
@@ -389,7 +394,7 @@ function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[
       ? `, or lower the limit: npx --no conclave limits filesMB=${fitsMB}`
       : ' or free up space. A limit that fits this disk would delete the oldest files';
   return [
-    `the disk has ${formatSize(disk.freeBytes)} free, but the file limit allows ${formatSize(toCome)} more. Use a larger disk${fix}`,
+    `the disk has ${formatSize(disk.freeBytes)} free, but the file limit allows ${formatSize(remainingBytes)} more. Use a larger disk${fix}`,
   ];
 }
 
@@ -442,11 +447,11 @@ function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
 const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string[] =>
   webhooks
     .filter(({ madeBy }) => madeBy === 'nobody-there')
-    .map(({ room: allowanceText, name, by }) => {
-      const which = `${allowanceText.slice(1)} ${name}`;
+    .map(({ room, name, by }) => {
+      const hookArguments = `${room.slice(1)} ${name}`;
       return (
-        `The webhook ${name} in ${allowanceText} has no owner: ${by} created it, knows its URL, and has left the room. ` +
-        `To change its URL: npx --no conclave people hook ${which}. To delete it: npx --no conclave people unhook ${which}`
+        `The webhook ${name} in ${room} has no owner: ${by} created it, knows its URL, and has left the room. ` +
+        `To change its URL: npx --no conclave people hook ${hookArguments}. To delete it: npx --no conclave people unhook ${hookArguments}`
       );
     });
 

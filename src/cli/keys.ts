@@ -17,7 +17,10 @@ import { isThisMachine } from './preflight.ts';
 import { programFile } from '../config/folders.ts';
 import { joinWithAnd } from '../node/in-words.ts';
 
-/* `conclave secret` manages the cluster's shared secret. `conclave keys` manages the operator keys that are derived from it. */
+/*
+ * `conclave secret` manages the cluster's shared secret. `conclave keys` manages the operator keys that are derived from it.
+ * In the secret file, `plainPeers` is `taken` while nodes without a secret may still connect, and `refused` afterwards.
+ */
 const ABOUT =
   'An operator key for a Conclave cluster. Anyone who has this file can administer the cluster remotely. To use it, set CONCLAVE_KEY to its path.';
 
@@ -39,8 +42,8 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
     throw new CliError(
       `${name}: a name must be 1 to 32 of the characters a-z, 0-9, ".", "_" and "-", and start with a letter or digit.`,
     );
-  const own = loadLocalKeys(options.config);
-  const { config, keys } = own;
+  const local = loadLocalKeys(options.config);
+  const { config, keys } = local;
   if (keys.operators.some((operator) => operator.name === name))
     throw new CliError(
       `${name} already has a key. To replace it, revoke it first: npx --no conclave keys revoke ${name}`,
@@ -57,7 +60,7 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
   const nodes = addresses.filter(({ http }) => http.port !== 0).map(({ http }) => formatAddress(http));
   const contents = { about: ABOUT, identity, key: key.toString('base64url'), nodes };
   replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`);
-  saveOperators(own, addresses, [...keys.operators, operator], `Created ${name}'s key in ${file}.`, [
+  saveOperators(local, addresses, [...keys.operators, operator], `Created ${name}'s key in ${file}.`, [
     `Send the key to ${name} over a secure channel. To use it:`,
     [`CONCLAVE_KEY=${shellPath(file, process.cwd())} npx --no conclave members`],
   ]);
@@ -66,27 +69,28 @@ export async function addKey(name: string, options: SecretOptions): Promise<numb
 
 /** `conclave keys revoke NAME`: removes the operator's key from the secret file. */
 export async function revokeKey(name: string, options: SecretOptions): Promise<number> {
-  const own = loadLocalKeys(options.config);
-  const others = own.keys.operators.filter((operator) => operator.name !== name);
-  if (others.length === own.keys.operators.length)
+  const local = loadLocalKeys(options.config);
+  const others = local.keys.operators.filter((operator) => operator.name !== name);
+  if (others.length === local.keys.operators.length)
     throw new CliError(`${name} has no key. To list the keys: npx --no conclave keys`);
-  const addresses = await memberAddresses(own.config);
-  saveOperators(own, addresses, others, `Revoked ${name}'s key on this machine.`);
+  const addresses = await memberAddresses(local.config);
+  saveOperators(local, addresses, others, `Revoked ${name}'s key on this machine.`);
   return EXIT.ok;
 }
 
+/** Writes the secret file with these operators. Prints `summary`, the commands that copy the file, and the `next` steps. */
 function saveOperators(
   { file, keys }: LocalKeys,
   nodes: readonly MemberAddresses[],
   operators: readonly Operator[],
-  what: string,
+  summary: string,
   ...next: readonly Parameters<typeof steps>[0][number][]
 ): void {
   writeSecretFile(file, { ...keys, operators });
   const copies = copyCommands(nodes, [file]);
   const sentence =
     'Copy the updated secret file to the other machines. Running nodes reload it within seconds:';
-  const lines = [what, '', ...steps([[sentence, copies], ...next])];
+  const lines = [summary, '', ...steps([[sentence, copies], ...next])];
   printLines(lines.join('\n').trimEnd());
 }
 
@@ -96,7 +100,8 @@ export interface SecretOptions {
   readonly without?: string;
 }
 
-const answer = (...lines: readonly string[]): number => {
+/** Prints the lines, and returns the exit code for success. */
+const succeed = (...lines: readonly string[]): number => {
   printLines(...lines);
   return EXIT.ok;
 };
@@ -105,7 +110,7 @@ const answer = (...lines: readonly string[]): number => {
 export function showSecret({ config }: SecretOptions): number {
   const { file, keys } = loadLocalKeys(config);
   const [newest = '', ...older] = keys.secrets.map(secretId);
-  return answer(
+  return succeed(
     `${file} contains the secret ${newest}${older.length === 0 ? '' : `, and still accepts ${joinWithAnd(older)}`}.`,
     keys.plainPeers === 'taken'
       ? 'Nodes without a secret can still connect. Once all nodes have it, run: npx --no conclave secret finish'
@@ -144,7 +149,7 @@ function createFirstSecret(config: ClusterConfig, nodes: readonly MemberAddresse
     if (existsSync(config.dataDir)) adoptPath(file, statSync(config.dataDir));
   }
   addSecretFileToConfig(config.file);
-  return answer(
+  return succeed(
     `Created ${file} and added it to ${config.file}. The running nodes do not use it yet. Next:`,
     '',
     ...steps([
@@ -175,7 +180,7 @@ function addSecretFileToConfig(file: string): void {
 function createMissingSecret(config: ClusterConfig, file: string, nodes: readonly MemberAddresses[]): number {
   writeSecretFile(file, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
   if (existsSync(config.dataDir)) adoptPath(file, statSync(config.dataDir));
-  return answer(
+  return succeed(
     `Created ${file}. If the cluster already has a secret, replace this file with a copy from another machine.`,
     '',
     ...steps([
@@ -193,7 +198,7 @@ function changeSecret(config: ClusterConfig, file: string, nodes: readonly Membe
     );
   const secrets = [newSecret(), ...keys.secrets];
   writeSecretFile(file, { ...keys, secrets });
-  return answer(
+  return succeed(
     `Added a new secret to ${file}. The old one is still accepted. Next:`,
     '',
     ...steps([
@@ -217,7 +222,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   const { config, file, keys } = loadLocalKeys(options.config);
   const [newest = '', ...older] = keys.secrets;
   if (older.length === 0 && keys.plainPeers === 'refused')
-    return answer(`Nothing to do: ${file} contains one secret, and nodes without it cannot connect.`);
+    return succeed(`Nothing to do: ${file} contains one secret, and nodes without it cannot connect.`);
   const nodes = await memberAddresses(config);
   const answers = await queryWithRetries(config, options.without?.split(',') ?? []);
   const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
@@ -231,7 +236,7 @@ export async function finishSecret(options: SecretOptions): Promise<number> {
   // Operator keys are derived from the old secret, so they are revoked with it.
   const operators = older.length === 0 ? keys.operators : [];
   writeSecretFile(file, { secrets: [newest], plainPeers: 'refused', operators });
-  return answer(
+  return succeed(
     `The nodes on this machine now accept only the new secret in ${file}.`,
     ...(operators.length < keys.operators.length
       ? ['Operators need new keys: npx --no conclave keys add NAME']
@@ -267,9 +272,9 @@ async function queryWithRetries(
 
 /** Formats numbered steps, each a sentence followed by its commands. */
 export function steps(all: readonly (readonly [string, readonly string[]])[]): readonly string[] {
-  const left = all.filter(([, commands]) => commands.length > 0);
-  const isOne = left.length === 1;
-  return left
+  const withCommands = all.filter(([, commands]) => commands.length > 0);
+  const isOne = withCommands.length === 1;
+  return withCommands
     .flatMap(([sentence, commands], index) => [
       isOne ? sentence : `${index + 1}. ${sentence}`,
       '',

@@ -53,9 +53,9 @@ export async function nodeCommand(
     const { config, node, sentences } = await configFor(id, options, release);
     if (options.join === undefined) refuseMisspelledDataDir(config, node.id);
     await preflight(config, [node]);
-    const lines = options.pretty === true || (process.stdout.isTTY && parent === null);
+    const isPretty = options.pretty === true || (process.stdout.isTTY && parent === null);
     const recent = new RecentLog();
-    const logger = openNodeLog(config, node.id, lines ? 'lines' : 'json', recent);
+    const logger = openNodeLog(config, node.id, isPretty ? 'lines' : 'json', recent);
     for (const sentence of sentences) logger.info(sentence);
     return await runNode({ config, node, logger, recent, release }, parent);
   } catch (error) {
@@ -301,9 +301,9 @@ interface HttpSocket extends Socket {
 /** Sockets are polled during an outage, because a connection to the exempt HTTP port may upgrade to WebSocket, and must then be paused. */
 const POLL_EVERY_MS = 50;
 
-type State =
-  | { readonly kind: 'in' }
-  | { readonly kind: 'out'; readonly sparedPort: number; readonly pollTimer: NodeJS.Timeout };
+type CableState =
+  | { readonly kind: 'plugged-in' }
+  | { readonly kind: 'unplugged'; readonly sparedPort: number; readonly pollTimer: NodeJS.Timeout };
 
 /**
  * Simulates unplugging this process from the network, without the privileges that a firewall needs. While it is unplugged, no connection reads or
@@ -313,7 +313,7 @@ type State =
 class NetworkCable {
   readonly #sockets = new Set<HttpSocket>();
   readonly #silenced = new Set<HttpSocket>();
-  #state: State = { kind: 'in' };
+  #state: CableState = { kind: 'plugged-in' };
 
   /** Create it before the first connection, because earlier sockets are not tracked. */
   constructor() {
@@ -323,9 +323,9 @@ class NetworkCable {
 
   /** @param sparedPort the local port on which HTTP keeps working. */
   unplug(sparedPort: number): void {
-    if (this.#state.kind === 'out') return;
+    if (this.#state.kind === 'unplugged') return;
     this.#state = {
-      kind: 'out',
+      kind: 'unplugged',
       sparedPort,
       pollTimer: setInterval(() => this.#silenceAll(), POLL_EVERY_MS),
     };
@@ -333,9 +333,9 @@ class NetworkCable {
   }
 
   plugIn(): void {
-    if (this.#state.kind === 'in') return;
+    if (this.#state.kind === 'plugged-in') return;
     clearInterval(this.#state.pollTimer);
-    this.#state = { kind: 'in' };
+    this.#state = { kind: 'plugged-in' };
     const silenced = [...this.#silenced];
     this.#silenced.clear();
     for (const socket of silenced) {
@@ -362,7 +362,7 @@ class NetworkCable {
   }
 
   #silence(socket: HttpSocket): void {
-    if (this.#state.kind === 'in' || this.#silenced.has(socket)) return;
+    if (this.#state.kind === 'plugged-in' || this.#silenced.has(socket)) return;
     if (socket.localPort === this.#state.sparedPort && socket.parser !== null) return;
     this.#silenced.add(socket);
     socket.cork();

@@ -61,31 +61,36 @@ function addOrder(
   finish: Finish,
 ): void {
   const [name = '', ...placeholders] = order.words.split(' ');
-  const { parameters: given = {} } = order;
+  const { parameters = {} } = order;
   const command = add(name, order.help);
   const names = placeholders.map((placeholder) => placeholder.slice(1, -1));
-  for (const [i, place] of placeholders.entries()) {
+  for (const [i, placeholder] of placeholders.entries()) {
     const name = names[i] ?? '';
-    const it = given[name];
-    command.argument(place.replace(name, it?.displayName ?? name), it?.description ?? '', it?.defaultValue);
+    const parameter = parameters[name];
+    command.argument(
+      placeholder.replace(name, parameter?.displayName ?? name),
+      parameter?.description ?? '',
+      parameter?.defaultValue,
+    );
   }
-  for (const [option, { type, description: about }] of Object.entries(given)) {
-    const typed = type === 'secret' ? '-file <file>' : type === 'number' ? ' <n>' : ' <text>';
-    if (!names.includes(option)) command.option(`--${option}${typed}`, about);
+  for (const [option, { type, description }] of Object.entries(parameters)) {
+    const suffix = type === 'secret' ? '-file <file>' : type === 'number' ? ' <n>' : ' <text>';
+    if (!names.includes(option)) command.option(`--${option}${suffix}`, description);
   }
   // A trailing reason needs no quotes, as in `ban spammer too loud`.
   const endsWithFreeText =
-    placeholders.at(-1)?.startsWith('[') === true && given[names.at(-1) ?? '']?.type === 'note';
-  command.allowExcessArguments(endsWithFreeText).action(async (...all: readonly unknown[]) => {
-    const options = all.at(-2) as ClusterOptions & CommandArguments;
-    const typed = {
+    placeholders.at(-1)?.startsWith('[') === true && parameters[names.at(-1) ?? '']?.type === 'note';
+  command.allowExcessArguments(endsWithFreeText).action(async (...actionArguments: readonly unknown[]) => {
+    // Commander passes the positional arguments, then the options, then the command.
+    const options = actionArguments.at(-2) as ClusterOptions & CommandArguments;
+    const values = {
       ...options,
-      ...Object.fromEntries(names.map((it, i) => [it, all[i] as string | undefined])),
+      ...Object.fromEntries(names.map((it, i) => [it, actionArguments[i] as string | undefined])),
       ...(endsWithFreeText &&
         command.args.length > names.length && {
           [names.at(-1) ?? '']: command.args.slice(names.length - 1).join(' '),
         }),
     };
-    await finish((await import('./people.ts')).runOrder(order, typed, options));
+    await finish((await import('./people.ts')).runOrder(order, values, options));
   });
 }

@@ -155,11 +155,11 @@ export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): P
     options,
     '/webhooks',
   );
-  const change =
+  const toChange =
     state === 'on'
       ? webhooks.filter(isTurnedOffWithAll)
       : webhooks.filter(({ ban }) => ban === undefined || ban === RESTORED);
-  for (const { name } of change) {
+  for (const { name } of toChange) {
     const path = `${pathOf(botOf(name))}/${state === 'on' ? 'unban' : 'ban'}`;
     const answer = await sendOrder(options, {
       method: 'POST',
@@ -191,14 +191,14 @@ export type CommandArguments = Readonly<Record<string, string | undefined>>;
 /** Sends an order (an operator's command) to the cluster, and prints the result. @returns the exit code. */
 export async function runOrder(
   order: OrderKind,
-  typed: CommandArguments,
+  values: CommandArguments,
   options: ClusterOptions,
 ): Promise<number> {
-  if (order.kind === 'export') return saveExport(typed['name'] ?? '', options);
-  if (order.kind === 'registration' && typed['registration'] === undefined) return showRegistration(options);
-  const request = requestOf(order, typed);
+  if (order.kind === 'export') return saveExport(values['name'] ?? '', options);
+  if (order.kind === 'registration' && values['registration'] === undefined) return showRegistration(options);
+  const request = requestOf(order, values);
   return order.kind === 'clear'
-    ? clearMailbox(request, typed, options)
+    ? clearMailbox(request, values, options)
     : printReply(await sendOrder(options, request));
 }
 
@@ -212,18 +212,15 @@ function secretIn(file: string): string {
 }
 
 /** Builds an order's HTTP request. The typed values fill the path's parameters and the body. */
-function requestOf(
-  { method, path, parameters: given = {} }: OrderKind,
-  typed: CommandArguments,
-): AdminRequest {
-  const body = Object.entries(given).map(([name, { type }]) => {
-    const value = typed[type === 'secret' ? `${name}File` : name];
+function requestOf({ method, path, parameters = {} }: OrderKind, values: CommandArguments): AdminRequest {
+  const body = Object.entries(parameters).map(([name, { type }]) => {
+    const value = values[type === 'secret' ? `${name}File` : name];
     if (value === undefined) return [name, value];
     return [name, type === 'number' ? Number(value) : type === 'secret' ? secretIn(value) : value];
   });
   return {
     method,
-    path: path.replaceAll(/:(\w+)/g, (_, part: string) => encodeURIComponent(typed[part] ?? '')),
+    path: path.replaceAll(/:(\w+)/g, (_, part: string) => encodeURIComponent(values[part] ?? '')),
     ...(body.length > 0 && { body: Object.fromEntries(body) as Record<string, unknown> }),
   };
 }

@@ -126,12 +126,12 @@ async function seedNodes(
   const { file = '', nodes = [] } = config === undefined ? (keyFromEnvironment() ?? {}) : {};
   if (nodes.length === 0) return loadLeniently(configFilePath(config, process.cwd()), onFault).nodes;
   const answers = await Promise.all(
-    nodes.map(async (text) => ({ text, place: await identifyNode(text, credentials) })),
+    nodes.map(async (text) => ({ text, target: await identifyNode(text, credentials) })),
   );
-  const targets = answers.flatMap(({ place: target }) => ('http' in target ? [target] : []));
+  const targets = answers.flatMap(({ target }) => ('http' in target ? [target] : []));
   if (targets.length > 0) return targets;
   const why = answers
-    .flatMap(({ text, place: target }) => ('why' in target ? [`${text}: ${target.why}`] : []))
+    .flatMap(({ text, target }) => ('why' in target ? [`${text}: ${target.why}`] : []))
     .join('; ');
   throw new CliError(
     `none of the nodes listed in ${file} responds (${why}). Specify another with --ask ADDRESS.`,

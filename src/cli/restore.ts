@@ -52,9 +52,9 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const folder = process.cwd();
   const config = configToStart(options, folder);
   const founder = founderIn(config, options.node);
-  const here = foldersHere(config);
-  assertUnused(here);
-  const taken = here.filter(belongsToCluster);
+  const localFolders = foldersHere(config);
+  assertUnused(localFolders);
+  const taken = localFolders.filter(belongsToCluster);
   if (taken.length > 0) {
     const paths = taken.map(({ path }) => shellPath(path, folder)).join(' ');
     throw new CliError(
@@ -67,7 +67,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const kept = mergeSharedSettings(chat.machine, config);
   const outside = chat.machine.outside();
   const undecided = outside === null ? null : suspendedWarning(outside.undecided);
-  for (const { path } of here) renameToOld(path);
+  for (const { path } of localFolders) renameToOld(path);
   await createClusterFrom(chat, config, founder);
   const saved = backupFilesFolder(resolve(file));
   const files = await restoreFiles(chat, saved, nodeDataDir(config, founder), 'copied');
@@ -137,9 +137,9 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
   const config = configToStart(options, folder);
   if (id !== undefined) founderIn(config, id);
   const configured = await queryLeaderlessNodes(config.nodes, options.config);
-  const here = foldersHere(config);
-  assertUnused(here);
-  const found = await readLogEnds(here);
+  const localFolders = foldersHere(config);
+  assertUnused(localFolders);
+  const found = await readLogEnds(localFolders);
   const { node, path } = chooseFolder(found, id, config);
   const chat = await readNodeFolder(path);
   if (chat === null) throw new CliError(`${shellPath(path, folder)} contains no messages.`);
@@ -157,7 +157,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
       ...configured,
       ...(await queryLeaderlessNodes(unqueriedMembers(configured, chat.members), options.config)),
     ],
-    here.map((other) => other.node),
+    localFolders.map((other) => other.node),
   );
   for (const rival of rivals) printLines(`${rival.node} ${rival.what}.`);
   if (options.yes !== true || !areAllAbandoned(rivals, options.without)) {
@@ -170,7 +170,7 @@ export async function recoverCommand(id: string | undefined, options: RecoverOpt
     );
     return EXIT.failed;
   }
-  const renamed = here.map((old) => ({ path: old.path, now: renameToOld(old.path) }));
+  const renamed = localFolders.map((old) => ({ path: old.path, now: renameToOld(old.path) }));
   await createClusterFrom(chat, config, node);
   const old = renamed.find((it) => it.path === path)?.now ?? path;
   const files = await restoreFiles(chat, filesFolder(old), path, 'linked');
@@ -201,8 +201,8 @@ function chooseFolder(
   id: string | undefined,
   config: ClusterConfig,
 ): FoundFolder {
-  const [most] = found.toSorted((a, b) => (isBefore(a.end, b.end) ? 1 : -1));
-  const folder = id === undefined ? most : found.find(({ node }) => node === id);
+  const [newest] = found.toSorted((a, b) => (isBefore(a.end, b.end) ? 1 : -1));
+  const folder = id === undefined ? newest : found.find(({ node }) => node === id);
   if (folder !== undefined) return folder;
   throw new CliError(
     `found no data of ${id ?? 'any node'} in ${config.dataDir}. Run this on a machine that still has data, or restore a backup: npx --no conclave restore FILE`,
@@ -287,15 +287,15 @@ interface Rival {
 
 /**
  * Returns the voters that might continue the old cluster. Nodes that do not respond count too, because they may only be cut off from this machine and
- * still serve users. `here` lists the nodes whose folders are on this machine and not in use. Pure.
+ * still serve users. `localNodes` lists the nodes whose folders are on this machine and not in use. Pure.
  */
 export function rivalsOf(
   members: readonly ClusterMember[],
   answers: readonly NodeAnswer[],
-  here: readonly NodeId[],
+  localNodes: readonly NodeId[],
 ): readonly Rival[] {
   return members
-    .filter(({ id, role }) => role === 'voter' && !here.includes(id))
+    .filter(({ id, role }) => role === 'voter' && !localNodes.includes(id))
     .flatMap(({ id, http }): readonly Rival[] => {
       const answer = answers.find(({ node }) => node === id);
       if (answer?.kind === 'up') {

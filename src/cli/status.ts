@@ -115,6 +115,7 @@ function cellsOf(answer: NodeAnswer, commit: number): readonly string[] {
   ];
 }
 
+/** The NOTE column of a running node. */
 function noteOf(status: NodeStatus): string {
   const member = status.members.find(({ id }) => id === status.node);
   const { snapshot, ircConnections = 0 } = status;

@@ -395,12 +395,12 @@ class ClusterPage {
 
   constructor(options: ClusterPageOptions) {
     this.#options = options;
-    const { config, cluster, onAction: tell } = options;
+    const { config, cluster, onAction } = options;
     this.controls = new NodeControls({
       nodes: config.nodes,
       cluster,
       isUp: async (node) => (await queryNode(node.id, this.#httpOf(node))).kind === 'up',
-      report: tell,
+      report: onAction,
     });
   }
 

@@ -229,11 +229,11 @@ async function untilVoter(
 
 /** Describes what the join is waiting for. Returns null once it is complete. */
 function stageOf(id: string, old: string | undefined, { answers, members }: ClusterAnswers): string | null {
-  const own = answers.find(({ node }) => node === id);
-  if (own?.kind !== 'up') return `Waiting for ${id} (${own?.why ?? 'not a member'})`;
-  const { standing, waitingFor } = own.status;
+  const ownAnswer = answers.find(({ node }) => node === id);
+  if (ownAnswer?.kind !== 'up') return `Waiting for ${id} (${ownAnswer?.why ?? 'not a member'})`;
+  const { standing, waitingFor } = ownAnswer.status;
   if (waitingFor !== null) return `${id} is waiting for ${waitingFor}`;
-  const isVoter = [members, own.status.members].every((all) =>
+  const isVoter = [members, ownAnswer.status.members].every((all) =>
     all.some((it) => it.id === id && it.role === 'voter'),
   );
   if (standing !== 'voting' || !isVoter) return `${id} is copying the chat`;

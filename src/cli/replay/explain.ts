@@ -10,7 +10,9 @@ export type Phase = 'silence' | 'pre-vote' | 'vote' | 'leading' | 'last-steps';
 /** The explanation of a step, for readers who do not know the Raft paper. */
 export interface Explained {
   readonly phase: Phase;
+  /** The heading, which states what happened. */
   readonly what: string;
+  /** The reason, in whole sentences. */
   readonly why: string;
   /** The source of the rule, such as `§5.2` (Raft paper) or `D §9.6` (Ongaro's dissertation). Empty if there is none. */
   readonly section: string;
@@ -37,7 +39,7 @@ const row = (phase: Phase, section: string, what: string, why: string): Explaine
   why,
 });
 
-/** Explains a step of an election; null for any other step. `noop` is the index of the new leader's first entry. */
+/** Explains a step of an election; null for any other step. `noopIndex` is the index of the new leader's first entry. */
 export function explain(step: Step, noopIndex: number): Explained | null {
   const { input, before, after } = step;
   const change = roleChangeOf(step);

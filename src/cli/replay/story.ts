@@ -81,6 +81,7 @@ export function storyOf(replays: readonly Replayed[], judgement: Judgement): Sto
   return lastElection(stretches, judgement);
 }
 
+/** Builds the story of one node's last steps before it failed or broke a rule. */
 function lastSteps(
   title: string,
   steps: readonly Step[],
@@ -132,6 +133,7 @@ function lastTermWon(
   return won;
 }
 
+/** Builds the story of the last election that had a winner, from the old leader's last message to the new leader's first commit. */
 function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story | null {
   const won = lastTermWon(recorded);
   if (won === null) return null;
@@ -148,15 +150,15 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
         steps.some(({ after }) => after.term === term)),
   );
   const timeLine = timeLineOf(stretches);
-  const all = [...timeLine.steps.keys()];
+  const orderedSteps = [...timeLine.steps.keys()];
   const msOf = (step: Step): number => timeLine.steps.get(step) ?? 0;
-  const campaignIndex = all.findIndex(takesPart);
-  const isHandOver = all.some((step) => takesPart(step) && isTransfer(step));
-  const electedIndex = all.findIndex(({ after }) => after.term === term && after.leader !== null);
-  const noopIndex = firstIndexOf(all, term);
+  const campaignIndex = orderedSteps.findIndex(takesPart);
+  const isHandOver = orderedSteps.some((step) => takesPart(step) && isTransfer(step));
+  const electedIndex = orderedSteps.findIndex(({ after }) => after.term === term && after.leader !== null);
+  const noopIndex = firstIndexOf(orderedSteps, term);
 
   // Find the previous leader.
-  const earlier = all.slice(0, campaignIndex);
+  const earlier = orderedSteps.slice(0, campaignIndex);
   const lastStepWithLeader = earlier
     .filter(({ after }) => after.leader !== null)
     .toSorted((a, b) => a.after.term - b.after.term)
@@ -172,21 +174,26 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   );
   const lastContact = lastContacts.at(-1);
   // The step from which all times are measured.
-  const first = isHandOver ? all[campaignIndex] : (lastContact ?? lastStepWithLeader ?? all[0]);
-  if (first === undefined) return null;
+  const baseStep = isHandOver
+    ? orderedSteps[campaignIndex]
+    : (lastContact ?? lastStepWithLeader ?? orderedSteps[0]);
+  if (baseStep === undefined) return null;
   // The winner may have lost contact with the leader before the others did.
-  const begin = all.indexOf(lastContacts.find(({ node }) => node === winner) ?? first);
+  const beginIndex = orderedSteps.indexOf(lastContacts.find(({ node }) => node === winner) ?? baseStep);
 
-  let explainedSteps = all.slice(begin).flatMap((step, at): ExplainedStep[] => {
+  let explainedSteps = orderedSteps.slice(beginIndex).flatMap((step, at): ExplainedStep[] => {
     const explained = step.after.term > term ? null : explain(step, noopIndex);
     // Skip pre-votes after the campaign has begun, which have no effect, and all steps after the first commit.
     const isIdle =
-      (explained?.phase === 'pre-vote' && begin + at > campaignIndex) || step.before.commit >= noopIndex;
+      (explained?.phase === 'pre-vote' && beginIndex + at > campaignIndex) || step.before.commit >= noopIndex;
     if (explained === null || isIdle) return [];
-    return [{ step, explained: begin + at < electedIndex ? explained : { ...explained, phase: 'leading' } }];
+    return [
+      { step, explained: beginIndex + at < electedIndex ? explained : { ...explained, phase: 'leading' } },
+    ];
   });
-  if (first === lastContact) explainedSteps.unshift({ step: first, explained: silence(first, oldLeader) });
-  const notes = [clockNote(timeLine, msOf(first))];
+  if (baseStep === lastContact)
+    explainedSteps.unshift({ step: baseStep, explained: silence(baseStep, oldLeader) });
+  const notes = [clockNote(timeLine, msOf(baseStep))];
   const omitted = explainedSteps.length - FIRST_ROWS - LAST_ROWS;
   if (omitted > 0) {
     explainedSteps = [...explainedSteps.slice(0, FIRST_ROWS), ...explainedSteps.slice(-LAST_ROWS)];
@@ -194,12 +201,12 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
   }
 
   // Lay out the diagram.
-  const ids = nodesIn(stretches, all.slice(campaignIndex, campaignIndex + 1), [
+  const ids = nodesIn(stretches, orderedSteps.slice(campaignIndex, campaignIndex + 1), [
     winner,
     ...(oldLeader === null ? [] : [oldLeader]),
   ]);
   const lanes = ids.map((id): Lane => {
-    const role = all.slice(begin).find(({ node }) => node === id)?.before.role;
+    const role = orderedSteps.slice(beginIndex).find(({ node }) => node === id)?.before.role;
     return {
       id,
       role:
@@ -211,15 +218,15 @@ function lastElection(recorded: readonly Stretch[], judgement: Judgement): Story
     ...lastContacts.map((step) => [step, 0] as const),
     ...explainedSteps.map(({ step }, row) => [step, row] as const),
   ]);
-  const end = all.find(({ after }) => after.term === term && after.commit >= noopIndex);
-  const took = end === undefined ? '' : ` in ${Math.round(msOf(end) - msOf(first))} ms`;
+  const end = orderedSteps.find(({ after }) => after.term === term && after.commit >= noopIndex);
+  const took = end === undefined ? '' : ` in ${Math.round(msOf(end) - msOf(baseStep))} ms`;
   const title =
     oldLeader === null || oldLeader === winner
       ? `${winner} was elected for term ${term}.`
       : isHandOver
         ? `${oldLeader} handed over to ${winner}${took}.`
         : `${oldLeader} fell silent. ${winner} took over${took}.`;
-  const rows = rowsOf(explainedSteps, ids, (step) => msOf(step) - msOf(first), judgement);
+  const rows = rowsOf(explainedSteps, ids, (step) => msOf(step) - msOf(baseStep), judgement);
   return { title, lanes, rows, arrows: arrowsOf(timeLine, rowOf, lanes), notes };
 }
 

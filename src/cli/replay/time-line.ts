@@ -71,9 +71,9 @@ function deliveriesOf(
   { from, to, sent, arrived }: EqualMessages,
   offsets: ReadonlyMap<NodeId, Offset>,
 ): readonly Delivery[] {
-  const [there, here] = [offsets.get(from), offsets.get(to)];
-  const errorMs = (there?.errorMs ?? 0) + (here?.errorMs ?? 0);
-  const aheadMs = (here?.ms ?? 0) - (there?.ms ?? 0);
+  const [senderOffset, receiverOffset] = [offsets.get(from), offsets.get(to)];
+  const errorMs = (senderOffset?.errorMs ?? 0) + (receiverOffset?.errorMs ?? 0);
+  const aheadMs = (receiverOffset?.ms ?? 0) - (senderOffset?.ms ?? 0);
   let next = 0;
   return arrived.map(({ step, message }) => {
     const first = sent[next];
@@ -100,11 +100,11 @@ function offsetsOf(
   // The apparent delays, which include the clock offset, by sender and receiver.
   const delays = new Map<string, number[]>();
   for (const { from, to, sent, arrived } of messages) {
-    const [there, here] = [sent[0], arrived[0]];
-    if (there === undefined || here === undefined || sent.length + arrived.length > 2) continue;
+    const [send, arrival] = [sent[0], arrived[0]];
+    if (send === undefined || arrival === undefined || sent.length + arrived.length > 2) continue;
     const direction = `${from} ${to}`;
     const others = delays.get(direction) ?? [];
-    others.push(here.step.atMs - there.atMs);
+    others.push(arrival.step.atMs - send.atMs);
     delays.set(direction, others);
   }
   const quickest = (from: NodeId, to: NodeId): number => {
@@ -120,9 +120,13 @@ function offsetsOf(
       offsets.has(node)
         ? []
         : [...offsets].map(([known, { ms, errorMs }]) => {
-            const there = quickest(known, node);
-            const back = quickest(node, known);
-            return { node, ms: ms + (there - back) / 2, errorMs: errorMs + (there + back) / 2 };
+            const outboundMs = quickest(known, node);
+            const returnMs = quickest(node, known);
+            return {
+              node,
+              ms: ms + (outboundMs - returnMs) / 2,
+              errorMs: errorMs + (outboundMs + returnMs) / 2,
+            };
           }),
     );
     const best = candidates.toSorted((a, b) => a.errorMs - b.errorMs)[0];
