@@ -105,6 +105,23 @@ describe('the files of one message', () => {
     expect(desk.posted).toEqual(['file|ben|one|all', 'file|ben|three|']);
   });
 
+  it('are uploaded without one that is cancelled while its ticket is requested', async () => {
+    const desk = new Desk();
+    desk.attach('one', 'two');
+    const stop = desk.waiting.listen(() => {
+      const [first] = desk.attached;
+      if (first?.state.kind !== 'on-its-way') return;
+      stop();
+      desk.files.remove('ben', first);
+    });
+    desk.files.send('ben', '');
+    const upload = await until('an upload has started', () => desk.uploads[0]);
+    expect(desk.states).toEqual(['two on-its-way']);
+    upload.done('two');
+    await desk.until([]);
+    expect(desk.posted).toEqual(['file|ben|two|']);
+  });
+
   it('are not posted for the next account that signs in', async () => {
     const desk = await afterFailedUpload();
     desk.files.clear();

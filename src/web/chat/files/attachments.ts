@@ -151,15 +151,13 @@ export class Attachments {
     const setState = (state: Attachment['state']): void => this.#change(key, { state });
     setState({ kind: 'on-its-way', part: 0 });
     try {
-      const id = await this.#tools.upload(
-        content,
-        nameOf(file.name, content),
-        await ticketFor(this.#session, content.size),
-        {
-          onPart: (part) => setState({ kind: 'on-its-way', part }),
-          signal: running.signal,
-        },
-      );
+      const ticket = await ticketFor(this.#session, content.size);
+      // The upload would miss an `abort` event that was sent during the request.
+      running.signal.throwIfAborted();
+      const id = await this.#tools.upload(content, nameOf(file.name, content), ticket, {
+        onPart: (part) => setState({ kind: 'on-its-way', part }),
+        signal: running.signal,
+      });
       if (!running.signal.aborted) setState({ kind: 'uploaded', id });
     } catch (error) {
       if (!running.signal.aborted)
