@@ -137,7 +137,7 @@ export class Durability {
     const last = entries.at(-1);
     if (last === undefined) return;
     const staged = this.#stage();
-    staged.entries.push(...entries);
+    for (const entry of entries) staged.entries.push(entry);
     staged.write.upTo = last.index;
   }
 
