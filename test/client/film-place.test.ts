@@ -88,6 +88,15 @@ describe('where a film was made', () => {
       expect(await withoutVideoLocation(subtitled)).toBe(subtitled);
     });
 
+    it('also from a track with more chunks than a call takes arguments', async () => {
+      const chunks = 200_000;
+      const offsets = box('stco', long(0, chunks) + long(15).repeat(chunks));
+      const samples = box('stsc', long(0, 1, 1, 1, 1)) + box('stsz', long(0, 10, chunks)) + offsets;
+      const media = box('hdlr', `${long(0, 0)}meta`) + box('minf', box('stbl', samples));
+      const sent = await withoutVideoLocation(film(recorded, box('moov', box('trak', box('mdia', media)))));
+      expect(await textOf(sent.slice(0, recorded.length))).not.toContain('59.9N');
+    });
+
     it('and tables that point anywhere end nothing', async () => {
       const huge = track('meta', [0xffffffff, 5], [4_000_000_000, 9, 1]).replace(
         long(1, 2, 1),

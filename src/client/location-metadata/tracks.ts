@@ -48,7 +48,7 @@ export async function dropTracks(
       if (!GPS.test(await read({ start: first.start, end }))) continue;
     }
     moov.set(new TextEncoder().encode('free'), track.start + 4);
-    dropped.push(...ranges);
+    for (const range of ranges) dropped.push(range);
   }
   return dropped;
 }

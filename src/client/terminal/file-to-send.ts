@@ -4,6 +4,7 @@ import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { FileContent } from '../messages.ts';
+import { ClientError } from '../requests.ts';
 import { removePhotoLocation } from '../location-metadata/photo.ts';
 import { withoutVideoLocation } from '../location-metadata/video.ts';
 
@@ -69,7 +70,7 @@ function shellWords(typed: string): readonly string[] {
   return word === '' ? words : [...words, word];
 }
 
-/** Returns the path or content to upload. Location metadata is removed from photos and videos. */
+/** Returns the path or content to upload. Location metadata is removed from photos and videos. Throws `ClientError` if that fails. */
 export async function fileToSend(path: string): Promise<string | FileContent> {
   try {
     if (VIDEO.test(path)) {
@@ -83,8 +84,14 @@ export async function fileToSend(path: string): Promise<string | FileContent> {
     const bytes = await readFile(path);
     removePhotoLocation(bytes);
     return { name: basename(path), bytes };
-  } catch {
-    // The error is reported when the file is sent.
-    return path;
+  } catch (cause) {
+    // The upload reports a missing file in its own words.
+    if ((await fileAt(path)) === null) return path;
+    const reason = (cause as Error).message;
+    throw new ClientError(
+      'NOT_DONE',
+      `${basename(path)} was not sent, because its location could not be removed (${reason}).`,
+      { cause },
+    );
   }
 }
