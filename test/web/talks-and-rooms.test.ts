@@ -131,6 +131,9 @@ describe.skipIf(file === null)(
         const { page } = dora;
         for (const text of ['one', 'two', 'three']) await ben.ask(`3|dora|${text}`);
         await dora.turnTo('ben');
+        // Messages that load behind the dialog would stay unread, and keep the conversation out of the favourites.
+        await page.locator('.message', { hasText: 'three' }).waitFor();
+        await page.getByRole('link', { name: /^Ben Yılmaz.* unread/ }).waitFor({ state: 'detached' });
         await page.getByRole('button', { name: 'About Ben Yılmaz' }).click();
         const star = page.getByLabel('Favourite: show it at the top of the list');
         await star.waitFor();
