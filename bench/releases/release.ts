@@ -1,4 +1,5 @@
 import { basename, join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
 
 /** A built clone. */
 export interface Release {
@@ -11,6 +12,12 @@ export const releaseIn = (folder: string): Release => ({
   name: basename(resolve(folder)),
   program: join(resolve(folder), 'bin/conclave.js'),
 });
+
+/** The V8 flags with which `conclave up` starts the nodes of this program. They are read from its clone, because releases are tuned differently. */
+export async function flagsOf(program: string): Promise<readonly string[]> {
+  const source = pathToFileURL(join(program, '../../src/cli/node-flags.ts'));
+  return ((await import(source.href)) as { readonly NODE_FLAGS: readonly string[] }).NODE_FLAGS;
+}
 
 /** Each of them once in every round. The order is reversed from round to round. */
 export const inTurns = <It>(all: readonly It[], rounds: number): readonly It[] =>

@@ -6,7 +6,7 @@ import { figure, markdownTable } from '../report/table.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { mostResidentBytes, processorTimeUs } from '../system/proc-stat.ts';
 import { LOAD_KINDS } from '../system/system.ts';
-import { inTurns, type Release } from './release.ts';
+import { flagsOf, inTurns, type Release } from './release.ts';
 
 export interface StartsOptions {
   readonly releases: readonly Release[];
@@ -83,8 +83,9 @@ async function killedCluster(
   const start = async ({ name, program }: Release): Promise<Start> => {
     rmSync(data, { recursive: true });
     cpSync(saved, data, { recursive: true });
+    const flags = await flagsOf(program);
     const beganMs = performance.now();
-    for (const node of config.nodes) cluster.start(node, program);
+    for (const node of config.nodes) cluster.start(node, program, flags);
     await system.leader();
     const { pids } = system;
     const figures = {

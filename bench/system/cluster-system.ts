@@ -3,6 +3,7 @@ import { queryNode } from '../../src/cli/query-node.ts';
 import { LocalCluster } from '../../src/cli/local-cluster.ts';
 import type { Address } from '../../src/config/address.ts';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
+import { flagsOf } from '../releases/release.ts';
 import { makeBenchFolder, type BenchFolder } from './bench-folder.ts';
 import type { LoadKind, LoadSource, System } from './system.ts';
 
@@ -40,7 +41,7 @@ export class ClusterSystem implements System {
     nodes = 3,
     storage = {},
     peers = 'plain',
-    ...program
+    program,
   }: ClusterStart = {}): Promise<ClusterSystem> {
     const folder = await makeBenchFolder(nodes, storage, peers);
     const said: string[] = [];
@@ -48,7 +49,7 @@ export class ClusterSystem implements System {
       config: folder.config,
       onLine: (node, line) => void said.splice(0, said.push(`${node} | ${line}`) - 50),
       onExit: () => undefined,
-      ...program,
+      ...(program !== undefined && { program, flags: await flagsOf(program) }),
     });
     const system = new ClusterSystem(
       nodes === 3 ? 'conclave' : `conclave, ${nodes} nodes`,

@@ -23,6 +23,8 @@ interface LocalClusterOptions {
   readonly onExit: (process: NodeProcess, exit: NodeExit) => void;
   /** A script to run instead of Conclave, for tests. */
   readonly program?: string;
+  /** The V8 flags of `program`, if it is another release. */
+  readonly flags?: readonly string[];
 }
 
 /** Runs all nodes of a configuration as child processes. Nodes are not restarted automatically. */
@@ -41,7 +43,11 @@ export class LocalCluster {
   }
 
   /** Starts or restarts one node. Tests may pass another `program`. */
-  start({ id }: NodeConfig, program = this.#options.program): NodeProcess {
+  start(
+    { id }: NodeConfig,
+    program = this.#options.program,
+    flags = this.#options.flags ?? NODE_FLAGS,
+  ): NodeProcess {
     const { config, onLine, onExit } = this.#options;
     const process = new NodeProcess({
       node: id,
@@ -49,6 +55,7 @@ export class LocalCluster {
       ...(config.dataDirBy === 'file' ? {} : { dataDir: config.dataDir }),
       onLine: (line) => onLine(id, line),
       ...(program === undefined ? {} : { program }),
+      flags,
     });
     this.#processes.set(id, process);
     void process.started.then((addresses) => this.#addresses.set(id, addresses));
@@ -155,6 +162,8 @@ interface NodeProcessOptions {
   readonly onLine: (line: string) => void;
   /** The script that is run with `node ID --config FILE`. Only tests override it. */
   readonly program?: string;
+  /** The V8 flags. Default: `NODE_FLAGS`. */
+  readonly flags?: readonly string[];
 }
 
 /** A node that runs as a direct child process, without a wrapper. */
@@ -171,7 +180,7 @@ export class NodeProcess {
   constructor(options: NodeProcessOptions) {
     this.node = options.node;
     const args = [
-      ...NODE_FLAGS,
+      ...(options.flags ?? NODE_FLAGS),
       options.program ?? BIN,
       'node',
       options.node,
