@@ -69,9 +69,11 @@ async function killedCluster(
   try {
     const source = await system.load(LOAD_KINDS.leader);
     const level = { inFlight, connections: Math.min(16, inFlight) };
-    // Short runs, so that all writers stop at nearly the same count.
-    for (let sent = 0; sent < messages;)
-      sent += (await measure(system, source, level, { warmMs: 0, runMs: 250 })).acknowledged.count;
+    for (let sent = 0; sent < messages;) {
+      // Each run adds accounts, so runs are long. The last ones are short, so that all writers stop at nearly the same count.
+      const runMs = messages - sent > 250_000 ? 2_000 : 250;
+      sent += (await measure(system, source, level, { warmMs: 0, runMs })).acknowledged.count;
+    }
     stored = await system.stored();
     say(`${stored} messages stored`);
     await kill();
