@@ -274,7 +274,7 @@ export class ImportRun {
     let batch = new BatchBuilder(progress);
     const send = async (): Promise<void> => {
       await this.#send(progress, batch.build(null));
-      this.#lines += batch.size;
+      if (progress.state !== 'changed') this.#lines += batch.size;
       this.#onProgress({ lines: this.#lines + this.#alreadyImported + this.#skippedForSpace });
       batch = new BatchBuilder(progress);
     };
@@ -282,6 +282,8 @@ export class ImportRun {
       const atMs = lines.timeAt(at);
       // `progress.toSkip` counts down the room's own limit. `toSkip` is a position in the order of all lines, for the cluster's limit.
       progress.toSkip -= 1;
+      // Once a post has stopped the import, `lastMs` is the time of that post.
+      if (progress.state === 'changed') continue;
       if (atMs <= progress.lastMs) this.#alreadyImported += 1;
       else if (progress.state === 'exposed') continue;
       else if (progress.state !== 'open') progress.state = 'changed';

@@ -119,13 +119,13 @@ export class SlackMessages {
       const seenBefore = seen;
       seen = new Set();
       for (const { message, time, position } of this.#sorted(listOf(content), day)) {
+        const file = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
         // Some exports repeat messages, and some have timestamps in whole seconds.
-        const key = `${time} ${textOf(message['user'])} ${textOf(message['text'])}`;
+        const key = `${time} ${textOf(message['user'])} ${file} ${textOf(message['text'])}`;
         const isRepeated = seen.has(key) || seenBefore.has(key);
         seen.add(key);
         if (isRepeated) continue;
         const thread = textOf(message['thread_ts']);
-        const file = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
         // A comment on a file becomes a reply to the line with that file, and does not repeat the file.
         const commentedLine = message['subtype'] === 'file_comment' ? parents.get(file) : undefined;
         const ownContent = commentedLine === undefined ? message : { ...message, file: undefined, files: [] };

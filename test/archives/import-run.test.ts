@@ -116,6 +116,21 @@ describe('an import', () => {
     expect(read('ann', '#general')).toEqual([...HELLO, ['ann', 'a week later']]);
   });
 
+  it('does not count lines as imported if somebody posts before their batch is applied', async () => {
+    await imported(await place.zip('monday.zip', slackWith()));
+    const zoe = chat.person('zoe');
+    chat.do(zoe, { kind: 'join', room: '#general' });
+    const newer = Array.from({ length: 600 }, (_, at) => ['U1', `line ${at}`, at + 1] as const);
+    const friday = await place.zip('friday.zip', slackWith(day(...newer)));
+    const beforeBatch = (): void => void chat.do(zoe, send('#general', 'first'));
+    expect(await imported(friday, { beforeBatch })).toMatchObject({
+      lines: 0,
+      alreadyImported: 2,
+      changedRooms: ['#general'],
+    });
+    expect(JSON.stringify(read('ann', '#general'))).not.toContain('line ');
+  });
+
   it('brings a file with each message that shares it', async () => {
     const files = [{ id: 'F1', name: 'cat.png', size: 5, url_private: 'https://files.slack.com/cat.png' }];
     const shared = [1, 2].map((second) => ({

@@ -25,6 +25,8 @@ export interface ImportChoices {
   readonly guests?: readonly string[];
   /** It stops taking lines after so many batches. */
   readonly mostBatches?: number;
+  /** Is called before each batch is applied. */
+  readonly beforeBatch?: () => void;
   /** Is given the IDs of files. */
   readonly uploaded?: string[];
 }
@@ -33,7 +35,7 @@ export interface ImportChoices {
 const clusterOf = (
   chat: Chat,
   archive: Archive,
-  { mostBatches = Infinity, uploaded = [] }: ImportChoices,
+  { mostBatches = Infinity, uploaded = [], beforeBatch }: ImportChoices,
 ): ImportTarget => {
   let batches = 0;
   return {
@@ -60,6 +62,7 @@ const clusterOf = (
     async importBatch(batch: Batch) {
       batches += 1;
       if (batches > mostBatches) throw new Error('the cable is out');
+      beforeBatch?.();
       const result = chat.do(NODE, { kind: 'bring', ...batch } as unknown as CommandBody);
       if (result.kind === 'done') return { kind: 'done', lastMs: result.wallTimeMs };
       return { kind: result.kind === 'full' ? 'full' : 'taken' };

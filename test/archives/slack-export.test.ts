@@ -116,6 +116,16 @@ describe("Slack's export", () => {
     expect(open?.notes.unsupported).toEqual(new Map([['reactions with custom emoji', 1]]));
   });
 
+  it('tells uploads within one second apart, and drops a repeated one', async () => {
+    const upload = (id: string): object => ({
+      text: '',
+      ts: '1600000000',
+      files: [{ id, name: `${id}.png`, size: 5, url_private: `https://files.example/${id}.png` }],
+    });
+    const lines = await linesOf(upload('F1'), upload('F2'), upload('F1'));
+    expect(lines.map(({ file }) => file?.name)).toEqual(['F1.png', 'F2.png']);
+  });
+
   it('has files on its server or in the archive, and says which it no longer has', async () => {
     const url = 'https://files.example/F1/plan.pdf?t=xoxe-1';
     const file = { id: 'F1', name: 'plan.pdf', size: 81_234, mode: 'hosted', url_private_download: url };
