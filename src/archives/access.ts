@@ -67,22 +67,22 @@ export function reviewAccess(
   ): readonly KnownPerson[] {
     if (entry === 'open' || !listsMembers(source) || peopleByOrigin.size === 0) return [];
     const listed = new Set(source.members);
-    const mayRead = (person: ArchivePerson | undefined): boolean =>
+    const personHasAccess = (person: ArchivePerson | undefined): boolean =>
       person !== undefined &&
       person.standing !== 'left' &&
       (listed.has(person.id) || (source.kind === 'open' && source.team?.members?.has(person.id) === true));
-    const hasAccess = (account: number): boolean =>
-      mayRead(peopleByOrigin.get(accounts.get(account)?.origin ?? ''));
+    const accountHasAccess = (account: number): boolean =>
+      personHasAccess(peopleByOrigin.get(accounts.get(account)?.origin ?? ''));
     // Accounts that were invited in the cluster are exempt. In an open room, an invitation counts only if the inviter has access in the export.
     const invitedHere = new Set(
       invitedBy
-        .filter(([, inviter]) => clusterEntry !== 'open' || hasAccess(inviter))
+        .filter(([, inviter]) => clusterEntry !== 'open' || accountHasAccess(inviter))
         .map(([invitee]) => invitee),
     );
     return [...members, ...invited]
       .filter((account) => !invitedHere.has(account))
       .flatMap((account) => accounts.get(account) ?? [])
-      .filter(({ origin, isBanned }) => isBanned !== true && !mayRead(peopleByOrigin.get(origin)));
+      .filter(({ origin, isBanned }) => isBanned !== true && !personHasAccess(peopleByOrigin.get(origin)));
   }
 
   return {
@@ -117,7 +117,7 @@ export function reviewAccess(
         plannedRoom.hasFallbackOwner
       )
         return [];
-      // The import chose the owner arbitrarily if it is the first admitted member. Any other owner got the room by a transfer in the cluster.
+      // Report only an owner whom the import picked by default, which is the first admitted member. Any other owner got the room by a transfer in the cluster.
       const isArbitrary =
         plannedRoom.source.owners?.includes(id) === false &&
         plannedRoom.source.members.find((it) => plan.admitted.has(it)) === id;

@@ -83,8 +83,8 @@ interface Destination {
 /** Collects lines of one conversation into a `Batch`, which becomes one command in the log. */
 export class BatchBuilder {
   readonly #destination: Destination;
-  readonly #authors = new Map<string, number>();
-  readonly #people: { account: number; name: string }[] = [];
+  readonly #authorIndexByKey = new Map<string, number>();
+  readonly #authors: { account: number; name: string }[] = [];
   readonly #lines: BatchLine[] = [];
   readonly #comments: number[] = [];
   #lastMs: number;
@@ -110,8 +110,8 @@ export class BatchBuilder {
     reactions: BatchLine['reactions'],
   ): void {
     const key = `${author.account} ${author.name}`;
-    const authorIndex = this.#authors.get(key) ?? this.#people.push({ ...author }) - 1;
-    this.#authors.set(key, authorIndex);
+    const authorIndex = this.#authorIndexByKey.get(key) ?? this.#authors.push({ ...author }) - 1;
+    this.#authorIndexByKey.set(key, authorIndex);
     const uploaded = file !== null && 'checksum' in file ? file : null;
     const text =
       uploaded !== null
@@ -143,7 +143,7 @@ export class BatchBuilder {
       origin,
       beginning,
       after: lastMs,
-      authors: this.#people,
+      authors: this.#authors,
       lines: this.#lines,
       opening,
       ...optionalFields,

@@ -79,19 +79,19 @@ interface RoomProgress {
   /** Maps the members' accounts to their IDs in the export. */
   readonly members: ReadonlyMap<number, string>;
   /** The room, if an earlier import has already opened it to its members. */
-  readonly opened: KnownRoom | null;
+  readonly finishedRoom: KnownRoom | null;
   /** The time of its last imported line. */
   lastMs: number;
   /**
-   * - `open`: lines can be appended.
-   * - `written`: somebody has posted after the last imported line, so nothing can be appended.
-   * - `changed`: lines of the export were skipped because of such a post.
+   * - `appendable`: lines can be appended.
+   * - `blocked-by-posts`: somebody has posted after the last imported line, so nothing can be appended.
+   * - `skipped-for-posts`: lines of the export were skipped because of such a post.
    * - `deserted`: it is private, and no member has an account.
    * - `exposed`: people without access in the export can read it.
    */
-  state: 'open' | 'written' | 'changed' | 'deserted' | 'exposed';
+  state: 'appendable' | 'blocked-by-posts' | 'skipped-for-posts' | 'deserted' | 'exposed';
   /** How many of its oldest lines exceed the history limit. */
-  toSkip: number;
+  linesOverRoomLimit: number;
   /** Whether it still needs its members and settings, which are sent after all lines. */
   needsSetup: boolean;
   /** The accounts that wrote its imported lines. */
@@ -164,7 +164,9 @@ export class ImportRun {
       alreadyImported: this.#alreadyImported,
       skippedForSpace: this.#skippedForSpace,
       changedRooms: this.#rooms.flatMap(({ state, beginning }) =>
-        state !== 'changed' ? [] : [beginning.kind === 'room' ? beginning.name : 'a private conversation'],
+        state !== 'skipped-for-posts'
+          ? []
+          : [beginning.kind === 'room' ? beginning.name : 'a private conversation'],
       ),
       desertedRooms: this.#rooms.filter(({ state }) => state === 'deserted').length,
       missingFiles: this.#missingFiles,
@@ -206,10 +208,10 @@ export class ImportRun {
             ? this.#groupSpecOf(room, members)
             : { kind: 'room', name, topic: topicOf(planned), aside },
       members,
-      opened: existing?.isComing === false ? existing : null,
+      finishedRoom: existing?.isComing === false ? existing : null,
       lastMs: existing?.lateMs ?? existing?.broughtMs ?? 0,
-      state: isDeserted ? 'deserted' : isBlockedByPosts ? 'written' : 'open',
-      toSkip: lines - facts.limits.historyLines,
+      state: isDeserted ? 'deserted' : isBlockedByPosts ? 'blocked-by-posts' : 'appendable',
+      linesOverRoomLimit: lines - facts.limits.historyLines,
       // Exports also list conversations that have no messages.
       needsSetup:
         form !== 'pair' && !isDeserted && existing?.isComing !== false && (form === 'room' || lines > 0),
@@ -238,17 +240,17 @@ export class ImportRun {
     const newcomerIds = new Set(newcomers.map(({ source }) => source.id));
     for (const progress of this.#rooms) {
       const newMembers = [...progress.members].filter(([, id]) => newcomerIds.has(id));
-      if (progress.opened !== null && newMembers.length > 0)
+      if (progress.finishedRoom !== null && newMembers.length > 0)
         await addMembers(
           this.#target,
-          progress.opened,
+          progress.finishedRoom,
           newMembers.map(([account]) => withRank(progress, account)),
         );
     }
   }
 
-  /** Imports all lines, period by period and several rooms at a time. @param toSkip how many of the oldest lines do not fit. */
-  async #importAll(toSkip: number): Promise<void> {
+  /** Imports all lines, period by period and several rooms at a time. @param firstFitting the position of the oldest line that fits into the cluster. */
+  async #importAll(firstFitting: number): Promise<void> {
     const running = new Set<Promise<void>>();
     const lastWorkByRoom = new Map<number, Promise<void>>();
     let failure: unknown = null;
@@ -257,7 +259,7 @@ export class ImportRun {
       if (failure !== null) break;
       const before = lastWorkByRoom.get(range.room) ?? Promise.resolve();
       const work: Promise<void> = before
-        .then(() => (failure === null ? this.#importRange(range, toSkip) : undefined))
+        .then(() => (failure === null ? this.#importRange(range, firstFitting) : undefined))
         .catch((error: unknown) => void (failure ??= error))
         .finally(() => running.delete(work));
       running.add(work);
@@ -267,27 +269,26 @@ export class ImportRun {
     if (failure !== null) throw failure;
   }
 
-  async #importRange({ room, start, end }: LineRange, toSkip: number): Promise<void> {
+  async #importRange({ room, start, end }: LineRange, firstFitting: number): Promise<void> {
     const progress = this.#rooms[room];
     if (progress === undefined || progress.state === 'deserted') return;
     const { lines } = this.#survey;
     let batch = new BatchBuilder(progress);
     const send = async (): Promise<void> => {
       await this.#send(progress, batch.build(null));
-      if (progress.state !== 'changed') this.#lines += batch.size;
+      if (progress.state !== 'skipped-for-posts') this.#lines += batch.size;
       this.#onProgress({ lines: this.#lines + this.#alreadyImported + this.#skippedForSpace });
       batch = new BatchBuilder(progress);
     };
     for (let at = start; at < end; at += 1) {
       const atMs = lines.timeAt(at);
-      // `progress.toSkip` counts down the room's own limit. `toSkip` is a position in the order of all lines, for the cluster's limit.
-      progress.toSkip -= 1;
+      progress.linesOverRoomLimit -= 1;
       // Once a post has stopped the import, `lastMs` is the time of that post.
-      if (progress.state === 'changed') continue;
+      if (progress.state === 'skipped-for-posts') continue;
       if (atMs <= progress.lastMs) this.#alreadyImported += 1;
       else if (progress.state === 'exposed') continue;
-      else if (progress.state !== 'open') progress.state = 'changed';
-      else if (progress.toSkip >= 0 || at < toSkip) this.#skippedForSpace += 1;
+      else if (progress.state !== 'appendable') progress.state = 'skipped-for-posts';
+      else if (progress.linesOverRoomLimit >= 0 || at < firstFitting) this.#skippedForSpace += 1;
       else {
         const line = lines.lineAt(at);
         const author = this.#authorOf(line);
@@ -306,7 +307,7 @@ export class ImportRun {
         progress.lastMs = answer.lastMs;
         const lastMs = batch.lines.reduce((ms, { laterMs }) => ms + laterMs, batch.after);
         // A different end means that somebody posted first, and the batch was not applied.
-        if (answer.lastMs !== lastMs) progress.state = 'changed';
+        if (answer.lastMs !== lastMs) progress.state = 'skipped-for-posts';
         return;
       }
       case 'taken':

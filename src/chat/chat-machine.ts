@@ -62,7 +62,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   #integrations: OutsideViews | null = null;
   #lastSentMs = 0;
   /** The cluster time at which the last message was applied. */
-  #lastSentAtMs = 0;
+  #lastSentClusterMs = 0;
 
   constructor({ rules = RULES, cold = null }: ChatMachineOptions = {}) {
     this.#rules = rules;
@@ -113,8 +113,9 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const { offsetMs } = this.#state.conversations;
     // Cluster time stops while the cluster is down. The nodes' clocks continue, and their reported offsets then include the gap.
     if (offsetMs !== 0) return Math.max(newestMs, Math.floor(clusterTimeMs + offsetMs));
-    const sinceLastMs = this.#lastSentMs === 0 ? 0 : this.#lastSentMs + clusterTimeMs - this.#lastSentAtMs;
-    return Math.max(newestMs, sinceLastMs);
+    const estimatedWallMs =
+      this.#lastSentMs === 0 ? 0 : this.#lastSentMs + clusterTimeMs - this.#lastSentClusterMs;
+    return Math.max(newestMs, estimatedWallMs);
   }
 
   /**
@@ -177,7 +178,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     state.presence.flush(state);
     if (result.kind === 'sent') {
       this.#lastSentMs = result.wallTimeMs;
-      this.#lastSentAtMs = clusterTimeMs;
+      this.#lastSentClusterMs = clusterTimeMs;
     }
     return result;
   }
@@ -336,6 +337,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return this.#state.people.countedFrom === 0 ? null : new PeopleViews(this.#state);
   }
 
+  /** Views of webhooks and push notifications. Null before version 4 of the rules, which begins at `marginsFrom`. */
   outside(): OutsideViews | null {
     if (this.#state.conversations.marginsFrom === 0) return null;
     if (this.#integrations?.isViewOf(this.#state) !== true)
@@ -354,6 +356,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     return { accounts: accounts.size, messages: messages.live, connections, clients: clients.size };
   }
 
+  /** The memory that the state uses, and its limit. */
   room(): ReturnType<ChatViews['room']> {
     return { usedBytes: this.#state.limitedBytes, limitBytes: this.#state.limits.stateBytes };
   }

@@ -99,7 +99,12 @@ export function withShared(config: ClusterConfig, shared: SharedValues | null): 
 }
 
 /** Returns the shared settings of a configuration as name and value. Public URLs are listed per node, unless all are equal. */
-function valuesIn({ nodes, openAccounts, strangers, limits }: ClusterConfig): readonly [string, unknown][] {
+function allSharedValues({
+  nodes,
+  openAccounts,
+  strangers,
+  limits,
+}: ClusterConfig): readonly [string, unknown][] {
   const urls = nodes.map(({ id, publicUrl }): [string, unknown] => [`${id}.${PUBLIC_URL}`, publicUrl]);
   const isOneUrl = new Set(nodes.map(({ publicUrl }) => publicUrl)).size === 1;
   const all: [string, unknown][] = [
@@ -115,13 +120,14 @@ const isDefault = (name: string, value: unknown): boolean => valueText(value) ==
 
 /** The shared settings for which a file has a non-default value. */
 export const sharedIn = (config: ClusterConfig): SharedValues =>
-  Object.fromEntries(valuesIn(config).filter(([name, value]) => !isDefault(name, value)));
+  Object.fromEntries(allSharedValues(config).filter(([name, value]) => !isDefault(name, value)));
 
 /** The changes that make a file's settings win over those of a backup. Null resets a setting. A file with any URL replaces all of them. */
 export function overridesOf(config: ClusterConfig, stored: SharedValues): SharedValues {
   const inFile = sharedIn(config);
   const isUrl = (name: string): boolean => name === PUBLIC_URL || nodeIn(name) !== null;
   const replacedUrls = Object.keys(inFile).some(isUrl) ? Object.keys(stored).filter(isUrl) : [];
+  // A default that the file spells out also overrides the backup.
   const namedInFile = ignoredIn(config, stored).map(({ name }) => name);
   const resets = Object.fromEntries([...replacedUrls, ...namedInFile].map((name) => [name, null]));
   return { ...resets, ...inFile };
@@ -151,7 +157,7 @@ export function ignoredIn(config: ClusterConfig, shared: SharedValues): readonly
     if (name === PUBLIC_URL) return [...new Set(config.nodes.map(({ id }) => publicUrlIn(shared, id)))];
     return all[name];
   };
-  return valuesIn(config).flatMap(([name, value]) => {
+  return allSharedValues(config).flatMap(([name, value]) => {
     const inFile = valueText(value);
     const inForce = valueText(valueInForce(name));
     // A default value counts only if the file spells it out and the cluster uses a different one.

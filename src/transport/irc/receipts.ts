@@ -45,7 +45,7 @@ export class Receipts {
     this.#pingedUpTo = null;
   }
 
-  /** Records that all lines up to this one were sent. Confirming the user's own lines is less urgent. */
+  /** Records that all lines up to this one were sent. `whose` is the most urgent kind among them: `direct` messages, the lines of `others` in rooms, or the user's `own`. */
   recordSent(upTo: number, whose: 'own' | 'others' | 'direct'): void {
     this.#sentUpTo = Math.max(this.#sentUpTo, upTo);
     if (whose !== 'own') this.#othersUpTo = this.#sentUpTo;
@@ -62,6 +62,7 @@ export class Receipts {
     this.#confirmedUpTo = Math.min(this.#confirmedUpTo, this.#heldFrom - 1);
     this.#heldFrom = Infinity;
     this.#pingedUpTo = null;
+    // The skipped lines may include direct messages, so the PING must not be left out.
     this.recordSent(this.#sentUpTo, 'direct');
   }
 

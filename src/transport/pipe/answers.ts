@@ -112,12 +112,12 @@ export class Answers {
   }
 
   /** Handles a timeout. If the answer is already being computed, the reply is `busy`, because another node would be no faster. */
-  expire(pending: PendingRequest): 'answered' | 'not-here' {
+  expire(pending: PendingRequest): 'answered' | 'not-handled' {
     const { progress, request } = pending;
     const { commandTimeoutMs } = this.#context.options;
     const isPreparingQuestion =
       progress.kind === 'preparing' && request.kind === 'question' && request.question.kind !== 'upload';
-    if (progress.kind !== 'listing' && !isPreparingQuestion) return 'not-here';
+    if (progress.kind !== 'listing' && !isPreparingQuestion) return 'not-handled';
     pending.answer(
       busyReply(
         isPreparingQuestion ? answerTookTooLong(commandTimeoutMs) : listTookTooLong(commandTimeoutMs),
@@ -145,7 +145,7 @@ export class Answers {
   }
 
   /** Runs the job at once if no other is queued and the turn has time left. Otherwise queues it. */
-  #start(job: Job): void {
+  #runOrEnqueue(job: Job): void {
     if (this.#runnable.length === 0 && this.#turn.hasRemaining) this.#slice(job);
     else this.#enqueue(job);
   }
@@ -228,7 +228,11 @@ export class Answers {
       if (question.kind === 'upload') return this.#answerUpload(connection, pending, account, question.bytes);
       // Later commands of the connection wait, so that they cannot change the answer.
       pending.progress = { kind: 'preparing' };
-      this.#start({ connection, pending, pieces: this.#answer(connection, pending, account, question) });
+      this.#runOrEnqueue({
+        connection,
+        pending,
+        pieces: this.#answer(connection, pending, account, question),
+      });
     });
   }
 
@@ -468,26 +472,26 @@ export class LinearizableReads {
   }
 
   readFailed(read: ReadId): void {
-    const job = this.#take(read);
-    if (job !== undefined) this.#readAgain.push(job);
+    const waiter = this.#take(read);
+    if (waiter !== undefined) this.#readAgain.push(waiter);
   }
 
   tick(): void {
-    const jobs = this.#readAgain;
+    const waiters = this.#readAgain;
     this.#readAgain = [];
-    for (const job of jobs) if (!job.isDropped()) this.#read(job);
+    for (const waiter of waiters) if (!waiter.isDropped()) this.#read(waiter);
   }
 
-  #read(job: Read): void {
+  #read(waiter: Read): void {
     const read = this.#service.context.log.read();
-    job.begun(read);
-    this.#reading.set(read, job);
+    waiter.begun(read);
+    this.#reading.set(read, waiter);
   }
 
   #take(read: ReadId): Read | undefined {
-    const job = this.#reading.get(read);
+    const waiter = this.#reading.get(read);
     this.#reading.delete(read);
-    return job === undefined || job.isDropped() ? undefined : job;
+    return waiter === undefined || waiter.isDropped() ? undefined : waiter;
   }
 }
 

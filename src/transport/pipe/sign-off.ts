@@ -141,7 +141,7 @@ export class Deadlines {
       if (pending.dueAtMs > nowMs) return;
       // A partly written reply continues, and `bye` is always answered.
       if (pending.progress.kind === 'streaming' || pending.request.kind === 'bye') continue;
-      if (this.#service.answers.expire(pending) === 'not-here')
+      if (this.#service.answers.expire(pending) === 'not-handled')
         this.#service.runner.expire(connection, pending);
     }
   }
