@@ -39,6 +39,6 @@ export function suggestedName(displayName: string): string {
   const name = roomName(displayName)
     .toLowerCase()
     .slice(0, MAX_NAME)
-    .replace(/[.-]+$/, '');
+    .replace(/(?<![.-])[.-]+$/, '');
   return nameFault(name.slice(1)) === null ? name : '';
 }
