@@ -188,6 +188,9 @@ function* batches(lists: readonly IdList[], below: number): Generator<readonly M
   yield ids;
 }
 
+/** Thread-only replies and continuation lines (additional files) have flags. They do not count as unread in the room. */
+const countsInRoom = ({ flags = 0 }: Line): boolean => flags === 0;
+
 /** Adds older mentions to the summary of a room that has more than `MAX_UNREAD_COUNT` unread texts. */
 export function* withOlderMentions(
   state: ChatState,
@@ -199,8 +202,7 @@ export function* withOlderMentions(
   const { notifications, unread } = chat;
   if (notifications === null || unread < MAX_UNREAD_COUNT || notifications.mentions >= MAX_UNREAD_COUNT)
     return chat;
-  // Thread-only replies and continuation lines (additional files) have flags. They do not count as unread in the room.
-  const mentions = yield* unreadMentions(state, caches, account, room, chat, ({ flags = 0 }) => flags === 0);
+  const mentions = yield* unreadMentions(state, caches, account, room, chat, countsInRoom);
   return {
     ...chat,
     notifications: { ...notifications, mentions: Math.max(mentions, notifications.mentions) },
@@ -219,8 +221,7 @@ export function* withoutHereMentions(
   if (notifications === null || notifications.mentions === 0) return chat;
   const hasHere = ({ text }: Line): boolean => text.includes(HERE);
   if ((yield* unreadMentions(state, caches, account, room, chat, hasHere)) === 0) return chat;
-  const isInRoom = ({ flags = 0 }: Line): boolean => flags === 0;
-  const mentions = yield* unreadMentions(state, caches, account, room, chat, isInRoom, true);
+  const mentions = yield* unreadMentions(state, caches, account, room, chat, countsInRoom, true);
   return { ...chat, notifications: { ...notifications, mentions } };
 }
 
