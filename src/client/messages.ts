@@ -142,7 +142,7 @@ export const linesOf = ({ lines }: ClientReply): readonly ConversationLine[] =>
   lines.flatMap((line) => parseConversationLine(line) ?? []);
 
 /**
- * Fetches pages until it has `limit` lines or there are no more. A page may be empty. `fetchPage` fetches the page at a cursor, which is empty for the
+ * Fetches pages until `limit` lines are collected or the last page is reached. A page may be empty. `fetchPage` fetches the page at a cursor, which is empty for the
  * first page unless `from` is given.
  */
 export async function fetchPages(

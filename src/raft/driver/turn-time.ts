@@ -1,5 +1,5 @@
 /**
- * Milliseconds after which a turn starts no more work, so that heartbeats and sockets are not starved. The entries after a snapshot arrive in
+ * The time budget of a turn in milliseconds, so that heartbeats and sockets are not starved. The entries after a snapshot arrive in
  * megabytes, and a freshly started process needs ten times as long for them.
  */
 const TURN_MS = 8;
