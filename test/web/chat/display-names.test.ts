@@ -7,7 +7,6 @@ import { emptyState, withCommandApplied, type ChatState } from '../../../src/web
 import { newConversation, refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { conversationName, roomTitle } from '../../../src/web/chat/model/names.ts';
 import { roomLinker } from '../../../src/web/chat/model/room-links.ts';
-import { findRoomByName } from '../../../src/web/chat/model/room-name.ts';
 import { readSlashCommand } from '../../../src/web/chat/model/slash-commands.ts';
 import { partialWordAt } from '../../../src/web/chat/view/completion.tsx';
 import { displayNameText } from '../../../src/web/chat/words/room-events.ts';
@@ -58,7 +57,7 @@ it('a display name finds its room in the switcher, the search, completion and co
   expect(conversationsMatching(state, '日本', [])).toEqual(['#room']);
   expect(queryOf('tea in:büro', state)).toBe('tea|#buro');
   expect(partialWordAt('in #日本', 6)).toMatchObject({ kind: 'room', word: '日本' });
-  const read = (text: string) => readSlashCommand(text, 'ben', (typed) => findRoomByName(state, typed));
+  const read = (text: string) => readSlashCommand(text, 'ben', state);
   expect(read('/join Bu\u0308ro  Süd')).toEqual({
     kind: 'send',
     lines: ['join|#buro-sud'],

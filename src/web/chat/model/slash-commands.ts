@@ -1,6 +1,8 @@
 import { ME } from '../../../chat/text/markup.ts';
-import { nameFault } from '../../../chat/text/visible-text.ts';
+import { emptyState } from './chat-state.ts';
 import { isRoom } from './conversation.ts';
+import { nameIn, readLeadingName, type AmbiguousName, type KnownNames } from './leading-name.ts';
+import { findRoomByName } from './room-name.ts';
 
 /** What the page does for a typed command. */
 export type Effect =
@@ -18,12 +20,11 @@ interface SlashCommand {
   /** The translation key of its description, which includes its arguments. */
   readonly help: `slash${string}`;
   readonly needsRoom?: true;
+  /** How many of the first words may be the start of a person's name. */
+  readonly nameWords?: number;
   /** Parses the arguments. @returns null if they are invalid. */
-  readonly read: (rest: string, conversation: string, findRoom: FindRoom) => Effect | null;
+  readonly read: (rest: string, conversation: string, known: KnownNames) => Effect | AmbiguousName | null;
 }
-
-/** Returns the name of the room with a typed name or display name. */
-type FindRoom = (typed: string) => string | undefined;
 
 const SHRUG = String.raw`¯\_(ツ)_/¯`;
 const MINUTE_MS = 60_000;
@@ -33,31 +34,30 @@ const send = (...lines: readonly string[]): Effect => ({ kind: 'send', lines });
 /** Collapses whitespace, because a line break would end the protocol line. */
 const inOneLine = (text: string): string => text.replaceAll(/\s+/g, ' ');
 
-/** `ann`, `@ann` or `#lobby`, without the `@`; null if it is not a valid name. */
-function nameIn(word: string): string | null {
-  return nameFault(word.replace(/^[@#]/, '')) === null ? word.replace(/^@/, '') : null;
-}
+/** One protocol line for each person in `@ann, Ben Okafor`. */
+const forPeople =
+  (command: string): SlashCommand['read'] =>
+  (typed, room, known) => {
+    const lines: string[] = [];
+    for (const part of typed.split(','))
+      for (let rest = part.trim(); rest !== '';) {
+        const person = readLeadingName(rest, known);
+        if (person?.kind !== 'name') return person;
+        if (isRoom(person.name) || lines.length === MAX_NAMES) return null;
+        lines.push(`${command}|${room}|${person.name}`);
+        ({ rest } = person);
+      }
+    return lines.length === 0 ? null : send(...lines);
+  };
 
-/** One protocol line for each person in `@ann, ben`. */
-function forPeople(command: string, room: string, rest: string): Effect | null {
-  const names = rest
-    .split(/[\s,]+/)
-    .filter(Boolean)
-    .map(nameIn);
-  const isValid =
-    names.length > 0 && names.length <= MAX_NAMES && names.every((it) => it !== null && !isRoom(it));
-  return isValid ? send(...names.map((name) => `${command}|${room}|${name}`)) : null;
-}
-
-function join(rest: string, _: string, findRoom: FindRoom): Effect | null {
-  const room = findRoom(rest) ?? nameIn(isRoom(rest) ? rest : `#${rest}`);
+function join(rest: string, _: string, known: KnownNames): Effect | null {
+  const room = findRoomByName(known, rest) ?? nameIn(isRoom(rest) ? rest : `#${rest}`);
   return room === null ? null : { kind: 'send', lines: [`join|${room}`], open: room };
 }
 
-function message(rest: string, _: string, findRoom: FindRoom): Effect | null {
-  const [word = ''] = rest.split(/\s/, 1);
-  const to = (isRoom(word) ? findRoom(word) : undefined) ?? nameIn(word);
-  return to === null ? null : { kind: 'message', to, text: rest.slice(word.length).trim() };
+function message(rest: string, _: string, known: KnownNames): Effect | AmbiguousName | null {
+  const to = readLeadingName(rest, known);
+  return to?.kind === 'name' ? { kind: 'message', to: to.name, text: to.rest } : to;
 }
 
 /** Parses the duration of `/dnd`: `30`, `30m`, `2h` or `off`. The default is an hour. */
@@ -76,12 +76,12 @@ const withoutArguments = (rest: string, effect: Effect): Effect | null => (rest 
 export const SLASH_COMMANDS = [
   { names: ['me'], help: 'slashMe', read: (rest) => (rest === '' ? null : { kind: 'post', text: ME + rest }) },
   { names: ['shrug'], help: 'slashShrug', read: (rest) => ({ kind: 'post', text: `${rest} ${SHRUG}`.trim() }) },
-  { names: ['msg', 'dm', 'query', 'open'], help: 'slashMsg', read: message },
+  { names: ['msg', 'dm', 'query', 'open'], help: 'slashMsg', nameWords: 1, read: message },
   { names: ['search'], help: 'slashSearch', read: (rest) => ({ kind: 'search', words: inOneLine(rest) }) },
   { names: ['join', 'j'], help: 'slashJoin', read: join },
   { names: ['leave', 'part'], help: 'slashLeave', needsRoom: true, read: (rest) => withoutArguments(rest, { kind: 'leave' }) },
-  { names: ['invite'], help: 'slashInvite', needsRoom: true, read: (rest, room) => forPeople('invite', room, rest) },
-  { names: ['remove', 'kick'], help: 'slashRemove', needsRoom: true, read: (rest, room) => forPeople('remove', room, rest) },
+  { names: ['invite'], help: 'slashInvite', needsRoom: true, nameWords: MAX_NAMES, read: forPeople('invite') },
+  { names: ['remove', 'kick'], help: 'slashRemove', needsRoom: true, nameWords: MAX_NAMES, read: forPeople('remove') },
   { names: ['topic'], help: 'slashTopic', needsRoom: true, read: (rest, room) => (rest === '' ? null : send(`topic|${room}|${inOneLine(rest)}`)) },
   { names: ['mute'], help: 'slashMute', read: (rest, here) => withoutArguments(rest, send(`notify|${here}|none`)) },
   { names: ['unmute'], help: 'slashUnmute', read: (rest, here) => withoutArguments(rest, send(`notify|${here}|${isRoom(here) ? 'mentions' : 'all'}`)) },
@@ -103,15 +103,27 @@ export type CommandError =
 /** Matches the start of a command, but not `/etc/hosts` or `// a comment`. */
 const COMMAND = /^(\/\/?)([a-z]+)(?:\s|$)/i;
 
+const commandNamed = (name: string): KnownCommand | undefined =>
+  SLASH_COMMANDS.find(({ names }) => names.some((it) => it === name.toLowerCase()));
+
+/** Returns the words of a command that may start a person's name. Load the matching profiles before reading it. */
+export function personWordsIn(text: string): readonly string[] {
+  const [start = '', slashes, name = ''] = COMMAND.exec(text) ?? [];
+  const command: SlashCommand | undefined = slashes === '/' ? commandNamed(name) : undefined;
+  if (command?.nameWords === undefined) return [];
+  const words = text.slice(start.length).match(/[^\s,@]+/g) ?? [];
+  return words.slice(0, command.nameWords).filter((word) => !isRoom(word));
+}
+
 /** Parses the text of the field. A second slash posts a command as text. @returns null for an ordinary message. */
 export function readSlashCommand(
   text: string,
   conversation: string,
-  findRoom: FindRoom = () => undefined,
-): Effect | CommandError | null {
+  known: KnownNames = emptyState,
+): Effect | CommandError | AmbiguousName | null {
   const [start, slashes, name = ''] = COMMAND.exec(text) ?? [];
   if (start === undefined) return null;
-  const command = SLASH_COMMANDS.find(({ names }) => names.some((it) => it === name.toLowerCase()));
+  const command = commandNamed(name);
   if (slashes === '//') {
     // The space keeps `/me` from being shown as an action.
     const literal = text.slice(1);
@@ -122,7 +134,7 @@ export function readSlashCommand(
   if (command === undefined) return { kind: 'unknown', name };
   if ('needsRoom' in command && !isRoom(conversation)) return { kind: 'needs-room', name };
   return (
-    command.read(text.slice(start.length).trim(), conversation, findRoom) ?? {
+    command.read(text.slice(start.length).trim(), conversation, known) ?? {
       kind: 'usage',
       name,
       help: command.help,

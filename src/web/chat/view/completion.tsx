@@ -137,7 +137,7 @@ export function Completion(props: CompletionProps): JSX.Element | null {
 
 function useChoices(
   partial: PartialWord | null,
-  { people, conversation, session }: CompletionProps,
+  { people, conversation, session, text }: CompletionProps,
 ): readonly Choice[] {
   const [names, setNames] = useState<readonly Mentionable[]>([]);
   const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
@@ -185,7 +185,12 @@ function useChoices(
     const isExact = ({ text }: Choice): number => Number(text.toLowerCase() === `@${word.toLowerCase()}`);
     return found.sort((a, b) => isExact(b) - isExact(a)).slice(0, MAX_SHOWN);
   }
-  if (kind === 'room') return findNames(rooms, word, MAX_SHOWN).map(roomChoice);
+  if (kind === 'room') {
+    const choices = findNames(rooms, word, MAX_SHOWN);
+    // A command's argument gets the address, because a display name with a space can be ambiguous.
+    const isArgument = /^\/[a-z]+\s+$/i.test(text.slice(0, partial.start));
+    return choices.map((room) => ({ ...roomChoice(room), ...(isArgument && { text: `#${room.name}` }) }));
+  }
   return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, label }) => ({
     text,
     picture: <span class="emoji">{text}</span>,

@@ -1,8 +1,7 @@
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
+import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
 import { keyOf, conversationAddress } from '../model/conversation.ts';
-import { findRoomByName } from '../model/room-name.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { useGroups, normalizeAllMentions } from './mentioned.tsx';
 import { leaveWarning } from './conversation-dialogs.tsx';
@@ -74,10 +73,8 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     location.hash = conversationAddress(to);
   };
   const run = (effect: Effect): void => {
-    if (effect.kind === 'post') return post(effect.text);
-    setFeedback(null);
-    onType(effect.kind === 'help' ? '/' : '');
-    if (effect.kind === 'send') void send(effect.lines, effect.open);
+    if (effect.kind === 'help') onType('/');
+    else if (effect.kind === 'send') void send(effect.lines, effect.open);
     else if (effect.kind === 'message') void message(effect.to, effect.text);
     else if (effect.kind === 'search') search(effect.words);
     else if (effect.kind === 'leave') {
@@ -88,18 +85,33 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
       });
     }
   };
+  /** Runs a command whose text has left the field. */
+  const runCommand = async (): Promise<void> => {
+    // The page may not have all profiles. Without a working connection, it uses those that it has.
+    const words = session.state.value.link.kind === 'connected' ? personWordsIn(text) : [];
+    if (words.length > 0) await Promise.all(words.map((word) => session.findPeople(word)));
+    const command = readSlashCommand(text, conversation, session.state.value);
+    if (command === null) return;
+    if (command.kind === 'ambiguous')
+      return fail(say('ambiguousName', { name: command.typed, names: command.candidates.join(', ') }));
+    if ('name' in command) fail(mistakeText(command));
+    else run(command);
+  };
   submit.current = () => {
-    const command = isEdit
-      ? null
-      : readSlashCommand(text, conversation, (typed) => findRoomByName(session.state.value, typed));
+    const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
     if (command === null) post(text);
-    else if (!('name' in command)) run(command);
-    else
+    else if (command.kind === 'post') post(command.text);
+    else if ('name' in command && personWordsIn(text).length === 0)
       setFeedback({
         text: mistakeText(command),
         button: [say('sendAsMessage'), () => post(text)],
         forText: text,
       });
+    else {
+      setFeedback(null);
+      onType('');
+      void runCommand();
+    }
   };
 
   const shown: Feedback | null = waiting === null ? feedback : { text: say('oneMoment') };

@@ -1,0 +1,65 @@
+/* Reads the room or person at the start of a command's arguments, where a display name can span several words. */
+
+import { folded } from '../../../chat/text/search-terms.ts';
+import { nameFault } from '../../../chat/text/visible-text.ts';
+import type { ChatState } from './chat-state.ts';
+import { isRoom, keyOf } from './conversation.ts';
+import { findRoomByName } from './room-name.ts';
+
+export type KnownNames = Pick<ChatState, 'rooms' | 'people'>;
+
+/** Typed words that can mean several rooms or people. The candidates are written as `#room` or `@name`. */
+export interface AmbiguousName {
+  readonly kind: 'ambiguous';
+  readonly typed: string;
+  readonly candidates: readonly string[];
+}
+
+/** A room's address or an account's name, and the text that follows it. */
+interface LeadingName {
+  readonly kind: 'name';
+  readonly name: string;
+  readonly rest: string;
+}
+
+/** The UTF-16 code units in which a name is looked for. The longest display name needs fewer. */
+const MAX_UNITS = 160;
+
+/** `ann`, `@ann` or `#lobby`, without the `@`; null if it is not a valid name. */
+export function nameIn(word: string): string | null {
+  return nameFault(word.replace(/^[@#]/, '')) === null ? word.replace(/^@/, '') : null;
+}
+
+/** Finds the rooms or people that these words name. An address takes precedence over a display name. */
+function matches(known: KnownNames, words: string): readonly string[] {
+  if (isRoom(words)) return [findRoomByName(known, words) ?? []].flat();
+  const typed = words.replace(/^@/, '').replaceAll(/ +/g, ' ');
+  if (known.people.has(keyOf(typed))) return [known.people.get(keyOf(typed))?.name ?? typed];
+  const wanted = folded(typed);
+  return [...known.people.values()]
+    .filter(({ displayName }) => displayName !== '' && folded(displayName) === wanted)
+    .map(({ name }) => name);
+}
+
+/**
+ * Reads the first name in a text. It never guesses between `#sales` and `#Sales Leads`, because the wrong one
+ * would receive a private message. A line break always ends a name.
+ * @returns null if the text starts with neither a known nor a valid name.
+ */
+export function readLeadingName(text: string, known: KnownNames): LeadingName | AmbiguousName | null {
+  const [line = ''] = text.slice(0, MAX_UNITS).split('\n', 1);
+  /** The offset at which each match ends. */
+  const ends = new Map<string, number>();
+  for (const { index, 0: word } of line.matchAll(/\S+/g)) {
+    const words = line.slice(0, index + word.length);
+    for (const spelling of [words, words.replace(/[,:;.!?]$/, '')])
+      for (const name of matches(known, spelling)) ends.set(name, words.length);
+  }
+  if (ends.size > 1) {
+    const candidates = [...ends.keys()].map((name) => (isRoom(name) ? name : `@${name}`));
+    return { kind: 'ambiguous', typed: text.slice(0, Math.max(...ends.values())), candidates };
+  }
+  const [first = ''] = text.split(/\s/, 1);
+  const [[name, end] = [nameIn(first), first.length]] = ends;
+  return name === null ? null : { kind: 'name', name, rest: text.slice(end).trim() };
+}
