@@ -90,6 +90,47 @@ describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles
     expect([...ann.problems, ...cleo.problems]).toEqual([]);
   });
 
+  it('/msg reaches the private room that was picked, and refuses a name that can mean two rooms', async () => {
+    const pia = await cluster.connect('n1');
+    for (const line of ['1|pia', 'create|#sales', 'create|#Sales Leads|invited|name=#leads'])
+      await pia.askAll(line);
+    const mia = await come('mia');
+    await pia.askAll('invite|#leads|mia');
+    for (const room of ['#sales', '#leads']) {
+      await mia.say(`/join ${room}`);
+      await mia.page.locator(`[data-talk="${room}"]`).getByRole('textbox').waitFor();
+    }
+    const field = mia.page.getByRole('textbox', { name: 'Message to #Sales Leads' });
+    await mia.say('/msg #Sales Leads is typed out');
+    await mia.page.getByRole('status').getByText('can mean #sales, #leads').waitFor();
+    await until('the command is back', async () => (await field.inputValue()).endsWith('is typed out'));
+    await field.clear();
+    await field.pressSequentially('/msg #Sales');
+    await mia.page.getByRole('option', { name: '#Sales Leads' }).click();
+    await field.pressSequentially('the bonus is cut');
+    await field.press('Enter');
+    const history = async (room: string): Promise<string> => (await pia.askAll(`history|${room}`)).join('\n');
+    await until('the message arrives', async () =>
+      /(?<!Leads )the bonus is cut/.test(await history('#leads')),
+    );
+    expect(await history('#sales')).not.toMatch(/bonus|typed out/);
+  });
+
+  it('people invited to a new private room read the messages sent before they accept', async () => {
+    const [nina, omar] = [await come('nina'), await come('omar')];
+    await button(nina, 'New room').click();
+    await nina.page.getByLabel('Name', { exact: true }).fill('plans');
+    await nina.page.getByLabel('Only people who were invited').check();
+    await button(nina, 'Create').click();
+    await nina.page.getByRole('textbox', { name: 'Message to #plans' }).waitFor();
+    await nina.say('/invite omar');
+    await omar.page.getByRole('link', { name: '#plans Invited by nina' }).click();
+    await nina.say('The first message');
+    await nina.page.locator('.message[data-id]', { hasText: 'The first message' }).waitFor();
+    await button(omar, 'Join #plans').click();
+    await omar.page.locator('.message', { hasText: 'The first message' }).waitFor();
+  });
+
   it('a picture is cropped without its metadata, and others see it come and go', async () => {
     const [dora, emil] = [await come('dora'), await come('emil')];
     const { page } = dora;

@@ -48,7 +48,7 @@ interface NewRoomDialogProps {
   readonly onClose: () => void;
 }
 
-/** Creates a room, and opens it. In open rooms, new members can read the earlier history. */
+/** Creates a room, and opens it. New members can read the earlier history. */
 export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
   const { hasVersion6 } = state;
   const [entry, setEntry] = useState<Room['entry']>('open');
@@ -77,7 +77,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
     const refusal = hasVersion6 ? refusalOf(typed) : null;
     if (refusal !== null) return refusal;
     const wanted = hasVersion6 ? `#${typedName(typed)}` : roomName(typed);
-    const option = entry === 'open' ? 'all' : 'invited';
+    const option = entry === 'open' ? 'all' : 'invited|all';
     const chosen = addressFor(typed);
     const nameOption = chosen === null ? '' : `|name=${roomName(chosen)}`;
     let outcome: Outcome = { kind: 'refused', why: '' };
@@ -113,7 +113,7 @@ export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialog
           chosen={entry}
           options={[
             ['open', say('everybodyReads')],
-            ['invited', say('onlyInvited')],
+            ['invited', say('invitedRead')],
           ]}
           onChoose={setEntry}
         />

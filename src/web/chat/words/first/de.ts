@@ -119,7 +119,7 @@ export const de: Language['first'] = {
   newest: 'Neueste',
   newMany: 'Über {n} neue',
   newSome: { one: '{n} neue', other: '{n} neue' },
-  noEarlier: 'Frühere Nachrichten gibt es nicht.',
+  noEarlier: 'Keine früheren Nachrichten verfügbar.',
   nobodyCalled: 'Niemand heißt so.',
   nobodyElse: 'Sonst ist noch niemand hier. Schick anderen die Adresse dieser Seite: {address}',
   notChangedWhy: 'Die Nachricht wurde nicht geändert. {why}',

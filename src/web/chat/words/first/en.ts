@@ -119,7 +119,7 @@ export const first = {
   newest: 'Newest',
   newMany: '{n}+ new',
   newSome: { one: '{n} new', other: '{n} new' },
-  noEarlier: 'There are no earlier messages.',
+  noEarlier: 'No earlier messages are available.',
   nobodyCalled: 'No one has this name.',
   nobodyElse: 'No one else is here yet. Share this link to invite people: {address}',
   notChangedWhy: 'The message was not edited. {why}',

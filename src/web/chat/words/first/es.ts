@@ -119,7 +119,7 @@ export const es: Language['first'] = {
   newest: 'Los últimos',
   newMany: 'Más de {n} nuevos',
   newSome: { one: '{n} nuevo', other: '{n} nuevos' },
-  noEarlier: 'No hay mensajes anteriores.',
+  noEarlier: 'No hay mensajes anteriores disponibles.',
   nobodyCalled: 'Nadie se llama así.',
   nobodyElse: 'Todavía no hay nadie más. Envía a otros la dirección de esta página: {address}',
   notChangedWhy: 'El mensaje no se ha cambiado. {why}',

@@ -119,7 +119,7 @@ export const fr: Language['first'] = {
   newest: 'Les plus récents',
   newMany: 'Plus de {n} nouveaux',
   newSome: { one: '{n} nouveau', other: '{n} nouveaux' },
-  noEarlier: 'Il n’y a pas de messages antérieurs.',
+  noEarlier: 'Aucun message antérieur n’est disponible.',
   nobodyCalled: 'Personne ne porte ce nom.',
   nobodyElse: 'Il n’y a encore personne d’autre ici. Envoyez-leur l’adresse de cette page : {address}',
   notChangedWhy: 'Le message n’a pas été modifié. {why}',
