@@ -1,0 +1,40 @@
+/*
+ * Slack starts code directly after the opening backticks. Markdown reads a single word in that place as the
+ * name of a language, and hides it.
+ */
+
+import { codeIn } from './links.ts';
+
+const FIRST_WORD = /^(`+)([\w+#.-]+)\n/;
+
+/** Names of languages that senders of Markdown put after the backticks. */
+const LANGUAGES: ReadonlySet<string> = new Set(
+  `bash bat c c# c++ clojure console cpp cs csharp css csv dart diff docker dockerfile elixir erlang go golang
+  graphql groovy haskell hcl html http ini java javascript js json json5 jsonc jsx kotlin latex log logql lua
+  makefile markdown md mermaid nginx objectivec patch perl pgsql php plain plaintext powershell promql
+  properties protobuf ps1 py python r rb ruby rust scala scss sh shell sql swift terraform tex text toml ts
+  tsx txt typescript xml yaml yml zsh`.split(/\s+/),
+);
+
+/** Adds a line break after the opening backticks of each block whose first line would be hidden. */
+export const breakAfterFences = (text: string): string => withBreaks(text, new Set());
+
+/**
+ * Like `breakAfterFences`, for a text in either Slack's markup or Markdown. Only a known language stays hidden,
+ * because a stray word does less harm than a missing line.
+ */
+export const breakAfterFencesExceptLanguages = (text: string): string => withBreaks(text, LANGUAGES);
+
+function withBreaks(text: string, languages: ReadonlySet<string>): string {
+  let written = '';
+  let from = 0;
+  for (const { start, end } of codeIn(text)) {
+    const [, fence = '', word] = FIRST_WORD.exec(text.slice(start, end)) ?? [];
+    if (word === undefined || languages.has(word.toLowerCase())) continue;
+    // Each such block has a line break, so this search stays within the text since the previous one.
+    const isQuoted = text.startsWith('> ', text.lastIndexOf('\n', start) + 1);
+    written += `${text.slice(from, start)}${fence}\n${isQuoted ? '> ' : ''}`;
+    from = start + fence.length;
+  }
+  return written + text.slice(from);
+}
