@@ -24,6 +24,7 @@ import { endOfQuietHours } from '../text/quiet-hours.ts';
 import { FLAG } from '../state/message-codec.ts';
 import { HERE, mentionMatcher, withoutHere } from '../text/links.ts';
 import type { Line } from './conversation-types.ts';
+import { findAccount } from '../state/people.ts';
 import { activityMarksOf, fileWithId } from '../state/personal.ts';
 import { safeLines } from '../text/visible-text.ts';
 import { NO_ACTIVITY_MATCH, type ActivityMatch } from './activity.ts';
@@ -83,6 +84,10 @@ export class OutsideViews {
   /** Whether a webhook exists whose secret code has this digest. */
   hasHook(key: string): boolean {
     return this.#state.hooksByKey.count(key) > 0;
+  }
+
+  hasAccount(name: string): boolean {
+    return findAccount(this.#state, name) !== undefined;
   }
 
   /** Accounts whose browsers may need a push notification about a message. */

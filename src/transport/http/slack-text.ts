@@ -2,8 +2,18 @@
  * Reads the text, blocks and attachments of a Slack message as lines of text. Webhooks and imports share it.
  */
 
-/** A JSON object. */
-type Fields = Readonly<Record<string, unknown>>;
+import { HERE } from '../../chat/text/links.ts';
+import { breakAfterFencesExceptLanguages } from '../../chat/text/slack-fences.ts';
+import {
+  colorMark,
+  headlineOf,
+  isObject,
+  mayPost,
+  withoutTerminalCodes,
+  type Fields,
+} from './webhook-fields.ts';
+
+export { isObject };
 
 /** The most parts read from one body, even if they contain no text. Slack allows a few hundred. */
 const MAX_PARTS = 2_000;
@@ -31,9 +41,8 @@ const TEXT_FIELDS = new Set([
 const URL_FIELDS = new Set(['url', 'title_url', 'image_url', 'external_url']);
 /** Fields of interactive controls, which are skipped. */
 const SKIPPED_FIELDS = new Set(['confirm', 'placeholder', 'options', 'option_groups', 'initial_option']);
-/** The standard fields of a Slack message, which `#fallbackLines` does not treat as unknown. */
-const STANDARD_FIELDS =
-  /^(?:text|blocks|attachments|channel|username|icon_\w+|as_user|parse|link_names|mrkdwn\w*|unfurl_\w+|thread_ts|reply_broadcast|response_type|replace_original|delete_original|type|ts|color)$/;
+/** The fields that hold the text of a Slack message. */
+const MESSAGE_FIELDS = new Set(['text', 'blocks', 'attachments']);
 
 /** Slack's own fallback for a message that has only blocks. */
 const PLACEHOLDER = /^This (?:content|message) (?:can.t be displayed|contains interactive elements)\.?$/;
@@ -51,38 +60,36 @@ export interface SlackContext {
  * @param maxCharacters the number of characters after which the text may be cut.
  */
 export function slackText(message: Fields, maxCharacters: number, context?: SlackContext): string {
-  return slackTexts([message], maxCharacters, context);
+  return new SlackReader(maxCharacters, context, false).textOf([message]);
 }
 
-/** The texts of several messages, which share one budget. */
-export function slackTexts(
-  messages: readonly unknown[],
-  maxCharacters: number,
-  context?: SlackContext,
-): string {
-  const reader = new SlackReader(maxCharacters, context);
-  return reader.takeWithinLimit(reader.messages(messages)).join('\n');
-}
+/** The text of the messages in a webhook's body, which share one budget. They may be in another format than Slack's. */
+export const webhookText = (messages: readonly unknown[], maxCharacters: number): string =>
+  new SlackReader(maxCharacters, undefined, true).textOf(messages);
 
 /** Converts Slack messages to lines of text. Budgets for parts and characters bound its work, whatever the shape of the message. */
 class SlackReader {
   readonly #maxCharacters: number;
   readonly #context: SlackContext | undefined;
+  readonly #isWebhook: boolean;
   #partsLeft = MAX_PARTS;
   #charactersLeft: number;
 
-  constructor(maxCharacters: number, context: SlackContext | undefined) {
+  constructor(maxCharacters: number, context: SlackContext | undefined, isWebhook: boolean) {
+    this.#isWebhook = isWebhook;
     this.#maxCharacters = maxCharacters;
     this.#context = context;
     this.#charactersLeft = INPUT_FACTOR * maxCharacters;
   }
 
-  *messages(messages: readonly unknown[]): Lines {
+  textOf(messages: readonly unknown[]): string {
+    return this.takeWithinLimit(this.#messages(messages)).join('\n');
+  }
+
+  *#messages(messages: readonly unknown[]): Lines {
     for (const message of this.#objects(messages)) {
       const lines = this.takeWithinLimit(this.#message(message));
-      // The other fields of an exported message are IDs and times.
-      const isWebhook = this.#context === undefined;
-      yield* lines.length > 0 ? lines : this.#fallbackLines(message, isWebhook);
+      yield* lines.length > 0 ? lines : this.#fallbackLines(message);
     }
   }
 
@@ -104,12 +111,18 @@ class SlackReader {
     yield* body;
     // Many senders repeat the message's text at the start of the first attachment.
     const repeated = new Set(body);
-    for (const attachment of this.#objects(attachments))
+    for (const attachment of this.#objects(attachments)) {
+      // The mark ends the first line, because bots and the page match the beginning of an alert.
+      let mark = this.#isWebhook ? colorMark(asText(attachment['color'])) : '';
       for (const line of this.#attachment(attachment, asText(username))) {
         if (repeated.has(line)) continue;
         repeated.clear();
-        yield line;
+        if (mark === '') yield line;
+        else yield* line.includes('```') ? [mark, line] : [`${line} ${mark}`];
+        mark = '';
       }
+      if (mark !== '' && body.length > 0) yield mark;
+    }
   }
 
   /** Returns the lines of a message's `text` and `blocks`. With blocks, Slack shows `text` only in notifications, so it is kept only if it adds something. */
@@ -132,18 +145,28 @@ class SlackReader {
   }
 
   /** The fallback for a message without text in the usual fields. It can include unknown fields, because an odd-looking alert is better than a lost one. */
-  *#fallbackLines(message: Fields, withUnknownFields: boolean): Lines {
+  *#fallbackLines(message: Fields): Lines {
     yield* this.#controls(message['blocks'], 0);
     for (const attachment of this.#objects(message['attachments'])) {
       yield* this.#controls(attachment['blocks'], 0);
       yield* this.#controls(attachment['actions'], 0);
     }
-    if (!withUnknownFields) return;
-    const others = this.#keys(message).filter(
-      (name) => !STANDARD_FIELDS.test(name) && asText(message[name]) !== '',
-    );
-    for (const name of others)
-      yield* this.#field({ title: others.length === 1 ? '' : name, value: message[name] });
+    // The other fields of an exported message are IDs and times.
+    if (!this.#isWebhook) return;
+    const others = this.#keys(message).filter((name) => !MESSAGE_FIELDS.has(name) && mayPost(name));
+    const texts = others.filter((name) => asText(message[name]) !== '');
+    for (const name of texts)
+      yield* this.#field({ title: texts.length === 1 ? '' : name, value: message[name] });
+    yield* new Set(this.#headlines(message, others, 0));
+  }
+
+  /** Yields a line for each object in these fields that has a title, or else for the objects inside it. */
+  *#headlines(parent: Fields, names: readonly string[], level: number): Lines {
+    for (const item of level > MAX_LEVELS ? [] : names.map((name) => parent[name]).filter(isObject)) {
+      const headline = headlineOf(item);
+      if (headline !== '') yield lineOf(this.#textLines(headline));
+      else yield* this.#headlines(item, this.#keys(item).filter(mayPost), level + 1);
+    }
   }
 
   *#attachment(attachment: Fields, username: string): Lines {
@@ -271,13 +294,16 @@ class SlackReader {
   *#textLines(value: unknown, links?: Set<string>): Lines {
     const text = this.#read(value);
     if (this.#context !== undefined) yield* linesIn(this.#context.convert(text));
-    else for (const line of linesIn(withBold(text))) yield plainLine(line, links);
+    else
+      for (const line of linesIn(withBold(this.#isWebhook ? cleaned(text) : text)))
+        yield plainLine(line, links);
   }
 
   #richWords(element: Fields): string {
     const words = this.#read(richWords(element));
     const { type } = element;
-    if (this.#context === undefined) return words;
+    if (this.#context === undefined)
+      return type === 'broadcast' && element['range'] === 'here' ? HERE : words;
     if (type === 'user' || type === 'channel') return this.#context.convert(`<${words}>`);
     return type === 'emoji' ? this.#context.convert(words) : words;
   }
@@ -327,8 +353,6 @@ const GENERATED = /^ {0,24}\w{1,4}\. |\bbutton\b|\bwith interactive elements\b/g
 
 const countIn = (value: unknown): number => Math.max(0, Math.floor(Number(value)) || 0);
 
-export const isObject = (it: unknown): it is Fields => typeof it === 'object' && it !== null;
-
 /* Slack's inline markup: `<https://…|words>`, `<!channel>`, `&lt;`. */
 
 type Lines = Generator<string, void>;
@@ -339,7 +363,7 @@ const MAX_CHARACTERS = 40_000;
 const MAX_LINKS = 20;
 /** `<` starts a link or mention only if the rest looks like one, because many senders do not escape their text. */
 const MARKUP =
-  /<((?:[@#](?=\w)|!(?=(?:here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
+  /<((?:[@#](?=\w)|!(?=(?:all|here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
 const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
 
 /** Matches Slack's `*bold*`, which Conclave would show as italic. */
@@ -350,6 +374,10 @@ const BOLD_OR_VERBATIM = new RegExp(`${VERBATIM.source}|${BOLD.source}`, 'g');
 /** Converts `*bold*` to `**bold**`, except in code and URLs. */
 const withBold = (text: string): string =>
   text.replace(BOLD_OR_VERBATIM, (all, bold?: string) => (bold === undefined ? all : `**${bold}**`));
+
+/** Prepares a webhook's text, which may hold the output of a command. */
+const cleaned = (text: string): string =>
+  breakAfterFencesExceptLanguages(withoutTerminalCodes(text).replaceAll(/\r\n?/g, '\n'));
 
 /** Strips Slack's markup from a line, and appends the URLs of its links. @param shownLinks collects up to `MAX_LINKS` of these URLs. */
 function plainLine(line: string, shownLinks: Set<string> | undefined): string {
@@ -364,14 +392,20 @@ function plainLine(line: string, shownLinks: Set<string> | undefined): string {
   return [words, ...shown].join(' ');
 }
 
-/** Whether a link is a prefix of another. Senders often link to both an item and its project. */
+/** Whether a link is a prefix of another, in whole path segments. Senders often link to both an item and its project. */
 const isPrefixOfAnother = (link: string, links: ReadonlySet<string>): boolean =>
-  [...links].some((other) => other !== link && other.startsWith(link));
+  [...links].some(
+    (other) =>
+      other !== link &&
+      other.startsWith(link) &&
+      (link.endsWith('/') || '/?#'.includes(other.charAt(link.length))),
+  );
 
 /** Converts a reference to text. `https://…|words` becomes the words, and `!channel` mentions everyone. */
 function referenceText(inside: string, links: Set<string>): string {
   const { kind, target, words } = referenceIn(inside);
   if (kind === 'person') return `@${words}`;
+  if (/^!here\b/.test(inside)) return HERE;
   if (kind === 'link' && links.size < MAX_LINKS) links.add(target);
   return words;
 }
@@ -442,7 +476,7 @@ function dateOf(seconds: number): string {
 export const unescaped = (text: string): string =>
   text.replace(/&(?:lt|gt|amp);/g, (it) => ENTITIES[it] ?? it);
 
-const isForAll = (range: string): boolean => /^(?:channel|here|everyone|group)\b/.test(range);
+const isForAll = (range: string): boolean => /^(?:all|channel|here|everyone|group)\b/.test(range);
 
 function* urlIn(value: unknown): Lines {
   if (/^https?:/i.test(asText(value))) yield asText(value);

@@ -1,5 +1,4 @@
 import { setImmediate } from 'node:timers/promises';
-import { Busboy } from '@fastify/busboy';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { OutsideViews } from '../../chat/views/outside-views.ts';
 import { MAX_BURST, RESTORED } from '../../chat/state/settings-and-hooks.ts';
@@ -13,15 +12,32 @@ import type { ClientAddresses } from './http-gate.ts';
 import { admits } from './admin-guard.ts';
 import { CATCH_UP_TIMEOUT_MS, withCallbackTimeout } from './admin-answers.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
-import { isObject, asText, slackText, slackTexts } from './slack-text.ts';
+import { decodeBody, MAX_FIELDS, type BodyFault } from './webhook-forms.ts';
+import { postedText } from './webhook-text.ts';
 
 /** The body limit is high, because one body may carry the alerts of many machines. */
 const MAX_BODY_BYTES = 256 * 1_024;
 /** Shorter than Alertmanager's timeout. Gitea gives up after 5 s and never retries, but its message is still posted. */
 const ANSWER_WITHIN_MS = 6_000;
 /** Larger bodies are parsed one per iteration of the event loop. */
-const SMALL_BODY_CHARACTERS = 2_000;
+const SMALL_BODY_BYTES = 2_000;
 const HOOK_PATH = '/hooks/:code';
+
+const BODY_FAULTS: Readonly<Record<BodyFault, readonly [status: number, message: string]>> = {
+  'no-text': [400, 'There is no text in it. Send {"text": "…"}, or the text alone.'],
+  'direct-message': [
+    400,
+    'Nothing was posted: a webhook cannot send a direct message. To post to its room, remove "channel".',
+  ],
+  'bad-form': [
+    400,
+    `Nothing was posted: the form is malformed, or has more than ${MAX_FIELDS} fields. Send {"text": "…"}.`,
+  ],
+  file: [
+    415,
+    'Nothing was posted: webhooks do not accept files. Send only text, such as a link to the file.',
+  ],
+};
 
 /** A path that carries the code of a webhook. */
 interface HookParams {
@@ -71,15 +87,16 @@ export function addHookRoute(app: FastifyInstance, source: HookSource, addresses
   void app.register((hooks, _options, registered) => {
     // Detect the format from the body, because scripts send malformed JSON and wrong content types.
     hooks.removeAllContentTypeParsers();
-    hooks.addContentTypeParser('*', { parseAs: 'string' }, (_request, body, done) => done(null, body));
+    hooks.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
     const options = { ...admits('anyone'), bodyLimit: MAX_BODY_BYTES, onRequest: authorize };
-    hooks.post<HookParams & { Body?: string }>(HOOK_PATH, options, async (request, reply) => {
-      const { body = '', headers } = request;
-      const type = headers['content-type'];
-      if (body.length > SMALL_BODY_CHARACTERS) await (lastTurn = lastTurn.then(() => setImmediate()));
-      const text = postedText(await unwrapMultipart(body, type), type);
-      if (text === '')
-        return sendText(reply, 400, 'There is no text in it. Send {"text": "…"}, or the text alone.');
+    hooks.post<HookParams & { Body?: Buffer }>(HOOK_PATH, options, async (request, reply) => {
+      const { body = Buffer.alloc(0), headers } = request;
+      const type = headers['content-type'] ?? '';
+      if (body.length > SMALL_BODY_BYTES) await (lastTurn = lastTurn.then(() => setImmediate()));
+      const isAccount = (name: string): boolean => source.views()?.hasAccount(name) === true;
+      const posted = postedText(await decodeBody(body, type), type, isAccount);
+      if (posted.kind === 'refused') return sendText(reply, ...BODY_FAULTS[posted.why]);
+      const { text } = posted;
       const key = hookKeyOf(request.params.code);
       const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
         ANSWER_WITHIN_MS,
@@ -126,125 +143,8 @@ const sendText = (reply: FastifyReply, status: number, text: string): FastifyRep
 /** What the route needs of the node. */
 export interface HookSource {
   /** Null while the cluster's rules version has no webhooks. */
-  readonly views: () => Pick<OutsideViews, 'hasHook'> | null;
+  readonly views: () => Pick<OutsideViews, 'hasHook' | 'hasAccount'> | null;
   /** Whether this node applies, within the timeout, everything acknowledged before the call. */
   readonly isCurrentWithin: (ms: number) => Promise<boolean>;
   readonly nodeCommands: Pick<NodeCommands, 'submit'>;
-}
-
-/** The longest text, in bytes of UTF-8. */
-const MAX_BYTES = 8_000;
-const ELLIPSIS = '…';
-/** Larger forms are posted unparsed, because parsing many parts would block the node. */
-const MAX_FORM_CHARACTERS = 32_000;
-const MAX_FORM_PARTS = 100;
-
-const [SPACE, QUOTE, PERCENT, PLUS, BACKSLASH, LETTER_U] = [0x20, 0x22, 0x25, 0x2b, 0x5c, 0x75];
-/** The characters that JSON allows after a backslash, besides `u`. */
-const ESCAPES = new Set(Buffer.from('"\\/bfnrt'));
-const HEX = '0123456789abcdef';
-const HEX_DIGITS = Array.from({ length: 256 }, (_, byte) => Number.parseInt(String.fromCharCode(byte), 16));
-/** NaN if the byte is not a hex digit. */
-const hexDigit = (byte = 0): number => HEX_DIGITS[byte] ?? NaN;
-
-/**
- * Extracts the text of a posted body, or returns an empty string if it has none. The body is JSON in Slack's format, such JSON in the form field
- * `payload`, or plain text. The format is detected from the body, because `curl -d` labels any text as a form.
- * @param type the `Content-Type`.
- */
-export function postedText(body: unknown, type = ''): string {
-  let text = '';
-  if (typeof body === 'string') text = textIn(payloadIn(body) ?? body, type);
-  else if (isObject(body)) text = slackText(body, MAX_BYTES);
-  // Bound the work before the exact cut. Twice the limit is enough, because a character takes at least a byte, and CRLF shrinks to one.
-  const start = text.trim().slice(0, 2 * MAX_BYTES + 2);
-  return truncate(start.replaceAll(/\r\n?/g, '\n'));
-}
-
-/** The form field `payload`, decoded in one pass. The other fields are not parsed. Null if the body is no such form. */
-function payloadIn(body: string): string | null {
-  const [, encoded] = /^(?:token=[^&]*&)?payload=([^&]*)/.exec(body) ?? [];
-  if (encoded === undefined) return null;
-  const bytes = Buffer.from(encoded);
-  let length = 0;
-  for (let at = 0; at < bytes.length; at += 1) {
-    const byte = bytes[at] ?? 0;
-    const unescaped = byte === PERCENT ? 16 * hexDigit(bytes[at + 1]) + hexDigit(bytes[at + 2]) : NaN;
-    const isEscape = unescaped >= 0;
-    if (isEscape) at += 2;
-    bytes[length++] = isEscape ? unescaped : byte === PLUS ? SPACE : byte;
-  }
-  return bytes.toString('utf8', 0, length);
-}
-
-/** The content of a multipart form, as `curl -F payload=…` or `-F text=…` sends it. Any other body is returned as it is. */
-export async function unwrapMultipart(body: string, type = ''): Promise<string> {
-  if (!/^multipart\/form-data/i.test(type) || body.length > MAX_FORM_CHARACTERS) return body;
-  const fields = await new Promise<readonly (readonly [string, string])[]>((resolve, reject) => {
-    const found: [name: string, value: string][] = [];
-    new Busboy({ headers: { 'content-type': type }, limits: { parts: MAX_FORM_PARTS, files: 0 } })
-      .on('field', (name, value) => found.push([name, value]))
-      .on('finish', () => resolve(found))
-      .on('error', reject)
-      .end(body);
-  }).catch(() => null);
-  if (fields === null) return body;
-  return fields.find(([name]) => name === 'payload')?.[1] ?? fields.map(([, value]) => value).join('\n');
-}
-
-function textIn(body: string, type: string): string {
-  const isJson = /^application\/(?:[\w.-]+\+)?json/i.test(type);
-  if (!isJson && !/^\s*(?:\{|\[\s*\{)/.test(body)) return body;
-  const message = parseLenientJson(body);
-  // Plain text may begin with a brace, too.
-  if (message === undefined) return body;
-  if (!isObject(message)) return asText(message);
-  return slackTexts(Array.isArray(message) ? message : [message], MAX_BYTES);
-}
-
-/** Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts often send. */
-function parseLenientJson(text: string): unknown {
-  try {
-    return JSON.parse(repairJsonEscapes(text.trim()));
-  } catch {
-    return undefined;
-  }
-}
-
-/** Escapes control characters and stray backslashes in the strings of a JSON text, in one pass over its bytes. Valid JSON stays as it is. */
-function repairJsonEscapes(json: string): string {
-  const bytes = Buffer.from(json);
-  const out = Buffer.allocUnsafe(6 * bytes.length);
-  let length = 0;
-  let isInString = false;
-  for (let at = 0; at < bytes.length; at += 1) {
-    const byte = bytes[at] ?? 0;
-    if (isInString && byte < SPACE) {
-      length = out.writeUInt32BE(0x5c753030, length); // \u00
-      out[length++] = HEX.charCodeAt(byte >> 4);
-      out[length++] = HEX.charCodeAt(byte & 0xf);
-      continue;
-    }
-    out[length++] = byte;
-    if (byte === QUOTE) isInString = !isInString;
-    else if (byte === BACKSLASH && isInString)
-      out[length++] = beginsEscape(bytes, at) ? (bytes[++at] ?? 0) : BACKSLASH;
-  }
-  return out.toString('utf8', 0, length);
-}
-
-function beginsEscape(bytes: Buffer, at: number): boolean {
-  if (bytes[at + 1] !== LETTER_U) return ESCAPES.has(bytes[at + 1] ?? 0);
-  for (let digit = at + 2; digit < at + 6; digit += 1) if (Number.isNaN(hexDigit(bytes[digit]))) return false;
-  return true;
-}
-
-/** Truncates a text to `MAX_BYTES`, with an ellipsis at the end. */
-function truncate(text: string): string {
-  const bytes = Buffer.from(text);
-  if (bytes.length <= MAX_BYTES) return text;
-  let end = MAX_BYTES - Buffer.byteLength(ELLIPSIS);
-  // Don't cut inside a UTF-8 character.
-  while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
-  return `${bytes.toString('utf8', 0, end)}${ELLIPSIS}`;
 }

@@ -14,7 +14,10 @@ const POSTED: ChatResult = { kind: 'done', deed: 'noticed', subject: '#den', nam
 function node(answer: readonly [TaskOutcome, ChatResult?] = ['done', POSTED], found?: 'unavailable') {
   const texts: unknown[] = [];
   const hooks: HookSource = {
-    views: () => ({ hasHook: (key) => found === undefined && key === hookKeyOf(CODE) }),
+    views: () => ({
+      hasHook: (key) => found === undefined && key === hookKeyOf(CODE),
+      hasAccount: () => false,
+    }),
     isCurrentWithin: async () => found === undefined,
     nodeCommands: {
       submit: (body, done) => {

@@ -1,6 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { postedText, unwrapMultipart } from '../../../src/transport/http/webhooks.ts';
+import { webhookText } from '../../../src/transport/http/slack-text.ts';
+import { decodeBody } from '../../../src/transport/http/webhook-forms.ts';
+import { postedText } from '../../../src/transport/http/webhook-text.ts';
 import { SLACK_BODIES } from './slack-bodies.ts';
+
+/** The text that is posted for a body, or an empty string if it is refused. An object is sent as JSON. */
+async function textOf(body: unknown = '', type = ''): Promise<string> {
+  const bytes = Buffer.from(typeof body === 'string' ? body : JSON.stringify(body));
+  const posted = postedText(await decodeBody(bytes, type), type, () => false);
+  return posted.kind === 'text' ? posted.text : '';
+}
 
 /** As Alertmanager's Slack receiver sends it with its own templates. */
 const ALERTMANAGER = {
@@ -90,34 +99,34 @@ describe('what a program posts', () => {
     ['blocks', { blocks: [{ type: 'section', text: { type: 'mrkdwn', text: 'disk full' } }] }, 'disk full'],
     ['fields', { attachments: [{ title: 'Disk', fields: [{ title: 'db1', value: 97 }] }] }, 'Disk\ndb1: 97'],
     ['only a fallback', { attachments: [{ fallback: 'disk full' }] }, 'disk full'],
-  ])('is read from %s', (_, body, text) => {
-    expect(postedText(body)).toBe(text);
+  ])('is read from %s', async (_, body, text) => {
+    expect(await textOf(body)).toBe(text);
   });
 
-  it('is what people read of an alert by Alertmanager', () => {
-    expect(postedText(ALERTMANAGER)).toBe(
-      '[FIRING:1] InstanceDown (n2:8002 conclave page)\nhttp://monitor:9093/#/alerts?receiver=chat',
+  it('is what people read of an alert by Alertmanager', async () => {
+    expect(await textOf(ALERTMANAGER)).toBe(
+      '[FIRING:1] InstanceDown (n2:8002 conclave page) 🔴\nhttp://monitor:9093/#/alerts?receiver=chat',
     );
   });
 
-  it('is what people read of an alert by Grafana, and its mention of the channel is one of everybody', () => {
-    expect(postedText(GRAFANA)).toBe(
-      '@all\n[FIRING:1] DiskFull (Ops db1)\n**Firing**\n\nValue: A=97\nLabels:\n - alertname = DiskFull\n' +
+  it('is what people read of an alert by Grafana, and its mention of the channel is one of everybody', async () => {
+    expect(await textOf(GRAFANA)).toBe(
+      '@all 🔴\n[FIRING:1] DiskFull (Ops db1)\n**Firing**\n\nValue: A=97\nLabels:\n - alertname = DiskFull\n' +
         'http://grafana:3000/alerting/grafana/abc/view?orgId=1',
     );
   });
 
-  it('is what people read of a push by Gitea, each line with its links', () => {
+  it('is what people read of a push by Gitea, each line with its links', async () => {
     const repository = 'http://git.example/test/repo';
-    expect(postedText(GITEA)).toBe(
+    expect(await textOf(GITEA)).toBe(
       `[test/repo:test] 1 new commit pushed by user1 ${repository}/src/branch/test ${repository}/compare/2020558fe2e3...2020558fe2e4\n` +
-        `2020558: a < b & c - user1 ${repository}/commit/2020558fe2e4`,
+        `2020558: a < b & c - user1 ${repository}/commit/2020558fe2e4 🔴`,
     );
   });
 
-  it.each(SLACK_BODIES)('is what people read of %s', (_, body, text) => {
-    expect(postedText(body)).toBe(text);
-    if (typeof body !== 'string') expect(postedText(JSON.stringify(body), 'application/json')).toBe(text);
+  it.each(SLACK_BODIES)('is what people read of %s', async (_, body, text) => {
+    expect(await textOf(body)).toBe(text);
+    if (typeof body !== 'string') expect(await textOf(JSON.stringify(body), 'application/json')).toBe(text);
   });
 
   it.each([
@@ -128,34 +137,22 @@ describe('what a program posts', () => {
       '`*code*` https://a.example/?q=*all*',
       '```\n*code*\n```',
     ].map((text) => [text, text]),
-  ])("has Slack's bold as bold: %j", (text, posted) => {
-    expect(postedText({ text })).toBe(posted);
-    expect(postedText(text)).toBe(text);
+  ])("has Slack's bold as bold: %j", async (text, posted) => {
+    expect(await textOf({ text })).toBe(posted);
+    expect(await textOf(text)).toBe(text);
   });
 
-  it('keeps what only looks like a mark of Slack', () => {
+  it('keeps what only looks like a mark of Slack', async () => {
     const text = 'a < b, List<Item>, <b>bold</b>, <!DOCTYPE html>, <- here, 3 > 2 &copy; <# 1> <a@b>';
-    expect(postedText({ text })).toBe(text);
+    expect(await textOf({ text })).toBe(text);
   });
 
-  it('names mail addresses, groups and times by their words', () => {
+  it('names mail addresses, groups and times by their words', async () => {
     expect(
-      postedText({
+      await textOf({
         text: '<mailto:ops@a.example|ops@a.example> <mailto:x@a.example|Ops> <!subteam^S1|@oncall> <!date^1700000000^{date}|yesterday> <tel:112>',
       }),
     ).toBe('ops@a.example Ops @oncall yesterday 112 x@a.example');
-  });
-
-  it('is unpacked from the parts of a form', async () => {
-    const boundary = '-'.repeat(24).concat('d74496d66958873e');
-    const part = (name: string, text: string): string =>
-      `--${boundary}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${text}\r\n`;
-    const type = `multipart/form-data; boundary=${boundary}`;
-    const read = async (...parts: readonly string[]): Promise<string> =>
-      postedText(await unwrapMultipart(`${parts.join('')}--${boundary}--\r\n`, type), type);
-    expect(await read(part('payload', '{"text":"disk full"}'))).toBe('disk full');
-    expect(await read(part('text', 'disk'), part('host', 'db1'))).toBe('disk\ndb1');
-    expect(await unwrapMultipart('--b no form', type)).toBe('--b no form');
   });
 
   it('reads no more of a large message than a text can hold', () => {
@@ -176,7 +173,7 @@ describe('what a program posts', () => {
       { attachments: many(() => ({ blocks: [section()] })) },
     ]) {
       read = 0;
-      expect(Buffer.byteLength(postedText(body))).toBeGreaterThan(7_000);
+      expect(Buffer.byteLength(webhookText([body], 8_000))).toBeGreaterThan(7_000);
       expect(read).toBeLessThan(3_000);
     }
   });
@@ -190,38 +187,38 @@ describe('what a program posts', () => {
       },
     });
     const many = Array.from({ length: 20_000 }, silent);
-    expect(postedText({ blocks: many, attachments: [{ blocks: many }] })).toBe('');
-    expect(postedText({ blocks: [{ type: 'section', parts: many.map((it) => ({ elements: [it] })) }] })).toBe(
-      '',
-    );
+    expect(webhookText([{ blocks: many, attachments: [{ blocks: many }] }], 8_000)).toBe('');
+    expect(
+      webhookText([{ blocks: [{ type: 'section', parts: many.map((it) => ({ elements: [it] })) }] }], 8_000),
+    ).toBe('');
     expect(read).toBeLessThan(10_000);
   });
 
-  it('shares one budget among all messages and texts of a body', () => {
+  it('shares one budget among all messages and texts of a body', async () => {
     const messages = Array.from({ length: 20_000 }, () => ({}));
-    expect(postedText(JSON.stringify([...messages, { text: 'late' }]))).toBe('');
+    expect(await textOf(JSON.stringify([...messages, { text: 'late' }]))).toBe('');
     const padding = { text: `${' '.repeat(39_000)}x` };
-    expect(postedText({ attachments: [padding, padding, { text: 'late' }] })).toBe('x');
+    expect(await textOf({ attachments: [padding, padding, { text: 'late' }] })).toBe('x');
   });
 
-  it('repairs a large body of stray backslashes, and keeps valid escapes', () => {
-    expect(postedText(`{"text": "${'\\ '.repeat(130_000)}"}`)).toMatch(/^(?:\\ ){3998}/);
-    expect(postedText(String.raw`{"text": "\u00e9 \u00 \\ \q \B é"}`)).toBe(String.raw`é \u00 \ \q \B é`);
+  it('repairs a large body of stray backslashes, and keeps valid escapes', async () => {
+    expect(await textOf(`{"text": "${'\\ '.repeat(130_000)}"}`)).toMatch(/^(?:\\ ){3998}/);
+    expect(await textOf(String.raw`{"text": "\u00e9 \u00 \\ \q \B é"}`)).toBe(String.raw`é \u00 \ \q \B é`);
   });
 
-  it('decodes a form whose payload has stray percent signs', () => {
-    expect(postedText('payload=50%+of+d%C3%A9j%c3%a0%2&other=1')).toBe('50% of déjà%2');
+  it('decodes a form whose payload has stray percent signs', async () => {
+    expect(await textOf('payload=50%+of+d%C3%A9j%c3%a0%2&other=1')).toBe('50% of déjà%2');
   });
 
-  it('names people and rooms as Slack does', () => {
-    expect(postedText({ text: '<@ann> and <@U1|bob>: <#C1|ops>, <!here>, <https://a.example>' })).toBe(
-      '@ann and @bob: ops, @all, https://a.example',
+  it('names people and rooms as Slack does', async () => {
+    expect(await textOf({ text: '<@ann> and <@U1|bob>: <#C1|ops>, <!here>, <https://a.example>' })).toBe(
+      '@ann and @bob: ops, @all (here), https://a.example',
     );
   });
 
-  it('is cut after 8,000 bytes, and not within a character', () => {
+  it('is cut after 8,000 bytes, and not within a character', async () => {
     for (const text of ['x'.repeat(9_000), `x${'é'.repeat(9_000)}`, '👍'.repeat(9_000)]) {
-      const cut = postedText(text);
+      const cut = await textOf(text);
       expect(Buffer.byteLength(cut)).toBeLessThanOrEqual(8_000);
       expect(Buffer.byteLength(cut)).toBeGreaterThan(7_990);
       expect(text.startsWith(cut.slice(0, -1))).toBe(true);

@@ -46,7 +46,7 @@ const cutOff: HttpServerOptions = {
     },
   }),
   hooks: {
-    views: () => ({ hasHook: () => isHookKnown }),
+    views: () => ({ hasHook: () => isHookKnown, hasAccount: () => false }),
     // As long as that may take.
     isCurrentWithin: (ms) =>
       new Promise((resolve) => {

@@ -18,7 +18,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'FIRING DiskFull\ndb1 has < 10% left, > 3 disks & more\ndb2 has < 10% left, > 3 disks & more\nhttp://monitor:9093/#/alerts?receiver=chat',
+    'FIRING DiskFull 🔴\ndb1 has < 10% left, > 3 disks & more\ndb2 has < 10% left, > 3 disks & more\nhttp://monitor:9093/#/alerts?receiver=chat',
   ],
   [
     'Alertmanager, with buttons for the runbook and the silence',
@@ -63,7 +63,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    '@all\n[FIRING:1] Disk (db1)\n**Firing**\n\nValue: A=97\nhttps://grafana.example/alerting/list\nhttps://grafana.example/render/a.png',
+    '@all (here)\n[FIRING:1] Disk (db1)\n**Firing**\n\nValue: A=97\nhttps://grafana.example/alerting/list\nhttps://grafana.example/render/a.png',
   ],
   [
     'Gitea, with an issue',
@@ -80,7 +80,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    '[a/b] Issue opened: #2 crash by user1 http://git.example/a/b/issues/2 https://git.example/user1\n#2 crash\na < b\nhttp://git.example/a/b/issues/2',
+    '[a/b] Issue opened: #2 crash by user1 http://git.example/a/b/issues/2 https://git.example/user1\n#2 crash 🟡\na < b\nhttp://git.example/a/b/issues/2',
   ],
   [
     'a workflow of GitHub',
@@ -137,7 +137,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    "kustomization/apps.flux-system\nDeployment/prod/api dry-run failed: the value <nil> isn't valid\nrevision: main@sha1:731f7eaddfb6af01cb2173e18f0f75b0ba780ef1",
+    "kustomization/apps.flux-system 🔴\nDeployment/prod/api dry-run failed: the value <nil> isn't valid\nrevision: main@sha1:731f7eaddfb6af01cb2173e18f0f75b0ba780ef1",
   ],
   [
     'Argo CD',
@@ -155,7 +155,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    ':white_check_mark: Application guestbook has been successfully synced.\nguestbook\nSync Status: Synced\nRepository: https://git.example/guestbook\nhttps://argo.example/applications/guestbook',
+    ':white_check_mark: Application guestbook has been successfully synced.\nguestbook 🟢\nSync Status: Synced\nRepository: https://git.example/guestbook\nhttps://argo.example/applications/guestbook',
   ],
   [
     'Uptime Kuma',
@@ -193,7 +193,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'Uptime Kuma Alert\n[shop] [🔴 Down] timeout of 48000ms exceeded @all\n**Message** [shop] [🔴 Down] timeout of 48000ms exceeded @all\n**Time (UTC)** 2026-12-21 21:00:00.123\nVisit Uptime Kuma https://up.example/dashboard/7',
+    'Uptime Kuma Alert\n[shop] [🔴 Down] timeout of 48000ms exceeded @all\n**Message** [shop] [🔴 Down] timeout of 48000ms exceeded @all 🔴\n**Time (UTC)** 2026-12-21 21:00:00.123\nVisit Uptime Kuma https://up.example/dashboard/7',
   ],
   [
     'Jenkins, in a form',
@@ -216,7 +216,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         link_names: '1',
       }),
     ).replaceAll('%20', '+')}`,
-    'shop - #12 Failure after 4 min (Open) http://ci.example/job/shop/12/',
+    'shop - #12 Failure after 4 min (Open) http://ci.example/job/shop/12/ 🔴',
   ],
   [
     'Sentry',
@@ -239,7 +239,7 @@ export const SLACK_BODIES: readonly (readonly [program: string, body: unknown, t
         },
       ],
     },
-    'TypeError: x is undefined\nCulprit: app/cart.js in List<Item>.map\nTriggered By: new errors, many errors https://sentry.example/rules/1/ https://sentry.example/rules/2/\nhttps://sentry.example/issues/5/?referrer=slack',
+    'TypeError: x is undefined 🔴\nCulprit: app/cart.js in List<Item>.map\nTriggered By: new errors, many errors https://sentry.example/rules/1/ https://sentry.example/rules/2/\nhttps://sentry.example/issues/5/?referrer=slack',
   ],
   [
     'a program with two alerts that read alike',

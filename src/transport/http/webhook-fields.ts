@@ -1,0 +1,67 @@
+/* Decides which fields of a webhook's body are posted, and how they are shown. */
+
+/** A JSON object. */
+export type Fields = Readonly<Record<string, unknown>>;
+
+export const isObject = (it: unknown): it is Fields => typeof it === 'object' && it !== null;
+
+/** Slack's fields that hold no text. */
+const SETTING =
+  /^(?:channel|username|icon_\w+|as_user|parse|link_names|mrkdwn\w*|unfurl_\w+|thread_ts|reply_broadcast|response_type|replace_original|delete_original|type|ts|color)$/;
+const CREDENTIAL =
+  /(?:token|secret|passw(?:or)?d|passphrase|pwd|credentials?|auth|authorization|signature|(?:api|access|auth|private|secret)[_-]?key)\]?$/i;
+
+export const isCredential = (name: string): boolean => CREDENTIAL.test(name);
+
+export const mayPost = (name: string): boolean => !SETTING.test(name) && !isCredential(name);
+
+/** The fields that hold a title or the URL of a web page, best first. A plain `url` often leads to an API. */
+const TITLES = ['title', 'display_title', 'description_title', 'summary', 'message'];
+const PAGES = ['html_url', 'web_url', 'permalink', 'generatorURL'];
+
+/**
+ * Summarizes a nested object, such as a Sentry event, a GitHub issue or an Alertmanager alert, as its state,
+ * title and link. Returns an empty string if it has neither a title nor a page.
+ */
+export function headlineOf(item: Fields): string {
+  const page = firstText(item, PAGES);
+  const title =
+    firstText(item, TITLES) ||
+    firstText(item['annotations'], [...TITLES, 'description']) ||
+    (page === '' ? '' : firstText(item, ['name', 'tag_name', 'body']));
+  const names = [firstText(item['labels'], ['alertname']), title].filter((it) => it !== '');
+  if (names.length === 0) return '';
+  const state = firstText(item, ['conclusion', 'status']);
+  return `${state === '' ? '' : `${state}: `}${names.join(': ')} ${page || firstText(item, ['url'])}`;
+}
+
+function firstText(item: unknown, names: readonly string[]): string {
+  const values = isObject(item) ? names.map((name) => item[name]) : [];
+  return values.find((it): it is string => typeof it === 'string' && it !== '') ?? '';
+}
+
+const NAMED_COLORS = new Map([
+  ['good', '0f0'],
+  ['warning', 'ff0'],
+  ['danger', 'f00'],
+]);
+
+/** Shows an attachment's color as a red, yellow or green circle. Other colors state no result, and get none. */
+export function colorMark(color: string): string {
+  const [, hex = ''] = /^#?([\da-f]{3}|[\da-f]{6})$/i.exec(NAMED_COLORS.get(color) ?? color) ?? [];
+  const [red = 0, green = 0, blue = 0] = Buffer.from(
+    hex.length === 3 ? hex.replace(/./g, '$&$&') : hex,
+    'hex',
+  );
+  const isGray = Math.max(red, green, blue) - Math.min(red, green, blue) < 48;
+  const hue = (Math.atan2(Math.sqrt(3) * (green - blue), 2 * red - green - blue) * 180) / Math.PI;
+  if (isGray || hue < -30 || hue > 170) return '';
+  if (hue < 15) return '🔴';
+  return hue < 70 ? '🟡' : '🟢';
+}
+
+/** Matches a terminal's control sequences (such as colors), links and titles, and character set selections. */
+// oxlint-disable-next-line no-control-regex
+const TERMINAL_CODE = /\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b\n]*(?:\x07|\x1b\\)|\([0-B])/g;
+
+export const withoutTerminalCodes = (text: string): string => text.replace(TERMINAL_CODE, '');

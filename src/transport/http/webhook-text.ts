@@ -1,0 +1,120 @@
+/* Extracts the text to post from the body of a webhook request. */
+
+import { normalizeAllMentions } from '../../chat/text/all-mentions.ts';
+import { asText, webhookText } from './slack-text.ts';
+import { isCredential, isObject, mayPost, withoutTerminalCodes } from './webhook-fields.ts';
+import { hexDigit, isUser, type Body, type Form } from './webhook-forms.ts';
+
+/** The longest text, in bytes of UTF-8. */
+const MAX_BYTES = 8_000;
+const ELLIPSIS = '…';
+
+const [SPACE, QUOTE, BACKSLASH, LETTER_U] = [0x20, 0x22, 0x5c, 0x75];
+/** The characters that JSON allows after a backslash, besides `u`. */
+const ESCAPES = new Set(Buffer.from('"\\/bfnrt'));
+const HEX = '0123456789abcdef';
+
+const LOOKS_LIKE_JSON = /^\s*(?:\{|\[\s*\{)/;
+/** A field with a string value in malformed JSON. */
+const JSON_FIELD = /["']([\w-]{1,64})["'] {0,9}: {0,9}["']([^"']*)["'],?/g;
+
+type Posted = Exclude<Body, { readonly kind: 'form' }>;
+
+const FOR_ONE_USER: Posted = { kind: 'refused', why: 'direct-message' };
+
+/**
+ * Returns the text to post for a body that holds JSON, a form or plain text.
+ * @param type the `Content-Type`.
+ */
+export function postedText(body: Body, type: string, isAccount: (name: string) => boolean): Posted {
+  if (body.kind === 'refused') return body;
+  const found = body.kind === 'form' ? textInForm(body.form) : textIn(body.text, type);
+  if (found.kind === 'refused') return found;
+  // Bound the work before the exact cut. Twice the limit is enough, because a character takes at least a byte, and CRLF shrinks to one.
+  const start = withoutTerminalCodes(found.text)
+    .trim()
+    .slice(0, 2 * MAX_BYTES + 2);
+  const text = truncate(normalizeAllMentions(start.replaceAll(/\r\n?/g, '\n'), isAccount));
+  return text === '' ? { kind: 'refused', why: 'no-text' } : { kind: 'text', text };
+}
+
+/** Reads the field `payload` like a body. Without it, each field that may be posted becomes a line. */
+function textInForm(form: Form): Posted {
+  if (form.some(([name, value]) => name === 'channel' && isUser(value))) return FOR_ONE_USER;
+  const payload = form.find(([name]) => name === 'payload');
+  if (payload !== undefined) return textIn(payload[1]);
+  const text = form.flatMap(([name, value]) => (mayPost(name) ? value : [])).join('\n');
+  const isSlack = form.some(([name]) => name === 'text') && !LOOKS_LIKE_JSON.test(text);
+  return isSlack ? textInMessages([{ text }]) : textIn(text);
+}
+
+function textIn(text: string, type = ''): Posted {
+  const isJson = /^application\/(?:[\w.-]+\+)?json/i.test(type);
+  if (!isJson && !LOOKS_LIKE_JSON.test(text)) return { kind: 'text', text };
+  const message = parseLenientJson(text);
+  if (message === undefined) return textInMalformedJson(text);
+  if (!isObject(message)) return { kind: 'text', text: asText(message) };
+  return textInMessages(Array.isArray(message) ? message : [message]);
+}
+
+const textInMessages = (messages: readonly unknown[]): Posted =>
+  messages.some((it) => isObject(it) && isUser(it['channel']))
+    ? FOR_ONE_USER
+    : { kind: 'text', text: webhookText(messages, MAX_BYTES) };
+
+/** Returns the text without its credentials, but otherwise unchanged, because plain text may begin with a brace, too. */
+function textInMalformedJson(json: string): Posted {
+  let isForUser = false;
+  const text = json.replace(JSON_FIELD, (field, name: string, value: string) => {
+    isForUser ||= name === 'channel' && isUser(value);
+    return isCredential(name) ? '' : field;
+  });
+  return isForUser ? FOR_ONE_USER : { kind: 'text', text };
+}
+
+/** Parses JSON, or returns undefined. It tolerates raw line breaks and Windows paths in strings, which scripts often send. */
+function parseLenientJson(text: string): unknown {
+  try {
+    return JSON.parse(repairJsonEscapes(text.trim()));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Escapes control characters and stray backslashes in the strings of a JSON text, in one pass over its bytes. Valid JSON stays as it is. */
+function repairJsonEscapes(json: string): string {
+  const bytes = Buffer.from(json);
+  const out = Buffer.allocUnsafe(6 * bytes.length);
+  let length = 0;
+  let isInString = false;
+  for (let at = 0; at < bytes.length; at += 1) {
+    const byte = bytes[at] ?? 0;
+    if (isInString && byte < SPACE) {
+      length = out.writeUInt32BE(0x5c753030, length); // \u00
+      out[length++] = HEX.charCodeAt(byte >> 4);
+      out[length++] = HEX.charCodeAt(byte & 0xf);
+      continue;
+    }
+    out[length++] = byte;
+    if (byte === QUOTE) isInString = !isInString;
+    else if (byte === BACKSLASH && isInString)
+      out[length++] = beginsEscape(bytes, at) ? (bytes[++at] ?? 0) : BACKSLASH;
+  }
+  return out.toString('utf8', 0, length);
+}
+
+function beginsEscape(bytes: Buffer, at: number): boolean {
+  if (bytes[at + 1] !== LETTER_U) return ESCAPES.has(bytes[at + 1] ?? 0);
+  for (let digit = at + 2; digit < at + 6; digit += 1) if (Number.isNaN(hexDigit(bytes[digit]))) return false;
+  return true;
+}
+
+/** Truncates a text to `MAX_BYTES`, with an ellipsis at the end. */
+function truncate(text: string): string {
+  const bytes = Buffer.from(text);
+  if (bytes.length <= MAX_BYTES) return text;
+  let end = MAX_BYTES - Buffer.byteLength(ELLIPSIS);
+  // Don't cut inside a UTF-8 character.
+  while (((bytes[end] ?? 0) & 0xc0) === 0x80) end -= 1;
+  return `${bytes.toString('utf8', 0, end)}${ELLIPSIS}`;
+}
