@@ -1,7 +1,5 @@
 import { createECDH, createHash, randomBytes } from 'node:crypto';
 import { request } from 'node:https';
-import { lookup as lookUp } from 'node:dns';
-import { BlockList, isIPv4, type LookupFunction } from 'node:net';
 import ece from 'http_ece';
 import { SignJWT, importJWK } from 'jose';
 import { runView } from '../base/run-view.ts';
@@ -11,6 +9,7 @@ import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { OutsideCommand } from './pipe/submissions.ts';
 import { firstGraphemes } from '../chat/text/letters.ts';
 import type { PushNotice } from '../chat/views/outside-views.ts';
+import { publicLookup } from './public-addresses.ts';
 
 interface PushNoticesParts {
   readonly views: Pick<ChatViews, 'outside' | 'conversations'>;
@@ -33,6 +32,16 @@ const MAX_WAITING = 10_000;
 const KEY_RETRY_MS = 10_000;
 const MAX_CONCURRENT = 8;
 const WARNS_EVERY_MS = 600_000;
+/** The most deferred messages of an account in one conversation. The first and the newest ones are kept. */
+const MAX_DEFERRED_IDS = 100;
+/** How many deferred conversations one poll checks, in rotation, for the end of their pause. */
+const DEFERRED_PER_POLL = 100;
+
+/** The messages of one conversation that would have notified an account during its pause, oldest first. */
+interface Deferred {
+  readonly account: AccountIndex;
+  readonly ids: readonly MessageId[];
+}
 
 /** A pending notification. */
 interface PendingNotification {
@@ -46,14 +55,14 @@ interface PendingNotification {
 }
 
 /**
- * Sends Web Push notifications, which reach users who have no page open. The node that received a message sends them, at most once. If it crashes,
+ * Sends Web Push notifications, which reach users who have no page open. The node that received a message sends them. If it crashes,
  * only the notifications are lost.
  */
 export class PushNotices {
   readonly #parts: PushNoticesParts;
   #waiting: PendingNotification[] = [];
-  /** Deferred notifications of accounts that have paused them. Only the last message of each conversation is kept. */
-  readonly #deferred = new Map<string, PendingNotification>();
+  /** Deferred notifications of accounts that have paused them, by account and conversation. */
+  readonly #deferred = new Map<string, Deferred>();
   #jobs: (() => Promise<void>)[] = [];
   #inFlight = 0;
   #madeKeyMs = Number.NEGATIVE_INFINITY;
@@ -88,32 +97,60 @@ export class PushNotices {
       this.#madeKeyMs = nowMs;
       this.#parts.submit({ kind: 'sign-push', key: newPushKey() });
     }
-    const isDue = ({ dueMs }: PendingNotification): boolean => dueMs <= nowMs;
-    const released = [...this.#deferred].filter(([, it]) => isDue(it));
-    for (const [key] of released) this.#deferred.delete(key);
-    const due = [...this.#waiting.filter(isDue), ...released.map(([, it]) => it)];
-    if (due.length === 0) return;
-    this.#waiting = this.#waiting.filter((it) => !isDue(it));
+    const wallTimeMs = this.#parts.wallTimeMs();
+    const isQuiet = (account: AccountIndex): boolean =>
+      outside.quietUntilMs(account, wallTimeMs) > wallTimeMs;
+    let checksLeft = Math.min(this.#deferred.size, DEFERRED_PER_POLL);
+    for (const [key, deferred] of this.#deferred) {
+      if (checksLeft-- === 0) break;
+      this.#deferred.delete(key);
+      if (isQuiet(deferred.account)) this.#deferred.set(key, deferred);
+      else this.#jobs.push(() => this.#release(deferred));
+    }
+    const due = this.#waiting.filter(({ dueMs }) => dueMs <= nowMs);
+    this.#waiting = this.#waiting.filter(({ dueMs }) => dueMs > nowMs);
     for (const it of due) {
-      const wallTimeMs = this.#parts.wallTimeMs();
-      const quietMs = outside.quietUntilMs(it.account, wallTimeMs) - wallTimeMs;
-      if (quietMs > 0) {
-        this.#defer(it, nowMs + quietMs);
-        continue;
-      }
-      for (const browser of outside.subscriptions(it.account))
-        if (it.browser === null || it.browser === browser.address)
-          this.#jobs.push(() => this.#send(it, browser));
+      if (isQuiet(it.account)) this.#jobs.push(() => this.#defer(it));
+      else this.#queueSends(it);
     }
     this.#runJobs();
   }
 
-  #defer({ account, id }: PendingNotification, dueMs: number): void {
-    const conversation = this.#parts.views.conversations()?.line(account, id)?.conversation;
-    const key = `${account} ${conversation}`;
-    if (conversation === undefined || (this.#deferred.size >= MAX_WAITING && !this.#deferred.has(key)))
+  #queueSends(pending: PendingNotification): void {
+    for (const browser of this.#parts.views.outside()?.subscriptions(pending.account) ?? [])
+      if (pending.browser === null || pending.browser === browser.address)
+        this.#jobs.push(() => this.#send(pending, browser));
+  }
+
+  /** Keeps a message until the pause ends, unless it would cause no notification. */
+  async #defer({ account, id }: PendingNotification): Promise<void> {
+    const notice = await this.#noticeFor(account, id);
+    if (notice === null) return;
+    const key = `${account} ${notice.conversation}`;
+    if (this.#deferred.size >= MAX_WAITING && !this.#deferred.has(key)) return;
+    const ids = [...(this.#deferred.get(key)?.ids ?? []), id].sort((a, b) => a - b);
+    if (ids.length > MAX_DEFERRED_IDS) ids.splice(1, 1);
+    this.#deferred.set(key, { account, ids });
+  }
+
+  /** Sends the newest deferred message that still causes a notification. */
+  async #release({ account, ids }: Deferred): Promise<void> {
+    for (const id of ids.toReversed()) {
+      if ((await this.#noticeFor(account, id)) === null) continue;
+      const dueMs = this.#parts.nowMs();
+      this.#queueSends({ account, id, browser: null, dueMs, untilMs: dueMs + RETRY_WINDOW_MS });
+      this.#runJobs();
       return;
-    this.#deferred.set(key, { account, id, browser: null, dueMs, untilMs: dueMs + RETRY_WINDOW_MS });
+    }
+  }
+
+  async #noticeFor(account: AccountIndex, id: MessageId): Promise<PushNotice | null> {
+    const { views } = this.#parts;
+    const conversations = views.conversations();
+    if (conversations === null) return null;
+    const activityMatch = await runView(conversations.activityMatch(account, id));
+    const outside = views.outside();
+    return outside?.isPushEnabled === true ? outside.noticeFor(account, id, activityMatch) : null;
   }
 
   #enqueue(waiting: PendingNotification): void {
@@ -136,17 +173,14 @@ export class PushNotices {
 
   async #send({ account, id, untilMs }: PendingNotification, browser: Subscription): Promise<void> {
     const { views, sender, submit, nowMs } = this.#parts;
-    const conversations = views.conversations();
-    if (conversations === null) return;
-    const concern = await runView(conversations.activityMatch(account, id));
-    const outside = views.outside();
     // Checked just before sending, because the message may have been read, deleted or muted meanwhile.
-    const notice = outside?.isPushEnabled === true ? outside.noticeFor(account, id, concern) : null;
+    const notice = await this.#noticeFor(account, id);
+    const outside = views.outside();
     if (notice === null || outside === null || outside.key === null) return;
     const { key, contact, services } = outside;
     const sent = await sender.send(browser, notice, { key, contact, services });
+    if ('why' in sent) this.#warn(sent.why);
     if (sent.kind === 'gone') submit({ kind: 'end-push', address: browser.address });
-    else if (sent.kind === 'lost') this.#warn(sent.why);
     else if (sent.kind === 'later' && nowMs() + sent.afterMs <= untilMs)
       this.#enqueue({ account, id, browser: browser.address, dueMs: nowMs() + sent.afterMs, untilMs });
   }
@@ -168,17 +202,18 @@ interface PushRules {
 
 /**
  * The outcome of sending a notification. `sent`: the service has accepted it. `gone`: the subscription has expired. `later`: retry after `afterMs`.
- * `lost`: it was dropped, and `why` is for the log.
+ * `lost`: it was dropped. `why` is for the log.
  */
 export type Sent =
   | { readonly kind: 'sent' | 'gone' }
-  | { readonly kind: 'later'; readonly afterMs: number }
+  | { readonly kind: 'later'; readonly afterMs: number; readonly why?: string }
   | { readonly kind: 'lost'; readonly why: string };
 
 /** How long a service stores a notification for a device that is offline. */
 const TTL_S = 24 * 3_600;
-/** Keeps the payload within the 4,096 bytes that every service accepts, encryption included. */
 const MAX_CHARACTERS = 500;
+/** Every service accepts 4,096 bytes, of which encryption takes 103 (RFC 8291 §4). */
+const MAX_PAYLOAD_BYTES = 3_993;
 const GIVE_CONTACT =
   'Apple takes notices only from who names a real mail address: npx --no conclave people push on --contact ADDRESS';
 const USUAL_PAUSE_MS = 60_000;
@@ -219,8 +254,7 @@ export class PushSender {
     const { origin } = target.url;
     let body: Buffer;
     try {
-      const text = firstGraphemes(notice.text, MAX_CHARACTERS);
-      body = encryptNotice(JSON.stringify({ ...notice, text }), to);
+      body = encryptNotice(payloadOf(notice), to);
     } catch {
       // The browser's key is invalid.
       return { kind: 'gone' };
@@ -243,18 +277,31 @@ export class PushSender {
       if (status !== 429 && status < 500) return { kind: 'lost', why: `${origin} answers ${status}` };
       return this.#pause(origin, retryAfterMs ?? USUAL_PAUSE_MS);
     } catch (error) {
-      this.#pause(origin, SILENT_PAUSE_MS);
-      return { kind: 'lost', why: `${origin} cannot be reached: ${(error as Error).message}` };
+      // If the service did get it, the browser shows only one, because both have the same tag.
+      const why = `${origin} cannot be reached: ${(error as Error).message}`;
+      return { ...this.#pause(origin, SILENT_PAUSE_MS), why };
     }
   }
 
-  #pause(origin: string, askedMs: number): Sent {
+  #pause(origin: string, askedMs: number): Extract<Sent, { kind: 'later' }> {
     const afterMs = Math.min(askedMs, LONGEST_SERVICE_PAUSE_MS);
     if (this.#pauses.size >= MAX_KNOWN) this.#pauses.clear();
     this.#pauses.set(origin, performance.now() + afterMs);
     return { kind: 'later', afterMs };
   }
 }
+
+/** Serializes a notification. Its text is cut between graphemes, so that the whole fits. */
+function payloadOf(notice: PushNotice): string {
+  const start = firstGraphemes(notice.text, MAX_CHARACTERS);
+  let bytesLeft = MAX_PAYLOAD_BYTES - jsonBytes({ ...notice, text: start });
+  const graphemes =
+    bytesLeft < 0 ? Array.from(new Intl.Segmenter().segment(start), (it) => it.segment) : [start];
+  while (bytesLeft < 0 && graphemes.length > 0) bytesLeft += jsonBytes(graphemes.pop()) - '""'.length;
+  return JSON.stringify({ ...notice, text: graphemes.join('') });
+}
+
+const jsonBytes = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
 
 /** One topic per conversation, so that a device that was offline receives only the latest notification of each. */
 const topicOf = ({ account, conversation }: PushNotice): string =>
@@ -341,58 +388,6 @@ function retryAfterMs(header: string | undefined): number | null {
   const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - Date.now();
   return Number.isFinite(ms) ? Math.max(0, ms) : null;
 }
-
-/** IPv4 networks that are not on the public internet (IANA's special-purpose registry). */
-const SPECIAL = [
-  ['0.0.0.0', 8],
-  ['10.0.0.0', 8],
-  ['100.64.0.0', 10],
-  ['127.0.0.0', 8],
-  ['169.254.0.0', 16],
-  ['172.16.0.0', 12],
-  ['192.0.0.0', 24],
-  ['192.0.2.0', 24],
-  ['192.88.99.0', 24],
-  ['192.168.0.0', 16],
-  ['198.18.0.0', 15],
-  ['198.51.100.0', 24],
-  ['203.0.113.0', 24],
-  ['224.0.0.0', 3],
-] as const;
-/** Special-purpose IPv6 networks within the global range 2000::/3. Some of them tunnel to IPv4 addresses. */
-const SPECIAL_6 = [
-  ['2001::', 23],
-  ['2001:db8::', 32],
-  ['2002::', 16],
-  ['3fff::', 20],
-] as const;
-
-const special = new BlockList();
-for (const [network, bits] of SPECIAL) special.addSubnet(network, bits, 'ipv4');
-for (const [network, bits] of SPECIAL_6) special.addSubnet(network, bits, 'ipv6');
-const global = new BlockList();
-global.addSubnet('2000::', 3, 'ipv6');
-
-export const isPublic = (address: string): boolean =>
-  isIPv4(address)
-    ? !special.check(address, 'ipv4')
-    : global.check(address, 'ipv6') && !special.check(address, 'ipv6');
-
-/** A DNS lookup that fails if any address is not public, because a name could point into the private network. */
-const publicLookup: LookupFunction = (hostname, options, found) => {
-  lookUp(hostname, { ...options, all: true }, (error, addresses) => {
-    if (error !== null) {
-      found(error, '', 0);
-      return;
-    }
-    const nonPublic = addresses.find(({ address }) => !isPublic(address));
-    const [first] = addresses;
-    if (nonPublic !== undefined || first === undefined)
-      found(new Error(`${hostname} has the address ${nonPublic?.address}, which is not public`), '', 0);
-    else if (options.all === true) found(null, addresses);
-    else found(null, first.address, first.family);
-  });
-};
 
 /** Encrypts a text that only one browser can read (RFC 8291). Throws if the browser's key is invalid. */
 function encryptNotice(text: string, { key, auth }: { readonly key: string; readonly auth: string }): Buffer {

@@ -188,6 +188,14 @@ describe('a node', () => {
     expect(await pass(1)).toHaveLength(2);
   });
 
+  it('logs that a service is unreachable, and retries', async () => {
+    leaves('bob');
+    answers.push({ kind: 'later', afterMs: 60_000, why: 'no route' });
+    await says('ann', '3|bob|hi');
+    expect(warnings).toEqual(['no route']);
+    expect(await pass(60_000)).toHaveLength(2);
+  });
+
   it('gives up after ten minutes, and says now and then why somebody was not told', async () => {
     leaves('bob');
     answers.push(
@@ -225,6 +233,41 @@ describe('who wants to be notified of nothing for now', () => {
     await says('ann', '3|bob|one', 60_000);
     talk.type('bob', `read|ann|${talk.views.last}`);
     expect(await pass(3_600_000)).toEqual([]);
+  });
+
+  it('gets a mention that is followed by many other messages', async () => {
+    talk.type('ann', 'create|#den');
+    talk.all('bob', 'join|#den', `profile|quiet|${UNTIL}`);
+    await says('ann', '3|#den|@bob the disk is full', 60_000);
+    for (let count = 0; count < 120; count += 1) await says('ann', '3|#den|good night', 1_000);
+    expect(await pass(60_000)).toEqual([]);
+    await pass(3_600_000);
+    // Looking up a room's Activity can take several turns of the event loop.
+    await expect
+      .poll(() => pass(100), { timeout: 30_000 })
+      .toEqual(['bob: ann in #den: @bob the disk is full']);
+  });
+
+  it.each([1, 120])('gets a direct message although %i later ones were deleted', async (later) => {
+    talk.type('bob', `profile|quiet|${UNTIL}`);
+    leaves('bob');
+    await says('ann', '3|bob|call me');
+    for (let count = 0; count < later; count += 1) {
+      await says('ann', '3|bob|oops');
+      talk.type('ann', `delete|${talk.views.last}`);
+    }
+    expect(await pass(3_600_000)).toEqual(['bob: ann in ann: call me']);
+  });
+
+  it.each([
+    [`profile|quiet|${UNTIL}`, 'profile|quiet|'],
+    ['profile|hours|11:00-15:00 UTC', 'profile|hours|'],
+  ])('gets what was deferred as soon as %s is ended early', async (start, end) => {
+    talk.type('bob', start);
+    expect(await says('ann', '3|bob|one', 60_000)).toEqual([]);
+    talk.type('bob', end);
+    expect(await pass(100)).toEqual(['bob: ann in ann: one']);
+    expect(await pass(4 * 3_600_000)).toHaveLength(1);
   });
 
   it('is notified at once after saying so', async () => {

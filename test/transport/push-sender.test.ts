@@ -1,13 +1,8 @@
 import { createPublicKey, verify } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { accountIndex, messageId } from '../../src/chat/ids.ts';
-import {
-  PushSender,
-  isPublic,
-  newPushKey,
-  publicKeyOf,
-  pushTarget,
-} from '../../src/transport/push-notices.ts';
+import { PushSender, newPushKey, publicKeyOf, pushTarget } from '../../src/transport/push-notices.ts';
+import { isPublic } from '../../src/transport/public-addresses.ts';
 import { Browser, PushService } from '../support/push-service.ts';
 
 const RING = { account: 'bob', conversation: 'ann', from: 'ann', id: messageId(17), text: 'Grüße 👍' };
@@ -99,17 +94,33 @@ describe('a notice', () => {
     expect(phone.read(service.notices[1]!.body)).toEqual({ ...RING, text: '' });
   });
 
-  it('is lost where nobody answers, and the next one does not try', async () => {
+  it('is retried if the service is unreachable, and the next one waits without trying', async () => {
     const nobody = service.addressOf('phone');
     const known = rules();
     service.close();
-    expect(await sender.send(to(nobody), RING, known)).toMatchObject({ kind: 'lost' });
-    expect(await sender.send(to(nobody), RING, known)).toMatchObject({ kind: 'later' });
+    expect(await sender.send(to(nobody), RING, known)).toEqual({
+      kind: 'later',
+      afterMs: 60_000,
+      why: expect.stringContaining('cannot be reached'),
+    });
+    expect(await sender.send(to(nobody), RING, known)).toEqual({
+      kind: 'later',
+      afterMs: expect.any(Number),
+    });
   });
 
   it('of a long message fits into what every service takes', async () => {
     await sender.send(to(), { ...RING, text: '👍'.repeat(5_000) }, rules());
     expect(service.notices[0]!.body.length).toBeLessThan(4_096);
+  });
+
+  it.each(['👨‍👩‍👧‍👦', '🇩🇪', '"\u0301\u0301\u0301\u0301'])('is cut by bytes, between two of %s', async (one) => {
+    await sender.send(to(), { ...RING, text: one.repeat(500) }, rules());
+    const { body } = service.notices[0]!;
+    expect(body.length).toBeLessThanOrEqual(4_096);
+    const { text } = phone.read(body) as typeof RING;
+    expect(Buffer.byteLength(text)).toBeGreaterThan(2_000);
+    expect(text.replaceAll(one, '')).toBe('');
   });
 
   it('for a browser whose key is none ends its subscription', async () => {
