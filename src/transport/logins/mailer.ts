@@ -192,10 +192,10 @@ export type Failure = 'final' | 'temporary' | 'in-doubt';
 
 /** Enhanced codes about the recipient's address or mailbox, or about the size or content (RFC 3463). 5.1.7 and 5.1.8 are about the sender. */
 const FINAL_CODE = /^5\.(?:1\.(?![78]$)\d+|2\.\d+|3\.4|6\.\d+)$/;
-/** Postfix rejects an unknown sender with 5.1.0, and Exchange a forbidden one with 5.2.x. */
-const ABOUT_SENDER = /sender|SendAs/i;
+/** Postfix rejects an unknown sender with 5.1.0, Exchange a forbidden one with 5.2.x, and Amazon SES an unverified one after DATA. */
+const ABOUT_SENDER = /sender|SendAs|not verified|not allowed to send|sending (?:paused|suspended)/i;
 /** Exim sends no enhanced codes, so only the text identifies a policy. */
-const ABOUT_POLICY = /relay|auth|sender|helo|ehlo|encrypt|tls|limit|too many|block|listed|prohibit|policy/i;
+const ABOUT_POLICY = /relay|auth|helo|ehlo|encrypt|tls|limit|too many|block|listed|prohibit|policy/i;
 
 export function failureOf(error: Error): Failure {
   const { responseCode = 0, response = error.message, command, code, isTransmitted }: SmtpError = error;
@@ -213,8 +213,6 @@ export function failureOf(error: Error): Failure {
     .join(' ');
   const enhanced = /^\d{3}[ -]#?([45]\.\d{1,3}\.\d{1,3})\b/.exec(reply)?.[1];
   const isFinal =
-    enhanced === undefined
-      ? responseCode >= 550 && !ABOUT_POLICY.test(words)
-      : FINAL_CODE.test(enhanced) && !ABOUT_SENDER.test(words);
-  return isFinal ? 'final' : 'temporary';
+    enhanced === undefined ? responseCode >= 550 && !ABOUT_POLICY.test(words) : FINAL_CODE.test(enhanced);
+  return isFinal && !ABOUT_SENDER.test(words) ? 'final' : 'temporary';
 }

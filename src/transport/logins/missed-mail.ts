@@ -9,7 +9,7 @@ import type { TaskDone } from '../pipe/submissions.ts';
 import { linkless, type Email, type Outcome } from './mail.ts';
 
 export interface MissedParts {
-  readonly views: Pick<ChatViews, 'people' | 'conversations'>;
+  readonly views: Pick<ChatViews, 'people' | 'conversations' | 'outside'>;
   /** Records in the log that the account was emailed, so that no node does it again. */
   readonly recordMailed: (account: AccountIndex, upTo: MessageId, done: TaskDone) => void;
   /** Calls `claim` just before the text leaves this node, and cancels the email if it returns false. */
@@ -94,7 +94,11 @@ export class MissedMail {
       this.#nextRoundMs = nowMs() + ROUND_MS;
       this.#round = people.emailCandidates(wallTimeMs(), (it) => this.#absent.get(it)?.claimedUpTo ?? null);
       const away = new Set(this.#round);
-      for (const account of this.#absent.keys()) if (!away.has(account)) this.#absent.delete(account);
+      for (const [account, { claimedUpTo }] of this.#absent) {
+        // Only this node can retry a reminder that it has claimed, so the claim must outlast a pause.
+        const isPaused = (views.outside()?.quietUntilMs(account, wallTimeMs()) ?? 0) > wallTimeMs();
+        if (!away.has(account) && !(claimedUpTo !== null && isPaused)) this.#absent.delete(account);
+      }
     }
     let taken = 0;
     for (let step = 0; step < STEPS_PER_TURN; step += 1) {

@@ -139,6 +139,11 @@ test.each([
   ['temporary', 'RCPT TO', '530 Log in first'],
   ['temporary', 'DATA', '550 5.4.5 Daily user sending limit exceeded'],
   ['temporary', 'DATA', '554 5.2.252 SendAsDenied'],
+  ['temporary', 'DATA', '554 Message rejected: Email address is not verified.'],
+  ['temporary', 'DATA', '554 5.6.0 The domain is not verified'],
+  ['temporary', 'DATA', '554 Message rejected: Sending paused for this account.'],
+  ['temporary', 'DATA', '550 Domain example.com is not allowed to send'],
+  ['final', 'DATA', '554 Message rejected: Message contains a virus.'],
   ['temporary', 'MAIL FROM', '550 5.1.1 Unknown'],
   ['temporary', 'AUTH PLAIN', '535 5.7.8 Wrong password'],
 ])('a refusal is %s at %s with "%s"', (failure, command, response) => {
