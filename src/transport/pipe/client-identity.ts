@@ -14,17 +14,17 @@ const HEX_DIGITS = 32;
 export const clientKeyOf = (clientId: string): ClientKey =>
   clientKey(createHash('sha256').update(clientId).digest('hex').slice(0, HEX_DIGITS));
 
-/** Returns the stored hash of an invitation code. Case is ignored, because people may type the code in capitals. */
+/** Returns the stored hash of an invitation code. Case and surrounding spaces are ignored, because people type or paste it. */
 export const invitationKeyOf = (code: string): string =>
-  createHash('sha256').update(`invitation ${code.toLowerCase()}`).digest('hex').slice(0, HEX_DIGITS);
+  createHash('sha256').update(`invitation ${code.trim().toLowerCase()}`).digest('hex').slice(0, HEX_DIGITS);
 
 /** Returns the stored hash of a login code. */
 export const loginCodeKeyOf = (code: string): string =>
   createHash('sha256').update(`pass ${code}`).digest('hex').slice(0, HEX_DIGITS);
 
-/** Returns the stored hash of an app password. */
+/** Returns the stored hash of an app password. It has no spaces, so any around it come from pasting. */
 export const appKeyOf = (code: string): string =>
-  createHash('sha256').update(`app ${code}`).digest('hex').slice(0, HEX_DIGITS);
+  createHash('sha256').update(`app ${code.trim()}`).digest('hex').slice(0, HEX_DIGITS);
 
 /** Returns the stored hash of a webhook's code. */
 export const hookKeyOf = (code: string): string =>

@@ -155,11 +155,13 @@ export class PasswordRequests {
   }
 
   /** Checks whether this is the account's password. */
-  *prove(pending: PendingRequest, id: string, password: string | null): Steps<LoginProof> {
+  *prove(pending: PendingRequest, id: string, typed: string | null): Steps<LoginProof> {
     const credential = this.#service.context.views.credentialById(id);
     if (credential === undefined || credential.passwordHash === null) return { kind: 'none' };
-    const found = password === null ? 'wrong' : yield* this.#check(pending, { id, password, credential });
-    return proofOf(credential, found);
+    if (typed === null) return proofOf(credential, 'wrong');
+    // A one-time password has no spaces, so any around it come from pasting.
+    const password = credential.serves === 'once' ? typed.trim() : typed;
+    return proofOf(credential, yield* this.#check(pending, { id, password, credential }));
   }
 
   /** Changes the password. `typed` is `current|new`. Both may contain `|`, so several splits are checked against the current password. */
