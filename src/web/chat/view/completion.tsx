@@ -19,7 +19,8 @@ import { SLASH_COMMANDS } from '../model/slash-commands.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
-import { ALL_ALIASES, groupsIn } from './mentioned.tsx';
+import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
+import { groupsIn } from './mentioned.tsx';
 import { say } from '../words/all.ts';
 
 const MAX_SHOWN = 7;

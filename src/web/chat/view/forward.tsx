@@ -8,7 +8,7 @@ import { findNames, groupInitials, conversationName } from '../model/names.ts';
 import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
 import type { ChatSession } from '../session/chat-session.ts';
 import { Avatar, Dialog, Field } from './elements.tsx';
-import { normalizeAllMentions } from './mentioned.tsx';
+import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
 import { Quote } from './message.tsx';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';

@@ -1,8 +1,9 @@
-/* Handles mentions in the composer: aliases of `@all`, rooms mentioned as groups, and offers to invite mentioned non-members. */
+/* Handles mentions in the composer: rooms mentioned as groups, and offers to invite mentioned non-members. */
 
 import type { JSX } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import { HERE, mentions, namesIn } from '../../../chat/text/links.ts';
+import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
+import { mentions, namesIn } from '../../../chat/text/links.ts';
 import type { Member, Room } from '../../../client/rooms.ts';
 import type { ChatState } from '../model/chat-state.ts';
 import { isRoom, keyOf } from '../model/conversation.ts';
@@ -12,15 +13,6 @@ import type { ChatSession } from '../session/chat-session.ts';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
 import { formatList } from '../words/say.ts';
-
-export const ALL_ALIASES: ReadonlySet<string> = new Set(['here', 'channel', 'everyone']);
-
-/** Replaces `@channel` and `@everyone` with `@all`, the only one that nodes recognize, and `@here` with `HERE`. Code, URLs and accounts with such a name are left unchanged. */
-export const normalizeAllMentions = (text: string, isPerson: (name: string) => boolean): string =>
-  withMentions(text, (name) => {
-    if (!ALL_ALIASES.has(name) || isPerson(name)) return undefined;
-    return name === 'here' ? HERE : '@all';
-  });
 
 /** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
 const MAX_GROUP = 50;
