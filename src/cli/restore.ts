@@ -12,7 +12,7 @@ import {
 } from '../node/backups.ts';
 import { suspendedWarning } from '../chat/state/settings-and-hooks.ts';
 import type { ChatMachine } from '../chat/chat-machine.ts';
-import { overridesOf, valueText } from '../config/shared-settings.ts';
+import { nodeIn, overridesOf, replacedBy, settingsArguments, valueText } from '../config/shared-settings.ts';
 import { valuesOfStored } from '../node/shared-settings.ts';
 import { readIdentity } from '../raft/storage/folder-identity.ts';
 import { NodeDisk } from '../files/node-disk.ts';
@@ -64,7 +64,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   const chat = await readBackup(file);
   const summary = describeChat(chat);
   chat.machine.suspendIntegrations();
-  const kept = mergeSharedSettings(chat.machine, config);
+  const settings = mergeSharedSettings(chat.machine, config, options);
   const outside = chat.machine.outside();
   const undecided = outside === null ? null : suspendedWarning(outside.undecided);
   for (const { path } of localFolders) renameToOld(path);
@@ -75,11 +75,7 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
     `A new cluster is ready to start. It has ${summary}.`,
     ...describeFiles(files),
     ...(undecided === null ? [] : [`It ${undecided}.`]),
-    ...(kept.length === 0
-      ? []
-      : [
-          `It keeps these settings of the backup: ${kept.join(' ')}. To change them, use npx --no conclave settings.`,
-        ]),
+    ...settings,
     ...ACCESS_RIGHTS_REMINDER,
     nextSteps(config, founder),
   );
@@ -95,8 +91,12 @@ export async function restoreCommand(file: string, options: RestoreOptions): Pro
   return EXIT.ok;
 }
 
-/** Lets the file's shared settings win, as in any new cluster. Returns those that only the backup has, as NAME=VALUE. */
-function mergeSharedSettings(machine: ChatMachine, config: ClusterConfig): readonly string[] {
+/** Lets the file's shared settings win, as in any new cluster. Returns the report for the operator. */
+function mergeSharedSettings(
+  machine: ChatMachine,
+  config: ClusterConfig,
+  options: StartOptions,
+): readonly string[] {
   const stored = valuesOfStored(machine.people()?.sharedSettings ?? null);
   if (stored === null) return [];
   const overrides = overridesOf(config, stored);
@@ -105,10 +105,46 @@ function mergeSharedSettings(machine: ChatMachine, config: ClusterConfig): reado
       Object.entries(overrides).map(([name, value]) => [name, value === null ? null : JSON.stringify(value)]),
     ),
   );
-  return Object.entries(stored).flatMap(([name, value]) =>
+  const kept = Object.entries(stored).flatMap(([name, value]) =>
     name in overrides ? [] : `${name}=${valueText(value)}`,
   );
+  return [
+    ...(kept.length === 0
+      ? []
+      : [
+          `It keeps these settings of the backup: ${kept.join(' ')}. To change them, use npx --no conclave settings.`,
+        ]),
+    ...describeReplaced(replacedBy(overrides, stored), config, options),
+  ];
 }
+
+/** Lists the backup's values that the file has replaced, with the command that brings them back. */
+export function describeReplaced(
+  replaced: ReturnType<typeof replacedBy>,
+  config: ClusterConfig,
+  options: StartOptions,
+): readonly string[] {
+  // `conclave settings` refuses a URL for a node that the new cluster lacks.
+  const undo = replaced.flatMap(({ name, before }) =>
+    [null, ...config.nodes.map(({ id }): string => id)].includes(nodeIn(name))
+      ? [[name, before] as const]
+      : [],
+  );
+  if (undo.length === 0) return [];
+  return [
+    `${config.file} has replaced these settings of the backup:`,
+    ...replaced.map(
+      ({ name, before, after }) => `  ${name} is now ${after || 'not set'} (backup: ${before || 'not set'})`,
+    ),
+    "To get the backup's values back, run this once all nodes have started:",
+    `  npx --no conclave ${settingsArguments(undo)}${locationArguments(config, options)}`,
+  ];
+}
+
+/** Returns the `--config` and `--data` arguments that a later command needs to find this cluster. */
+const locationArguments = (config: ClusterConfig, { data }: StartOptions): string =>
+  configArgument(config, process.cwd()) +
+  (data === undefined ? '' : ` --data ${shellPath(config.dataDir, process.cwd())}`);
 
 /** The reminder that is printed after a restore. It omits operator keys and node settings, which are in separate files that a restore does not touch. */
 const ACCESS_RIGHTS_REMINDER = [
@@ -233,12 +269,10 @@ function commandFor(
   node: string,
   rivals: readonly Rival[],
   config: ClusterConfig,
-  { data }: RecoverOptions,
+  options: RecoverOptions,
 ): string {
-  const folder = process.cwd();
   const without = rivals.length === 0 ? '' : ` --without ${rivals.map((rival) => rival.node).join(',')}`;
-  const dataFlag = data === undefined ? '' : ` --data ${shellPath(config.dataDir, folder)}`;
-  return `npx --no conclave recover ${node} --yes${without}${configArgument(config, folder)}${dataFlag}`;
+  return `npx --no conclave recover ${node} --yes${without}${locationArguments(config, options)}`;
 }
 
 function withoutFlagWarning(rivals: readonly Rival[]): readonly string[] {

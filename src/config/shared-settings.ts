@@ -1,7 +1,11 @@
-/* The settings that all nodes must agree on. From version 6 of the chat rules, they are stored in the log, and their keys in the files have no effect. */
+/*
+ * The settings that all nodes must agree on. From version 6 of the chat rules, they are stored in the log,
+ * and their keys in the files matter only to a new or restored cluster.
+ */
 
 import { parse } from 'jsonc-parser';
 import { z } from 'zod';
+import { shellQuote } from '../base/shell-quote.ts';
 import { MAX_SHARED_CHARACTERS } from '../chat/state/settings-and-hooks.ts';
 import { longestFrame, nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';
@@ -133,6 +137,16 @@ export function overridesOf(config: ClusterConfig, stored: SharedValues): Shared
   return { ...resets, ...inFile };
 }
 
+/** Returns the settings whose value `overrides` changes, with both values formatted by `valueText`. */
+export const replacedBy = (
+  overrides: SharedValues,
+  stored: SharedValues,
+): readonly Readonly<Record<'name' | 'before' | 'after', string>>[] =>
+  Object.entries(overrides).flatMap(([name, value]) => {
+    const [before = '', after = ''] = [stored[name], value].map((it) => valueText(it ?? defaultOf(name)));
+    return before === after ? [] : { name, before, after };
+  });
+
 /** A shared setting that a file still has. */
 export interface IgnoredSetting {
   readonly name: string;
@@ -172,12 +186,9 @@ export const ignoredSettingWarning = ({ name, inFile, inForce }: IgnoredSetting,
   `${name} in ${where} has no effect, because the cluster stores this setting (${inForce || 'not set'}). ` +
   `Remove it from the file. To apply its value, run npx --no conclave ${settingsArguments([[name, inFile]])}`;
 
-/** Returns the command-line arguments that set these values. IPv6 addresses are quoted, because a shell would expand their brackets. */
+/** Returns the command-line arguments that set these values. They are quoted for a shell. */
 export const settingsArguments = (values: readonly (readonly [name: string, text: string])[]): string =>
-  [
-    'settings',
-    ...values.map(([name, text]) => (text.includes('[') ? `'${name}=${text}'` : `${name}=${text}`)),
-  ].join(' ');
+  ['settings', ...values.map(([name, text]) => shellQuote(`${name}=${text}`))].join(' ');
 
 /**
  * Builds the response of `/settings` once the log holds the shared settings. They are removed from the node's own, so that a joining node does not

@@ -1,10 +1,13 @@
+import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { parseChanges } from '../../src/cli/settings.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import {
   ignoredIn,
   overridesOf,
+  replacedBy,
   settingError,
+  settingsArguments,
   sharedIn,
   validOnly,
   withShared,
@@ -97,6 +100,27 @@ it('lets the file of a restored cluster override the backup, and keeps the other
     openAccounts: null,
   });
 });
+
+it('lists each value of a backup that the file replaces, including defaults and URLs of single nodes', () => {
+  const stored = { 'n1.publicUrl': 'https://old.example', openAccounts: 'nowhere', 'limits.connections': 5 };
+  const url = 'https://new.example';
+  const file = { openAccounts: 'loopback', limits: { connections: 5 }, strangers: { wrongPasswords: 7 } };
+  expect(replacedBy(overridesOf(configWith(file, url, url), stored), stored)).toEqual([
+    { name: 'n1.publicUrl', before: 'https://old.example', after: '' },
+    { name: 'publicUrl', before: '', after: url },
+    { name: 'openAccounts', before: 'nowhere', after: 'loopback' },
+    { name: 'strangers.wrongPasswords', before: '5', after: '7' },
+  ]);
+});
+
+it.each(['http://[::1]:8001', 'https://a$b.example', "https://a'b.example", 'https://a&b.example'])(
+  'prints a settings command in which a shell leaves %s unchanged',
+  (url) => {
+    expect(settingError('publicUrl', url)).toBeNull();
+    const words = execFileSync('sh', ['-c', `echo ${settingsArguments([['publicUrl', url]])}`]);
+    expect(String(words)).toBe(`settings publicUrl=${url}\n`);
+  },
+);
 
 it('applies only the first move, and no order beyond the limits', () => {
   const talk = new Typed().upgraded();
