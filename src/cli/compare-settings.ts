@@ -2,7 +2,7 @@ import { dialAddress, formatAddress, parseAddress } from '../config/address.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import { KEEP_HISTORY } from '../config/limits-schema.ts';
 import { ADVERTISED } from '../config/load-config.ts';
-import type { IgnoredSetting } from '../config/shared-settings.ts';
+import { valueText, type IgnoredSetting, type SharedValues } from '../config/shared-settings.ts';
 import { joinWithAnd } from '../node/in-words.ts';
 import type { NodeStatus } from '../transport/http/node-status.ts';
 import type { ClusterAnswers } from './query-cluster.ts';
@@ -45,18 +45,54 @@ export function differentSettings(
   });
 }
 
-/** Names the shared settings that files still have with the value in force. Each node warns about those that differ. Pure. */
-export function redundantSettings(all: readonly SettingsReport[]): readonly string[] {
-  const found = all.flatMap(({ of, settings }) =>
-    ((settings as { readonly ignored?: readonly IgnoredSetting[] }).ignored ?? [])
-      .filter(({ inFile, inForce }) => inFile === inForce)
-      .map(({ name }) => ({ of, name })),
+const ignoredOf = ({ settings }: SettingsReport): readonly IgnoredSetting[] =>
+  (settings as { readonly ignored?: readonly IgnoredSetting[] }).ignored ?? [];
+
+/** Returns a phrase such as "publicUrl from the files of n1 and n2"; empty if no key matches. */
+function keysInFiles(all: readonly SettingsReport[], matches: (name: string) => boolean): readonly string[] {
+  const found = all.flatMap((report) =>
+    ignoredOf(report).flatMap(({ name }) => (matches(name) ? { of: report.of, name } : [])),
   );
   if (found.length === 0) return [];
   const names = [...new Set(found.map(({ name }) => name))];
   const nodes = [...new Set(found.map(({ of }) => of))];
+  return [`${joinWithAnd(names)} from the ${nodes.length === 1 ? 'file' : 'files'} of ${joinWithAnd(nodes)}`];
+}
+
+/** Whether any file contradicts the setting. One is enough, because the other nodes may lag. */
+const isOutdated = (name: string, all: readonly SettingsReport[]): boolean =>
+  all.flatMap(ignoredOf).some((it) => it.name === name && it.inFile !== it.inForce);
+
+/** Names the shared settings for which files have other values than the cluster. Pure. */
+export const outdatedSettings = (all: readonly SettingsReport[]): readonly string[] =>
+  keysInFiles(all, (name) => isOutdated(name, all)).map(
+    (keys) =>
+      `Remove ${keys}. The cluster uses other values, and a restore would bring back those in the files`,
+  );
+
+/** Names all shared settings that files still have. Pure. */
+export const redundantSettings = (all: readonly SettingsReport[]): readonly string[] => [
+  ...outdatedSettings(all),
+  ...keysInFiles(all, (name) => !isOutdated(name, all)).map(
+    (keys) =>
+      `You can remove ${keys}. The cluster stores these settings, and npx --no conclave settings changes them`,
+  ),
+];
+
+const sharedOf = ({ settings }: SettingsReport): SharedValues | undefined =>
+  (settings as { readonly shared?: SharedValues }).shared;
+
+/** Lists the settings that an upgrade has moved from the files into the cluster. Pure. */
+export function movedSettings(
+  before: readonly SettingsReport[],
+  after: readonly SettingsReport[],
+): readonly string[] {
+  const moved = Object.entries(after.map(sharedOf).find(Boolean) ?? {});
+  if (before.some(sharedOf) || moved.length === 0) return [];
   return [
-    `You can remove ${joinWithAnd(names)} from the ${nodes.length === 1 ? 'file' : 'files'} of ${joinWithAnd(nodes)}. The cluster stores these settings, and npx --no conclave settings changes them`,
+    'The cluster now stores these settings, and npx --no conclave settings changes them:',
+    ...moved.map(([name, value]) => `  ${name}=${valueText(value)}`),
+    'Remove them from the configuration file on every machine. Otherwise, a restore would undo later changes.',
   ];
 }
 

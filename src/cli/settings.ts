@@ -1,10 +1,21 @@
 import { valueOfText, valueText, withDefaults, type SharedValues } from '../config/shared-settings.ts';
-import type { ClusterOptions } from './query-cluster.ts';
-import { CliError, EXIT, printLines } from './output.ts';
+import { outdatedSettings, settingsOfNodes } from './compare-settings.ts';
+import { queryCluster, type ClusterOptions } from './query-cluster.ts';
+import { CliError, EXIT, printError, printLines } from './output.ts';
 import { sendOrder, readAsOperator, printReply } from './people.ts';
 
 /** `conclave settings`: prints the settings that all nodes share, or changes them. */
 export async function settingsCommand(changes: readonly string[], options: ClusterOptions): Promise<number> {
+  const exitCode = await showOrChange(changes, options);
+  if (exitCode !== EXIT.ok) return exitCode;
+  // The command has succeeded, even if no node responds any more.
+  const cluster = await queryCluster({ ...options, onFault: () => undefined }).catch(() => null);
+  if (cluster !== null)
+    for (const note of outdatedSettings(await settingsOfNodes(cluster, null))) printError(`note: ${note}.`);
+  return exitCode;
+}
+
+async function showOrChange(changes: readonly string[], options: ClusterOptions): Promise<number> {
   if (changes.length > 0)
     return printReply(
       await sendOrder(options, { method: 'POST', path: '/settings', body: parseChanges(changes) }),

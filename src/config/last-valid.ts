@@ -18,7 +18,13 @@ const ABOUT =
   'The last valid settings of this node. It starts with them while its configuration file has an error. Do not edit.';
 
 /** `file` is the configuration that `text` was read from. `folder` is the node's data folder, so that a copied folder is recognized. */
-const Saved = z.object({ file: z.string(), folder: z.string(), text: z.string() });
+const Saved = z.object({
+  file: z.string(),
+  folder: z.string(),
+  text: z.string(),
+  /** The warnings about edits of shared settings, which must outlast a restart. */
+  edits: z.array(z.string()).optional(),
+});
 
 export const savedSettingsFile = (nodeFolder: string): string =>
   join(nodeFolder, NOTES_FOLDER, 'settings.json');
@@ -83,11 +89,12 @@ function newestSaved(file: string, dataDirs: readonly string[], node?: string): 
   return usable.toSorted((a, b) => b.usedAtMs - a.usedAtMs)[0]?.config ?? null;
 }
 
-function readSaved(
+/** Reads what a node saved when it last ran with this file; null if there is nothing valid. */
+export function readSaved(
   file: string,
   dataDir: string,
   node: string,
-): { readonly config: ClusterConfig; readonly usedAtMs: number } | null {
+): { readonly config: ClusterConfig; readonly usedAtMs: number; readonly edits: readonly string[] } | null {
   try {
     const folder = join(dataDir, node);
     const path = savedSettingsFile(folder);
@@ -97,7 +104,7 @@ function readSaved(
     const config = isJoined
       ? resolveJoined(saved.text, saved.file, dataDir)
       : { ...resolveConfig(saved.text, file), dataDir };
-    return { config, usedAtMs: statSync(path).mtimeMs };
+    return { config, usedAtMs: statSync(path).mtimeMs, edits: saved.edits ?? [] };
   } catch {
     return null;
   }

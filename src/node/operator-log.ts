@@ -86,10 +86,10 @@ export class Alarms {
     else this.#raise('restart', problem);
   }
 
-  /** Sets the warnings about keys in the file that have no effect, by the name of the setting. */
+  /** Sets the warnings about edits of the file that have no effect, by the name of the setting. */
   ignored(warnings: ReadonlyMap<string, string>): void {
     for (const name of this.#ignored.filter((it) => !warnings.has(it)))
-      this.#clear(`setting ${name}`, `${name} in the file no longer differs from the cluster's setting`);
+      this.#clear(`setting ${name}`, `${name} in the file no longer differs, or has been superseded`);
     for (const [name, warning] of warnings) this.#raise(`setting ${name}`, warning);
     this.#ignored = [...warnings.keys()];
   }

@@ -5,7 +5,7 @@ import { formatAddress, type Address } from '../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
 import { ENDPOINTS, longestFrame } from '../config/check-cluster.ts';
 import { missingNodeError } from '../config/config-error.ts';
-import { saveSettings, savedSettingsFile } from '../config/last-valid.ts';
+import { readSaved, saveSettings, savedSettingsFile } from '../config/last-valid.ts';
 import { reloadConfig, settingsOf } from '../config/load-config.ts';
 import {
   ignoredIn,
@@ -44,6 +44,12 @@ export class SettingsFile {
   #waiting: readonly WaitingSetting[] = [];
   #written: ClusterConfig;
   #shared: SharedValues | null = null;
+  /** The file as it was when last compared with the shared settings, possibly before a restart. */
+  #compared: ClusterConfig;
+  /** The warnings about shared settings that were edited in the file. */
+  #edits: string[];
+  /** The logged notes about values in the file that `conclave settings` has superseded. */
+  #notes: readonly string[] = [];
   #failures = 0;
   #lastValid: string | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -62,6 +68,9 @@ export class SettingsFile {
     this.#logger = logger;
     this.#alarms = alarms;
     this.#lastValid = config.text;
+    const saved = readSaved(config.file, config.dataDir, self);
+    this.#compared = saved?.config ?? config;
+    this.#edits = [...(saved?.edits ?? [])];
     if (config.fault !== undefined) alarms.file(config.file, `${config.fault} ${USES_LAST_VALID}`);
     // A pipe, such as /dev/stdin, can be read only once.
     const isPipe = statSync(config.file, { throwIfNoEntry: false })?.isFile() === false;
@@ -122,7 +131,7 @@ export class SettingsFile {
     if (this.#timer === undefined || this.#lastValid === undefined) return;
     const folder = nodeDataDir(this.started, this.#self);
     try {
-      saveSettings({ file: this.started.file, folder, text: this.#lastValid });
+      saveSettings({ file: this.started.file, folder, text: this.#lastValid, edits: this.#edits });
       this.#isSaved = true;
     } catch {
       // A full or missing disk has its own alarm. The timer tries again.
@@ -165,14 +174,30 @@ export class SettingsFile {
     if (this.#timer !== undefined) this.#checkRestart();
   }
 
-  /** Warns for as long as the file contradicts a shared setting, and once when a key that is still in force leaves it. */
+  /**
+   * Warns for as long as an edit of the file contradicts a shared setting, and once when a key that is still
+   * in force leaves it. If the cluster's value changed instead, the operator meant it, so that is only
+   * logged.
+   */
   #warnOfIgnored(written: ClusterConfig): void {
+    const shared = this.#shared;
     // No operator writes `joined.json`.
-    const [before = [], current = []] = [this.#written, written].map((config) =>
-      this.#shared === null || config.origin === 'joined' ? [] : ignoredIn(config, this.#shared),
-    );
-    const different = current.filter(({ inFile, inForce }) => inFile !== inForce);
-    this.#alarms.ignored(new Map(different.map((it) => [it.name, ignoredSettingWarning(it, written.file)])));
+    if (shared === null || written.origin === 'joined') return this.#alarms.ignored(new Map());
+    const [before, current] = [ignoredIn(this.#compared, shared), ignoredIn(written, shared)];
+    const [edits, notes] = [new Map<string, string>(), [] as string[]];
+    for (const setting of current.filter(({ inFile, inForce }) => inFile !== inForce)) {
+      const { name, inFile, inForce } = setting;
+      const warning = ignoredSettingWarning(setting, written.file);
+      const isUnchanged = before.some((it) => it.name === name && it.inFile === inFile);
+      const note = `${name} in ${written.file} is outdated, because the cluster stores ${inForce || 'no value'}. Remove it from the file, or a restore will bring it back`;
+      if (!isUnchanged || this.#edits.includes(warning)) edits.set(name, warning);
+      else notes.push(note);
+    }
+    for (const note of notes) if (!this.#notes.includes(note)) this.#logger.warn(note);
+    this.#alarms.ignored(edits);
+    const hadEdits = this.#edits.length > 0;
+    [this.#compared, this.#edits, this.#notes] = [written, [...edits.values()], notes];
+    if (hadEdits || edits.size > 0) this.#save();
     for (const { name, inFile, inForce } of before)
       if (inFile === inForce && current.every((it) => it.name !== name))
         this.#logger.warn(
@@ -193,10 +218,11 @@ export class SettingsFile {
     const logChanges = (): void => {
       for (const change of changes)
         this.#logger.info({ setting: change.key }, describeChange(change, written.file));
+      // This gives no advice to restart, because `#checkRestart` may yet warn against it.
       for (const setting of waiting.filter(isNewlyPending))
         this.#logger.warn(
           { setting: setting.key },
-          `${describeEdit(setting, written.file)}. Restart this node to apply it`,
+          `${describeEdit(setting, written.file)}. This takes effect at the next start`,
         );
     };
     // A change of `log.level` itself is logged at the more verbose of the two levels.

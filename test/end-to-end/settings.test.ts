@@ -171,7 +171,7 @@ describe.runIf(IS_DEEP)('what status says of a file that has changed', () => {
   });
 
   it('is why a node has to be restarted, and what is wrong with the file', async () => {
-    await edit({ timings: { tickMs: 20 } }, 'Restart this node to apply it');
+    await edit({ timings: { tickMs: 20 } }, 'This takes effect at the next start');
     expect((await Command.run(['status'], raised.folder)).stdout).toContain(
       `restart n1: timings.tickMs changed from 10 to 20. On the machine of n1: stop it, then ${BIN} node n1\n`,
     );

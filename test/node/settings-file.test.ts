@@ -114,7 +114,7 @@ describe('what can only change when the node starts', () => {
       { key: 'tls.keyFile', inForce: null, inFile: '"/x/key.pem"' },
       { key: 'n1.https', inForce: null, inFile: '"chat.example.com:8443"' },
     ]);
-    expect(said.filter((line) => line.endsWith('Restart this node to apply it'))).toHaveLength(5);
+    expect(said.filter((line) => line.endsWith('This takes effect at the next start'))).toHaveLength(5);
     expect(settings.inForce).toMatchObject({ timings: { tickMs: 10 }, limits: { lineBytes: 1_024 } });
     write(sound());
     expect(settings.waiting).toEqual([]);

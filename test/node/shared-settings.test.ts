@@ -7,15 +7,19 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { queryCluster } from '../../src/cli/query-cluster.ts';
 import { differentSettings, redundantSettings, settingsOfNodes } from '../../src/cli/compare-settings.ts';
+import { examine } from '../../src/cli/doctor.ts';
 import { sendOrder } from '../../src/cli/people.ts';
 import { findFreePorts } from '../../src/cli/preflight.ts';
 import { parseChanges } from '../../src/cli/settings.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { startNode, type RunningNode } from '../../src/node/start-node.ts';
+import { Command } from '../support/command.ts';
 import { until } from '../support/until.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
+const OUTDATED =
+  'Remove publicUrl from the files of n1, n2 and n3. The cluster uses other values, and a restore would bring back those in the files';
 
 let folder: string;
 let config: string;
@@ -118,9 +122,26 @@ it('applies a change on all nodes without a restart, and reports the files that 
   );
   await allAnswerTo('new.example');
   expect(await answersTo('n2', 'old.example')).toBe(false);
-  expect(await warningsInStatus()).toEqual(
-    IDS.map(() => expect.stringMatching(/^publicUrl in \S+ has no effect.*\(https:\/\/new\.example\)/)),
-  );
+  expect(await warningsInStatus()).toEqual([]);
+  const { toDo, known } = examine({
+    ...(await queryCluster({ config })),
+    config: null,
+    settings: await reports(() => true),
+    nowMs: Date.now(),
+  });
+  expect(toDo.join()).not.toContain('publicUrl');
+  expect(known).toContain(OUTDATED);
+});
+
+it('names the outdated keys on standard error when conclave settings lists or changes settings', async () => {
+  for (const changes of [[], ['publicUrl=https://new.example']]) {
+    const { stdout, stderr } = await until('the cluster answers', async () => {
+      const result = await Command.run(['settings', ...changes], folder);
+      return result.code === 0 && result;
+    });
+    expect(stdout).toContain('https://new.example');
+    expect(stderr).toBe(`note: ${OUTDATED}.\n`);
+  }
 });
 
 it('changes nothing if one of several values is wrong', async () => {
