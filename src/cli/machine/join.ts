@@ -114,7 +114,10 @@ async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
     const cluster = await queryCluster(options, credentials);
     const { healthy, line } = judgeCluster(cluster.answers);
     if (healthy) return cluster;
-    if (performance.now() > givesUpAt) throw new CliError(`the cluster cannot accept a node now (${line}).`);
+    if (performance.now() > givesUpAt)
+      throw new CliError(
+        `the cluster cannot accept a node now (${line}). Start its nodes first. If most have lost their data, run npx --no conclave recover on a machine that still has it.`,
+      );
   }
 }
 

@@ -1,0 +1,30 @@
+/*
+ * Loaded into every process of a test machine. All names under `.localhost` resolve to 127.0.0.1, but a
+ * process can listen only on the name in `TEST_HOST`. `recover`, `restore` and `join` therefore see the other
+ * machines as remote.
+ */
+import dns from 'node:dns';
+import { syncBuiltinESMExports } from 'node:module';
+import { Server } from 'node:net';
+import os from 'node:os';
+
+const own = process.env.TEST_HOST;
+const isMachine = (host) => typeof host === 'string' && host.endsWith('.localhost');
+
+os.hostname = () => own;
+
+for (const resolver of [dns, dns.promises]) {
+  const { lookup } = resolver;
+  resolver.lookup = (host, ...rest) => lookup(isMachine(host) ? '127.0.0.1' : host, ...rest);
+}
+
+const listen = Reflect.get(Server.prototype, 'listen');
+Server.prototype.listen = function (...args) {
+  const host = args[0]?.host;
+  if (!isMachine(host) || host === own) return listen.apply(this, args);
+  const error = Object.assign(new Error(`listen EADDRNOTAVAIL: ${host}`), { code: 'EADDRNOTAVAIL' });
+  process.nextTick(() => this.emit('error', error));
+  return this;
+};
+
+syncBuiltinESMExports();

@@ -1,0 +1,192 @@
+/*
+ * Rehearses the manual's two procedures for lost data. The commands come from its text, so a wrong step fails
+ * here.
+ */
+
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { IS_DEEP } from '../../support/random-runs.ts';
+import { until } from '../../support/until.ts';
+import { Site, type Machine } from './machines.ts';
+import { sectionOf, stepsOf, type Step } from './steps.ts';
+
+const IDS = ['n1', 'n2', 'n3'] as const;
+const RECOVERY = 'trouble.md#most-nodes-have-lost-their-data';
+const RESTORE = 'running.md#restoring-a-backup';
+/** The value in the files, which `conclave settings` then supersedes. */
+const IN_FILES = { strangers: { wrongPasswords: 7 } };
+const SUPERSEDED = 'strangers.wrongPasswords=4';
+
+let site: Site;
+/** The current machines of n1, n2 and n3, which the manual calls 192.0.2.11 to 192.0.2.13. */
+let machines: Machine[];
+
+/**
+ * Copies the files that `conclave init` has created on the first machine, with the commands that it printed.
+ */
+async function copyNewFiles(printed: string, settings?: object): Promise<void> {
+  await site.useFreePorts(machines[0]!, settings);
+  for (const command of printed.match(/scp .*/g) ?? [])
+    await machines[0]!.run(`cd etc/conclave && ${command}`);
+}
+
+const untilStatusSays = (text: string): Promise<true> =>
+  until(`status says ${text}`, async () =>
+    (await machines[2]!.attempt('conclave status')).output.includes(text),
+  );
+
+/** Repeats a command that is harmless to repeat, because a busy machine may be in an election. */
+const untilDone = (command: string): Promise<true> =>
+  until(`${command} succeeds`, async () => (await machines[0]!.attempt(command)).code === 0);
+
+async function asAnn(machine: Machine, command: string): Promise<string> {
+  const client = await machine.connect();
+  try {
+    await client.ask('0|ann123|secret of ann');
+    return (await client.askAll(command)).join('\n');
+  } finally {
+    client.destroy();
+  }
+}
+
+const untilAllHave = (text: string): Promise<unknown> =>
+  Promise.all(
+    machines.map((it) =>
+      until(`${it.host} has "${text}"`, async () => (await asAnn(it, 'history|#lobby')).includes(text)),
+    ),
+  );
+
+async function post(text: string): Promise<void> {
+  await asAnn(machines[0]!, `3|#lobby|${text}`);
+  await untilAllHave(text);
+}
+
+/** Destroys the machines of these nodes, and returns new, empty ones with other addresses. */
+async function replaceMachines(...ids: readonly string[]): Promise<readonly Machine[]> {
+  await Promise.all(machines.filter(({ id }) => ids.includes(id)).map((it) => it.destroy()));
+  machines = machines.map((it) => (ids.includes(it.id) ? site.addMachine(it.id) : it));
+  return machines.filter(({ id }) => ids.includes(id));
+}
+
+/** The situation in which the operator opens the manual. */
+interface Situation {
+  /** The machine at which the operator works, unless a step names others. */
+  readonly here: Machine;
+  /** Matches the steps whose condition does not hold. */
+  readonly skip: RegExp;
+  /** The machines that a step means by "new machine" or "old machine". */
+  readonly others?: readonly Machine[];
+}
+
+/** Follows the steps of a section, and resolves with all that its commands printed. */
+async function follow(link: string, situation: Situation): Promise<string> {
+  let printed = '';
+  for (const step of stepsOf(link).filter(({ prose }) => !situation.skip.test(prose))) {
+    const output = await followStep(step, situation, printed);
+    // Counts and times differ from the manual's example.
+    const shape = (text: string): string => text.replace(/\b\d[\d,]*/g, '0');
+    for (const line of step.output.filter((it) => it !== '…')) expect(shape(output)).toContain(shape(line));
+    printed += output;
+  }
+  return printed;
+}
+
+async function followStep(step: Step, { here, others = [] }: Situation, printed: string): Promise<string> {
+  const { prose, commands } = step;
+  if (/addresses.* into `cluster\.config\.json`/.test(prose))
+    for (const { id, host } of others) here.edit((text) => text.replaceAll(`m${id.at(-1)}.localhost`, host));
+  const quoted = /the command that .* printed, such as `([^`]+)`/.exec(prose)?.[1];
+  if (quoted !== undefined) expect(printed).toContain(`  ${quoted}\n`);
+  const places = /(every|each) machine/.test(prose)
+    ? machines
+    : /[Oo]n (each|the) (new|old) machine/.test(prose)
+      ? others
+      : null;
+  let output = '';
+  for (const machine of places ?? [here])
+    for (const written of commands) {
+      const command = written
+        .replace(/\bn\d\b/g, (id) => (places === null ? id : machine.id))
+        .replace(/192\.0\.2\.1(\d)/g, (_, n: string) => (step.isBorrowed ? here : machines[+n - 1]!).host)
+        .replaceAll('/mnt/backups', site.backups)
+        .replaceAll('/var/lib', join(machine.root, 'var/lib'));
+      const outside = command.replaceAll(site.folder, 'SITE').match(/ \/\S*|\d+(\.\d+){3}/g);
+      expect(outside, 'paths and addresses outside the test').toBeNull();
+      // A dry run exits with 1.
+      output += await machine.run(command, command === 'conclave recover' ? 1 : 0);
+      if (command.startsWith('conclave init')) await copyNewFiles(output);
+    }
+  return output;
+}
+
+/**
+ * Checks that the chat has its data and takes messages, and that every machine has the settings from before
+ * the loss.
+ */
+async function expectWorkingChat(): Promise<void> {
+  const [, verdict = ''] = /It is over\*\* when `conclave status` says `(.+)`/.exec(sectionOf(RECOVERY))!;
+  await untilStatusSays(verdict);
+  await untilAllHave('before the backup');
+  await post('after the repair');
+  for (const machine of machines) expect(await machine.run('conclave settings')).toContain(`${SUPERSEDED}\n`);
+}
+
+describe.runIf(IS_DEEP)('the manual', () => {
+  beforeEach(async () => {
+    site = await Site.open();
+    machines = IDS.map((id) => site.addMachine(id));
+    const first = machines[0]!;
+    await copyNewFiles(await first.run(`conclave init ${machines.map((it) => it.host).join(' ')}`), IN_FILES);
+    await Promise.all(machines.map((it) => it.systemctl(['start', `conclave@${it.id}`])));
+    await untilStatusSays('can lose 1 more');
+    await untilDone(`conclave settings ${SUPERSEDED}`);
+    const client = await first.connect();
+    for (const name of ['ann', 'bob']) await client.ask(`1|${name}|secret of ${name}`);
+    client.destroy();
+    await asAnn(first, 'create|#lobby');
+    await post('before the backup');
+    await untilDone(`conclave backup ${site.backups}/tuesday.backup`);
+    await post('after the backup');
+  });
+
+  afterEach(() => site.close());
+
+  describe('Most nodes have lost their data', () => {
+    it('recovers the chat with two new machines', async () => {
+      const others = await replaceMachines('n1', 'n2');
+      await follow(RECOVERY, { here: machines[2]!, others, skip: /old machine/ });
+      await expectWorkingChat();
+      await untilAllHave('after the backup');
+      expect(existsSync(join(machines[2]!.root, 'var/lib/conclave/n3.old-1'))).toBe(true);
+    });
+
+    it('recovers the chat on two old machines with empty disks', async () => {
+      const others = machines.slice(0, 2);
+      for (const machine of others) {
+        await machine.systemctl(['stop', `conclave@${machine.id}`]);
+        rmSync(join(machine.root, 'var/lib/conclave', machine.id), { recursive: true });
+      }
+      for (const machine of others) await machine.systemctl(['start', `conclave@${machine.id}`]);
+      await follow(RECOVERY, { here: machines[2]!, others, skip: /new machine/ });
+      await expectWorkingChat();
+      await untilAllHave('after the backup');
+    });
+  });
+
+  describe('Restoring a backup', () => {
+    it('restores the chat on the running machines, and brings back a setting that their files replaced', async () => {
+      const printed = await follow(RESTORE, { here: machines[0]!, skip: /If the machines are new/ });
+      expect(printed).toContain('strangers.wrongPasswords is now 7 (backup: 4)');
+      await expectWorkingChat();
+      expect(await asAnn(machines[1]!, 'history|#lobby')).not.toContain('after the backup');
+    });
+
+    it('restores the chat on three new machines', async () => {
+      await replaceMachines(...IDS);
+      const skip = /If the cluster still runs|that has data|If `restore` replaced/;
+      expect(await follow(RESTORE, { here: machines[0]!, skip })).not.toContain('(backup: ');
+      await expectWorkingChat();
+    });
+  });
+});
