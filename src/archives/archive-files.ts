@@ -6,6 +6,7 @@ import type { Entry, ZipFile } from 'yauzl';
 import yauzl from 'yauzl';
 import { visibleText } from '../chat/text/visible-text.ts';
 import { ArchiveError, type ArchiveNotes } from './archive.ts';
+import { decodeUtf8, utf8Chunks } from './encodings.ts';
 
 /**
  * Read-only access to the files of an export, which is a zip, an unpacked folder or a single file. Names are only lookup keys, so an export cannot
@@ -227,35 +228,41 @@ export function otherSpellings(name: string): readonly string[] {
     );
 }
 
-/** Reads a whole file. @throws {ArchiveError} if it has more than `maxBytes` bytes. */
+/** Reads a whole file. @throws {TooLargeError} above `maxBytes`, or {ArchiveError} for a wrong encoding. */
 export async function readText(files: ArchiveFiles, name: string, maxBytes: number): Promise<string> {
   const size = files.sizeOf(name) ?? 0;
   if (size > maxBytes) throw new TooLargeError(size, maxBytes);
   const parts: Uint8Array[] = [];
   let bytes = 0;
-  for await (const part of await files.open(name)) {
-    bytes += (part as Uint8Array).length;
+  for await (const part of utf8Chunks(await files.open(name), name)) {
+    bytes += part.length;
     if (bytes > maxBytes) throw new TooLargeError(bytes, maxBytes);
-    parts.push(part as Uint8Array);
+    parts.push(part);
   }
-  return withoutBom(Buffer.concat(parts, bytes).toString());
+  return decodeUtf8(Buffer.concat(parts, bytes), name);
 }
 
-/** Parses a JSON file. If it cannot be read, records the problem in `notes` and returns null. */
-export async function readJson(
+/**
+ * Parses a file with a JSON list. If it cannot be read, records the problem in `notes` and returns no items.
+ * @throws {ArchiveError} for a wrong encoding.
+ */
+export async function readList(
   files: ArchiveFiles,
   name: string,
   maxBytes: number,
   notes: ArchiveNotes,
-): Promise<unknown> {
+): Promise<readonly unknown[]> {
   try {
     const text = await readText(files, name, maxBytes);
-    return text.trim() === '' ? null : JSON.parse(text);
+    // Programs in Go write an empty list as null.
+    const list: unknown = text.trim() === '' ? '' : (JSON.parse(text) ?? []);
+    if (Array.isArray(list)) return list;
+    notes.addMalformed(name, list === '' ? 'is empty' : 'is not a JSON list');
   } catch (error) {
-    const reason = error instanceof SyntaxError ? 'is not valid JSON' : (error as Error).message;
-    notes.addMalformed(name, reason);
-    return null;
+    if (error instanceof ArchiveError) throw error;
+    notes.addMalformed(name, error instanceof SyntaxError ? 'is not valid JSON' : (error as Error).message);
   }
+  return [];
 }
 
 const MEGABYTE = 2 ** 20;
@@ -270,9 +277,6 @@ export class TooLargeError extends Error {
   }
 }
 
-/** Removes the byte order mark that some editors write. */
-const withoutBom = (text: string): string => (text.startsWith('\ufeff') ? text.slice(1) : text);
-
 /** Yields the lines of a file. For a line of more than `maxBytes` bytes, it yields an error instead. */
 export async function* linesOf(
   files: ArchiveFiles,
@@ -281,9 +285,13 @@ export async function* linesOf(
 ): AsyncGenerator<string | TooLargeError> {
   let parts: Uint8Array[] = [];
   let bytes = 0;
+  let lineNumber = 0;
   const take = (): string | TooLargeError => {
+    lineNumber += 1;
     const line =
-      bytes > maxBytes ? new TooLargeError(bytes, maxBytes) : Buffer.concat(parts, bytes).toString();
+      bytes > maxBytes
+        ? new TooLargeError(bytes, maxBytes)
+        : decodeUtf8(Buffer.concat(parts, bytes), `${name}, line ${lineNumber}`);
     parts = [];
     bytes = 0;
     return line;
@@ -293,16 +301,12 @@ export async function* linesOf(
     if (bytes > maxBytes) parts = [];
     else if (part.length > 0) parts.push(part);
   };
-  let isFirst = true;
-  for await (const chunk of await files.open(name)) {
-    const piece = chunk as Buffer;
+  for await (const piece of utf8Chunks(await files.open(name), name)) {
     let from = 0;
     for (let end = piece.indexOf(10); end !== -1; end = piece.indexOf(10, from)) {
       hold(piece.subarray(from, end));
       from = end + 1;
-      const line = take();
-      yield isFirst && typeof line === 'string' ? withoutBom(line) : line;
-      isFirst = false;
+      yield take();
     }
     hold(piece.subarray(from));
   }

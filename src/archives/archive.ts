@@ -84,6 +84,8 @@ export interface ArchiveLine {
   readonly isPinned: boolean;
   /** Set for a reply that stays in its thread. */
   readonly isComment?: true;
+  /** The time of its thread's first message, if the export lacks that. An earlier import may have had it. */
+  readonly missingRootMs?: number;
 }
 
 /** Receives the lines of an export, in any order. */
@@ -112,6 +114,8 @@ export interface Archive {
   /** Replacement IDs for people whose own ID belonged to somebody else in an earlier import. */
   readonly storedIds?: ReadonlyMap<string, string>;
   readonly people: readonly ArchivePerson[];
+  /** The names of people who appear only in messages, by ID. They get no account. */
+  readonly unlistedNames?: ReadonlyMap<string, string>;
   readonly rooms: readonly ArchiveRoom[];
   /** The malformed and unsupported content found so far. */
   readonly notes: ArchiveNotes;
@@ -150,7 +154,7 @@ export function linesOfMessage({
   return lines.map((line, at) => (at === 0 ? line : { ...line, reactions: [], isPinned: false }));
 }
 
-/** Adds the lines of a message, the first as a reply to line `replyTo`. @returns the number of the first line; -1 if there are none. */
+/** Adds a message's lines as replies to line `replyTo`. @returns the number of the first; -1 if none. */
 export function addMessage(
   into: LineSink,
   room: number,
@@ -160,7 +164,7 @@ export function addMessage(
   const [first, ...others] = lines;
   if (first === undefined) return -1;
   const number = into.add(room, first, replyTo);
-  for (const line of others) into.add(room, line, -1);
+  for (const line of others) into.add(room, line, replyTo);
   return number;
 }
 
@@ -220,23 +224,6 @@ export const textsOf = (value: unknown): readonly string[] =>
 /** The limit for a message's text. More would fill dozens of lines. */
 export const MAX_CHARACTERS = 100_000;
 
-const CODE = /```[^]*?```|`[^`\n]+`/g;
-
-/** Rewrites a text with `inCode` for code spans and blocks, and with `plain` for the rest. */
-export function rewriteAroundCode(
-  text: string,
-  plain: (part: string) => string,
-  inCode: (code: string) => string = (code) => code,
-): string {
-  let written = '';
-  let from = 0;
-  for (const { 0: code, index } of text.matchAll(CODE)) {
-    written += plain(text.slice(from, index)) + inCode(code);
-    from = index + code.length;
-  }
-  return written + plain(text.slice(from));
-}
-
 /** The maximum text of a line, in bytes. It leaves space for the other fields. */
 const MAX_TEXT_BYTES = 8_000;
 
@@ -259,8 +246,8 @@ export function* splitText(text: string): Generator<string> {
   yield rest;
 }
 
-/** Control characters that some programs leave in their messages. */
-const CONTROL_CHARACTERS = /(?![\n\t])\p{Cc}/gu;
+/** Control characters and terminal color codes, which some programs leave in their messages. */
+const CONTROL_CHARACTERS = /(?![\n\t])\p{Cc}(?:(?<!\r)\[[\d;]{0,30}m)?/gu;
 
 const encoder = new TextEncoder();
 const lineBuffer = new Uint8Array(MAX_TEXT_BYTES);

@@ -29,6 +29,8 @@ export function mattermostFile(files: ArchiveFiles): string | null {
   return named ?? (names.length === 1 ? (names[0] ?? null) : null);
 }
 
+const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') + 1);
+
 /** The generator name that `conclave export` writes in the first record. */
 export const GENERATOR = 'conclave';
 /** The domain of placeholder addresses. Mattermost requires an email address for each person. */
@@ -40,6 +42,10 @@ type RecordHandler = (kind: string, record: Fields, lineNumber: number) => void;
 /** Opens a Mattermost export and reads its people and rooms. @param maxBytes the maximum size of a record. */
 export async function openMattermost(files: ArchiveFiles, name: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
+  const folder = folderOf(name);
+  for (const other of files.names)
+    if (other !== name && /\.jsonl$/i.test(other) && folderOf(other) === folder)
+      notes.addMalformed(other, 'is another export: import it separately, or join the files');
   const records = new Records(files, name, maxBytes, notes);
   const directory = new DirectoryBuilder();
   await records.each((kind, record) => directory.addRecord(kind, record), 'lists');
@@ -59,7 +65,6 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
     rooms,
     notes,
     async readLines(into, names) {
-      const folder = name.slice(0, name.lastIndexOf('/') + 1);
       const reader = new PostReader(files, { people, isOurs, folder }, notes, into, names);
       await records.each((kind, record, lineNumber) => {
         if (kind !== 'post' && kind !== 'direct_post') return;

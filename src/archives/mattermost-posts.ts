@@ -1,4 +1,5 @@
 import { emojiOf } from '../chat/text/letters.ts';
+import { splitProse } from '../chat/text/links.ts';
 import { slackText } from '../transport/http/slack-text.ts';
 import {
   MAX_CHARACTERS,
@@ -7,7 +8,6 @@ import {
   linesOfMessage,
   listOf,
   splitText,
-  rewriteAroundCode,
   textOf,
   textsOf,
   type ArchiveFile,
@@ -21,6 +21,7 @@ import {
 } from './archive.ts';
 import type { ArchiveFiles } from './archive-files.ts';
 import { emojiByName } from './emoji-names.ts';
+import { proseTest } from './markdown-prose.ts';
 
 /* The posts of a Mattermost bulk export. */
 
@@ -34,12 +35,16 @@ interface PostSource {
 }
 
 const MENTION_OR_EMOJI =
-  /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
+  /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~/])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
 
-/** Converts the user mentions, channel mentions and emoji codes in a Mattermost text. */
-const convertMattermostText = (text: string, names: Names, team: string): string =>
-  rewriteAroundCode(text, (part) =>
-    part.replace(MENTION_OR_EMOJI, (all: string, person = '', room?: string, emoji?: string) => {
+/** Converts the mentions and emoji codes in a Mattermost text, except in code and URLs. */
+function convertMattermostText(text: string, names: Names, team: string): string {
+  let isProse: ((index: number) => boolean) | undefined;
+  return text.replace(
+    MENTION_OR_EMOJI,
+    (all: string, person = '', room: string | undefined, emoji: string | undefined, index: number) => {
+      isProse ??= proseTest(text);
+      if (!isProse(index)) return all;
       if (emoji !== undefined) return emojiByName(emoji) ?? all;
       if (room !== undefined) {
         const newName = names.room(`${team}/${room}`.toLowerCase());
@@ -48,22 +53,35 @@ const convertMattermostText = (text: string, names: Names, team: string): string
       const [name, end] = splitMention(person);
       const mentioned = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
       return mentioned === undefined ? all : `@${mentioned}${end}`;
-    }),
+    },
   );
+}
 
 /** Converts a text from `conclave export`. Only mentions of people who get another name are changed. */
-const convertConclaveText = (text: string, names: Names): string =>
-  text.replace(MENTION_OR_EMOJI, (all: string, person = '') => {
+function convertConclaveText(text: string, names: Names): string {
+  const rename = (all: string, person = ''): string => {
     const [name, end] = splitMention(person);
     const newName = name === '' ? undefined : names.person(name.toLowerCase());
     return newName === undefined || newName.toLowerCase() === name.toLowerCase() ? all : `@${newName}${end}`;
-  });
+  };
+  return splitProse(text)
+    .map((part, at) => (at % 2 === 0 ? part.replace(MENTION_OR_EMOJI, rename) : part))
+    .join('');
+}
+
+const MAY_HAVE_CODE = /`|~~~|^(?: {4}|\t)/m;
+
+/** Converters leave Slack's markup in attachments. It is converted unless the text has code. */
+const convertAttachedText = (text: string): string =>
+  MAY_HAVE_CODE.test(text) ? text : slackText({ text }, MAX_CHARACTERS);
 
 /** Splits a mention into the name and trailing punctuation, so `ann.` becomes `ann` and `.`. */
 function splitMention(person: string): readonly [name: string, end: string] {
   const name = person.replace(/[._-]+$/, '');
   return [name, person.slice(name.length)];
 }
+
+const timeOf = (post: Fields): number => Math.floor(Number(post['create_at'])) || 0;
 
 const START_OF_TIME_MS = Date.UTC(1990, 0);
 /** Rejects five-digit years, which occur because some programs write nanoseconds. */
@@ -85,26 +103,25 @@ export class PostReader {
     this.#names = names;
   }
 
-  /** Adds a post and its replies. */
+  /** Adds a post and its replies. If the post is skipped, its oldest reply starts the thread. */
   addPost(room: number, post: Fields, where: string): void {
     /** Maps message numbers in the source chat to line numbers, because a reply may refer to another reply. */
     const known = new Map<unknown, number>();
     const team = textOf(post['team']);
-    const first = this.#add(room, post, team, where, -1);
-    known.set(this.#conclaveProps(post)['number'], first);
-    for (const [at, it] of listOf(post['replies']).entries()) {
-      const reply = fieldsOf(it);
-      const replyTo = known.get(this.#conclaveProps(reply)['answers'] ?? null) ?? first;
-      known.set(
-        this.#conclaveProps(reply)['number'],
-        this.#add(room, reply, team, `${where}, reply ${at + 1}`, replyTo),
-      );
+    let first = this.#add(room, post, team, where, -1);
+    const replies = listOf(post['replies']).map((it, at) => ({ reply: fieldsOf(it), at }));
+    if (first === -1) replies.sort((a, b) => timeOf(a.reply) - timeOf(b.reply));
+    for (const { reply, at } of replies) {
+      const { number, answers = null } = this.#conclaveProps(reply);
+      const line = this.#add(room, reply, team, `${where}, reply ${at + 1}`, known.get(answers) ?? first);
+      if (line !== -1) known.set(number, line);
+      if (first === -1) first = line;
     }
   }
 
   /** @returns the number of the post's first line; -1 if it has none. */
   #add(room: number, post: Fields, team: string, where: string, replyTo: number): number {
-    const atMs = Math.floor(Number(post['create_at']));
+    const atMs = timeOf(post);
     if (!(atMs > 0 && atMs < END_OF_TIME_MS)) {
       this.#notes.addMalformed(where, 'has no time');
       return -1;
@@ -114,12 +131,12 @@ export class PostReader {
       return -1;
     }
     if (textOf(post['type']).startsWith('system_') || Number(post['delete_at'] ?? 0) > 0) return -1;
-    const lines = this.#linesOf(post, team, atMs);
+    const lines = this.#linesOf(post, team, atMs, replyTo !== -1);
     if (lines.length === 0) this.#notes.addMalformed(where, 'is empty');
     return addMessage(this.#sink, room, lines, replyTo);
   }
 
-  #linesOf(post: Fields, team: string, atMs: number): readonly ArchiveLine[] {
+  #linesOf(post: Fields, team: string, atMs: number, isReply: boolean): readonly ArchiveLine[] {
     const props = fieldsOf(post['props']);
     const user = textOf(post['user']).toLowerCase();
     const person = this.#source.people.get(user);
@@ -135,6 +152,7 @@ export class PostReader {
     const files = listOf(post['attachments']).flatMap((it) => this.#fileAt(textOf(fieldsOf(it)['path'])));
     const texts = [...splitText(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');
     if (texts.length === 0 && files.length === 0) return [];
+    const isComment = this.#source.isOurs ? this.#conclaveProps(post)['comment'] === true : isReply;
     return linesOfMessage({
       atMs,
       by: isHook ? '' : user,
@@ -145,14 +163,17 @@ export class PostReader {
       files,
       reactions: reactionsIn(post, this.#conclaveProps(post), this.#notes),
       isPinned: post['is_pinned'] === true || this.#conclaveProps(post)['pinned'] === true,
-      ...(this.#conclaveProps(post)['comment'] === true && { isComment: true }),
+      ...(isComment && { isComment }),
     });
   }
 
   #textOf(post: Fields, props: Fields, team: string): string {
     const message = textOf(post['message']).slice(0, MAX_CHARACTERS);
+    if (message !== textOf(post['message']))
+      this.#notes.addUnsupported(`ends of messages above ${MAX_CHARACTERS.toLocaleString('en')} characters`);
     if (this.#source.isOurs) return convertConclaveText(message, this.#names);
-    const attached = slackText({ attachments: props['attachments'] }, MAX_CHARACTERS);
+    const context = { convert: convertAttachedText };
+    const attached = slackText({ attachments: props['attachments'] }, MAX_CHARACTERS, context);
     const both = [message, attached].filter((it) => it !== '').join('\n');
     const text = convertMattermostText(both, this.#names, team);
     return post['type'] === 'me' ? `/me ${text.replace(/^\*([^]*)\*$/, '$1')}` : text;

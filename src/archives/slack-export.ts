@@ -13,7 +13,7 @@ import {
   type ArchiveTeam,
   type Fields,
 } from './archive.ts';
-import { otherSpellings, readJson, type ArchiveFiles } from './archive-files.ts';
+import { otherSpellings, readList, type ArchiveFiles } from './archive-files.ts';
 import { HIDDEN_USER_ID, SlackMessages, convertSlackText, type RoomDays } from './slack-messages.ts';
 import { UserClassifier, adminsAmong, hasFlag, isGuest, teamOf } from './slack-people.ts';
 
@@ -60,9 +60,7 @@ interface SlackRoom extends ArchiveRoom, Pick<RoomDays, 'pinned'> {
 export async function openSlack(files: ArchiveFiles, root: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
   const list = async (name: string): Promise<readonly Fields[]> =>
-    files.sizeOf(name) === undefined
-      ? []
-      : listOf(await readJson(files, name, maxBytes, notes)).map(fieldsOf);
+    files.sizeOf(name) === undefined ? [] : (await readList(files, name, maxBytes, notes)).map(fieldsOf);
 
   // Read the users of the top folder and of each Enterprise Grid workspace.
   const [topUsers, orgUsers] = [await list(`${root}users.json`), await list(`${root}org_users.json`)];
@@ -118,6 +116,7 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
     origin: `slack ${classifier.team || firstRoom}`,
     couldHaveOrigin: (origin) => origins.has(origin),
     people: [...people.values()],
+    unlistedNames: await messages.learnNames([...days.values()].flat()),
     rooms: [...rooms.values()],
     notes,
     async readLines(into, names) {

@@ -1,49 +1,49 @@
+import { breakAfterFences } from '../chat/text/slack-fences.ts';
 import { BOLD, isObject, referenceIn, asText, slackText, unescaped } from '../transport/http/slack-text.ts';
 import {
+  ArchiveNotes,
   MAX_CHARACTERS,
   addMessage,
   fieldsOf,
   linesOfMessage,
   listOf,
+  nameOf,
   splitText,
-  rewriteAroundCode,
   textOf,
   textsOf,
   type ArchiveFile,
   type ArchiveLine,
-  type ArchiveNotes,
   type ArchivePerson,
   type ArchiveReaction,
   type Fields,
   type LineSink,
   type Names,
 } from './archive.ts';
-import { readJson, type ArchiveFiles } from './archive-files.ts';
+import { readList, type ArchiveFiles } from './archive-files.ts';
 import { emojiByName } from './emoji-names.ts';
 import { SLACKBOT } from './slack-people.ts';
 
 /* The messages of a Slack export: a folder for each room, with a file for each day. */
 
 const LINK = /<([^<>\n]{1,8000})>/g;
+const CODE = /```[^]*?```|`[^`\n]+`/;
+/** Slack puts URLs into angle brackets, but bots and converters may not. */
+const BARE_URL = /https?:\/\/[^\s<>`]*[^\s<>`*~]/;
+const VERBATIM = new RegExp(`(${CODE.source})|${LINK.source}|${BARE_URL.source}`, 'gi');
+/** A mention with the user's name, as in older exports. */
+const NAMED_MENTION = /<@(\w{1,30})\|@?([^<>\n]{1,100})>/g;
 const STRUCK = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
 const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
 
-/** Converts Slack's markup: `*bold*` becomes `**bold**`, `<https://…|words>` becomes `[words](https://…)`, and IDs become names. */
-export const convertSlackText = (text: string, names: Names): string =>
-  rewriteAroundCode(
-    text,
-    (part) => convertMarkup(part, names),
+/**
+ * Converts Slack's markup: `*bold*` becomes `**bold**`, `<https://…|words>` becomes `[words](https://…)`, and
+ * IDs become names. NUL stands in for code and links meanwhile, because they may contain markup characters.
+ */
+export function convertSlackText(text: string, names: Names): string {
+  const parts: string[] = [];
+  const masked = text.replaceAll('\0', '').replace(VERBATIM, (all, code?: string, link?: string) => {
     // Slack encodes links and a few characters even inside code.
-    (code) => unescaped(code.replace(LINK, linkInCode)),
-  );
-
-const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
-
-/** Converts markup outside code. Links are replaced by NUL placeholders during the conversion, because a URL may contain markup characters. */
-function convertMarkup(text: string, names: Names): string {
-  const links: string[] = [];
-  const masked = text.replaceAll('\0', '').replace(LINK, (_, inside: string) => {
-    links.push(linkOf(inside, names));
+    parts.push(link === undefined ? unescaped(code?.replace(LINK, linkInCode) ?? all) : linkOf(link, names));
     return '\0';
   });
   const plain = unescaped(
@@ -53,8 +53,10 @@ function convertMarkup(text: string, names: Names): string {
       .replace(EMOJI, (all, name: string) => emojiByName(name) ?? all),
   );
   let next = 0;
-  return plain.replaceAll('\0', () => links[next++] ?? '');
+  return breakAfterFences(plain.replaceAll('\0', () => parts[next++] ?? ''));
 }
+
+const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
 
 function linkOf(inside: string, names: Names): string {
   const { kind, target, words } = referenceIn(inside);
@@ -77,6 +79,8 @@ export interface RoomDays {
 /** The subtypes of Slack's system messages, which are not imported. Conclave has its own event lines. */
 const SYSTEM_SUBTYPES =
   /^(?:channel_|group_|im_|mpim_|bot_(?:add|remove|enable|disable)|(?:un)?pinned_item|app_conversation|joiner_notification|reminder_(?:add|delete)|sh_room_|huddle_|tombstone$)/;
+/** The subtypes of replies that were also sent to the channel. */
+const BROADCAST_SUBTYPES = /^(?:thread|reply)_broadcast$/;
 /** How many small files are read ahead. */
 const READ_AHEAD_FILES = 8;
 const SMALL_BYTES = 262_144;
@@ -92,6 +96,7 @@ export class SlackMessages {
   readonly #notes: ArchiveNotes;
   /** The paths of the files inside the export, by ID. Some export tools include them. */
   readonly #attached = new Map<string, string>();
+  readonly #unlistedNames = new Map<string, string>();
 
   constructor(
     files: ArchiveFiles,
@@ -111,14 +116,31 @@ export class SlackMessages {
     }
   }
 
+  /** Reads all day files for the names of users whom the export does not list. Returns them by ID. */
+  async learnNames(days: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    const learn = (id: string, name: string): void => {
+      const isKnown = id === '' || this.#people.has(id) || this.#unlistedNames.has(id);
+      if (!isKnown && name !== '') this.#unlistedNames.set(id, name);
+    };
+    // `readRoom` reports the malformed files.
+    for await (const { content } of this.#read(days, new ArchiveNotes()))
+      for (const message of content.map(fieldsOf)) {
+        learn(textOf(message['user']), profileName(message));
+        for (const [, id = '', name = ''] of textOf(message['text']).matchAll(NAMED_MENTION)) learn(id, name);
+      }
+    return this.#unlistedNames;
+  }
+
   async readRoom(roomIndex: number, room: RoomDays, into: LineSink, names: Names): Promise<void> {
     /** The line numbers of thread roots by timestamp, and of files by ID. */
     const parents = new Map<string, number>();
+    /** The threads whose root is not imported, by timestamp. Their first reply takes its place. */
+    const rootless = new Set<string>();
     let seen = new Set<string>();
-    for await (const { day, content } of this.#read(room.days)) {
+    for await (const { day, content } of this.#read(room.days, this.#notes)) {
       const seenBefore = seen;
       seen = new Set();
-      for (const { message, time, position } of this.#sorted(listOf(content), day)) {
+      for (const { message, time, position } of this.#sorted(content, day)) {
         const file = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
         // Some exports repeat messages, and some have timestamps in whole seconds.
         const key = `${time} ${textOf(message['user'])} ${file} ${textOf(message['text'])}`;
@@ -130,24 +152,46 @@ export class SlackMessages {
         const commentedLine = message['subtype'] === 'file_comment' ? parents.get(file) : undefined;
         const ownContent = commentedLine === undefined ? message : { ...message, file: undefined, files: [] };
         const lines = this.#linesOf(ownContent, time, room, names, `${day}, message ${position}`);
-        const replyTo = commentedLine ?? (thread === time ? -1 : (parents.get(thread) ?? -1));
-        const first = addMessage(into, roomIndex, lines, replyTo);
+        const isReply = thread !== '' && thread !== time;
+        if (isReply && !parents.has(thread)) rootless.add(thread);
+        const inThread: Partial<ArchiveLine> = {
+          ...(isReply && !BROADCAST_SUBTYPES.test(textOf(message['subtype'])) && { isComment: true }),
+          ...(rootless.has(thread) && { missingRootMs: millisecondsOf(thread) }),
+        };
+        const replyTo = commentedLine ?? (isReply ? parents.get(thread) : undefined) ?? -1;
+        const first = addMessage(
+          into,
+          roomIndex,
+          lines.map((line) => ({ ...line, ...inThread })),
+          replyTo,
+        );
         if (first === -1) continue;
-        if (thread === time) parents.set(time, first);
+        if (thread === time || (isReply && !parents.has(thread))) parents.set(thread, first);
         if (file !== '' && commentedLine === undefined) parents.set(file, first);
       }
     }
   }
 
   /** Reads small files ahead, because an export has around ten thousand, and each takes several disk round trips. */
-  async *#read(days: readonly string[]): AsyncGenerator<{ readonly day: string; readonly content: unknown }> {
-    const pendingReads: Promise<unknown>[] = [];
+  async *#read(
+    days: readonly string[],
+    notes: ArchiveNotes,
+  ): AsyncGenerator<{ readonly day: string; readonly content: readonly unknown[] }> {
+    const pendingReads: Promise<readonly unknown[]>[] = [];
     let next = 0;
     const isSmall = (at: number): boolean => (this.#files.sizeOf(days[at] ?? '') ?? 0) < SMALL_BYTES;
     for (const [at, day] of days.entries()) {
-      for (; next < days.length && next < at + READ_AHEAD_FILES && (next === at || isSmall(next)); next += 1)
-        pendingReads.push(readJson(this.#files, days[next] ?? '', this.#maxBytes, this.#notes));
-      yield { day, content: await pendingReads.shift() };
+      for (
+        ;
+        next < days.length && next < at + READ_AHEAD_FILES && (next === at || isSmall(next));
+        next += 1
+      ) {
+        const read = readList(this.#files, days[next] ?? '', this.#maxBytes, notes);
+        // A failure is thrown when its turn comes, and must not count as unhandled before.
+        read.catch(() => undefined);
+        pendingReads.push(read);
+      }
+      yield { day, content: (await pendingReads.shift()) ?? [] };
     }
   }
 
@@ -176,8 +220,11 @@ export class SlackMessages {
     const { type, subtype, hidden } = message;
     // Until 2018, a message about a file was stored as a comment.
     const user = message['user'] ?? fieldsOf(message['comment'])['user'];
-    if ((type !== undefined && type !== 'message') || SYSTEM_SUBTYPES.test(textOf(subtype))) return [];
-    if (hidden === true || user === HIDDEN_USER_ID) return [];
+    if (SYSTEM_SUBTYPES.test(textOf(subtype)) || hidden === true || user === HIDDEN_USER_ID) return [];
+    if (type !== undefined && type !== 'message') {
+      this.#notes.addUnsupported('records that are not messages');
+      return [];
+    }
     if (subtype === 'message_changed' || subtype === 'message_deleted') {
       this.#notes.addUnsupported('records of edits and deletions');
       return [];
@@ -199,9 +246,11 @@ export class SlackMessages {
     const isApp = textOf(message['bot_id']) !== '' && person === undefined;
     const isBot = subtype === 'bot_message' || user === SLACKBOT || person?.standing === 'bot' || isApp;
     return linesOfMessage({
-      atMs: Math.floor(Number(time) * 1_000),
+      atMs: millisecondsOf(time),
       by: isBot ? '' : textOf(user),
-      from: isBot ? botName(message, person) : (person?.name ?? authorOf(message)),
+      from: isBot
+        ? botName(message, person)
+        : (person?.name ?? (profileName(message) || textOf(user) || 'somebody')),
       kind: isBot ? 'notice' : isObject(message['edited']) ? 'edited' : 'text',
       fileKind: isBot ? 'notice' : 'text',
       texts,
@@ -254,6 +303,8 @@ export class SlackMessages {
   }
 }
 
+const millisecondsOf = (timestamp: string): number => Math.floor(Number(timestamp) * 1_000) || 0;
+
 /** The text that the author typed. Until 2018, Slack wrapped it in a sentence about the file. */
 function typedText({ text, subtype, comment, file, files }: Fields): string {
   const whole = textOf(text);
@@ -280,9 +331,8 @@ function botName(message: Fields, person: ArchivePerson | undefined): string {
   return textOf(message['username']) || textOf(profile['name']) || person?.name || fallback;
 }
 
-/** The author's name from the message itself. It is the only source if the export lists no people. */
-function authorOf(message: Fields): string {
-  const profile = fieldsOf(message['user_profile']);
-  const names = [profile['name'], profile['display_name'], profile['real_name'], message['user']];
-  return names.map(textOf).find((it) => it !== '') ?? 'somebody';
+/** The author's name from the message itself. Empty if it has none. */
+function profileName(message: Fields): string {
+  const { name, display_name: displayName, real_name: realName } = fieldsOf(message['user_profile']);
+  return nameOf(name) || nameOf(displayName) || nameOf(realName);
 }

@@ -121,9 +121,11 @@ export class LineStore implements LineSink {
   add(room: number, line: ArchiveLine, replyTo: number): number {
     const number = this.#count;
     if (number === this.#rooms.length) this.#grow();
-    const { atMs, by, from, kind, text, reactions, file, isPinned, isComment } = line;
+    const { atMs, by, from, kind, text, reactions, file, isPinned, isComment, missingRootMs = 0 } = line;
     const flags = [isPinned ? 1 : 0, isComment === true ? 1 : 0];
-    const bytes = Buffer.from(JSON.stringify([by, from, kind, text, reactions, file, ...flags]));
+    const bytes = Buffer.from(
+      JSON.stringify([by, from, kind, text, reactions, file, ...flags, missingRootMs]),
+    );
     this.#rooms[number] = room;
     this.#times[number] = atMs;
     this.#parents[number] = replyTo + 1;
@@ -198,7 +200,7 @@ export class LineStore implements LineSink {
   /** The line at this position in the sorted order. */
   lineAt(position: number): SortedLine {
     const number = this.#order[position] ?? 0;
-    const [by, from, kind, text, reactions, file, isPinned, isComment] = JSON.parse(
+    const [by, from, kind, text, reactions, file, isPinned, isComment, missingRootMs] = JSON.parse(
       this.#bytesAt(this.#starts[number] ?? 0, this.#sizes[number] ?? 0).toString(),
     ) as [
       string,
@@ -209,6 +211,7 @@ export class LineStore implements LineSink {
       ArchiveLine['file'],
       0 | 1,
       0 | 1,
+      number,
     ];
     const atMs = this.#times[number] ?? 0;
     const parent = this.#parents[number] ?? 0;
@@ -223,6 +226,7 @@ export class LineStore implements LineSink {
       file,
       isPinned: isPinned === 1,
       ...(isComment === 1 && { isComment: true }),
+      ...(missingRootMs > 0 && { missingRootMs }),
       // With skewed clocks, a reply can be older than its parent.
       replyToMs: replyToMs < atMs ? replyToMs : 0,
     };

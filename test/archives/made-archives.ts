@@ -114,3 +114,21 @@ export const slackWith = (changes: Contents = {}): Contents => ({
   ],
   ...changes,
 });
+
+/** The text of a Mattermost bulk export in which ann has written these posts in `docs`. */
+export const mattermostText = (...posts: readonly object[]): string =>
+  [
+    { type: 'version', version: 1 },
+    { type: 'channel', channel: { team: 'crew', name: 'docs', type: 'O' } },
+    { type: 'user', user: { username: 'ann', teams: [{ name: 'crew', channels: [{ name: 'docs' }] }] } },
+    ...posts.map((post) => ({
+      type: 'post',
+      post: { team: 'crew', channel: 'docs', user: 'ann', create_at: 1_600_000_000_000, ...post },
+    })),
+  ]
+    .map((it) => JSON.stringify(it))
+    .join('\n');
+
+export const mattermostWith = (...posts: readonly object[]): Contents => ({
+  'import.jsonl': mattermostText(...posts),
+});

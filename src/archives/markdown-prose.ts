@@ -1,0 +1,53 @@
+import { codeIn } from '../chat/text/links.ts';
+
+/*
+ * Tells prose from code and URLs in a Markdown text. It knows more forms than Conclave's own markup. In doubt
+ * it chooses code, because an unconverted `:tada:` does less harm than a rewritten command.
+ */
+
+/** Quote markers, indentation and a list marker, then a fence. Backticks closed on their line are a span. */
+const OPENING_FENCE = /^([\s>]*(?:(?:[-*+]|\d+[.)]) +)?)(`{3,}(?![^`]*`)|~{3,})/;
+const CLOSING_TILDES = /^([\s>]*)(~+)\s*$/;
+const MAX_FENCE_INDENT = 3;
+const QUOTE_MARKERS = /^(?: {0,3}> ?)+/;
+const INDENTED = /^(?: {4}| {0,3}\t)/;
+const LIST_ITEM = /^\s*(?:[-*+]|\d+[.)])\s/;
+/** A code span. It can continue on the next line, but not in the next paragraph. */
+const SPAN = /(?<!`)(`{1,2})(?!`)(?:[^\n]|\n(?!\n))*?(?<!`)\1(?!`)/g;
+/** A URL with any scheme or none, or the target of a link, from its first unmistakable characters. */
+const URL_REST = /(?::\/\/|\bwww\.|\bmailto:|\]\(|\w\.[a-z]{2,24}\/)[^\s`]*/gi;
+
+/** Returns a test for whether the character at an index of the text is outside code and URLs. */
+export function proseTest(text: string): (index: number) => boolean {
+  const rest = blankCodeBlocks(text);
+  const isVerbatim = new Uint8Array(text.length);
+  for (const { start, end } of codeIn(rest)) isVerbatim.fill(1, start, end);
+  for (const { 0: match, index } of [...rest.matchAll(SPAN), ...rest.matchAll(URL_REST)])
+    isVerbatim.fill(1, index, index + match.length);
+  return (index) => rest[index] !== '\n' && isVerbatim[index] === 0;
+}
+
+/** Replaces each character of fenced and indented code by a line break. An unclosed fence runs to the end. */
+function blankCodeBlocks(text: string): string {
+  let opening: RegExpExecArray | null = null;
+  let isInList = false;
+  const isCode = (line: string): boolean => {
+    if (opening !== null) {
+      if (closesFence(line, opening)) opening = null;
+      return true;
+    }
+    const content = line.replace(QUOTE_MARKERS, '');
+    const [isIndented, isItem] = [INDENTED.test(content), LIST_ITEM.test(content)];
+    if (!isIndented && content.trim() !== '') isInList = isItem;
+    opening = isIndented && !isInList ? null : OPENING_FENCE.exec(line);
+    return opening !== null || (isIndented && !(isInList && isItem));
+  };
+  return text.replaceAll(/[^\n]+/g, (line) => (isCode(line) ? '\n'.repeat(line.length) : line));
+}
+
+/** Backticks may end a line of code. Tildes need their own line, because compilers underline with them. */
+function closesFence(line: string, [, prefix = '', fence = '']: RegExpExecArray): boolean {
+  if (fence.startsWith('`')) return line.trimEnd().endsWith(fence);
+  const [, indent = '', tildes = ''] = CLOSING_TILDES.exec(line) ?? [];
+  return tildes.length >= fence.length && indent.length <= prefix.length + MAX_FENCE_INDENT;
+}
