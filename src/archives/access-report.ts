@@ -3,6 +3,7 @@ import type { AccessReview, Exposure, StaleAccount } from './access.ts';
 import type { Archive, ArchivePerson } from './archive.ts';
 import type { Gap } from './earlier-import.ts';
 import { NOTHING_LOST, lostRightsReport, type LostRights } from './lost-rights.ts';
+import type { NewMembers } from './new-members.ts';
 import type { Plan } from './plan.ts';
 import { counted, dayOf, section, truncatedList, type Commands } from './report.ts';
 
@@ -14,6 +15,7 @@ export interface Differences {
   readonly gaps: readonly Gap[];
   /** The rights that the import revokes. `review` describes the cluster after that. */
   readonly lost?: LostRights;
+  readonly newMembers?: readonly NewMembers[];
   /** The people who joined each room that allows more than the export, by room origin. Includes those who have left again. */
   readonly joined: ReadonlyMap<string, readonly string[]>;
 }
@@ -32,6 +34,7 @@ export function accessReport(
       ...sharedMail(plan, commands),
     ]),
     ...section('revokes', lostRightsReport(differences?.lost ?? NOTHING_LOST, archive.format)),
+    ...section('members', memberLines(differences?.newMembers ?? [], archive)),
     ...section('fix access', differences === null ? [] : accessFixes(archive, differences, commands)),
     ...section('appends', appended(differences?.gaps ?? [])),
     ...section('cannot add', cannotAdd(differences?.gaps ?? [], commands)),
@@ -103,6 +106,16 @@ function sharedMail({ people }: Plan, { cluster }: Commands): readonly string[] 
     `No email address is stored for people who share theirs with another account: ${truncatedList(names)}`,
     `After the import, set one with: ${cluster('people address NAME ADDRESS')}`,
   ];
+}
+
+function memberLines(newMembers: readonly NewMembers[], { format }: Archive): readonly string[] {
+  const lines = newMembers.map(({ room, people, isAdded }) => {
+    const title = isAdded ? `Add to ${room.name}` : `Members of ${room.name} in ${format}, but not here`;
+    return `${title}: ${people.map(({ name }) => name).join(', ')}`;
+  });
+  return newMembers.every(({ isAdded }) => isAdded)
+    ? lines
+    : [...lines, "Those who are not here may have left. The room's owner can invite them."];
 }
 
 const STALE_ACCOUNT_TEXT: Readonly<Record<StaleAccount['standing'], string>> = {

@@ -60,6 +60,20 @@ export function withReusedNames(
   return { ...archive, storedIds };
 }
 
+/** Imported times can run ahead by this much, because messages of one millisecond get consecutive times. */
+const SAME_TIME_MS = 60_000;
+
+/** Whether an earlier import had newer messages than this export, whose members may then be outdated. */
+export const endsBeforeEarlierImport = (
+  { origin }: Archive,
+  { lastMs }: Pick<Survey, 'lastMs'>,
+  { rooms }: ImportFacts,
+): boolean =>
+  rooms.some(
+    (it) =>
+      it.origin.startsWith(`${origin} `) && Math.max(it.broughtMs, it.lateMs ?? 0) > lastMs + SAME_TIME_MS,
+  );
+
 /** Messages of the export that cannot be added to an imported conversation in their original order. */
 export interface Gap {
   /** Empty for a direct conversation. */

@@ -1,6 +1,6 @@
 import { accountName } from '../chat/text/visible-text.ts';
 import type { ImportFacts, KnownRoom } from '../chat/views/export-views.ts';
-import type { Archive, ArchiveFile, ArchiveRoom } from './archive.ts';
+import { ArchiveError, type Archive, type ArchiveFile, type ArchiveRoom } from './archive.ts';
 import type { SortedLine, LineRange, Survey } from './survey.ts';
 import {
   BatchBuilder,
@@ -11,11 +11,14 @@ import {
   type UploadedFile,
 } from './batch.ts';
 import { isLeaking, reviewAccess } from './access.ts';
+import type { ReadClusterLines } from './earlier-import.ts';
+import { findNewMembers, type NewMembers } from './new-members.ts';
 import {
   authorName,
   authorNames,
   hasNoLocalPosts,
   appendLateAfter,
+  namedPeople,
   originOf,
   topicOf,
   type Plan,
@@ -43,6 +46,7 @@ export interface ImportTarget {
     onProgress: (people: number) => void,
   ): Promise<void>;
   importBatch(batch: Batch): Promise<BatchResult>;
+  readonly linesOf: ReadClusterLines;
   /** Returns null if the file no longer exists. */
   upload(file: ArchiveFile, account: number): Promise<UploadedFile | null>;
 }
@@ -62,6 +66,8 @@ export interface ImportResult {
   /** The number of private rooms skipped because no member has an account. */
   readonly desertedRooms: number;
   readonly missingFiles: number;
+  /** The people who should have become members of a room, but did not. */
+  readonly unaddedMembers: readonly { readonly room: string; readonly names: readonly string[] }[];
 }
 
 /** How many conversations are imported concurrently. */
@@ -100,6 +106,10 @@ interface RoomProgress {
   readonly isLate: boolean;
   readonly displayName: string;
   readonly hasComments: boolean;
+  /** The accounts that this run tried to make members. */
+  addedAccounts: readonly number[];
+  /** The times of the lines of earlier imports. They are fetched only if a reply lacks its root. */
+  earlierTimes?: ReadonlySet<number>;
 }
 
 /** Imports an export into a cluster. It can be interrupted at any time and run again, without importing anything twice. */
@@ -147,18 +157,30 @@ export class ImportRun {
       if (account !== undefined) this.#accounts.set(person.id, account);
     }
     const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
-    this.#authorNames = authorNames(this.#archive.people.filter(({ id }) => !this.#accounts.has(id)));
+    this.#authorNames = authorNames(namedPeople(this.#archive).filter(({ id }) => !this.#accounts.has(id)));
     this.#rooms = this.#plan.rooms.map((room, at) => this.#progressOf(room, at, roomsByOrigin, facts));
     // Nothing is imported into a room that people without access in the export can read.
-    const { exposures } = reviewAccess(this.#archive, this.#plan, facts);
-    const exposed = new Set(exposures.filter(isLeaking).map(({ room }) => room.origin));
+    const review = reviewAccess(this.#archive, this.#plan, facts);
+    const exposed = new Set(review.exposures.filter(isLeaking).map(({ room }) => room.origin));
     for (const progress of this.#rooms) if (exposed.has(progress.origin)) progress.state = 'exposed';
-    await this.#addNewcomers(newcomers);
+    await this.#addNewMembers(
+      newcomers,
+      findNewMembers(this.#archive, this.#survey, this.#plan, facts, review),
+    );
+    // Without an account, a person's messages would belong to nobody, and that cannot be corrected.
+    const [refused] = newcomers.filter(({ source }) => !this.#accounts.has(source.id));
+    if (refused !== undefined)
+      throw new ArchiveError(
+        `no messages were imported, because no account could be created for ${refused.name}. Raise the limit "accounts" as a dry run shows, or if the name was just taken, run the command again.`,
+      );
     await this.#importAll(excessLines(this.#survey.lines.size, this.#archive.origin, facts));
     // Add members only after all rooms are complete.
     for (const progress of this.#rooms)
-      if (progress.needsSetup)
-        await this.#send(progress, new BatchBuilder(progress).build(this.#roomSetupOf(progress)));
+      if (progress.needsSetup) {
+        const setup = this.#roomSetupOf(progress);
+        progress.addedAccounts = setup.members.map(({ account }) => account);
+        await this.#send(progress, new BatchBuilder(progress).build(setup));
+      }
     return {
       lines: this.#lines,
       alreadyImported: this.#alreadyImported,
@@ -170,6 +192,7 @@ export class ImportRun {
       ),
       desertedRooms: this.#rooms.filter(({ state }) => state === 'deserted').length,
       missingFiles: this.#missingFiles,
+      unaddedMembers: unaddedMembers(this.#rooms, await this.#target.facts()),
     };
   }
 
@@ -216,6 +239,7 @@ export class ImportRun {
       needsSetup:
         form !== 'pair' && !isDeserted && existing?.isComing !== false && (form === 'room' || lines > 0),
       authors: new Set(),
+      addedAccounts: [],
     };
   }
 
@@ -235,17 +259,24 @@ export class ImportRun {
     };
   }
 
-  /** Adds the people who are new in this export to the rooms of an earlier import. */
-  async #addNewcomers(newcomers: readonly PlannedPerson[]): Promise<void> {
+  /** Adds people who are new in this export, or in a private channel, to the rooms of an earlier import. */
+  async #addNewMembers(newcomers: readonly PlannedPerson[], found: readonly NewMembers[]): Promise<void> {
     const newcomerIds = new Set(newcomers.map(({ source }) => source.id));
+    const joiners = new Map(
+      found.filter((it) => it.isAdded).map(({ room, people }) => [room.origin, people]),
+    );
     for (const progress of this.#rooms) {
-      const newMembers = [...progress.members].filter(([, id]) => newcomerIds.has(id));
-      if (progress.finishedRoom !== null && newMembers.length > 0)
-        await addMembers(
-          this.#target,
-          progress.finishedRoom,
-          newMembers.map(([account]) => withRank(progress, account)),
-        );
+      const joined = new Set(joiners.get(progress.origin)?.map(({ account }) => account));
+      const added = [...progress.members].filter(
+        ([account, id]) => newcomerIds.has(id) || joined.has(account),
+      );
+      if (progress.finishedRoom === null || added.length === 0) continue;
+      progress.addedAccounts = added.map(([account]) => account);
+      await addMembers(
+        this.#target,
+        progress.finishedRoom,
+        progress.addedAccounts.map((account) => withRank(progress, account)),
+      );
     }
   }
 
@@ -290,7 +321,7 @@ export class ImportRun {
       else if (progress.state !== 'appendable') progress.state = 'skipped-for-posts';
       else if (progress.linesOverRoomLimit >= 0 || at < firstFitting) this.#skippedForSpace += 1;
       else {
-        const line = lines.lineAt(at);
+        const line = await this.#withEarlierRoot(lines.lineAt(at), progress);
         const author = this.#authorOf(line);
         if (author.account !== 0 && this.#plan.admitted.has(line.by)) progress.authors.add(author.account);
         batch.add(line, author, await this.#fileOf(line, progress.planned.source), this.#reactionsTo(line));
@@ -298,6 +329,14 @@ export class ImportRun {
       }
     }
     if (batch.size > 0) await send();
+  }
+
+  /** Links a reply to its thread's first message, if only an earlier import had that. */
+  async #withEarlierRoot(line: SortedLine, progress: RoomProgress): Promise<SortedLine> {
+    const { missingRootMs: rootMs = Infinity } = line;
+    if (rootMs > progress.lastMs) return line;
+    progress.earlierTimes ??= new Set((await this.#target.linesOf(progress.origin))?.times);
+    return progress.earlierTimes.has(rootMs) ? { ...line, replyToMs: rootMs } : line;
   }
 
   async #send(progress: RoomProgress, batch: Batch): Promise<void> {
@@ -382,6 +421,19 @@ const withRank = ({ planned, members }: RoomProgress, account: number): RoomSetu
   account,
   rank: planned.source.ranks.get(members.get(account) ?? '') ?? 'member',
 });
+
+/** Finds the accounts that did not become members. The cluster skips them silently, as in a full room. */
+function unaddedMembers(rooms: readonly RoomProgress[], facts: ImportFacts): ImportResult['unaddedMembers'] {
+  const known = new Map(facts.rooms.map((room) => [room.origin, room]));
+  const accountNames = new Map(facts.people.map(({ account, name }) => [account, name]));
+  return rooms.flatMap(({ origin, addedAccounts }) => {
+    const room = known.get(origin);
+    if (room?.access === undefined) return [];
+    const members = new Set(room.access.members);
+    const names = addedAccounts.flatMap((it) => (members.has(it) ? [] : (accountNames.get(it) ?? [])));
+    return names.length === 0 ? [] : [{ room: room.name, names }];
+  });
+}
 
 /** Adds members to an imported room that is in use. The room keeps its settings. */
 export async function addMembers(

@@ -3,7 +3,7 @@ import type { RoomEvent } from '../chat/text/room-events.ts';
 import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/views/export-views.ts';
 import { reviewAccess } from './access.ts';
 import type { Archive } from './archive.ts';
-import type { ReadClusterLines } from './earlier-import.ts';
+import { endsBeforeEarlierImport, type ReadClusterLines } from './earlier-import.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 import { counted, truncatedList } from './report.ts';
 import type { Survey } from './survey.ts';
@@ -52,7 +52,7 @@ export interface RightsTarget {
 /** Decides what to revoke. It revokes nothing if the export is older than an earlier one, or deactivates most people. */
 export async function findLostRights(
   archive: Archive,
-  { lastMs }: Pick<Survey, 'lastMs'>,
+  survey: Pick<Survey, 'lastMs'>,
   plan: Plan,
   facts: ImportFacts,
   readClusterLines: ReadClusterLines,
@@ -90,10 +90,7 @@ export async function findLostRights(
 
   const banned = review.accounts.filter(({ standing }) => standing === 'left').map(({ name }) => name);
   if (rooms.length + banned.length === 0) return NOTHING_LOST;
-  const hasNewerImport = facts.rooms.some(
-    (it) => isFromThisExport(it) && Math.max(it.broughtMs, it.lateMs ?? 0) > lastMs + SAME_TIME_MS,
-  );
-  if (hasNewerImport)
+  if (endsBeforeEarlierImport(archive, survey, facts))
     return { ...NOTHING_LOST, doubt: 'This export ends before an earlier one, so no access is taken away.' };
   const activeAccounts = facts.people.filter((it) => isFromThisExport(it) && it.isBanned !== true).length;
   if (2 * banned.length > activeAccounts)
@@ -103,9 +100,6 @@ export async function findLostRights(
     };
   return { rooms, banned };
 }
-
-/** The tolerance for comparing times. Messages of the same millisecond get consecutive times on import, so imported times can run ahead. */
-const SAME_TIME_MS = 60_000;
 
 const isUnarchiving = ({ kind }: RoomEvent): boolean => kind === 'writes-all' || kind === 'writes-operators';
 

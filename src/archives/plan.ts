@@ -1,5 +1,5 @@
 import { accountName, displayNameFault } from '../chat/text/visible-text.ts';
-import { mailKey } from '../chat/state/people.ts';
+import { idOfName, mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/export-views.ts';
 import type { Archive, ArchivePerson, ArchiveRoom, Names } from './archive.ts';
 
@@ -83,7 +83,7 @@ export const originOf = (
  * never links a person to an existing account.
  */
 export function planFor(
-  archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'rooms'>,
+  archive: Pick<Archive, 'origin' | 'storedIds' | 'people' | 'unlistedNames' | 'rooms'>,
   facts: Pick<ImportFacts, 'people' | 'rooms' | 'takesUpdates'>,
   choices: Choices,
 ): Plan {
@@ -105,7 +105,7 @@ export function planFor(
   const taken = new Set([...facts.people, ...people].map(({ name }) => name.toLowerCase()));
   // People without an account are mentioned too, and must not be mistaken for an account with their name.
   const personNames = new Map([
-    ...archive.people.map(({ id, name }): [string, string] => [
+    ...namedPeople(archive).map(({ id, name }): [string, string] => [
       id,
       taken.has(name.toLowerCase()) ? `${name}~` : name,
     ]),
@@ -197,8 +197,14 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     this.#originPrefix = `${from} `;
     this.#byName = new Map(known.map((it) => [it.name.toLowerCase(), it]));
     this.#byOrigin = new Map(known.filter(({ origin }) => origin !== '').map((it) => [it.origin, it]));
-    this.#taken = new Set(this.#byName.keys());
     this.#prefix = prefix;
+    this.#taken = new Set(known.flatMap(({ name }) => this.#keysOf(name)));
+  }
+
+  /** The keys that a name occupies. The names and IDs of accounts share one namespace. */
+  #keysOf(name: string): readonly string[] {
+    const key = name.toLowerCase();
+    return this.#prefix === '' ? [key, idOfName(key)] : [key];
   }
 
   findByOrigin(origin: string): Known | undefined {
@@ -218,11 +224,11 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
     let tries = 0;
     const isTaken = (it: string): boolean => {
       tries += 1;
-      return this.#taken.has(`${this.#prefix}${it}`.toLowerCase());
+      return this.#keysOf(`${this.#prefix}${it}`).some((one) => this.#taken.has(one));
     };
     const name = accountName(wanted, isTaken, firstSuffix);
     if (tries > 1) this.#nextSuffixes.set(key, firstSuffix + tries - 1);
-    this.#taken.add(`${this.#prefix}${name}`.toLowerCase());
+    for (const it of this.#keysOf(`${this.#prefix}${name}`)) this.#taken.add(it);
     return `${this.#prefix}${name}`;
   }
 
@@ -372,11 +378,19 @@ const MAX_AUTHOR = 31;
 export const authorName = (...wanted: readonly string[]): string =>
   `${accountName([...wanted, 'somebody'], () => false).slice(0, MAX_AUTHOR)}~`;
 
+type NamedPerson = Pick<ArchivePerson, 'id' | 'name'> & Partial<ArchivePerson>;
+
+/** The people whom the export lists, then those who appear only in its messages. */
+export const namedPeople = (archive: Pick<Archive, 'people' | 'unlistedNames'>): readonly NamedPerson[] => [
+  ...archive.people,
+  ...Array.from(archive.unlistedNames ?? [], ([id, name]) => ({ id, name })),
+];
+
 /** Unique author names for people without an account, by their ID in the export. */
-export function authorNames(people: readonly ArchivePerson[]): ReadonlyMap<string, string> {
+export function authorNames(people: readonly NamedPerson[]): ReadonlyMap<string, string> {
   const names = new NamesInUse([], '', '');
   return new Map(
-    people.map(({ id, name, mail, displayName }) => {
+    people.map(({ id, name, mail = '', displayName = '' }) => {
       // Leaves space for a number.
       const wanted = authorName(name, mail.split('@')[0] ?? '', displayName)
         .slice(0, -1)

@@ -54,7 +54,7 @@ export function reportOn(
     '',
     ...section('new', [importedContent(archive, survey)]),
     ...section('needs', diskSpace(survey)),
-    ...section('changes', conversions(archive, survey, plan)),
+    ...section('changes', conversions(archive, survey, plan, facts)),
     ...lossSections(archive, survey, plan),
     ...section(
       'over the limit',
@@ -68,6 +68,7 @@ export function reportOn(
 export const lossSections = (archive: Archive, survey: Survey, plan: Plan): readonly string[] => [
   ...section('not imported', unsupportedContent(archive, survey, plan)),
   ...section('unreadable', malformedRecords(archive)),
+  ...section('empty', emptyRooms(survey, plan)),
 ];
 
 export function section(title: string, sentences: readonly string[]): readonly string[] {
@@ -112,7 +113,12 @@ function diskSpace({ lines, textBytes, fileBytes }: Survey): readonly string[] {
   return bytes < NOTABLE_BYTES ? [] : [`up to ${fileSizeText(bytes)} of disk space on each node`];
 }
 
-function conversions({ format, people }: Archive, { replies }: Survey, plan: Plan): readonly string[] {
+function conversions(
+  { people }: Archive,
+  { replies }: Survey,
+  plan: Plan,
+  facts: ImportFacts | null,
+): readonly string[] {
   const groups = plan.rooms.filter(({ form, status }) => form === 'talk' && status === 'new').length;
   const planned = new Set(plan.people.map(({ source }) => source.id));
   const left = people.filter(({ id, standing }) => standing === 'left' && !planned.has(id)).length;
@@ -123,7 +129,9 @@ function conversions({ format, people }: Archive, { replies }: Survey, plan: Pla
       : [`${visibleText(source.name)} becomes ${name}`],
   );
   return [
-    ...(replies > 0 && format !== 'Conclave' ? ['Threads become replies in the room.'] : []),
+    ...(replies > 0 && facts !== null && facts.takesUpdates !== true
+      ? ['Threads become replies in the room. To keep them apart, run "conclave upgrade" first.']
+      : []),
     ...(groups > 0
       ? [
           `${counted(groups, 'conversation')} with several people, or with a person without an account, ${groups === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
@@ -160,6 +168,12 @@ function unsupportedContent(
   ]
     .filter(([, count]) => count > 0)
     .map(([label, count]) => `${label}: ${count.toLocaleString('en')}`);
+}
+
+function emptyRooms({ linesPerRoom }: Survey, { rooms }: Plan): readonly string[] {
+  const empty = rooms.filter(({ source }, at) => source.name !== '' && linesPerRoom[at] === 0);
+  const names = truncatedList(empty.map(({ name }) => name));
+  return empty.length === 0 ? [] : [`The export has no messages for ${names}.`];
 }
 
 function malformedRecords({ notes }: Archive): readonly string[] {

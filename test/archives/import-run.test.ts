@@ -232,6 +232,30 @@ describe('an import', () => {
     expect(read('ann', '#general')).toHaveLength(4);
   });
 
+  it('stops before any message if the cluster has no space for an account', async () => {
+    chat = nextChat({ accounts: 1 });
+    chat.do(NODE, { kind: 'clock', wallTimeMs: Date.now() });
+    await expect(imported(await place.zip('a.zip', slackWith()))).rejects.toThrow(
+      /no account could be created for ben.*"accounts"/,
+    );
+    expect(chat.machine.whole().rooms()).toEqual([]);
+  });
+
+  it.each([
+    [
+      ['ann', 'ann123'],
+      ['ann', 'ann1232'],
+    ],
+    [
+      ['ann123', 'ann'],
+      ['ann123', 'ann2'],
+    ],
+  ])('gives %j different accounts, although one name is the ID of the other', async (names, accounts) => {
+    const users = names.map((name, at) => ({ id: `U${at + 1}`, name }));
+    await imported(await place.zip('a.zip', slackWith({ 'users.json': users })));
+    expect(chat.names()).toEqual(accounts);
+  });
+
   it('makes the same chat of one that went out', async () => {
     await imported(await place.zip('a.zip', slackWith(day(['U3', '*bye* :tada:', 1]))));
     const path = `${place.folder}/out.zip`;

@@ -10,6 +10,7 @@ import { accessReport } from '../../src/archives/access-report.ts';
 import { reviewAccess } from '../../src/archives/access.ts';
 import { afterRevoking, findLostRights, revokeLostRights } from '../../src/archives/lost-rights.ts';
 import { findGaps, withEarlierOrigin, withReusedNames } from '../../src/archives/earlier-import.ts';
+import { findNewMembers } from '../../src/archives/new-members.ts';
 import { originOf, planFor } from '../../src/archives/plan.ts';
 import { openArchive, survey } from '../../src/archives/survey.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
@@ -40,6 +41,7 @@ const clusterOf = (
   let batches = 0;
   return {
     facts: async () => chat.machine.whole().facts(),
+    linesOf: linesOf(chat),
     async createAccounts(people, from) {
       const coming = people.map(({ source, name, status, hasSharedMail }) => ({
         origin: originOf(archive, source),
@@ -94,7 +96,8 @@ export async function dryRunIn(chat: Chat, path: string): Promise<string> {
     cluster: (words: string, name = '') => `$ ${words} ${name}`,
     again: (more: string) => `$ import ${more}`,
   };
-  return accessReport(archive, plan, { review, gaps, lost, joined }, commands).join('\n');
+  const newMembers = findNewMembers(archive, found, plan, after, review);
+  return accessReport(archive, plan, { review, gaps, lost, newMembers, joined }, commands).join('\n');
 }
 
 /** A chat under the last rules by which an import takes nothing away. */

@@ -170,6 +170,58 @@ describe('rights that people have lost', () => {
   });
 });
 
+describe('new members of a private channel', () => {
+  const friday = slack(['ann', 'cem'], TWO);
+
+  it('are listed by a dry run, and added by the import', async () => {
+    await imported(slack(['ann', 'ben']));
+    expect(await dryRun(friday)).toMatch(/members +Add to #den: cem$/);
+    expect(await imported(friday)).toMatchObject({ unaddedMembers: [] });
+    expect(members()).toEqual(['ann', 'cem']);
+    expect(await dryRun(friday)).toBe('');
+  });
+
+  it('are only named if somebody has posted in the room, because they may have left it', async () => {
+    await imported(slack(['ann', 'cem']));
+    talk.type('cem', 'leave|#den');
+    talk.type('ann', '3|#den|cem must not read this');
+    expect(await dryRun(friday)).toMatch(/Members of #den in Slack, but not here: cem\n.*can invite them/);
+    await imported(friday);
+    expect(members()).toEqual(['ann']);
+  });
+
+  it('are not taken from an export that ends before an earlier one', async () => {
+    await imported(slack(['ann'], TWO));
+    await imported(slack(['ann', 'ben']));
+    expect(members()).toEqual(['ann']);
+  });
+
+  it('are named if they were removed here', async () => {
+    await imported(slack(['ann', 'cem']));
+    talk.type('ann', 'remove|#den|cem');
+    expect(await imported(friday)).toMatchObject({ unaddedMembers: [{ room: '#den', names: ['cem'] }] });
+    expect(members()).toEqual(['ann']);
+  });
+
+  it('are named if the room is full, and added once it has space', async () => {
+    const { limits } = talk.chat.machine.conversations()!;
+    talk.node({ kind: 'configure', limits: { ...limits, roomMembers: 1 } });
+    const unaddedMembers = [{ room: '#den', names: ['cem'] }];
+    expect(await imported(friday)).toMatchObject({ unaddedMembers });
+    expect(await imported(friday)).toMatchObject({ unaddedMembers });
+    talk.node({ kind: 'configure', limits });
+    await imported(friday);
+    expect(members()).toEqual(['ann', 'cem']);
+  });
+
+  it('are named if concurrent posts defeat every attempt to add them', async () => {
+    await imported(slack(['ann']));
+    const beforeBatch = (): void => void talk.type('ann', '3|#den|busy');
+    const result = await importInto(talk.chat, folderWith(slack(['ann', 'cem'])), { same: ALL, beforeBatch });
+    expect(result.unaddedMembers).toEqual([{ room: '#den', names: ['cem'] }]);
+  });
+});
+
 describe('messages that are older than a post here', () => {
   const messages = [
     said(13, 'one', { thread_ts: tsOf(13) }),

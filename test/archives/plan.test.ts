@@ -52,7 +52,8 @@ describe('a plan', () => {
     const plan = planFor({ ...ARCHIVE, people }, NOBODY, NO_CHOICE);
     expect(new Set(plan.people.map(({ name }) => name.toLowerCase())).size).toBe(people.length);
     expect(plan.people.slice(0, 3).map(({ name }) => name)).toEqual(['sam', 'Sam2', 'sam3']);
-    expect(plan.people.at(-1)?.name).toBe('Sam50000');
+    // 49 names are skipped, because they are the IDs of others, as Sam2123 is of Sam2.
+    expect(plan.people.at(-1)?.name).toBe('Sam50049');
   });
 
   it('takes nobody for the same person by name alone', () => {

@@ -1,5 +1,8 @@
+import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { request } from 'node:http';
+import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
@@ -53,6 +56,8 @@ export class ImportCluster implements ImportTarget, RightsTarget {
   #maxFileBytes = Infinity;
   /** The number of accounts created. */
   accountsCreated = 0;
+  /** The name of the file with their one-time passwords. */
+  welcomeFile = '';
 
   private constructor(
     from: Archive | string,
@@ -121,7 +126,7 @@ export class ImportCluster implements ImportTarget, RightsTarget {
         this.accountsCreated += 1;
         onProgress(this.accountsCreated);
       }
-      if (rows.length > 0) await writeWelcome(rows);
+      if (rows.length > 0) this.welcomeFile = await writeWelcome(rows, '.');
       await this.#request('/import/people', { from, people: batch });
     }
   }
@@ -298,19 +303,29 @@ function postFile(at: string, path: string, body: Readable): Promise<UploadResul
   });
 }
 
-/** The file that lists each imported user's account name and one-time password. */
-export const WELCOME_FILE = 'welcome.csv';
-const PART = `${WELCOME_FILE}.part`;
 /** Without it, Excel does not read the file as UTF-8. */
 const BYTE_ORDER_MARK = '\ufeff';
 const HEADINGS = 'mail,name,account,one-time password,page';
 
-/** Adds rows to the welcome file. They are on disk when it resolves. */
-export async function writeWelcome(rows: readonly string[]): Promise<void> {
-  const before = await readFile(WELCOME_FILE, 'utf8').catch(() => '');
-  const text = welcomeText(before.replace(BYTE_ORDER_MARK, ''), rows);
-  await writeFile(PART, BYTE_ORDER_MARK + text, { mode: 0o600, flush: true });
-  publishFile(PART, WELCOME_FILE);
+/**
+ * Adds rows to `welcome.csv`, which lists account names and one-time passwords. They are on disk when it
+ * resolves. A file that a spreadsheet saved in another form is kept, and `welcome-2.csv` is used.
+ * @returns the name of the file.
+ */
+export async function writeWelcome(rows: readonly string[], folder: string): Promise<string> {
+  for (let number = 1; ; number += 1) {
+    const name = number === 1 ? 'welcome.csv' : `welcome-${number}.csv`;
+    const path = join(folder, name);
+    const bytes = await readFile(path).catch(() => Buffer.alloc(0));
+    const before = bytes.toString().replace(BYTE_ORDER_MARK, '');
+    if (existsSync(path) && !(isUtf8(bytes) && before.split(/\r?\n/, 1)[0] === HEADINGS)) continue;
+    await writeFile(`${path}.part`, BYTE_ORDER_MARK + welcomeText(before, rows), {
+      mode: 0o600,
+      flush: true,
+    });
+    publishFile(`${path}.part`, path);
+    return name;
+  }
 }
 
 /** Captures the account name in a row of `welcome.csv`. */

@@ -4,6 +4,7 @@ import type { Archive } from '../../archives/archive.ts';
 import { findGaps, withEarlierOrigin, withReusedNames, type Gap } from '../../archives/earlier-import.ts';
 import { FullError, ImportRun, type ImportResult } from '../../archives/import-run.ts';
 import { NOTHING_LOST, afterRevoking, findLostRights, revokeLostRights } from '../../archives/lost-rights.ts';
+import { findNewMembers } from '../../archives/new-members.ts';
 import { planFor, type Choices, type Plan } from '../../archives/plan.ts';
 import { counted, lossSections, reportOn, sameNameQuestion, type Commands } from '../../archives/report.ts';
 import { openArchive, survey, type Survey } from '../../archives/survey.ts';
@@ -13,7 +14,7 @@ import type { ClusterOptions } from '../query-cluster.ts';
 import { RequestError } from '../query-node.ts';
 import { CliError, EXIT, printError, printLines, shellQuote } from '../output.ts';
 import { readAsOperator } from '../people.ts';
-import { ImportCluster, WELCOME_DAYS, WELCOME_FILE } from './import-cluster.ts';
+import { ImportCluster, WELCOME_DAYS } from './import-cluster.ts';
 import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
 import { undoImport } from './undo-import.ts';
 
@@ -167,7 +168,8 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
     const gaps = await findGaps(archive, surveyed, after, review, async (origin) =>
       review.isIncomplete ? null : cluster.linesOf(origin),
     );
-    const differences = { review, gaps, lost, joined: await whoJoined(cluster, review) };
+    const newMembers = findNewMembers(archive, surveyed, plan, after, review);
+    const differences = { review, gaps, lost, newMembers, joined: await whoJoined(cluster, review) };
     if (options.yes !== true) {
       const next = facts.takes
         ? `To import${isUndecided ? ' them as different people' : ''}: ${commands.again(`${isUndecided ? '--same nobody ' : ''}--yes`)}`
@@ -175,7 +177,7 @@ async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFac
       printLines(...dryRun(job, surveyed, facts, differences), '', `Nothing was changed. ${next}`);
       return;
     }
-    printLines(...summaryOf(await runImport(job, surveyed, cluster), gaps, cluster.accountsCreated));
+    printLines(...summaryOf(await runImport(job, surveyed, cluster), gaps, cluster));
     const notes = [
       ...lossSections(archive, surveyed, plan),
       ...accessReport(archive, plan, differences, commands),
@@ -222,7 +224,11 @@ async function runImport(
   }
 }
 
-function summaryOf(result: ImportResult, all: readonly Gap[], accounts: number): readonly string[] {
+function summaryOf(
+  result: ImportResult,
+  all: readonly Gap[],
+  { accountsCreated: accounts, welcomeFile }: ImportCluster,
+): readonly string[] {
   const gaps = all.filter(({ reason }) => reason !== 'late');
   const sum = (some: readonly Gap[]): number => some.reduce((total, { count }) => total + count, 0);
   const present = result.alreadyImported - sum(gaps.filter(({ reason }) => reason === 'older'));
@@ -245,7 +251,7 @@ function summaryOf(result: ImportResult, all: readonly Gap[], accounts: number):
     ],
     [
       accounts,
-      `Created ${counted(accounts, 'account')}. ${WELCOME_FILE} has their one-time passwords, valid for ${WELCOME_DAYS} days. Send them out, then delete the file.`,
+      `Created ${counted(accounts, 'account')}. ${welcomeFile} has their one-time passwords, valid for ${WELCOME_DAYS} days. Send them out, then delete the file.`,
     ],
   ];
   return [
@@ -256,6 +262,10 @@ function summaryOf(result: ImportResult, all: readonly Gap[], accounts: number):
         (room) =>
           `Some messages were not added to ${room}: somebody posted there during the import, or their times are in the future.`,
       ),
+    ...result.unaddedMembers.map(
+      ({ room, names }) =>
+        `Could not add ${names.join(', ')} to ${room}. They were removed here, or the room is full (roomMembers) or was too busy. Its owner can invite them.`,
+    ),
   ];
 }
 
