@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { parse, printParseErrorCode, visit, type ParseError } from 'jsonc-parser';
 import { echo, visibleText } from '../chat/text/visible-text.ts';
+import { encodingOf } from '../base/json-encoding.ts';
 
 /**
  * The configuration is unusable. The message is one sentence that names the file and, if there is one, the key. Control characters from the file are
@@ -83,13 +84,6 @@ export function readText(file: string): string {
 /** Decodes UTF-8 or UTF-16 (which PowerShell's `>` writes), and removes a byte order mark. */
 export function decodeText(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes)).decode(bytes);
-}
-
-/** Detects the encoding. JSON begins with an ASCII character, so a zero in the first two bytes indicates UTF-16 without a byte order mark. */
-function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
-  return 'utf-8';
 }
 
 /** The messages for the parser's error codes. */
