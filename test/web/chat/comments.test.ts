@@ -77,6 +77,11 @@ describe('a comment', () => {
     expect(initialReadEntries(after(), [comment(9, 5)])).toEqual({ upTo: 8, also: [] });
   });
 
+  it('is read in Activity at the first visit if the room is read, as after an import', () => {
+    expect(initialReadEntries(after(), [comment(9, 5)], 0, true)).toEqual({ upTo: 9, also: [] });
+    expect(initialReadEntries(after(), [], 0, true)).toEqual({ upTo: 1, also: [] });
+  });
+
   it('is counted below its first message, even alone, and below a deleted comment', () => {
     const counts = (...lines: readonly ConversationLine[]) =>
       [...summarizeReplies(roomIn(after(...lines)).pages)].map(([id, { count }]) => [id, count]);

@@ -74,14 +74,19 @@ export function withOpened({ lines, downTo, done }: Omit<Activity, 'muted'>, id:
   return { upTo, also: updated.also.filter((one) => one > upTo) };
 }
 
-/** Derives the initial marks from the rooms' read marks, for a browser that has not shown Activity yet. */
+/**
+ * Derives the initial marks from the rooms' read marks, for a browser that has not shown Activity yet.
+ * @param isFirstVisit no browser has shown it. Comments below a room's read mark were then imported, or read in
+ * another client. The marks are never empty, so that the next visit is not taken for the first.
+ */
 export function initialReadEntries(
   { conversations }: ChatState,
   lines: readonly ConversationLine[],
   downTo = 0,
+  isFirstVisit = false,
 ): ReadEntries {
   const isRead = ({ id, conversation, isComment }: ConversationLine): boolean =>
-    isComment !== true && id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
+    (isFirstVisit || isComment !== true) && id <= (conversations.get(keyOf(conversation))?.readUpTo ?? 0);
   const oldest = lines.findLast((line) => !isRead(line));
   // Unread mentions may lie below the loaded entries.
   const roomReadMarks =
@@ -91,7 +96,8 @@ export function initialReadEntries(
           conversation.mentions > 0 ? conversation.readUpTo : [],
         );
   const upTo = Math.min(oldest === undefined ? (lines[0]?.id ?? 0) : oldest.id - 1, ...roomReadMarks);
-  return { upTo, also: lines.flatMap((line) => (line.id > upTo && isRead(line) ? line.id : [])) };
+  const also = lines.flatMap((line) => (line.id > upTo && isRead(line) ? line.id : []));
+  return { upTo: isFirstVisit ? Math.max(1, upTo) : upTo, also };
 }
 
 /** Applies an edit, a deletion or a clearing to the entries. */

@@ -175,7 +175,8 @@ export class ActivityLoader {
       const downTo = older.length > 0 ? (known?.downTo ?? 0) : pageDownTo;
       // `done` is null if no read marks have been stored yet.
       const { done, muted } = known ?? this.#markStorage.load(this.#account);
-      const activity = { lines, downTo, done: done ?? initialReadEntries(state, lines, downTo), muted };
+      const marks = done ?? initialReadEntries(state, lines, downTo, this.#markStorage.isShared);
+      const activity = { lines, downTo, done: marks, muted };
       return withMentionCounts({ ...state, activity });
     });
     // Saves the initial marks. Otherwise a reload would derive them from the rooms' read marks again.
