@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
 import { TEMP_SUFFIX, adoptFile, makeFolder, replaceFile, syncFolder, writeWhole } from './durable-files.ts';
+import { diskSpace } from './disk-space.ts';
 import { allocateUncounted } from '../base/memory.ts';
 import {
   DiskError,
@@ -36,9 +37,7 @@ export class NodeDisk implements Disk {
 
   get freeBytes(): number {
     try {
-      const { bavail, blocks, bsize } = fs.statfsSync(this.#folder);
-      // File systems that do not report their size return zero blocks.
-      return blocks === 0 ? Infinity : bavail * bsize;
+      return diskSpace(this.#folder).freeBytes;
     } catch {
       return Infinity;
     }

@@ -1,10 +1,10 @@
-import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import type { ChatMachine } from '../chat/chat-machine.ts';
 import type { PrepareSearch } from '../chat/state/cold-messages.ts';
 import type { HistoryStats } from '../chat/views/history-figures.ts';
 import type { HistoryStatus } from '../transport/http/node-status.ts';
+import { diskSpace } from '../files/disk-space.ts';
 import { HistoryFile, type HistoryReadError } from '../files/history-file.ts';
 import { UnnamedFile } from '../files/unnamed-file.ts';
 import { HistoryKeeper } from './history-keeper.ts';
@@ -23,7 +23,7 @@ const LOG_RESERVE_BYTES = 128 * 2 ** 20;
 export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadError) => void): HistoryFile =>
   new HistoryFile(
     new UnnamedFile(join(folder, `history-${process.pid}.tmp`), (toBytes) =>
-      checkReserve(toBytes, statfsSync(folder)),
+      checkReserve(toBytes, diskSpace(folder).freeBytes),
     ),
     onFailure,
   );
@@ -32,11 +32,8 @@ export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadEr
  * Throws unless the disk keeps space for the log, and for a snapshot as large as the history file. A node works without the history file, but stores nothing
  * without its log, and the disks of all nodes fill at the same pace.
  */
-export function checkReserve(
-  fileBytes: number,
-  disk: { readonly bavail: number; readonly bsize: number },
-): void {
-  if (disk.bavail * disk.bsize < fileBytes + LOG_RESERVE_BYTES)
+export function checkReserve(fileBytes: number, freeBytes: number): void {
+  if (freeBytes < fileBytes + LOG_RESERVE_BYTES)
     throw new Error('the remaining disk space is reserved for the log and snapshots');
 }
 

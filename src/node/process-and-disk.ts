@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { diskSpace } from '../files/disk-space.ts';
 import type { DiskStatus } from '../transport/http/node-status.ts';
 
 /** The minimum interval between two measurements. */
@@ -194,9 +195,8 @@ export class DiskWatch {
   /** Takes a sample, and only then schedules the next, so that calls to a hung disk don't pile up. */
   async #takeSample(): Promise<void> {
     try {
-      const { bavail, blocks, bsize } = await statfs(this.#folder);
-      const sample = { atMs: performance.now(), freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
-      this.#newest = sample;
+      const sample = { ...diskSpace(this.#folder, await statfs(this.#folder)), atMs: performance.now() };
+      this.#newest = sample.sizeBytes === Infinity ? null : sample;
       if (sample.atMs >= this.#steadyFromMs) this.#samples = withSample(this.#samples, sample);
     } catch {
       // A missing folder has its own warning.

@@ -10,9 +10,7 @@ const MIB = 2 ** 20;
 it('the history file stops growing before it takes the space of the log and the next snapshot', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-reserve-'));
   let freeMiB = 130;
-  const file = new UnnamedFile(join(folder, 'history'), (toBytes) =>
-    checkReserve(toBytes, { bavail: freeMiB, bsize: MIB }),
-  );
+  const file = new UnnamedFile(join(folder, 'history'), (toBytes) => checkReserve(toBytes, freeMiB * MIB));
   onTestFinished(() => {
     file.close();
     rmSync(folder, { recursive: true });
