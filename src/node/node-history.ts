@@ -11,8 +11,8 @@ import { HistoryKeeper } from './history-keeper.ts';
 import { startThread } from './node-files.ts';
 import type { Alarms } from './operator-log.ts';
 
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
+const SECOND_MS = 1_000;
+const HOUR_MS = 3_600_000;
 const LARGE_MESSAGES = 100_000;
 /** A node that stores more messages than this between two polls is busy. Preparing searches takes a whole core, which slows even a single sender. */
 const BUSY_MESSAGES = 50;
@@ -71,9 +71,9 @@ export class NodeHistory {
 
   get status(): HistoryStatus | null {
     const machine = this.#parts.machine();
-    // Any client can request the status, so the figures of a large chat are recomputed only once a minute, or when its limits change.
+    // Any client can request the status, so the figures of a large chat are recomputed only once a second, or when its limits change.
     const { messages } = machine.counts();
-    const period = messages < LARGE_MESSAGES ? performance.now() : Math.floor(performance.now() / MINUTE_MS);
+    const period = messages < LARGE_MESSAGES ? performance.now() : Math.floor(performance.now() / SECOND_MS);
     const key = JSON.stringify([period, machine.limits, machine.conversations()?.limits]);
     if (this.#figures?.key !== key) this.#figures = { key, value: machine.historyFigures() };
     const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;

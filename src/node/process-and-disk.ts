@@ -142,7 +142,7 @@ async function openFiles(): Promise<number | null> {
   }
 }
 
-const DISK_EVERY_MS = 60_000;
+const DISK_EVERY_MS = 1_000;
 const KEEP_EVERY_MS = 600_000;
 /** Samples are ignored for this long after a start, because rebuilding the history file would distort the trend. */
 const REBUILDING_MS = 600_000;
@@ -156,7 +156,7 @@ export interface DiskSample {
   readonly sizeBytes: number;
 }
 
-/** Samples the free space on a folder's disk once a minute. */
+/** Samples the free space on a folder's disk once a second. */
 export class DiskWatch {
   readonly #folder: string;
   readonly #steadyFromMs = performance.now() + REBUILDING_MS;

@@ -108,7 +108,7 @@ export interface WaitingSetting {
   readonly inFile: string | null;
 }
 
-/** The history of the chat, and this node's history file. In a large chat the figures may be a minute old. */
+/** The history of the chat, and this node's history file. In a large chat the figures may be a second old. */
 export interface HistoryStatus extends HistoryStats {
   /** The size of the file. It is unlinked, so `df` counts it and `du` does not. */
   readonly fileBytes: number;
