@@ -7,6 +7,7 @@ import type { HistoryStatus } from '../transport/http/node-status.ts';
 import { diskSpace } from '../files/disk-space.ts';
 import { HistoryFile, type HistoryReadError } from '../files/history-file.ts';
 import { UnnamedFile } from '../files/unnamed-file.ts';
+import { HistoryFailures } from './history-failures.ts';
 import { HistoryKeeper } from './history-keeper.ts';
 import { startThread } from './node-files.ts';
 import type { Alarms } from './operator-log.ts';
@@ -48,18 +49,18 @@ interface NodeHistoryParts {
 /** The history file of a running node, which stores old messages, with its background work and the thread that prepares searches. */
 export class NodeHistory {
   readonly file: HistoryFile;
+  readonly failures: HistoryFailures;
   readonly #parts: NodeHistoryParts;
   readonly #keeper: HistoryKeeper;
   readonly #thread = new SearchThread();
+  #hasFailed = false;
   #lastMessage = 0;
   #figures: { readonly key: string; readonly value: HistoryStats | null } | null = null;
 
   constructor(parts: NodeHistoryParts) {
     this.#parts = parts;
-    this.file = openHistoryFile(parts.folderPath, (error) => {
-      parts.machine().poison(error);
-      parts.halt(error);
-    });
+    this.failures = new HistoryFailures(parts.folderPath);
+    this.file = openHistoryFile(parts.folderPath, (error) => this.#fail(error));
     this.#keeper = new HistoryKeeper({
       file: this.file,
       messages: () => parts.machine().coldMessages,
@@ -99,6 +100,17 @@ export class NodeHistory {
   async close(): Promise<void> {
     await this.file.close();
     await this.#thread.close();
+  }
+
+  /** Stops the node after the first failed read. */
+  #fail(error: HistoryReadError): void {
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
+    this.#parts.machine().poison(error);
+    this.#parts.halt(error);
+    // Until the process has reported the error and exited, every timer and socket that uses the state throws it.
+    process.on('uncaughtException', () => undefined);
+    this.failures.record(Date.now());
   }
 }
 

@@ -220,7 +220,11 @@ async function openServices(
     views: replication.machine,
     connections: () => service.connections,
     ircConnections: () => irc?.connections ?? 0,
-    alarms,
+    alarms: {
+      get list() {
+        return [...alarms.list, ...replication.history.failures.warnings(Date.now())];
+      },
+    },
     clock: replication.clock,
     membershipMonitor: replication.membershipMonitor,
     unreached: peerLog.unreached,

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { dirname } from 'node:path';
 
-const { openSync, readSync, write, writeSync } = fs;
+const { openSync, read, readSync, write, writeSync } = fs;
 let history = { descriptor: -1, folder: '' };
 const has = (descriptor, fault) =>
   descriptor === history.descriptor && fs.existsSync(`${history.folder}.${fault}`);
@@ -19,6 +19,13 @@ fs.readSync = (descriptor, into, ...rest) => {
   const count = readSync(descriptor, into, ...rest);
   if (has(descriptor, 'damaged')) into[0] ^= 1;
   return count;
+};
+fs.read = (descriptor, into, ...rest) => {
+  const done = rest.pop();
+  read(descriptor, into, ...rest, (...outcome) => {
+    if (has(descriptor, 'damaged')) into[0] ^= 1;
+    done(...outcome);
+  });
 };
 fs.write = (descriptor, ...rest) =>
   has(descriptor, 'full') ? void setImmediate(() => rest.at(-1)(noSpace(), 0)) : write(descriptor, ...rest);

@@ -86,6 +86,31 @@ describe.runIf(IS_DEEP)('a cluster with more history than stays in memory', () =
     expect(await findNeedle('n3')).toContain('the new needle');
   });
 
+  it('warns about the damage in status and doctor after the restart', async () => {
+    for (const command of ['status', 'doctor'])
+      expect(await conclave(command)).toMatch(
+        /n3: this node stopped once .* could not read its history file/,
+      );
+  });
+
+  it('ends with the same message if a search meets the damage while other clients are active', async () => {
+    await until('n3 has written its file', async () => {
+      const { history } = (await cluster.status('n3')) ?? {};
+      return history?.unwrittenBytes === 0 && history.unpreparedBytes === 0;
+    });
+    const ann = await annAt('n3');
+    const logged = cluster.linesOf('n3').length;
+    writeFileSync(fault('n3', 'damaged'), '');
+    for (let search = 0; search < 20; search++) ann.send(`search|${search} xxx`);
+    expect(await cluster.untilEnded('n3')).toMatchObject({ code: 1 });
+    expect(cluster.process('n3').failure?.sentence).toMatch(/history file \(wrong checksum/);
+    expect(cluster.linesOf('n3').slice(logged).join('\n')).not.toMatch(/^\s+at /m);
+    rmSync(fault('n3', 'damaged'));
+    cluster.start('n3', PROGRAM);
+    await cluster.untilHealed('n3');
+    expect(await conclave('doctor')).toContain('n3: this node stopped 2 times');
+  });
+
   it('reports what lower limits delete, until an operator types history=keep', async () => {
     expect(await conclave('status')).toMatch(/History: 2,8\d\d lines.*history file/);
     await conclave('limits', 'historyDays=365', 'storedMessages=2000000');
