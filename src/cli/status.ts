@@ -84,15 +84,22 @@ export function renderStatus(answers: readonly NodeAnswer[], verdict: Verdict, p
 
 const STYLES = { ok: 'green', degraded: 'yellow', down: 'red', unknown: 'red' } as const;
 
-/** Returns the first word of the summary. `degraded` means that the cluster works, but tolerates fewer failures than its size allows, or lacks a voter. */
+/** Returns the first word of the summary. `degraded` means that the cluster works, but tolerates fewer failures than its size allows, or has a member that stores nothing. */
 function stateOf(
   answers: readonly NodeAnswer[],
-  { healthy, spare, followers }: Verdict,
+  { healthy, spare, followers, leader }: Verdict,
 ): keyof typeof STYLES {
   if (!healthy) return rejectedKeyLine(answers) === null ? 'down' : 'unknown';
   const voters = votersAmong(answers).size;
-  return followers < voters || spare < voters - quorumOf(voters) ? 'degraded' : 'ok';
+  const storing = answers.filter((it) => it.kind === 'up' && storesFor(leader, it.status));
+  // Learners count too. After `recover` or `restore`, all nodes but one are learners.
+  const lacksCopy = membersOf(answers).some(({ id }) => !storing.some(({ node }) => node === id));
+  return lacksCopy || followers < voters || spare < voters - quorumOf(voters) ? 'degraded' : 'ok';
 }
+
+/** Whether a node has intact data, and stores the new entries of this leader. */
+const storesFor = (leader: string | null, status: NodeStatus): boolean =>
+  status.leader === leader && status.standing === 'voting' && !status.diskFull && !status.folderGone;
 
 function cellsOf(answer: NodeAnswer, commit: number): readonly string[] {
   // A node that rejected this command's key did not report its status, so it may be healthy.

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { withoutColours } from '../../../src/cli/output.ts';
 import type { NodeAnswer } from '../../../src/cli/query-node.ts';
 import { judgeCluster, renderStatus } from '../../../src/cli/status.ts';
@@ -45,4 +45,28 @@ warning: n1: look at me
 
 it('a node that does not take the key is not called dead', () => {
   expect(render([up('n1'), unproved('n2')])).toMatch(/\nn2 +unknown .* rejected this command's key\n/);
+});
+
+describe('the summary of a cluster with one voter and a learner, as after recover', () => {
+  const member = { folderId: '', peer: '', client: '', http: '', promote: true, replaces: null };
+  const members = [
+    { ...member, id: 'n2', role: 'voter' },
+    { ...member, id: 'n1', role: 'learner' },
+  ] as const;
+  const leader = up('n2', { role: 'leader', members });
+
+  it.each([
+    ['is down', down('n1')],
+    ['is recovering', up('n1', { members, standing: 'recovering' })],
+    ['has an empty folder', up('n1', { members: [], standing: 'starting', leader: null })],
+    ['has a full disk', up('n1', { members, diskFull: true })],
+    ['has lost its folder', up('n1', { members, folderGone: true })],
+  ])('is degraded, with exit code 0, if the learner %s', (_what, learner) => {
+    expect(render([leader, learner])).toMatch(/^\ndegraded: leader n2/);
+    expect(judgeCluster([leader, learner]).healthy).toBe(true);
+  });
+
+  it('is ok if the learner follows, whatever a node that is no member does', () => {
+    expect(render([leader, up('n1', { members }), up('n3', { members, leader: null })])).toMatch(/^\nok: /);
+  });
 });
