@@ -3,7 +3,7 @@ import { ChatLoad, LoadSender, type SenderConnection } from './chat-load.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
 import { dialAddress } from '../config/address.ts';
-import { CliError, EXIT } from './output.ts';
+import { CliError, EXIT, printError } from './output.ts';
 import { readerCredentials } from './credentials.ts';
 import { queryNode } from './query-node.ts';
 import { judgeCluster } from './status.ts';
@@ -36,7 +36,9 @@ export async function benchCommand(options: BenchOptions): Promise<number> {
     mailboxes: options.online === true ? 0 : MAILBOXES,
     textLength: TEXT_LENGTH,
   });
-  await load.prepare();
+  await load.prepare(() =>
+    printError(`Creating ${MAILBOXES} accounts with passwords. This can take a few minutes.`),
+  );
   const result = await runClosedLoop({
     inFlight: options.inFlight,
     connections: options.connections,

@@ -25,6 +25,10 @@ const classifyReply = classifyByPrefix([
 
 /** The number of connections that create offline recipients in parallel. */
 const SETUP_WORKERS = 16;
+/** The same if accounts need passwords. A node hashes two at a time, and refuses those that wait too long. */
+const HASHING_WORKERS = 2;
+/** How often a password is sent to a node that is too busy to hash it. */
+const PASSWORD_ATTEMPTS = 5;
 
 const FILLING =
   'the quick brown fox jumps over the lazy dog and then types one more line of chat to the other user ';
@@ -42,17 +46,24 @@ export class ChatLoad {
   }
 
   /** Creates the offline recipients. Call it once before `open`, unless the recipients are online. */
-  async prepare(): Promise<void> {
-    await Promise.all(Array.from({ length: SETUP_WORKERS }, (_, worker) => this.#makeMailboxes(worker)));
+  async prepare(onPasswords?: () => void): Promise<void> {
+    if (this.#options.mailboxes === 0) return;
+    const chat = await LineConnection.open(this.#addressOf(0));
+    const hasPassword = (await chat.create(this.#mailbox(0))) === 'with-password';
+    chat.close();
+    if (hasPassword) onPasswords?.();
+    const workers = hasPassword ? HASHING_WORKERS : SETUP_WORKERS;
+    await Promise.all(
+      Array.from({ length: workers }, (_, worker) => this.#makeMailboxes(worker + 1, workers)),
+    );
   }
 
   /** Creates one worker's share of the offline recipients, in sequence on one connection. */
-  async #makeMailboxes(worker: number): Promise<void> {
+  async #makeMailboxes(first: number, step: number): Promise<void> {
     const { mailboxes } = this.#options;
-    if (worker >= mailboxes) return;
+    if (first >= mailboxes) return;
     const chat = await LineConnection.open(this.#addressOf(0));
-    for (let index = worker; index < mailboxes; index += SETUP_WORKERS)
-      await chat.create(this.#mailbox(index));
+    for (let index = first; index < mailboxes; index += step) await chat.create(this.#mailbox(index));
     chat.close();
   }
 
@@ -302,10 +313,16 @@ export class LineConnection {
     return answer;
   }
 
-  /** Creates an account and logs in to it. */
-  async create(name: string): Promise<void> {
-    const answer = await this.request(`1|${name}`);
+  /** Creates an account and logs in to it. It gets a password only if it must, because hashing one is slow. */
+  async create(name: string): Promise<'open' | 'with-password'> {
+    let answer = await this.request(`1|${name}`);
+    const needsPassword = answer.includes('no accounts without a password');
+    for (let left = needsPassword ? PASSWORD_ATTEMPTS : 0; left > 0; left -= 1) {
+      answer = await this.request(`1|${name}|${randomBytes(16).toString('hex')}`);
+      if (!answer.includes('nothing was done')) break;
+    }
     if (!answer.startsWith('Success ')) throw new CliError(`cannot create a test account: ${answer}`);
+    return needsPassword ? 'with-password' : 'open';
   }
 
   /** Stops reading, and hands the socket over to the caller. */

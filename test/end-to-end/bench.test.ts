@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LoadResult } from '../../src/cli/bench.ts';
+import { ChatLoad } from '../../src/cli/chat-load.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';
@@ -51,6 +52,18 @@ describe.runIf(IS_DEEP)('conclave bench', () => {
         stdout,
       ) ?? [];
     expect(await stored()).toBe(before + Number(count));
+  });
+
+  it('gives its accounts a password where the cluster requires one, as one made by init does', async () => {
+    expect((await Command.run(['settings', 'openAccounts=nowhere'], cluster.folder)).code).toBe(0);
+    await cluster.hashesAtOneIndex();
+    const { code, stderr } = await bench('--seconds', '1', '--in-flight', '1', '--online');
+    expect([code, stderr]).toEqual([0, '']);
+    const nodes = [cluster.node('n1').client];
+    const accounts = async (): Promise<number> => (await cluster.status('n1'))!.accounts;
+    const before = await accounts();
+    await new ChatLoad({ nodes, recipients: 'offline', mailboxes: 4, textLength: 100 }).prepare();
+    expect(await accounts()).toBe(before + 4);
   });
 
   it('refuses a number that is none, with exit code 2', async () => {
