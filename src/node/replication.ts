@@ -356,7 +356,7 @@ export class Replication {
     if (nowMs - this.#noticesAtMs < NOTICES_EVERY_MS) return;
     this.#noticesAtMs = nowMs;
     if (!this.#isLeaving) this.#pushNotices.poll();
-    if (!this.#isLeaving) this.#service.nodeCommands.continueDepartures();
+    if (!this.#isLeaving) this.#service.nodeCommands.poll();
     this.#parts.files.poll();
     this.#parts.shared.poll(settingsReplica(this), nowMs);
     if (nowMs - this.#polledAtMs < POLL_EVERY_MS) return;

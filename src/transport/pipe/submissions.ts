@@ -163,7 +163,7 @@ export class NodeCommands {
   readonly #service: PipeService;
   #dueAtMs = Number.NEGATIVE_INFINITY;
   #departedAtMs = Number.NEGATIVE_INFINITY;
-  #trimmedAtMs = Number.NEGATIVE_INFINITY;
+  #trimmedAtMs: number | null = null;
   /** The wall clock minus the monotonic clock at the last report; null before the first report. */
   #reportedOffsetMs: number | null = null;
 
@@ -213,12 +213,12 @@ export class NodeCommands {
   leaderChanged(): void {
     if (this.#reportedOffsetMs === null) return;
     this.#reportedOffsetMs = null;
-    // Report at once, because `tick` is not called while there are no connections.
+    // Report at once, because a node without connections makes no first report.
     this.reportClock();
   }
 
-  /** On the leader, removes deleted accounts from the next batch of their rooms. Must also be called while there are no connections, and so no ticks. */
-  continueDepartures(): void {
+  /** On the leader, removes deleted accounts from the next batch of their rooms. */
+  #continueDepartures(): void {
     const { clock, views, log, node } = this.#service.context;
     if (views.conversations()?.hasDepartures !== true || log.leader() !== node) return;
     if (clock.nowMs() - this.#departedAtMs < DEPART_EVERY_MS) return;
@@ -226,21 +226,30 @@ export class NodeCommands {
     this.#submit({ kind: 'depart' });
   }
 
-  tick(): void {
-    this.continueDepartures();
+  /** Does the periodic work of a node without connections, which gets no ticks. Call it at all times. */
+  poll(): void {
+    // The start of this node has just advanced cluster time, so no `trim` is needed for that.
+    this.#trimmedAtMs ??= this.#service.context.clock.nowMs();
+    if (this.#service.isIdle) this.tick('idle');
+    else this.#continueDepartures();
+  }
+
+  tick(activity: 'serving' | 'idle' = 'serving'): void {
+    this.#continueDepartures();
     const { clock, views, log, node, files } = this.#service.context;
     const nowMs = clock.nowMs();
     if (nowMs < this.#dueAtMs) return;
     this.#dueAtMs = nowMs + EVERY_MS;
     const conversations = views.conversations();
     if (conversations === null) return;
+    const needsClock = activity === 'serving' || this.#reportedOffsetMs !== null;
     if (Math.abs(clock.wallTimeMs() - nowMs - (this.#reportedOffsetMs ?? 0)) > CLOCK_JUMP_MS)
       this.#reportedOffsetMs = null;
-    this.reportClock();
-    if (files !== undefined && views.files()?.uploadKey === null)
+    if (needsClock) this.reportClock();
+    if (activity === 'serving' && files !== undefined && views.files()?.uploadKey === null)
       this.#submit({ kind: 'sign-uploads', key: files.makeKey() });
     if (log.leader() !== node) return;
-    if (!conversations.needsTrimming && nowMs - this.#trimmedAtMs < TRIM_EVERY_MS) return;
+    if (!conversations.needsTrimming && nowMs - (this.#trimmedAtMs ?? -Infinity) < TRIM_EVERY_MS) return;
     if (this.#submit({ kind: 'trim' }) === 'accepted') this.#trimmedAtMs = nowMs;
   }
 
