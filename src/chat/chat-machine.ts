@@ -24,6 +24,7 @@ import { PeopleViews } from './views/people-views.ts';
 import { FileViews, OutsideViews } from './views/outside-views.ts';
 import { ConversationViews } from './views/conversation-views.ts';
 import { historyStats, type HistoryStats } from './views/history-figures.ts';
+import { deletionsByLimit } from './views/limit-deletions.ts';
 import { ExportViews } from './views/export-views.ts';
 import { suspendIntegrations } from './state/settings-and-hooks.ts';
 import { setClock } from './state/conversation-tables.ts';
@@ -78,6 +79,11 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   /** Returns statistics about the stored history, or null before version 2 of the rules. */
   historyFigures(): HistoryStats | null {
     return this.#state.conversations.firstLine === 0 ? null : historyStats(this.#state);
+  }
+
+  /** Estimates what a limit would delete at this value. The count is the sum of the yielded numbers. */
+  deletionsByLimit(name: string, limit: number): Iterable<number> {
+    return deletionsByLimit(this.#state, name, limit);
   }
 
   /** Makes every further use of the state throw this error. Call it after a failed read of the cold store, which may have interrupted a command halfway. */

@@ -1,4 +1,4 @@
-/* The subcommands that change a running cluster: `members`, `transfer`, `upgrade`, `snapshot` and `limits`. */
+/* The subcommands that change a running cluster: `members`, `transfer`, `upgrade` and `snapshot`. */
 /*
  * To add a subcommand, follow `snapshotCommand`:
  * 1. Declare it in `buildProgram` (`commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its code lazily, so that others start quickly.
@@ -24,11 +24,11 @@ import {
 } from './output.ts';
 import { queryCluster, type ClusterAnswers, type ClusterOptions } from './query-cluster.ts';
 import { operatorCredentials } from './credentials.ts';
-import { sendAdminRequest, runRequest, pickNodeAddress, noNodeReason } from './admin-request.ts';
-import { historyReport, keepChanges } from './history.ts';
+import { sendAdminRequest, runRequest, noNodeReason } from './admin-request.ts';
+import { historyReport } from './history.ts';
 import { checkedNodeId, howToStop, stillRunning } from './preflight.ts';
 import type { MemberStatus } from '../transport/http/node-status.ts';
-import { requestHttp, type NodeAnswer } from './query-node.ts';
+import type { NodeAnswer } from './query-node.ts';
 
 /** The addresses of a new node, each as `host:port`. Omitted ones come from the configuration, if it lists the node. */
 interface NewNodeOptions extends ClusterOptions {
@@ -234,42 +234,6 @@ export async function snapshotCommand(ids: readonly string[], options: ClusterOp
     if (code !== 'done') exitCode = EXIT.failed;
   }
   return exitCode;
-}
-
-const CHANGE = /^([A-Za-z]+)=(-?[0-9]{1,9})$/;
-const KEEP = 'history=keep';
-const TIMEOUT_MS = 10_000;
-
-/** `conclave limits`: prints the limits, or changes them for the whole cluster. */
-export async function limitsCommand(changes: readonly string[], options: ClusterOptions): Promise<number> {
-  if (changes.length === 0) return showLimits(options);
-  const given = Object.fromEntries(changes.filter((text) => text !== KEEP).map(parseChange));
-  const body = changes.includes(KEEP) ? { ...keepChanges(await limitsInForce(options)), ...given } : given;
-  return runRequest(options, { method: 'POST', path: '/limits', body });
-}
-
-function parseChange(text: string): readonly [string, number] {
-  const [, name, value] = CHANGE.exec(text) ?? [];
-  if (name === undefined)
-    throw new CliError(`${text}: expected NAME=VALUE, such as historyDays=30 or ${KEEP}.`);
-  return [name, Number(value)];
-}
-
-async function showLimits(options: ClusterOptions): Promise<number> {
-  for (const [name, value] of Object.entries(await limitsInForce(options)))
-    process.stdout.write(`${name}=${String(value)}\n`);
-  return EXIT.ok;
-}
-
-async function limitsInForce(options: ClusterOptions): Promise<Readonly<Record<string, unknown>>> {
-  const { answers, members, credentials } = await queryCluster(options);
-  const http = pickNodeAddress(answers, members);
-  if (http === null)
-    throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
-  const reply = await requestHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
-  const limits = reply.json() as Readonly<Record<string, unknown>>;
-  if (reply.status !== 200) throw new CliError(String(limits['message']));
-  return limits;
 }
 
 /**

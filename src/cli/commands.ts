@@ -4,6 +4,7 @@ import type { ReplayOptions } from './replay.ts';
 import type { OrderKind } from '../chat/orders/order.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
+import type { LimitsOptions } from './limits.ts';
 import type { ClusterOptions } from './query-cluster.ts';
 import type { BackupOptions } from './backup.ts';
 import type { BenchOptions } from './bench.ts';
@@ -155,8 +156,9 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     )
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
-    .action(async (changes: string[], options: ClusterOptions) =>
-      finish((await import('./change-cluster.ts')).limitsCommand(changes, options)),
+    .option('--yes', 'do not ask before lowering a limit that deletes messages or files')
+    .action(async (changes: string[], options: LimitsOptions) =>
+      finish((await import('./limits.ts')).limitsCommand(changes, options)),
     );
   addBackupCommands(program, finish);
   addImportExport(program, finish);

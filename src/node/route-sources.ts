@@ -49,6 +49,7 @@ export function adminSource(
     limitFiles: (limits, done) => service.nodeCommands.limitFiles(limits, done),
     chatLimits: () => replication.chatLimits,
     limitChat: (changes, done) => service.nodeCommands.submit({ kind: 'limit-chat', ...changes }, done),
+    deletionsByLimit: (name, limit) => replication.machine.deletionsByLimit(name, limit),
     checkMemory: (bytes) =>
       validateMemoryLimit(bytes, {
         self,

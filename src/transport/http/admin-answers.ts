@@ -42,6 +42,8 @@ export interface AdminSource {
   chatLimits(): ChatLimits | null;
   /** Changes some chat limits for the whole cluster. Calls back once. */
   limitChat(changes: ChatLimitChanges, done: TaskDone): void;
+  /** Estimates what a limit would delete at this value. The count is the sum of the numbers. */
+  deletionsByLimit(name: string, limit: number): Iterable<number>;
   /** Checks that every node has memory for a chat of this size. Returns the problem as a sentence without a full stop, or null. */
   checkMemory(bytes: number): Promise<string | null>;
   /** Opens a snapshot of the whole state for a backup. Returns an error message if none is available now. */

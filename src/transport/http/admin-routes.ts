@@ -7,7 +7,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { Readable } from 'node:stream';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { AdminAnswer, AdminWish } from '../../raft/driver/membership-policy.ts';
 import {
   ADMIN_TIMEOUT_MS,
@@ -180,6 +180,8 @@ const LimitsBody = z.strictObject({
   mailboxMessages: optionalCount(1, 1_000_000),
 });
 
+const LimitsRequest = LimitsBody.extend({ dryRun: z.boolean().optional() });
+
 const MEGABYTE = 2 ** 20;
 const FILE_LIMIT_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
   ['fileMB', 'file'],
@@ -228,7 +230,7 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     };
   });
   app.post('/limits', admits('own-machine'), async (request, reply) => {
-    const body = LimitsBody.safeParse(request.body ?? {});
+    const body = LimitsRequest.safeParse(request.body ?? {});
     if (!body.success) {
       const { message } = badRequest(body.error);
       const isUnknown = body.error.issues.some(({ code }) => code === 'unrecognized_keys');
@@ -237,9 +239,16 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
         message: isUnknown ? `${message} The limits are ${LIMIT_NAMES}.` : message,
       });
     }
-    const changes = Object.entries(body.data).filter((one): one is [string, number] => one[1] !== undefined);
+    const { dryRun, ...limits } = body.data;
+    const changes = Object.entries(limits).filter((one): one is [string, number] => one[1] !== undefined);
     const refusal = await validateChanges(source, changes);
     if (refusal !== null) return send(reply, refusal);
+    if (dryRun === true)
+      return {
+        code: 'done',
+        message: 'Nothing was changed.',
+        deletes: await countDeletions(source, changes),
+      };
     source.note(request.operator, `${request.method} ${request.url}`);
     const outcome = await applyChanges(source, changes);
     if (outcome.code === 'done' && changes.length > 0) {
@@ -248,6 +257,25 @@ function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
     }
     return send(reply, outcome);
   });
+}
+
+const COUNTED_PER_TURN = 5_000;
+
+/** Counts what each change would delete, and lets other work run in between. */
+async function countDeletions(
+  source: AdminSource,
+  changes: readonly Change[],
+): Promise<Record<string, number>> {
+  const counts: Record<string, number> = {};
+  let steps = 0;
+  for (const [name, limit] of changes) {
+    counts[name] = 0;
+    for (const count of source.deletionsByLimit(name, limit)) {
+      counts[name] += count;
+      if (++steps % COUNTED_PER_TURN === 0) await nextTurn();
+    }
+  }
+  return counts;
 }
 
 /** Returns a refusal if this node can already see that a change is impossible; otherwise null. */

@@ -126,3 +126,22 @@ describe('limits of the whole chat', () => {
     );
   });
 });
+
+it('a dry run counts what each limit deletes, lets other work run meanwhile, and changes nothing', async () => {
+  let hasYielded = false;
+  const app = server(DEFAULT_CONVERSATION_LIMITS, {
+    *deletionsByLimit(name) {
+      if (name !== 'historyLines') return;
+      let hasRun = false;
+      setImmediate(() => (hasRun = true));
+      for (let conversation = 0; conversation < 20_000; conversation++) yield 2;
+      hasYielded = hasRun;
+    },
+  });
+  const headers = { host: 'localhost' };
+  const payload = { historyLines: 5, rooms: 5, dryRun: true };
+  const reply = await app.inject({ method: 'POST', url: '/limits', payload, headers });
+  expect(reply.json()).toMatchObject({ code: 'done', deletes: { historyLines: 40_000, rooms: 0 } });
+  expect(hasYielded).toBe(true);
+  expect((await app.inject({ url: '/limits', headers })).json()).toMatchObject(DEFAULT_CONVERSATION_LIMITS);
+});

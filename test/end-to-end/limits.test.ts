@@ -1,0 +1,104 @@
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { unpackProgram } from '../releases/stored-release.ts';
+import { Command, type CommandResult } from '../support/command.ts';
+import { IS_DEEP } from '../support/random-runs.ts';
+import { RealCluster } from '../support/real-cluster.ts';
+import { until } from '../support/until.ts';
+
+let cluster: RealCluster;
+
+const limits = (...words: readonly string[]): Promise<CommandResult> =>
+  Command.run(['limits', ...words], cluster.folder);
+const shown = async (): Promise<string> => (await limits()).stdout;
+const untilLimitsAreSet = (): Promise<unknown> =>
+  until('the limits are set', async () => (await shown()).includes('historyDays=36500'));
+
+/** Runs the command as if on a terminal, where the operator types this. */
+async function onTerminal(typed: string, ...words: readonly string[]): Promise<CommandResult> {
+  const keyboard = Object.assign(Readable.from([typed]), { isTTY: true });
+  const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(keyboard as typeof process.stdin);
+  const { isTTY } = process.stdout;
+  process.stdout.isTTY = true;
+  try {
+    return await limits(...words);
+  } finally {
+    process.stdout.isTTY = isTTY;
+    stdin.mockRestore();
+  }
+}
+
+describe('conclave limits', () => {
+  beforeAll(async () => {
+    cluster = await RealCluster.raise({ nodes: 1 });
+    await untilLimitsAreSet();
+    const ann = await cluster.connect('n1');
+    for (const request of ['1|ann', 'create|#tea']) await ann.askAll(`#q|${request}`);
+    for (let line = 1; line < 200; line++) ann.send(`3|#tea|line ${line}`);
+    await ann.askAll('#q|chats');
+    ann.destroy();
+    await until('no client is left', async () => (await cluster.status('n1'))?.connections === 0);
+  });
+
+  afterAll(() => cluster?.remove());
+
+  it.each(['n\n', '\n', ''])('changes nothing if the answer on a terminal is %j', async (typed) => {
+    const { code, stdout, stderr } = await onTerminal(typed, 'historyLines=10', 'rooms=5');
+    expect(stdout).toContain('Lowering historyLines from 1000000 to 10 deletes about 190 messages');
+    expect([code, stderr]).toEqual([1, 'conclave: nothing was changed.\n']);
+    expect(await shown()).toMatch(/rooms=1000\n[^]*historyLines=1000000\n/);
+  });
+
+  it('goes on after a yes, and explains what historyDays spares', async () => {
+    const { code, stdout } = await onTerminal('y\n', 'historyDays=30');
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/deletes no messages now[^]*Pinned[^]*import[^]*\[y\/N\] Set historyDays to 30/);
+  });
+
+  it('does not ask with --yes, or for changes that delete nothing', async () => {
+    expect((await onTerminal('', 'historyDays=20', '--yes')).stdout).toMatch(/from 30 to 20[^?]*Set /);
+    expect((await onTerminal('', 'historyDays=40', 'rooms=9')).stdout).toBe(
+      'Set rooms to 9, historyDays to 40.\n',
+    );
+  });
+
+  it('rejects a value out of range before it asks', async () => {
+    const { code, stdout, stderr } = await onTerminal('y\n', 'historyDays=0');
+    expect([code, stdout]).toEqual([1, '']);
+    expect(stderr).toContain('historyDays must be a whole number from 1');
+  });
+
+  it.each([
+    ['historyDays=30d', 'the value must be a whole number'],
+    ['filesMB=20GB', 'the value must be a whole number'],
+    ['limits.connections=100', ' settings limits.connections=100'],
+    ['openAccounts=nowhere', ' settings openAccounts=nowhere'],
+    ['limits.historyDays=30', 'unknown limit'],
+    ['historyDays', 'expected NAME=VALUE'],
+  ])('explains what is wrong with %s', async (change, explanation) => {
+    expect(await limits(change)).toMatchObject({ code: 2, stderr: expect.stringContaining(explanation) });
+  });
+
+  it('prints the count and the undo command without a terminal, and deletes without clients', async () => {
+    const { code, stdout } = await limits('historyLines=100', 'rooms=5');
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/deletes about 100 messages[^?]* limits historyLines=1000000 rooms=9\n$/);
+    await until('100 lines are left', async () => (await cluster.status('n1'))?.history?.lines === 100);
+  });
+});
+
+describe.runIf(IS_DEEP)('conclave limits with a node of 0.6.0', () => {
+  it('warns without a count, and changes the limit only after a yes', async () => {
+    cluster = await RealCluster.prepare({ nodes: 1 });
+    onTestFinished(() => cluster.remove());
+    cluster.start('n1', unpackProgram('0.6.0', join(cluster.folder, 'program')));
+    await cluster.untilReady();
+    await untilLimitsAreSet();
+    expect((await onTerminal('n\n', 'historyDays=3')).code).toBe(1);
+    const { code, stdout } = await onTerminal('y\n', 'historyDays=3');
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/from 36500 to 3 deletes an unknown number of messages[^]*historyDays=36500\n$/);
+    expect(await shown()).toContain('historyDays=3\n');
+  });
+});
