@@ -11,7 +11,12 @@ import { formatAddress } from '../config/address.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
 import { configFilePath, loadConfig } from '../config/load-config.ts';
 import { isShared } from '../config/shared-settings.ts';
-import { differentSettings, settingsOfNodes, type SettingsReport } from './compare-settings.ts';
+import {
+  differentSettings,
+  movedSettings,
+  settingsOfNodes,
+  type SettingsReport,
+} from './compare-settings.ts';
 import {
   CliError,
   EXIT,
@@ -161,11 +166,13 @@ export function transferCommand(id: string | undefined, options: ClusterOptions)
 
 /** `conclave upgrade`: switches the cluster to the newest version that all its nodes can read. This cannot be undone. */
 export async function upgradeCommand(options: ClusterOptions): Promise<number> {
-  await refuseDifferentFiles(options);
+  const before = await settingsOfNodes(await queryCluster(options), null);
+  refuseDifferentFiles(before);
   const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, stepsBeforeUpgrade);
   if (exitCode !== EXIT.ok) return exitCode;
   const cluster = await queryCluster(options);
   await untilSettingsShared(cluster);
+  for (const line of movedSettings(before, await settingsOfNodes(cluster, null))) printLines(line);
   for (const line of historyReport(cluster.answers, 'deletions')) printLines(line);
   return exitCode;
 }
@@ -182,8 +189,8 @@ async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
 }
 
 /** Throws if the nodes' shared settings differ. The upgrade copies the leader's values into the log, which must not change another node's behaviour. */
-async function refuseDifferentFiles(options: ClusterOptions): Promise<void> {
-  const different = differentSettings(await settingsOfNodes(await queryCluster(options), null), [], isShared);
+function refuseDifferentFiles(reports: readonly SettingsReport[]): void {
+  const different = differentSettings(reports, [], isShared);
   if (different.length > 0)
     throw new CliError(
       `nothing was done, because the cluster stores these settings after the upgrade, and the files disagree.\n${different.join('\n')}`,
