@@ -1,6 +1,7 @@
 import { basename, delimiter, dirname, join, relative, sep } from 'node:path';
 import type { WriteStream } from 'node:tty';
 import { styleText } from 'node:util';
+import { shellQuote } from '../base/shell-quote.ts';
 import type { TextStyle } from '../client/terminal/styled-text.ts';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import { PROGRAM_FOLDER, isWithin } from '../config/folders.ts';
@@ -54,10 +55,7 @@ function isSystemError(error: Error): boolean {
   return (error as NodeJS.ErrnoException).errno !== undefined;
 }
 
-/** Quotes a word for a shell, if it needs quoting. */
-export function shellQuote(word: string): string {
-  return /^[A-Za-z0-9_@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-}
+export { shellQuote };
 
 /** Formats a path for a shell in this folder: relative if it is inside the folder, else absolute. */
 export function shellPath(path: string, folder: string): string {
