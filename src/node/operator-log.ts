@@ -13,6 +13,8 @@ const CLIENT_WARNINGS: Readonly<Record<Problem, string>> = {
     'the connection limit is reached, so some clients are refused (limits.connections, limits.connectionsPerAddress). To see where they connect from: ss -tn',
   'slow-readers':
     'too much output is buffered for slow clients, so the slowest are being disconnected. Their messages are kept',
+  'no-proxy-header':
+    'clients from an address in strangers.trustedProxies are refused, because they send no PROXY header. List only proxies that use the PROXY protocol there. HTTP proxies belong in strangers.httpProxies',
   'wrong-password':
     'more than 100 wrong passwords in two minutes: someone may be guessing. To see where clients connect from: ss -tn',
 };
@@ -20,6 +22,7 @@ const CLIENT_WARNINGS: Readonly<Record<Problem, string>> = {
 const CLIENT_RECOVERIES: Readonly<Record<Problem, string>> = {
   crowded: 'connections are below the limit again',
   'slow-readers': 'buffered output for clients is back to normal',
+  'no-proxy-header': 'no more clients are refused for a missing PROXY header',
   'wrong-password': 'the rate of wrong passwords is back to normal',
 };
 
@@ -58,7 +61,7 @@ export class Alarms {
 
   /** Updates the warnings about clients. Call it periodically. */
   clients(has: (problem: Problem) => boolean): void {
-    for (const problem of ['crowded', 'slow-readers', 'wrong-password'] as const) {
+    for (const problem of Object.keys(CLIENT_WARNINGS) as Problem[]) {
       if (has(problem)) this.#raise(problem, CLIENT_WARNINGS[problem]);
       else this.#clear(problem, CLIENT_RECOVERIES[problem]);
     }

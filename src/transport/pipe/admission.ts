@@ -43,7 +43,10 @@ export class ConnectionLimits {
   /** Handles bytes of a socket that is not admitted yet. Once the PROXY header is complete, returns the bytes after it. */
   received(socket: SocketId, bytes: Uint8Array): Uint8Array | null {
     const client = this.#proxyHandshakes.received(socket, bytes);
-    if (client === 'none') this.#refuse(socket, NO_PROXY_HEADER);
+    if (client === 'none') {
+      this.#service.problems.note('no-proxy-header', this.#service.context.clock.nowMs());
+      this.#refuse(socket, NO_PROXY_HEADER);
+    }
     if (client === null || client === 'none') return null;
     this.#enter(socket, client.listener, client.address);
     return client.rest;

@@ -164,12 +164,15 @@ export type Problem =
   | 'crowded'
   /** Slow readers were disconnected because they held too much memory. */
   | 'slow-readers'
+  /** An address in `trustedProxies` was refused because it sent no PROXY header. */
+  | 'no-proxy-header'
   | 'wrong-password';
 
 /** How many occurrences within one to two minutes trigger a warning. */
 const WARNING_THRESHOLDS: Readonly<Record<Problem, number>> = {
   crowded: 1,
   'slow-readers': 1,
+  'no-proxy-header': 1,
   'wrong-password': 100,
 };
 const WINDOW_MS = 60_000;

@@ -122,7 +122,9 @@ describe('a trusted proxy', () => {
   it('is refused if it does not, and nobody else can say that he is somebody else', () => {
     const chat = chatBehindProxy();
     const rude = chat.n1.knock(network, '10.0.0.5');
+    expect(chat.n1.service.hasProblem('no-proxy-header')).toBe(false);
     expect(rude.says('0|ann123')[0]).toContain('must begin with the PROXY protocol');
+    expect(chat.n1.service.hasProblem('no-proxy-header')).toBe(true);
     expect(rude.isClosed).toBe(true);
     const liar = chat.n1.connect(network, HOME);
     expect(liar.says(`PROXY TCP4 ${ELSEWHERE} 192.0.2.1 50000 6666`)[0]).toContain('is no command');
