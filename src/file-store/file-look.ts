@@ -10,8 +10,8 @@ const { avif, bmp, gif, jpeg, png, webp } = probe.parsers;
 const PARSERS = new Map([
   ['image/png', png],
   ['image/apng', png],
-  ['image/jpeg', jpeg],
-  ['image/gif', gif],
+  ['image/jpeg', jpegWithGainMap],
+  ['image/gif', gifWithFrames],
   ['image/webp', (start: Uint8Array) => webp(start) ?? webp(webpHeaderAsFile(start))],
   ['image/bmp', bmp],
   ['image/avif', avif],
@@ -28,6 +28,47 @@ function webpHeaderAsFile(start: Uint8Array): Uint8Array {
   lengths.setUint32(4, 22, true);
   lengths.setUint32(16, 10, true);
   return header;
+}
+
+const GIF = { extension: 0x21, control: 0xf9, controlBytes: 4, frame: 0x2c, trailer: 0x3b };
+
+/** The size of a GIF with all its frames. Browsers enlarge the picture for a frame beyond the header. */
+function gifWithFrames(start: Uint8Array): ReturnType<typeof gif> {
+  const header = gif(start);
+  if (!header) return null;
+  const size = { ...header };
+  const byte = (at: number): number => start[at] ?? 0;
+  const short = (at: number): number => byte(at) + 256 * byte(at + 1);
+  const afterColors = (flags: number, at: number): number => at + (flags & 0x80 ? 6 << (flags & 7) : 0);
+  for (let at = afterColors(byte(10), 13); at < start.length && byte(at) !== GIF.trailer; at += 1) {
+    if (byte(at) === GIF.frame) {
+      size.width = Math.max(size.width, short(at + 1) + short(at + 5));
+      size.height = Math.max(size.height, short(at + 3) + short(at + 7));
+      at = afterColors(byte(at + 9), at + 11);
+    } else if (byte(at) === GIF.extension) {
+      // Decoders disagree about where a short control block ends, so it could hide a frame.
+      if (byte(at + 1) === GIF.control && (start[at + 2] ?? Infinity) < GIF.controlBytes) return null;
+      at += 2;
+    } else continue;
+    // Skips the data, which is a chain of blocks that each start with their length.
+    while (byte(at) > 0) at += byte(at) + 1;
+  }
+  return size;
+}
+
+const JPEG_START = Buffer.from('ffd8ff', 'hex');
+const MAX_JPEG_PARTS = 16;
+
+/** The size of a JPEG. Null if it embeds a larger gain map, which browsers decode for HDR screens. */
+function jpegWithGainMap(start: Uint8Array): ReturnType<typeof jpeg> {
+  const size = jpeg(start);
+  const bytes = Buffer.from(start);
+  if (!size || !bytes.includes('MPF\0')) return size;
+  for (let parts = 0, at = 0; (at = bytes.indexOf(JPEG_START, at + 1)) > 0; parts += 1) {
+    const { width = 0, height = 0 } = jpeg(start.subarray(at)) ?? {};
+    if (parts === MAX_JPEG_PARTS || Math.max(width, height) > Math.max(size.width, size.height)) return null;
+  }
+  return size;
 }
 
 /** From this Exif orientation on, width and height are swapped. */
