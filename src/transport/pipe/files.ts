@@ -2,9 +2,15 @@ import type { TypedCommand } from '../../chat/commands/index.ts';
 import { MAX_PIXELS } from '../../chat/commands/picture.ts';
 import { refusalText } from '../../chat/text/refusals.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
-import { NOT_LOGGED_IN, conversationReply, invalidReply, nothingDone } from '../../chat/pipe/replies.ts';
+import {
+  NOT_LOGGED_IN,
+  conversationReply,
+  invalidReply,
+  nothingDone,
+  type Reply,
+} from '../../chat/pipe/replies.ts';
 import type { StoredFile } from '../../chat/state/message-metadata.ts';
-import { refused } from '../../chat/state/result.ts';
+import { refused, type ChatResult } from '../../chat/state/result.ts';
 import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import { withAbsoluteFileAddress, plainFileText, textWithFile } from '../../chat/text/file-address.ts';
 import { UNKNOWN_FILE_INFO, type Upload } from '../../file-store/upload.ts';
@@ -53,14 +59,18 @@ export function* sendFile(service: PipeService, pending: PendingRequest, request
   const { connection } = pending;
   const account = views.connection(node, connection.number)?.account ?? null;
   if (account === null) return NOT_LOGGED_IN;
+  // A retry gets its original result, whatever has become of its files.
+  const refuse = (why: 'file-sent' | 'no-upload', subject: string): ChatResult | Reply =>
+    service.runner.storedResult(connection, pending) ?? conversationReply(refused(why, subject));
   const uploads: ReplicatedUpload[] = [];
   for (const id of 'ids' in request ? request.ids : [request.id]) {
-    // If a message already has this file, submit anyway. Only the cluster can detect whether this is a retry of that command.
     const sent = views.files()?.find(id) ?? null;
+    // The rules do not know the uploader, and would accept the file if its message were deleted first.
+    if (sent !== null && request.kind !== 'picture') return refuse('file-sent', sent.name);
     if (sent === null && files === undefined) return NO_FILES;
     const known =
       sent === null ? yield* awaitReplication(service, pending, id, account.index) : { ...sent, ...NO_SIZE };
-    if (known === null) return conversationReply(refused('no-upload', id));
+    if (known === null) return refuse('no-upload', id);
     uploads.push(known);
   }
   if (request.kind === 'picture') {

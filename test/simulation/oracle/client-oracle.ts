@@ -64,6 +64,9 @@ export class ClientOracle {
     if (line === 'bye' || code === 'invalid') return;
     // A node needs the account to look up an upload, so it refuses by itself if the client is logged out.
     if (line.startsWith('picture|') && code === 'denied') return;
+    // A node refuses by itself to send a file that is in use.
+    if (line.startsWith('files|') && executed === undefined && lines.join().includes('was sent already'))
+      return;
     this.counts.replies += 1;
     if (executed === undefined && this.#wasShutOut(invocation, lines.join('\n'))) return;
     if (executed === undefined)

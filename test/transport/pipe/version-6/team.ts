@@ -74,8 +74,8 @@ export class Team {
   }
 
   /** The last line of that reply. */
-  outcome(person: Person, line: string): string {
-    return this.ask(person, line).at(-1) ?? '';
+  outcome(person: Person, line: string, tag = 't'): string {
+    return this.ask(person, line, tag).at(-1) ?? '';
   }
 
   /** The line of `chats` about a conversation. */

@@ -1,0 +1,34 @@
+import { describe, expect, it } from 'vitest';
+import { Team } from './team.ts';
+
+/** Ann has sent a file. */
+function withFile() {
+  const team = new Team();
+  team.ben.says('3|#hall|first');
+  const first = team.last;
+  const id = team.upload('ann');
+  const { device } = team.device('ann');
+  const sent = team.outcome(device, `file|#hall|${id}|`, '2');
+  return { team, id, first, device, sent, message: team.last };
+}
+
+describe('sending a file that a message already has', () => {
+  it.each(['file|#hall', 'answer|FIRST', 'files|#hall', 'picture'])(
+    'is refused for %s, even if that message is deleted before the command is applied',
+    (command) => {
+      const { team, id, first, message } = withFile();
+      const line = `${command.replace('FIRST', `${first}`)}|${id}${command === 'picture' ? '' : '|'}`;
+      team.ann.sends(`delete|${message}\n`);
+      team.ben.sends(`#t|${line}\n`);
+      expect(team.ben.says().find((it) => it.startsWith('#t|'))).toMatch(/^#t\|(conflict|invalid)/);
+      expect(team.machine.files()?.find(id)).toBeNull();
+    },
+  );
+
+  it('returns the first result to a retry', () => {
+    const { team, id, device, sent, message } = withFile();
+    expect(sent).toMatch(/^ok/);
+    expect(team.outcome(device, `file|#hall|${id}|`, '2')).toBe(sent);
+    expect(team.last).toBe(message);
+  });
+});
