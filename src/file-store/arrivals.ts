@@ -2,6 +2,8 @@ import { open, type FileHandle } from 'node:fs/promises';
 import type { Upload } from './upload.ts';
 
 const CHUNK_BYTES = 64 * 1_024;
+const MAX_ARRIVALS = 64;
+const MAX_ARRIVALS_OF_ACCOUNT = MAX_ARRIVALS / 2;
 
 /** The temporary file of an upload in progress. */
 interface ArrivingFile {
@@ -90,6 +92,29 @@ export class Arrival {
       return open(this.#finalPath, 'r');
     }
   }
+}
+
+/** Client uploads in progress, by file ID. */
+export type Arrivals = Map<string, { readonly arrival: Arrival; readonly account: number }>;
+
+/** Whether the account may start an upload. At the limit, the busiest account loses its oldest upload. */
+export function admitUpload(
+  arrivals: Arrivals,
+  account: number,
+  abort: (id: string, arrival: Arrival) => void,
+): boolean {
+  const counts = new Map<number, number>();
+  for (const { account: owner } of arrivals.values()) counts.set(owner, (counts.get(owner) ?? 0) + 1);
+  const own = counts.get(account) ?? 0;
+  if (arrivals.size < MAX_ARRIVALS) return own < MAX_ARRIVALS_OF_ACCOUNT;
+  const [busiestAccount, most] = [...counts].reduce((one, other) => (other[1] > one[1] ? other : one));
+  if (most <= own + 1) return false;
+  for (const [id, { arrival, account: owner }] of arrivals) {
+    if (owner !== busiestAccount) continue;
+    abort(id, arrival);
+    return true;
+  }
+  return false;
 }
 
 /** Callers that wait for a file to reach this node. */

@@ -132,12 +132,16 @@ export class Copies {
       warn(`the file ${name} is corrupt on this node's disk, and no reachable node has a copy`);
   }
 
-  /** Replaces the local file if its checksum differs from the message's. Two nodes can each have received a different upload under one ID. */
-  async repairIfDifferent(id: string): Promise<void> {
+  /**
+   * Replaces the local file if its checksum differs from the message's. Two nodes can each have received a
+   * different upload under one ID. Returns false if it still differs.
+   */
+  async repairIfDifferent(id: string): Promise<boolean> {
     const storedChecksum = await this.#options.folder.storedChecksum(id);
     const named = this.#find(id);
-    if (storedChecksum !== null && named !== null && storedChecksum !== named.checksum)
-      await this.repair(named);
+    if (storedChecksum === null || named === null || storedChecksum === named.checksum) return true;
+    await this.repair(named);
+    return (await this.#options.folder.storedChecksum(id)) === named.checksum;
   }
 
   #find(id: string): NamedFile | null {

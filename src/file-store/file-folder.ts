@@ -103,7 +103,7 @@ export class FileFolder {
 
   /** Creates a temporary file. @throws {FileFolderError} `full` if the disk lacks space for `bytes`. */
   async begin(id: string, bytes = 0): Promise<IncomingFile> {
-    await this.#make();
+    await this.make();
     await this.checkRoom(bytes);
     return IncomingFile.begin(this, id);
   }
@@ -132,7 +132,7 @@ export class FileFolder {
   }
 
   /** Creates the folder, but not its parents. A data folder that was removed must not be recreated here. */
-  async #make(): Promise<void> {
+  async make(): Promise<void> {
     try {
       await mkdir(this.path, { mode: 0o700 });
       await syncFolder(dirname(this.path));
@@ -226,16 +226,17 @@ export class IncomingFile {
     const checksum = this.checksum();
     if (checksum !== upload.checksum || this.#bytes !== upload.bytes)
       throw new FileFolderError('damaged', 'the file was corrupted in transit');
-    const acceptedChecksum = expectedChecksum ?? (await this.#folder.storedChecksum(this.id)) ?? checksum;
-    if (acceptedChecksum !== checksum)
-      throw new FileFolderError('taken', 'a different file already has this name');
     const { writeQueue, path: folder } = this.#folder;
     const file = this.#folder.pathOf(this.id);
     await writeQueue
       .run(async () => {
+        // Checked within the queue. A node then accepts one file per ID, so only one can reach a majority.
+        const acceptedChecksum = expectedChecksum ?? (await this.#folder.storedChecksum(this.id)) ?? checksum;
+        if (acceptedChecksum !== checksum)
+          throw new FileFolderError('taken', 'a different file already has this name');
         await this.#handle.sync();
         await this.#handle.close();
-        await this.#writeMetadata(`${file}${METADATA_SUFFIX}`, JSON.stringify(upload));
+        await writeAtomically(`${file}${METADATA_SUFFIX}`, JSON.stringify(upload));
         await rename(this.path, file);
         await syncFolder(folder);
       })
@@ -249,22 +250,23 @@ export class IncomingFile {
     await rm(this.path, { force: true }).catch(() => undefined);
     this.#folder.unfinished.delete(this.path);
   }
+}
 
-  async #writeMetadata(path: string, text: string): Promise<void> {
-    const tempPath = temporaryPath(path);
+/** Writes and syncs a temporary file, and renames it to `path`. */
+export async function writeAtomically(path: string, text: string): Promise<void> {
+  const tempPath = temporaryPath(path);
+  try {
+    const handle = await open(tempPath, 'wx', 0o600);
     try {
-      const handle = await open(tempPath, 'wx', 0o600);
-      try {
-        await handle.writeFile(text);
-        await handle.sync();
-      } finally {
-        await handle.close();
-      }
-      await rename(tempPath, path);
-    } catch (error) {
-      await rm(tempPath, { force: true });
-      throw error;
+      await handle.writeFile(text);
+      await handle.sync();
+    } finally {
+      await handle.close();
     }
+    await rename(tempPath, path);
+  } catch (error) {
+    await rm(tempPath, { force: true });
+    throw error;
   }
 }
 

@@ -170,11 +170,13 @@ export class FileKeeper {
 
   // ---- the log ----
 
-  /** Replaces the set of files that messages refer to. */
-  setNamed(ids: Iterable<string>): void {
+  /** Replaces the set of files that messages refer to. Returns the IDs that are no longer in it. */
+  setNamed(ids: Iterable<string>): readonly string[] {
+    const before = this.#named;
     this.#named = new Set(ids);
     for (const id of this.#missing.keys()) if (!this.#named.has(id)) this.#forgetMissing(id);
     for (const id of this.#named) this.#markMissing(id);
+    return [...before].filter((id) => !this.#named.has(id));
   }
 
   /** A message refers to the file. @param recentUntilMs set if it was sent recently. */

@@ -2,11 +2,12 @@
 
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
-import { Arrival, FileWaiters } from './arrivals.ts';
+import { Arrival, FileWaiters, admitUpload, type Arrivals } from './arrivals.ts';
+import { DeletedFiles } from './deleted-files.ts';
 import { UnsentUploads } from './unsent-uploads.ts';
 import { Throttle } from './throttle.ts';
 import { Copies, type FileStoreOptions } from './copies.ts';
-import { FileFolderError, UploadError, type NamedFile, type Upload } from './upload.ts';
+import { FileFolderError, UploadError, type Incoming, type NamedFile, type Upload } from './upload.ts';
 import {
   FileKeeper,
   SENT_WITHIN_MS,
@@ -18,18 +19,10 @@ import {
 import type { HeldFile, IncomingFile } from './file-folder.ts';
 import { Scrubber } from './scrubber.ts';
 
-interface Incoming {
-  readonly id: string;
-  readonly account: number;
-  readonly name: string;
-  readonly body: AsyncIterable<Uint8Array>;
-  /** The announced length; 0 if there is none. */
-  readonly expectedBytes: number;
-  readonly mostBytes: number;
-}
-
 const TOO_MANY_UNSENT = 'too many files were uploaded but never sent: send them, or try again tomorrow';
 const TOO_MANY_UPLOADS = 'too many uploads are in progress: try again in a moment';
+const SENT = 'this file was already sent';
+const TICKET_TOO_OLD = 'the ticket is too old: request a new one';
 const TICK_MS = 250;
 const SWEEP_EVERY_MS = 3_600_000;
 /** How often the folder is listed, to notice files that were removed by hand. */
@@ -37,8 +30,6 @@ const LIST_EVERY_MS = 300_000;
 /** How often to check whether the whole folder was removed or replaced. This is frequent because `conclave status` counts copies. */
 const POLL_EVERY_MS = 2_000;
 const SCRUB_EVERY_MS = 24 * 3_600_000;
-const MAX_ARRIVALS = 64;
-const MAX_ARRIVALS_OF_ACCOUNT = MAX_ARRIVALS / 2;
 /** The limit for all incoming files together. A higher rate would slow the chat. */
 const BYTES_PER_SECOND = 5_000_000;
 
@@ -52,8 +43,8 @@ export class FileStore {
   readonly #keeper: FileKeeper;
   readonly #copies: Copies;
   readonly #scrubber: Scrubber;
-  /** Client uploads in progress, by file ID. */
-  readonly #arrivals = new Map<string, { readonly arrival: Arrival; readonly account: number }>();
+  readonly #deleted: DeletedFiles;
+  readonly #arrivals: Arrivals = new Map();
   /** Callbacks that wait for a file to reach a majority, by file ID. */
   readonly #replicationWaiters = new Map<string, ((outcome: 'safe' | 'failed') => void)[]>();
   readonly #unsent = new UnsentUploads();
@@ -74,6 +65,7 @@ export class FileStore {
 
   constructor(options: FileStoreOptions) {
     this.#options = options;
+    this.#deleted = new DeletedFiles(options.folder);
     this.#keeper = new FileKeeper(options.self, (task) => this.#runTask(task));
     this.#copies = new Copies(options, this.#keeper, {
       arrivalOf: (id) => this.#arrivals.get(id)?.arrival,
@@ -113,6 +105,8 @@ export class FileStore {
 
   /** Resolves when all writes have ended. Close the connections that transfer files first. */
   async close(): Promise<void> {
+    // After the restart, a deletion that was not read yet would look like an unsent upload.
+    this.#readLogChanges();
     this.#state = 'closed';
     if (this.#ticker !== null) clearInterval(this.#ticker);
     for (const [id, { arrival }] of this.#arrivals)
@@ -129,13 +123,14 @@ export class FileStore {
    */
   async receive(incoming: Incoming): Promise<Upload> {
     const { id, account } = incoming;
-    if (this.#findNamed(id) !== null) throw new UploadError('sent-already', 'this file was already sent');
+    this.#assertUnused(incoming);
     // A repeated upload replaces the first attempt.
     const before = this.#arrivals.get(id);
     if (before !== undefined)
       this.#abortUpload(id, before.arrival, new UploadError('broken-off', 'the upload was restarted'));
     if (!this.#unsent.hasRoom(account)) throw new UploadError('too-many', TOO_MANY_UNSENT);
-    if (!this.#admitUpload(account)) throw new UploadError('too-many', TOO_MANY_UPLOADS);
+    const busy = new UploadError('too-many', TOO_MANY_UPLOADS);
+    if (!admitUpload(this.#arrivals, account, (...other) => this.#abortUpload(...other, busy))) throw busy;
     const arrival = new Arrival(this.#options.folder.pathOf(id));
     this.#arrivals.set(id, { arrival, account });
     this.#unsent.add(arrival, account, 0);
@@ -150,26 +145,20 @@ export class FileStore {
     }
   }
 
-  /** Whether the account may start an upload. At the limit, the oldest upload of the account with the most is aborted. */
-  #admitUpload(account: number): boolean {
-    const counts = new Map<number, number>();
-    for (const { account: owner } of this.#arrivals.values()) counts.set(owner, (counts.get(owner) ?? 0) + 1);
-    const own = counts.get(account) ?? 0;
-    if (this.#arrivals.size < MAX_ARRIVALS) return own < MAX_ARRIVALS_OF_ACCOUNT;
-    const [busiestAccount, most] = [...counts].reduce((one, other) => (other[1] > one[1] ? other : one));
-    if (most <= own + 1) return false;
-    for (const [id, { arrival, account: owner }] of this.#arrivals) {
-      if (owner !== busiestAccount) continue;
-      this.#abortUpload(id, arrival, new UploadError('too-many', TOO_MANY_UPLOADS));
-      return true;
-    }
-    return false;
+  /** Whether a message or a picture had this file within the last day, and none has it now. */
+  wasDeleted(id: string): boolean {
+    this.#readLogChanges();
+    return this.#deleted.has(id) && this.#findNamed(id) === null;
   }
 
-  async #receive(
-    arrival: Arrival,
-    { id, account, name, body, expectedBytes, mostBytes }: Incoming,
-  ): Promise<Upload> {
+  /** Refuses a ticket whose file was sent, even if it was deleted since. */
+  #assertUnused({ id, issuedAtMs }: Incoming): void {
+    if (this.#findNamed(id) !== null || this.wasDeleted(id)) throw new UploadError('sent-already', SENT);
+    if (!this.#deleted.isCompleteSince(issuedAtMs)) throw new UploadError('sent-already', TICKET_TOO_OLD);
+  }
+
+  async #receive(arrival: Arrival, incoming: Incoming): Promise<Upload> {
+    const { id, account, name, body, expectedBytes, mostBytes } = incoming;
     const file = await this.#options.folder.begin(id, expectedBytes);
     this.#keeper.beginArrival(id);
     try {
@@ -187,12 +176,17 @@ export class FileStore {
         checksum: file.checksum(),
         account,
       };
+      this.#assertUnused(incoming);
+      const wasHeld = this.#keeper.has(id);
       arrival.complete(upload);
       await file.commit(upload);
       this.#recordUpload(upload);
-      if ((await settled) === 'safe') return upload;
-      // The upload cannot be sent, and must not count against the account's limit.
-      if (this.#findNamed(id) === null) this.#keeper.removeNamed(id);
+      const outcome = await settled;
+      // A different upload with this ticket may have been sent meanwhile, and replaced this one.
+      this.#assertUnused(incoming);
+      if (outcome === 'safe') return upload;
+      // The upload cannot be sent, and must not count against the account's limit. An earlier one stays.
+      if (!wasHeld) this.#keeper.removeNamed(id);
       throw new UploadError('not-spread', 'the file could not be copied to a majority of the nodes');
     } catch (error) {
       await file.drop();
@@ -243,6 +237,7 @@ export class FileStore {
       }
       const upload = metadata();
       if (upload === null) throw new UploadError('broken-off', 'the copy was interrupted');
+      if (this.wasDeleted(id)) throw new UploadError('sent-already', SENT);
       await file.commit(upload, this.#findNamed(id)?.checksum);
       this.#recordUpload(upload);
     } catch (error) {
@@ -263,7 +258,7 @@ export class FileStore {
     const upload = await folder.readMetadata(id);
     const held = upload === null ? null : await folder.statFile(id);
     if (upload === null || held === null || upload.account !== account) return null;
-    if (Date.now() - held.sinceMs > SENT_WITHIN_MS) return null;
+    if (Date.now() - held.sinceMs > SENT_WITHIN_MS || this.wasDeleted(id)) return null;
     const settled = this.#waitForReplication(id);
     this.#keeper.replicate(id, Date.now());
     return (await settled) === 'safe' ? upload : null;
@@ -271,7 +266,7 @@ export class FileStore {
 
   /** Whether this node has the file, and no message refers to it. @param checksum the expected one, if known. */
   async holdsUnsent(id: string, checksum: string | null): Promise<boolean> {
-    if (!this.#keeper.has(id) || this.#keeper.isNamed(id)) return false;
+    if (this.wasDeleted(id) || !this.#keeper.has(id) || this.#keeper.isNamed(id)) return false;
     return checksum === null || checksum === (await this.#options.folder.storedChecksum(id));
   }
 
@@ -281,7 +276,7 @@ export class FileStore {
     const held = await this.#options.folder.statFile(id);
     // Just after a start, the scan of the folder may not have reached this file.
     if (held !== null && !this.#keeper.has(id)) this.#recordHeld(id, held.sinceMs);
-    if (held !== null) return path;
+    if (held !== null) return (await this.#track(this.#copies.repairIfDifferent(id))) ? path : null;
     if (this.#keeper.has(id)) this.#keeper.removeHeld(id);
     this.#readLogChanges();
     const arrived = this.#waiters.wait(id, withinMs);
@@ -351,8 +346,9 @@ export class FileStore {
     if (changes.kind === 'everything') {
       const ids = Array.from(named.all(), ({ id }) => id);
       for (const id of ids) this.#unsent.forget(id);
-      this.#keeper.setNamed(ids);
+      this.#inBackground(this.#deleted.add(this.#keeper.setNamed(ids)));
     } else {
+      this.#inBackground(this.#deleted.add(changes.removed));
       for (const id of changes.removed) this.#keeper.removeNamed(id);
       for (const id of changes.added) {
         this.#unsent.forget(id);
@@ -449,6 +445,8 @@ export class FileStore {
   #recordUpload({ id, account, bytes }: Upload): void {
     if (this.#findNamed(id) === null) this.#unsent.add(id, account, bytes);
     this.#recordHeld(id, Date.now());
+    // Its message was deleted during the write.
+    if (this.wasDeleted(id)) this.#keeper.removeNamed(id);
   }
 
   #recordHeld(id: string, sinceMs: number): void {

@@ -23,6 +23,19 @@ export interface Upload extends FileInfo {
   readonly account: number;
 }
 
+/** A client's upload, before its bytes are read. */
+export interface Incoming {
+  readonly id: string;
+  readonly account: number;
+  /** When its ticket was issued, in milliseconds since 1970. */
+  readonly issuedAtMs: number;
+  readonly name: string;
+  readonly body: AsyncIterable<Uint8Array>;
+  /** The announced length; 0 if there is none. */
+  readonly expectedBytes: number;
+  readonly mostBytes: number;
+}
+
 const ID = /^[0-9a-f]{32}$/;
 const CHECKSUM = /^[0-9a-f]{64}$/;
 

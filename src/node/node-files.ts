@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import type { Logger } from 'pino';
@@ -128,6 +128,9 @@ export class NodeFiles implements FileService {
 
   /** Returns an upload ticket for an import, which chooses its own IDs so that no file is uploaded twice. Null if this node accepts no files yet. */
   importTicket(id: string, account: number): string | null {
+    // An import that was undone and is repeated needs new IDs, because those of deleted files are refused.
+    if (this.store.wasDeleted(id))
+      return this.importTicket(createHash('sha256').update(id).digest('hex').slice(0, 32), account);
     const key = this.#context?.views.files()?.uploadKey ?? null;
     const untilMs = Date.now() + SENT_WITHIN_MS;
     return key === null ? null : writeTicket(key, { id, account, untilMs });

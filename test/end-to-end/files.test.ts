@@ -103,6 +103,23 @@ describe('files', () => {
     }
   });
 
+  it('cannot be brought back with their ticket after a deletion', async () => {
+    const ann = await login('n1');
+    const ticket = /ticket=([\w.-]+)/.exec(await ann.ask('upload|7'))?.[1] ?? '';
+    const post = (node: string, body: string): Promise<Response> =>
+      fetch(`${site(node)}/files?name=invoice.txt&ticket=${ticket}`, { method: 'POST', body });
+    const file = (await (await post('n1', 'invoice')).json()) as Uploaded;
+    await ann.ask(`file|#hall|${file.id}|`);
+    for (const node of cluster.ids) await until(`${node} has it`, () => bytesAt(node, file.path));
+    const said = (await ann.askAll('history|#hall')).find((line) => line.includes(file.id)) ?? '';
+    await ann.ask(`delete|${/^\[(\d+)/.exec(said)?.[1]}`);
+    for (const node of cluster.ids) {
+      await until(`${node} has removed it`, async () => (await bytesAt(node, file.path)) === undefined);
+      expect(await (await post(node, 'forgery')).json()).toMatchObject({ code: 'sent-already' });
+    }
+    expect(await ann.ask(`file|#hall|${file.id}|`)).toContain('uploaded no file');
+  });
+
   it('end no node, even if reading their size would never end', async () => {
     const ann = await login('n1');
     const icon = Buffer.from('69636e730000001049434e2300000000', 'hex');

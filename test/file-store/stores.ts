@@ -67,10 +67,17 @@ export class Stores {
   }
 
   /** A client uploads a file. */
-  upload(at: string, id: string, body: AsyncIterable<Uint8Array>, account = 1): Promise<Upload> {
+  upload(
+    at: string,
+    id: string,
+    body: AsyncIterable<Uint8Array>,
+    account = 1,
+    issuedAtMs = Date.now(),
+  ): Promise<Upload> {
     return this.at(at).receive({
       id,
       account,
+      issuedAtMs,
       name: 'a.bin',
       body,
       expectedBytes: 0,
@@ -83,6 +90,21 @@ export class Stores {
     this.#named.set(file.id, file);
     this.#sentMs.set(file.id, sentMs);
     for (const { news } of this.#nodes) if (news !== 'everything') news.added.push(file.id);
+  }
+
+  /** The log says that the file's message was deleted. @param missedBy nodes that skip this entry, as after a restart. */
+  unname(id: string, ...missedBy: readonly string[]): void {
+    this.#named.delete(id);
+    for (const { id: node, news } of this.#nodes) {
+      if (news === 'everything') continue;
+      news.added = news.added.filter((it) => it !== id);
+      if (!missedBy.includes(node)) news.removed.push(id);
+    }
+  }
+
+  /** The node installs a snapshot, and so gets no list of changes. */
+  skipAhead(id: string): void {
+    this.#node(id).news = 'everything';
   }
 
   async close(): Promise<void> {

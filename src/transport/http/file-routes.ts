@@ -13,6 +13,7 @@ import {
   type FileFolderFault,
   type UploadFault,
 } from '../../file-store/upload.ts';
+import { SENT_WITHIN_MS } from '../../file-store/file-keeper.ts';
 import type { FileStore } from '../../file-store/file-store.ts';
 import { ownsBody } from './http-limits.ts';
 import { admits } from './admin-guard.ts';
@@ -226,6 +227,7 @@ async function receive(
     const upload = await source.store.receive({
       id: permit.id,
       account: permit.account,
+      issuedAtMs: permit.untilMs - SENT_WITHIN_MS,
       name: sanitizeFileName(String(name) || file.name),
       body: file.body,
       expectedBytes,

@@ -160,11 +160,10 @@ describe('files over HTTP', () => {
 
   it('run no scripts when they are opened, and films and sound play', async () => {
     await begin();
+    const url = await send('a', GIF, 'c'.repeat(32));
     const policyOf = async (type: string): Promise<string> => {
-      const url = await send('a', GIF, 'c'.repeat(32));
       sent.set('c'.repeat(32), { ...sent.get('c'.repeat(32))!, type });
       const answer = await fetch(url);
-      sent.clear();
       return answer.headers.get('content-security-policy') ?? '';
     };
     for (const type of ['video/mp4', 'video/webm', 'video/quicktime', 'audio/mpeg', 'audio/wav'])

@@ -1,0 +1,81 @@
+import { readFileSync } from 'node:fs';
+import { appendFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { writeAtomically, type FileFolder } from './file-folder.ts';
+import { UNNAMED_FOR_MS } from './file-keeper.ts';
+import { isFileId, rethrowAsFolderError } from './upload.ts';
+
+export const MAX_DELETED = 50_000;
+
+/**
+ * The IDs of the files that were deleted within the last day, so that neither an old ticket nor a leftover
+ * copy brings an address back. The log has no record of them, so each node keeps its own list on disk.
+ */
+export class DeletedFiles {
+  readonly #folder: FileFolder;
+  readonly #path: string;
+  /** When this node saw each deletion, oldest first. */
+  readonly #deletedAtMs = new Map<string, number>();
+  #linesOnDisk = 0;
+
+  /** Reads the list at once, because uploads can arrive as soon as the node listens. */
+  constructor(folder: FileFolder) {
+    this.#folder = folder;
+    this.#path = join(folder.path, 'deleted');
+    for (const line of linesOf(this.#path)) {
+      const [id, atMs] = line.split(' ');
+      if (isFileId(id)) this.#deletedAtMs.set(id, Number(atMs) || Date.now());
+      this.#linesOnDisk += 1;
+    }
+    this.#prune();
+  }
+
+  has(id: string): boolean {
+    return (this.#deletedAtMs.get(id) ?? 0) > Date.now() - UNNAMED_FOR_MS;
+  }
+
+  /** Whether the list has every deletion since this time. An older ticket may have been used. */
+  isCompleteSince(sinceMs: number): boolean {
+    const [oldestMs = 0] = this.#deletedAtMs.size < MAX_DELETED ? [] : this.#deletedAtMs.values();
+    return sinceMs > Math.max(oldestMs, Date.now() - UNNAMED_FOR_MS);
+  }
+
+  /** Records deletions. They reach the disk before any removal that is queued after this call. */
+  async add(ids: readonly string[]): Promise<void> {
+    if (ids.length === 0) return;
+    const added = ids.map((id) => [id, Date.now()] as const);
+    for (const [id, atMs] of added) {
+      this.#deletedAtMs.delete(id);
+      this.#deletedAtMs.set(id, atMs);
+    }
+    this.#prune();
+    const isCompacting = this.#linesOnDisk === 0 || this.#linesOnDisk > 2 * this.#deletedAtMs.size;
+    const entries = isCompacting ? [...this.#deletedAtMs] : added;
+    this.#linesOnDisk = (isCompacting ? 0 : this.#linesOnDisk) + entries.length;
+    // The line break comes first, so that a torn line does not spoil the next one.
+    const text = entries.map(([id, atMs]) => `\n${id} ${atMs}`).join('');
+    await this.#folder.writeQueue
+      .run(async () => {
+        await this.#folder.make();
+        if (isCompacting) await writeAtomically(this.#path, text);
+        else await appendFile(this.#path, text, { mode: 0o600, flush: true });
+      })
+      .catch(rethrowAsFolderError);
+  }
+
+  #prune(): void {
+    for (const id of this.#deletedAtMs.keys()) {
+      if (this.#deletedAtMs.size <= MAX_DELETED && this.has(id)) return;
+      this.#deletedAtMs.delete(id);
+    }
+  }
+}
+
+/** A list that is missing or unreadable must not stop the node. The other nodes still have theirs. */
+function linesOf(path: string): readonly string[] {
+  try {
+    return readFileSync(path, 'latin1').split('\n');
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,40 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { describe, expect, it } from 'vitest';
+import { nodeId } from '../../src/base/ordered-log.ts';
+import type { ChatViews } from '../../src/chat/views/chat-views.ts';
+import { NodeFiles } from '../../src/node/node-files.ts';
+import type { NodeSnapshot } from '../../src/raft/driver/node-status.ts';
+
+describe('NodeFiles', () => {
+  it('gives an import a new, stable ID for a file that was deleted', async () => {
+    const folderPath = mkdtempSync(join(tmpdir(), 'conclave-node-files-'));
+    const logger = pino({ level: 'silent' });
+    const files = new NodeFiles({ self: nodeId('n1'), folderPath, logger, credentials: () => [] });
+    const removed: string[] = [];
+    const takeChanges = () => ({ kind: 'some', added: [], removed: removed.splice(0) });
+    await files.begin({
+      views: { files: () => ({ uploadKey: 'key', find: () => null, takeChanges }) } as unknown as ChatViews,
+      snapshot: () => ({ members: [] }) as unknown as NodeSnapshot,
+      isCurrent: () => true,
+      site: () => null,
+    });
+    const chosen = 'a'.repeat(32);
+    const ticketId = (): string => files.importTicket(chosen, 1)?.slice(0, 32) ?? '';
+    try {
+      expect(ticketId()).toBe(chosen);
+      const used: string[] = [];
+      for (let undone = 0; undone < 2; undone++) {
+        used.push(ticketId());
+        removed.push(ticketId());
+        expect(used).not.toContain(ticketId());
+        expect(ticketId()).toBe(ticketId());
+      }
+    } finally {
+      await files.close();
+      rmSync(folderPath, { recursive: true });
+    }
+  });
+});
