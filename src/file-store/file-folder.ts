@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, open, readFile, readdir, rename, rm, stat, statfs, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createHash, randomBytes } from 'node:crypto';
+import { diskSpace } from '../files/disk-space.ts';
 import { FileFolderError, rethrowAsFolderError, isFileId, readUpload, type Upload } from './upload.ts';
 import { SerialQueue } from './serial-queue.ts';
 
@@ -110,8 +111,8 @@ export class FileFolder {
 
   /** @throws {FileFolderError} `full` */
   async checkRoom(bytes: number): Promise<void> {
-    const { bavail, bsize } = await statfs(existsSync(this.path) ? this.path : dirname(this.path));
-    if (bavail * bsize - bytes < this.#leaveFree)
+    const folder = existsSync(this.path) ? this.path : dirname(this.path);
+    if (diskSpace(folder, await statfs(folder)).freeBytes - bytes < this.#leaveFree)
       throw new FileFolderError('full', 'this node has no disk space for more files');
   }
 
