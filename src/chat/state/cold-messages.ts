@@ -1,10 +1,11 @@
 import { PendingReads, type ColdStore, type Pause } from '../../base/cold-store.ts';
 import type { MessageId } from '../ids.ts';
 import { CacheMiss, withoutBlocking } from './cold-reads.ts';
+import type { MayRead, TextOrigin } from './message-codec.ts';
 import type { MessageHeap } from './message-heap.ts';
 import { offsetOf, slabOf, type MessageIndex } from './message-index.ts';
 import type { MessageSlab } from './message-slab.ts';
-import { offsetsWith } from './search-texts.ts';
+import { messagesWith } from './search-texts.ts';
 
 /** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
 const READS_PER_SEARCH_TEXTS = 16;
@@ -30,8 +31,8 @@ export type PrepareSearch = (slab: Uint8Array, done: (searchTexts: Uint8Array | 
 /** The lines of a shortlist that are in one cold slab. */
 interface SlabLines {
   count: number;
-  /** The offsets of the messages that contain the word; null if they are not known. */
-  matches: ReadonlySet<number> | null;
+  /** The messages that contain the word, by their offsets; null if they are not known. */
+  matches: ReadonlyMap<number, TextOrigin> | null;
 }
 
 const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
@@ -98,9 +99,10 @@ export class ColdMessages {
 
   /**
    * Takes the next lines from `descending`, drops those that certainly lack the word, and loads the others.
+   * Whether a line stays never depends on a text that fails `mayRead`.
    * @param word in the form of `folded`; empty to keep all lines.
    */
-  *shortlist(descending: Iterable<MessageId>, word: string): Generator<Pause, Shortlist> {
+  *shortlist(descending: Iterable<MessageId>, word: string, mayRead: MayRead): Generator<Pause, Shortlist> {
     const taken: MessageId[] = [];
     const slabs = new Map<MessageSlab, SlabLines>();
     let pages = 0;
@@ -125,7 +127,7 @@ export class ColdMessages {
       if (word === '' || lines.count < READS_PER_SEARCH_TEXTS || !searchTexts) continue;
       const finish = pending.add();
       searchTexts.readAll((bytes) => {
-        lines.matches = offsetsWith(word, bytes);
+        lines.matches = messagesWith(word, bytes);
         finish();
       });
     }
@@ -134,7 +136,10 @@ export class ColdMessages {
     const ids = taken.filter((id) => {
       const location = this.#index.find(id);
       const slab = this.#heap.at(slabOf(location));
-      return slab !== undefined && slabs.get(slab)?.matches?.has(offsetOf(location)) !== false;
+      const matches = slab && slabs.get(slab)?.matches;
+      if (!matches) return slab !== undefined;
+      const origin = matches.get(offsetOf(location));
+      return origin !== undefined && mayRead(id, origin);
     });
     yield* this.load(ids);
     return { ids, downTo };

@@ -45,6 +45,9 @@ export const LINE_KINDS = [
 
 export type LineKind = (typeof LINE_KINDS)[number];
 
+/** A text that a person wrote, and that was not deleted. */
+export const isText = (kind: LineKind): boolean => kind === 'text' || kind === 'edited' || kind === 'notice';
+
 /** Flags of a line, from version 6 of the rules on. They are stored in the byte of its kind. */
 export const FLAG = {
   /** A reply that stays in its thread. */
@@ -64,6 +67,12 @@ export interface LineHead {
   /** Bits of `FLAG`. */
   readonly flags: number;
 }
+
+/** Where and by whom a text was written. Together with its ID, this decides who may read it. */
+export type TextOrigin = Pick<LineHead, 'conversation' | 'sender'>;
+
+/** Whether an account may read a text. It needs no part of the stored message. */
+export type MayRead = (id: MessageId, origin: TextOrigin) => boolean;
 
 /** The first bytes of a message that has a `LineHead`. Older messages begin with the length of a name, which is never encoded like this. */
 const LINE_MARKER = [0x80, 0x00] as const;

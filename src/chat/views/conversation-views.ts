@@ -326,7 +326,7 @@ export class ConversationViews {
 
   /** The next lines that may match, read from the disk, so that `search` does not block. Undefined if all are in memory. */
   shortlist(account: AccountIndex, query: SearchQuery): Generator<Pause, Shortlist | undefined> {
-    return shortlistFor(this.#state, account, query);
+    return shortlistFor(this.#state, this.#caches, account, query);
   }
 
   /** Scans at most `scanBudget` lines, newest first, and fewer if they are long. */

@@ -179,20 +179,21 @@ export function* idsAfter(
   yield* mergeConversationIds(state, wanted, start, 'after');
 }
 
-/** Merges the IDs of these conversations, ascending above `from` or descending below it. */
+/** Merges the IDs of these conversations, ascending above `from` or descending below it. `spanOf` limits a descending merge. */
 export function* mergeConversationIds(
   state: ChatState,
   indexes: readonly ConversationIndex[],
   from: number,
   direction: 'after' | 'before',
-  spans?: Spans,
+  spanOf?: (index: ConversationIndex) => Span | null,
 ): Generator<MessageId> {
   const sign = direction === 'after' ? 1 : -1;
   const sources: Source[] = [];
   // Only the first ID of each list is read now, because a caller needs few of an account's thousands of lists.
   for (const index of indexes) {
     if (direction === 'after' && state.conversations.lines.lastId(index) <= from) continue;
-    const span = spans?.get(index);
+    const span = spanOf?.(index);
+    if (span === null) continue;
     const lines = state.conversations.lines.of(index);
     const first = lines[direction](Math.min(from, span?.below ?? from), 1)[0];
     if (first === undefined || first < (span?.first ?? 0)) continue;
@@ -240,8 +241,6 @@ export interface Span {
   readonly first: number;
   readonly below: number;
 }
-
-export type Spans = ReadonlyMap<ConversationIndex, Span>;
 
 /** The IDs of a span that are below this one, descending. */
 function* idsWithin(lines: IdList, { first }: Span, below: number): Generator<MessageId, undefined> {

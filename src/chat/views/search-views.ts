@@ -9,9 +9,9 @@ import type { Refusal } from '../state/result.ts';
 import { fileIn } from '../text/file-address.ts';
 import { folded, searchableText, type SearchTerms } from '../text/search-terms.ts';
 import type { Line } from './conversation-types.ts';
-import { mergeConversationIds, type ViewCaches, type Span, type Spans } from './history-views.ts';
+import { mergeConversationIds, type ViewCaches, type Span } from './history-views.ts';
 import { conversationFor } from './room-views.ts';
-import { visibleLine, seesText, viewerIn, withFileStatus, type Viewer } from './who-sees.ts';
+import { mayRead, visibleLine, seesText, viewerIn, withFileStatus, type Viewer } from './who-sees.ts';
 
 export interface SearchQuery {
   /** A conversation, or null for all of the account's. */
@@ -27,7 +27,7 @@ export interface SearchQuery {
   readonly from?: ReadonlyMap<string, string | null>;
   readonly hasFile?: boolean;
   /** Limits the search to these conversations, and to a range of lines in each. */
-  readonly spans?: Spans;
+  readonly spans?: ReadonlyMap<ConversationIndex, Span>;
   /** The only lines to scan, from `shortlistFor`. */
   readonly shortlist?: Shortlist | undefined;
 }
@@ -67,7 +67,9 @@ export function* queryFor(
   return { ...query, spans };
 }
 
-/** Returns the IDs of the lines that a query covers, newest first. */
+const ALL_LINES: Span = { first: 0, below: Infinity };
+
+/** Returns the IDs of the lines that a query covers, newest first, within the history that the account may read. */
 function linesToSearch(
   state: ChatState,
   account: AccountIndex,
@@ -76,13 +78,17 @@ function linesToSearch(
   const conversation = name === null ? null : conversationFor(state, account, name);
   if (typeof conversation === 'string') return conversation;
   const all = conversation === null ? state.conversations.of(account) : [conversation.index];
-  const where = spans === undefined ? all : all.filter((index) => spans.has(index));
-  return mergeConversationIds(state, where, below, 'before', spans);
+  return mergeConversationIds(state, all, below, 'before', (index) => {
+    const span = spans === undefined ? ALL_LINES : spans.get(index);
+    const viewer = viewerIn(state, null, account, index);
+    return span && viewer ? { first: Math.max(span.first, viewer.readsFrom), below: span.below } : null;
+  });
 }
 
 /** Preselects the next candidates by one word of the query, and loads them from the disk. Returns undefined if all messages are in memory. */
 export function* shortlistFor(
   state: ChatState,
+  { edits }: ViewCaches,
   account: AccountIndex,
   query: SearchQuery,
 ): Generator<Pause, Shortlist | undefined> {
@@ -93,7 +99,7 @@ export function* shortlistFor(
   const [word = query.hasFile === true ? '/files/' : ''] = query.words.toSorted(
     (a, b) => b.length - a.length,
   );
-  return yield* cold.shortlist(lines, word);
+  return yield* cold.shortlist(lines, word, mayRead(state, edits, account));
 }
 
 /** Searching this many characters for one word costs one unit of work, the same as visiting a line. */

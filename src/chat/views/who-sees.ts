@@ -9,7 +9,7 @@ import {
   type Conversation,
 } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
-import type { LineHead } from '../state/message-codec.ts';
+import { isText, type LineHead, type MayRead } from '../state/message-codec.ts';
 import type { Line } from './conversation-types.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
@@ -107,9 +107,7 @@ export const wasVisibleTo = (
   sender: AccountIndex,
 ): boolean => message >= readsFrom && !isHidden(blocks, sender, message);
 
-/** A text that a person wrote, and that was not deleted. */
-export const isText = (kind: LineHead['kind']): boolean =>
-  kind === 'text' || kind === 'edited' || kind === 'notice';
+export { isText };
 
 /** The kinds of lines that hold their sender's words, or remnants of them. */
 const AUTHORED_KINDS: ReadonlySet<LineHead['kind']> = new Set([
@@ -129,6 +127,14 @@ export const isAuthoredBy = (head: LineHead, by: AccountIndex): boolean =>
 /** Whether the viewer can see the current text of this message. */
 export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHead): boolean =>
   isText(kind) && visibilityOf(viewer, id, sender) === 'whole';
+
+/** Returns the account's `MayRead`. A filter by content must apply it first, or its cost reveals hidden text. */
+export const mayRead =
+  (state: ChatState, edits: LastEdits, account: AccountIndex): MayRead =>
+  (id, { conversation, sender }) => {
+    const viewer = viewerIn(state, edits, account, conversation);
+    return viewer !== null && visibilityOf(viewer, id, sender) === 'whole';
+  };
 
 /** Whether the viewer can see any of the line. */
 export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: LineHead): boolean {

@@ -59,8 +59,8 @@ export const historyBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'A search skips every line whose slab has no search texts yet.',
     file: 'src/chat/state/cold-messages.ts',
-    find: '?.has(offsetOf(location)) !== false',
-    replace: '?.has(offsetOf(location)) === true',
+    find: 'if (!matches) return slab !== undefined;',
+    replace: 'if (!matches) return false;',
     heldBy: COLD_TEST,
   },
   {
