@@ -1,8 +1,8 @@
 import type { Pause } from '../../base/cold-store.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { IdList } from '../state/containers/message-lists.ts';
-import type { LineHead } from '../state/message-codec.ts';
+import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
+import type { LineHead, MayRead } from '../state/message-codec.ts';
 import { nameKey } from '../state/people.ts';
 import { namesIn } from '../text/links.ts';
 import { isText } from './who-sees.ts';
@@ -15,34 +15,34 @@ export const scanCost = (text: string): number => 1 + Math.floor(text.length / C
 const LINES_PER_TURN = 250;
 /** An index begins this many lines before the newest one, which bounds its memory and the time to build it. */
 const INDEXED_LINES = 1_000_000;
-/** For an account in more threads, all replies are scanned, because merging that many lists would take too long. */
-const MANY_THREADS = 500;
+/** An index is rebuilt at this size. A line takes 40 to 104 bytes, so `INDEXED_LINES` always fit. */
+const MAX_BYTES = 128 * 2 ** 20;
 /** An index with fewer lines is never rebuilt, even if all of them were removed. */
 const FEW_LINES = 10_000;
-/** Messages per block of the thread table. A single table would be copied whenever it grows. */
-const BLOCK = 1_024;
+/** Looking up this many names costs one unit of work. */
+const NAMES_PER_UNIT = 8;
+/** A scan of the index pauses after this many rows, or candidates. */
+const ROWS_PER_BATCH = 8_192;
+const CANDIDATES_PER_BATCH = 50;
+/** Stands for every account in `#posters`. */
+const ANYBODY = -1;
 
-export interface Thread {
-  /** The message that started the thread. */
-  readonly first: MessageId;
-  readonly replies: IdList;
-  /** The first message that each account wrote there. */
-  readonly writers: Map<AccountIndex, MessageId>;
-}
-
-interface RoomIndex {
-  /** Texts that mention an account, or reply to one of its messages. */
-  readonly mentions: Map<AccountIndex | 'all', IdList>;
-  /** Each account's last text that is not a reply. Everything before it counts as read. */
-  readonly wrote: Map<AccountIndex, MessageId>;
+/** One step of a scan of the index. */
+export interface Candidates {
+  /** Descending. */
+  readonly ids: readonly MessageId[];
+  /** Everything from this ID up was scanned. 0 if the scan is complete. */
+  readonly downTo: number;
 }
 
 /** Keeps a node's `ActivityIndex` up to date, and replaces it when most of its lines are gone or too old. */
 export class ActivityIndexer {
   readonly #maxLines: number;
+  readonly #maxBytes: number;
   #index: ActivityIndex | null = null;
 
-  constructor(lines = INDEXED_LINES) {
+  constructor(lines = INDEXED_LINES, maxBytes = MAX_BYTES) {
+    this.#maxBytes = maxBytes;
     this.#maxLines = lines;
   }
 
@@ -58,24 +58,28 @@ export class ActivityIndexer {
       isLate,
     }: { readonly upTo?: number; readonly isLate?: (() => boolean) | undefined } = {},
   ): Generator<Pause, ActivityIndex | null> {
-    const { messages } = state;
-    if (
-      this.#index === null ||
-      this.#index.indexedCount > 2 * Math.min(messages.live, this.#maxLines) + FEW_LINES
-    )
-      this.#index = new ActivityIndex(lastBefore(state, this.#maxLines));
-    const index = this.#index;
-    const isBehind = (): boolean => index.upTo < Math.min(upTo, messages.length);
-    while (isBehind()) {
+    const isBehind = (index: ActivityIndex): boolean => index.upTo < Math.min(upTo, state.messages.length);
+    for (let index = this.#withinLimits(state); ; index = this.#withinLimits(state)) {
+      if (!isBehind(index)) return index;
       const from = index.upTo;
       const ids = idsAfter(state, from);
       yield* loadWithParents(state, ids);
       if (index.upTo === from) index.read(state, ids);
-      if (!isBehind()) break;
+      if (!isBehind(index)) return index;
       if (isLate?.() === true) return null;
       yield;
     }
-    return index;
+  }
+
+  /** Returns the index, or an empty one if it has outgrown its limits. */
+  #withinLimits(state: ChatState): ActivityIndex {
+    if (
+      this.#index === null ||
+      this.#index.memory.bytes > this.#maxBytes ||
+      this.#index.indexedCount > 2 * Math.min(state.messages.live, this.#maxLines) + FEW_LINES
+    )
+      this.#index = new ActivityIndex(lastBefore(state, this.#maxLines));
+    return this.#index;
   }
 }
 
@@ -110,22 +114,43 @@ export function* loadWithParents({ messages }: ChatState, ids: readonly MessageI
 
 /**
  * Indexes the mentions and threads in all rooms, for Activity (a user's feed of mentions and thread replies). It is not part of the replicated state.
- * A node builds it on first use, and then adds new lines. Callers must check each hit, because its text may have changed or be hidden from the
- * account.
+ * A node builds it on first use, and then adds new lines.
+ *
+ * Each text has one row of a fixed size, however many people it names, and an edit overwrites that row. The names
+ * are a Bloom filter of 64 bits, so callers must check each candidate's text. Rights are checked during a scan,
+ * because people who join a room later may read its earlier lines.
  */
 export class ActivityIndex {
   /** All lines up to this ID are indexed. */
   upTo: number;
   /** How many room lines were indexed, including those removed since. */
   indexedCount = 0;
-  readonly #mentions = new Map<AccountIndex | 'all', IdList>();
-  readonly #rooms = new Map<ConversationIndex, RoomIndex>();
-  /** The replies of all threads. */
-  readonly #replies = new IdList();
-  /** Threads by message ID, in blocks. */
-  readonly #threads = new Map<number, Thread[]>();
-  /** Threads by the accounts that have written in them. */
-  readonly #threadsBy = new Map<AccountIndex, Thread[]>();
+  readonly memory: MemoryMeter = { bytes: 0 };
+
+  /** Rows are numbered from 1, in the order of their IDs. */
+  #rows = 0;
+  readonly #ids = new Column(this.memory, Float64Array);
+  readonly #rooms = new Column(this.memory);
+  readonly #senders = new Column(this.memory);
+  readonly #previousInRoom = new Column(this.memory);
+  /** The two halves of the filter of mentioned accounts. `@all` sets every bit. */
+  readonly #namesLow = new Column(this.memory);
+  readonly #namesHigh = new Column(this.memory);
+  /** For a reply: its thread, the row of the previous reply there, and the author of its parent. */
+  readonly #threadOfRow = new Column(this.memory);
+  readonly #previousReplies = new Column(this.memory);
+  readonly #parentAuthors = new Column(this.memory);
+
+  /** Threads by their first message, with the row of their last reply and a Bloom filter of their writers. */
+  readonly #threads = new PairIndex(this.memory);
+  readonly #lastReplies = new Column(this.memory);
+  readonly #writerBits = new Column(this.memory);
+  /** The writers of each thread, with the row after which replies concern them. */
+  readonly #writers = new PairIndex(this.memory);
+  readonly #writersSince = new Column(this.memory);
+  /** The writers of each room, with the row of their last text that is not a reply. `ANYBODY` has the last row. */
+  readonly #posters = new PairIndex(this.memory);
+  readonly #lastPosts = new Column(this.memory);
 
   constructor(after: number) {
     this.upTo = after;
@@ -144,103 +169,174 @@ export class ActivityIndex {
     }
   }
 
-  /** Lists of candidates for the account's Activity. They may include other lines. */
-  listsFor(account: AccountIndex): readonly IdList[] {
-    const lists = [this.#mentions.get(account), this.#mentions.get('all'), ...this.repliesFor(account)];
-    return lists.filter((it) => it !== undefined);
+  /** Candidates below an ID for the account's Activity. */
+  entriesFor(account: AccountIndex, below: number, mayRead: MayRead): Generator<Candidates> {
+    const [isNamed, isAnswered] = [this.#namedTest(account), this.#answeredTest(account)];
+    const isWanted = (row: number): boolean => (isNamed(row) || isAnswered(row)) && this.#isFor(row, mayRead);
+    return this.#scan(this.#rowBelow(below), 0, null, isWanted);
   }
 
-  /** Returns the replies in all threads in which an account has written. Beyond `MANY_THREADS`, returns the replies of every thread. */
-  repliesFor(account: AccountIndex): readonly IdList[] {
-    const threads = this.#threadsBy.get(account) ?? [];
-    return threads.length > MANY_THREADS ? [this.#replies] : threads.map((it) => it.replies);
+  /** The last reply of each thread in which the account has written, if it is below an ID. */
+  lastRepliesFor(account: AccountIndex, below: number): Generator<Candidates> {
+    const isAnswered = this.#answeredTest(account);
+    const isLast = (row: number): boolean => this.#lastReplies.get(this.#threadOfRow.get(row)) === row;
+    const isWanted = (row: number): boolean =>
+      isLast(row) && (this.#senders.get(row) === account || isAnswered(row));
+    return this.#scan(this.#rowBelow(below), 0, null, isWanted);
   }
 
-  /** Texts of one room that may mention the account or reply to it, and the last text that it wrote there. */
+  /** Texts of one room above an ID that may mention the account or reply to it. */
   mentionsIn(
     room: ConversationIndex,
     account: AccountIndex,
-  ): { readonly lists: readonly IdList[]; readonly wrote: number } {
-    const { mentions, wrote } = this.#room(room);
-    const lists = [mentions.get(account), mentions.get('all')].filter((it) => it !== undefined);
-    return { lists, wrote: wrote.get(account) ?? 0 };
+    after: number,
+    mayRead: MayRead,
+  ): Generator<Candidates> {
+    const isNamed = this.#namedTest(account);
+    const isWanted = (row: number): boolean =>
+      (isNamed(row) || this.#parentAuthors.get(row) === account) && this.#isFor(row, mayRead);
+    const last = this.#lastPosts.get(this.#posters.find(room, ANYBODY));
+    return this.#scan(last, this.#rowBelow(after + 1), this.#previousInRoom, isWanted);
   }
 
-  /** Returns `answer` for a reply in a thread that the account had written in, and `naming` for a mention. */
+  /** The account's last text in a room that is not a reply, or 0. Everything before it counts as read. */
+  lastPostIn(room: ConversationIndex, account: AccountIndex): number {
+    return this.#ids.get(this.#lastPosts.get(this.#posters.find(room, account)));
+  }
+
+  /** Returns `answer` for a reply in a thread that the account had written in, and `naming` for a likely mention. */
   relevanceTo(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
-    const own = this.threadOf(id)?.writers.get(account);
-    if (own !== undefined && own < id) return 'answer';
-    const isNamed =
-      this.#mentions.get(account)?.has(id) === true || this.#mentions.get('all')?.has(id) === true;
-    return isNamed ? 'naming' : 'no';
+    const row = this.#rowOf(id);
+    if (this.#answeredTest(account)(row)) return 'answer';
+    return this.#namedTest(account)(row) ? 'naming' : 'no';
+  }
+
+  /** The first message of a reply's thread; 0 for any other line. */
+  threadOf(id: MessageId): MessageId | 0 {
+    return messageId(this.#threads.keys.get(this.#threadOfRow.get(this.#rowOf(id))));
+  }
+
+  /** Up to `max` replies of a thread that end with this one, oldest first. */
+  repliesUpTo(id: MessageId, max: number): readonly MessageId[] {
+    const ids: MessageId[] = [];
+    for (let row = this.#rowOf(id); row !== 0 && ids.length < max; row = this.#previousReplies.get(row))
+      ids.unshift(messageId(this.#ids.get(row)));
+    return ids;
+  }
+
+  /** Visits the rows from `from` down to `above` (exclusive): all of them, or those that `links` chains. */
+  *#scan(
+    from: number,
+    above: number,
+    links: Column | null,
+    isWanted: (row: number) => boolean,
+  ): Generator<Candidates> {
+    for (let row = from; row > above;) {
+      const ids: MessageId[] = [];
+      for (let left = ROWS_PER_BATCH; left > 0 && row > above && ids.length < CANDIDATES_PER_BATCH; left--) {
+        if (isWanted(row)) ids.push(messageId(this.#ids.get(row)));
+        row = links === null ? row - 1 : links.get(row);
+      }
+      yield { ids, downTo: row > above ? this.#ids.get(row) + 1 : 0 };
+    }
+  }
+
+  #isFor(row: number, mayRead: MayRead): boolean {
+    const conversation = this.#rooms.get(row) as ConversationIndex;
+    const sender = this.#senders.get(row) as AccountIndex;
+    return mayRead(messageId(this.#ids.get(row)), { conversation, sender });
+  }
+
+  /** Returns a test for whether a row may mention the account. */
+  #namedTest(account: AccountIndex): (row: number) => boolean {
+    const [low, high] = [bitsOf(account), bitsOf(~account)];
+    return (row) => (this.#namesLow.get(row) & low) === low && (this.#namesHigh.get(row) & high) === high;
+  }
+
+  /** Returns a test for whether a row is a reply in a thread that the account had written in. */
+  #answeredTest(account: AccountIndex): (row: number) => boolean {
+    const bits = bitsOf(account);
+    return (row) => {
+      const thread = this.#threadOfRow.get(row);
+      if (thread === 0 || (this.#writerBits.get(thread) & bits) !== bits) return false;
+      const writer = this.#writers.find(thread, account);
+      return writer !== 0 && this.#writersSince.get(writer) < row;
+    };
+  }
+
+  /** The last row whose ID is below this one, by binary search; 0 if there is none. */
+  #rowBelow(id: number): number {
+    let [low, high] = [0, this.#rows];
+    while (low < high) {
+      const middle = (low + high + 1) >>> 1;
+      if (this.#ids.get(middle) < id) low = middle;
+      else high = middle - 1;
+    }
+    return low;
+  }
+
+  /** The row of a message; 0 if it has none. All columns are 0 there. */
+  #rowOf(id: MessageId): number {
+    const row = this.#rowBelow(id + 1);
+    return this.#ids.get(row) === id ? row : 0;
   }
 
   /** Indexes one line. @returns the units of work that it took. */
   #indexLine(state: ChatState, id: MessageId, { kind, about, sender, conversation }: LineHead): number {
     this.indexedCount += 1;
-    const room = this.#room(conversation);
-    // An edit may add mentions.
-    if (kind === 'edit') return about === 0 ? 1 : this.#indexMentions(state, room, about);
+    if (kind === 'edit' || kind === 'deletion') return this.#indexNames(state, this.#rowOf(messageId(about)));
     // A deleted reply stays in its thread, because others may have replied to it.
-    if (about !== 0 && (isText(kind) || kind === 'deleted')) {
-      const thread = this.threadOf(about) ?? this.#createThread(state, about);
-      this.#setThread(id, thread);
-      thread.replies.add(id);
-      this.#replies.add(id);
-      this.#addWriter(sender, thread, id);
-      const parentAuthor = state.messages.lineHead(about)?.sender;
-      if (parentAuthor !== undefined) addTo(room.mentions, parentAuthor, id);
-    } else if (isText(kind) || kind === 'deleted') room.wrote.set(sender, id);
-    return isText(kind) ? this.#indexMentions(state, room, id) : 1;
+    if (!isText(kind) && kind !== 'deleted') return 1;
+    const row = (this.#rows += 1);
+    const room = this.#posters.add(conversation, ANYBODY);
+    this.#ids.set(row, id);
+    this.#rooms.set(row, conversation);
+    this.#senders.set(row, sender);
+    this.#previousInRoom.set(row, this.#lastPosts.get(room));
+    this.#lastPosts.set(room, row);
+    if (about === 0) this.#lastPosts.set(this.#posters.add(conversation, sender), row);
+    else this.#indexReply(row, sender, about, state.messages.lineHead(about)?.sender);
+    return this.#indexNames(state, row);
   }
 
-  #room(index: ConversationIndex): RoomIndex {
-    const room = this.#rooms.get(index) ?? { mentions: new Map(), wrote: new Map() };
-    this.#rooms.set(index, room);
-    return room;
+  #indexReply(row: number, sender: AccountIndex, parent: MessageId, parentAuthor?: AccountIndex): void {
+    const thread = this.#threadOfRow.get(this.#rowOf(parent)) || this.#threads.add(parent);
+    const previous = this.#lastReplies.get(thread);
+    if (previous === 0 && parentAuthor !== undefined) this.#addWriter(thread, parentAuthor, 0);
+    this.#addWriter(thread, sender, row);
+    this.#threadOfRow.set(row, thread);
+    this.#previousReplies.set(row, previous);
+    this.#parentAuthors.set(row, parentAuthor ?? 0);
+    this.#lastReplies.set(thread, row);
   }
 
-  threadOf(id: MessageId): Thread | undefined {
-    return this.#threads.get(Math.floor(id / BLOCK))?.[id % BLOCK];
+  #addWriter(thread: number, account: AccountIndex, since: number): void {
+    if (this.#writers.find(thread, account) !== 0) return;
+    this.#writersSince.set(this.#writers.add(thread, account), since);
+    this.#writerBits.set(thread, this.#writerBits.get(thread) | bitsOf(account));
   }
 
-  #setThread(id: MessageId, thread: Thread): void {
-    const block = this.#threads.get(Math.floor(id / BLOCK)) ?? [];
-    this.#threads.set(Math.floor(id / BLOCK), block);
-    block[id % BLOCK] = thread;
-  }
-
-  #createThread(state: ChatState, first: MessageId): Thread {
-    const thread = { first, replies: new IdList(), writers: new Map<AccountIndex, MessageId>() };
-    this.#setThread(first, thread);
-    const author = state.messages.lineHead(first)?.sender;
-    if (author !== undefined) this.#addWriter(author, thread, first);
-    return thread;
-  }
-
-  #addWriter(account: AccountIndex, thread: Thread, by: MessageId): void {
-    if (thread.writers.has(account)) return;
-    thread.writers.set(account, by);
-    const threads = this.#threadsBy.get(account) ?? [];
-    this.#threadsBy.set(account, threads);
-    threads.push(thread);
-  }
-
-  #indexMentions(state: ChatState, room: RoomIndex, id: MessageId): number {
-    const text = state.messages.line(id)?.text ?? '';
+  /** Sets a row's names from its current text. @returns the units of work that it took. */
+  #indexNames(state: ChatState, row: number): number {
+    if (row === 0) return 1;
+    const text = state.messages.line(messageId(this.#ids.get(row)))?.text ?? '';
+    let [low, high, names] = [0, 0, 0];
     for (const name of namesIn(text)) {
       const named = name === 'all' ? name : state.accountByNameKey.get(nameKey(name));
+      names += 1;
       if (named === undefined) continue;
-      addTo(this.#mentions, named, id);
-      addTo(room.mentions, named, id);
+      low |= named === 'all' ? -1 : bitsOf(named);
+      high |= named === 'all' ? -1 : bitsOf(~named);
     }
-    return scanCost(text);
+    this.#namesLow.set(row, low);
+    this.#namesHigh.set(row, high);
+    return scanCost(text) + Math.floor(names / NAMES_PER_UNIT);
   }
 }
 
-function addTo<Key>(lists: Map<Key, IdList>, key: Key, id: MessageId): void {
-  const list = lists.get(key) ?? new IdList();
-  lists.set(key, list);
-  if ((list.last ?? 0) < id) list.add(id);
-  else if (!list.has(id)) list.insertAll([id]);
+/** Up to three of 32 bits, which stand for a number in a Bloom filter. */
+function bitsOf(value: number): number {
+  const mixed = Math.imul(value, 0x9e37_79b1);
+  const hash = Math.imul(mixed ^ (mixed >>> 15), 0x85eb_ca6b);
+  return (1 << (hash >>> 27)) | (1 << (hash >>> 22)) | (1 << (hash >>> 17));
 }

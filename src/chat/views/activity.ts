@@ -1,16 +1,15 @@
 import type { Pause } from '../../base/cold-store.ts';
-import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
+import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import type { IdList } from '../state/containers/message-lists.ts';
 import { FLAG } from '../state/message-codec.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { HERE, mentionMatcher } from '../text/links.ts';
 import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
-import { idsFrom, mergeSorted, type ViewCaches } from './history-views.ts';
+import type { ViewCaches } from './history-views.ts';
 import { MAX_UNREAD_COUNT, countMentions } from './unread-texts.ts';
-import { visibleLine, seesText, viewerIn, type LastEdits } from './who-sees.ts';
+import { mayRead, visibleLine, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
 /** Lines checked in one turn of the event loop. Finding code and URLs in a long text takes a millisecond. */
 const LINES_PER_TURN = 50;
@@ -24,7 +23,7 @@ const LAST_REPLIES = 3;
 const REPLIES_CHECKED = 10;
 /** Counting mentions waits at most this many turns for the index. The index keeps its progress for the next request. */
 const MAX_INDEX_TURNS = 1_000;
-/** The most candidate mentions checked in one room. Only deleted, quoted and blocked ones can exhaust this limit. */
+/** The most candidate mentions checked in one room. Only quoted ones and long lists of other names can exhaust this limit. */
 const MAX_CANDIDATES = 2_000;
 
 export interface ActivityEntry extends Line {
@@ -60,9 +59,12 @@ export function* activityOf(
   const reader = new ActivityReader(state, edits, index, account);
   const lines: ActivityEntry[] = [];
   let [scanned, yieldAt, cursor] = [0, LINES_PER_TURN, 0];
-  for (const ids of batches(of === 'entries' ? index.listsFor(account) : index.repliesFor(account), below)) {
-    if (of === 'entries')
-      yield* state.messages.cold.load(ids.filter((id) => index.relevanceTo(account, id) !== 'no'));
+  const batches =
+    of === 'entries'
+      ? index.entriesFor(account, below, mayRead(state, edits, account))
+      : index.lastRepliesFor(account, below);
+  for (const { ids, downTo } of batches) {
+    if (of === 'entries') yield* state.messages.cold.load(ids);
     for (const id of ids) {
       if (id < cursor) return { lines, below: cursor };
       const found = of === 'entries' ? reader.entry(id) : yield* reader.threadEndingWith(id);
@@ -75,6 +77,10 @@ export function* activityOf(
       yieldAt = scanned + LINES_PER_TURN;
       yield;
     }
+    if (downTo === 0) break;
+    if (downTo <= cursor) return { lines, below: cursor };
+    if (isLate?.() === true) cursor = downTo - (downTo % CURSOR_STEP);
+    yield;
   }
   return { lines, below: 0 };
 }
@@ -103,7 +109,7 @@ export function* activityMatchOf(
   if (index === null) return NO_ACTIVITY_MATCH;
   const reader = new ActivityReader(state, edits, index, account);
   const isAnswer = index.relevanceTo(account, id) === 'answer';
-  return { isEntry: reader.entry(id).length > 0, isAnswer, thread: reader.threadOf(id) };
+  return { isEntry: reader.entry(id).length > 0, isAnswer, thread: index.threadOf(id) };
 }
 
 /** Checks the index's candidates against the current texts, memberships, blocks and muted threads. */
@@ -133,12 +139,6 @@ class ActivityReader {
     return work;
   }
 
-  /** The first message of a reply's thread; 0 for any other line. */
-  threadOf(id: MessageId): MessageId | 0 {
-    const first = this.#index.threadOf(id)?.first ?? id;
-    return first === id ? 0 : first;
-  }
-
   #isMuted(thread: MessageId | 0): boolean {
     return thread !== 0 && activityMarksOf(this.#state, this.#account).muted.includes(thread);
   }
@@ -147,17 +147,15 @@ class ActivityReader {
   entry(id: MessageId): readonly ActivityEntry[] {
     const relevance = this.#index.relevanceTo(this.#account, id);
     const isFromOtherUser = relevance !== 'no' && this.#state.messages.lineHead(id)?.sender !== this.#account;
-    return (isFromOtherUser ? this.#text(id, this.threadOf(id)) : []).filter(
+    return (isFromOtherUser ? this.#text(id, this.#index.threadOf(id)) : []).filter(
       ({ thread, text }) => (relevance === 'answer' && !this.#isMuted(thread)) || this.#isMentioned(text),
     );
   }
 
-  /** If `id` is the last reply in one of the account's threads, returns that thread's first line and last replies, oldest first. */
+  /** Returns the first line and the last replies of the thread whose last reply is `id`, oldest first. */
   *threadEndingWith(id: MessageId): Generator<Pause, readonly ActivityEntry[]> {
-    const thread = this.#index.threadOf(id);
-    if (thread?.replies.last !== id || !thread.writers.has(this.#account)) return [];
-    const { first, replies } = thread;
-    const ids = replies.before(id + 1, REPLIES_CHECKED).toReversed();
+    const first = messageId(this.#index.threadOf(id));
+    const ids = this.#index.repliesUpTo(id, REPLIES_CHECKED);
     yield* this.#state.messages.cold.load([first, ...ids]);
     const lastReplies = ids.flatMap((it) => this.#text(it, first)).slice(-LAST_REPLIES);
     return lastReplies.length === 0 ? [] : [...this.#text(first, first), ...lastReplies];
@@ -169,23 +167,6 @@ class ActivityReader {
     this.#work += scanCost(line?.text ?? '');
     return line === null || ((line.flags ?? 0) & FLAG.continued) !== 0 ? [] : [{ ...line, thread }];
   }
-}
-
-/** Merges the lists' IDs below `below` into batches, descending and without duplicates. */
-function* batches(lists: readonly IdList[], below: number): Generator<readonly MessageId[]> {
-  let ids: MessageId[] = [];
-  let last = below;
-  for (const id of mergeSorted(
-    lists.map((list) => idsFrom(list, below, 'before')),
-    'before',
-  )) {
-    if (id !== last) ids.push(id);
-    last = id;
-    if (ids.length < LINES_PER_TURN) continue;
-    yield ids;
-    ids = [];
-  }
-  yield ids;
 }
 
 /** Thread-only replies and continuation lines (additional files) have flags. They do not count as unread in the room. */
@@ -268,11 +249,11 @@ function* unreadMentions(
   let turns = 0;
   const index = yield* activity.current(state, { isLate: () => (turns += 1) > MAX_INDEX_TURNS });
   if (index === null) return 0;
-  const { lists, wrote } = index.mentionsIn(room, account);
+  const wrote = index.lastPostIn(room, account);
   const read = chat.unreadFrom > 0 ? chat.unreadFrom - 1 : Math.max(chat.readUpTo, wrote);
   let [mentions, checked, scanned] = [0, 0, 0];
-  for (const batch of batches(lists, chat.last + 1)) {
-    const ids = batch.filter((id) => id > read);
+  for (const batch of index.mentionsIn(room, account, read, mayRead(state, edits, account))) {
+    const ids = batch.ids.filter((id) => id <= chat.last);
     yield* loadWithParents(state, ids);
     for (const id of ids) {
       const line =
@@ -284,7 +265,8 @@ function* unreadMentions(
       yield;
     }
     checked += ids.length;
-    if (ids.length < batch.length || mentions >= MAX_UNREAD_COUNT || checked >= MAX_CANDIDATES) break;
+    if (batch.downTo === 0 || mentions >= MAX_UNREAD_COUNT || checked >= MAX_CANDIDATES) break;
+    yield;
   }
   return Math.min(mentions, MAX_UNREAD_COUNT);
 }

@@ -203,20 +203,6 @@ export function* mergeConversationIds(
   yield* mergeSources(sources, sign);
 }
 
-/** Merges sorted lists of IDs, which are all ascending or all descending. */
-export function* mergeSorted(
-  lists: Iterable<Iterator<MessageId, undefined>>,
-  direction: 'after' | 'before',
-): Generator<MessageId> {
-  const sign = direction === 'after' ? 1 : -1;
-  const sources: Source[] = [];
-  for (const rest of lists) {
-    const first = rest.next();
-    if (first.done === false) sources.push({ next: sign * first.value, rest });
-  }
-  yield* mergeSources(sources, sign);
-}
-
 function* mergeSources(sources: Source[], sign: 1 | -1): Generator<MessageId> {
   // With a min-heap, each ID takes few steps, however many conversations there are.
   for (let at = sources.length >> 1; at >= 0; at -= 1) {
@@ -273,7 +259,7 @@ function siftDown(heap: Source[], source: Source, start = 0): void {
 }
 
 /** Yields a list's IDs, read in growing batches, because callers usually need only a few. */
-export function* idsFrom(
+function* idsFrom(
   lines: IdList,
   from: number,
   direction: 'after' | 'before',

@@ -133,7 +133,7 @@ export const mayRead =
   (state: ChatState, edits: LastEdits, account: AccountIndex): MayRead =>
   (id, { conversation, sender }) => {
     const viewer = viewerIn(state, edits, account, conversation);
-    return viewer !== null && visibilityOf(viewer, id, sender) === 'whole';
+    return viewer !== null && state.messages.has(id) && visibilityOf(viewer, id, sender) === 'whole';
   };
 
 /** Whether the viewer can see any of the line. */

@@ -90,6 +90,7 @@ describe('what concerns somebody', () => {
     const visible: number[] = [];
     for (let at = 0; at < 3_000; at += 1)
       if (at % 100 === 0) visible.unshift(hall.says('ben', '@ann'));
+      else if (at % 10 === 0) hall.says('ben', '`@ann` is code');
       else hall.do('ben', send('#secret', '@ann'));
     hall.activity('ann');
     const [found, cursors]: [number[], number[]] = [[], []];

@@ -64,6 +64,15 @@ export const historyBugs: readonly Mutant[] = [
     heldBy: COLD_TEST,
   },
   {
+    name: 'history-search-counts-hidden-matches',
+    origin: plantedByUs,
+    breaks: 'The cursor of a search reveals which hidden lines contain a word.',
+    file: 'src/chat/state/cold-messages.ts',
+    find: 'origin !== undefined && mayRead(id, origin)',
+    replace: 'origin !== undefined',
+    heldBy: 'test/chat/views/hidden-text.test.ts',
+  },
+  {
     name: 'history-reuses-lent-memory',
     origin: plantedByUs,
     breaks: 'A reply or a snapshot reads a slab whose memory now holds other messages.',

@@ -1,0 +1,107 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { runView } from '../../../src/base/run-view.ts';
+import { messageId } from '../../../src/chat/ids.ts';
+import type { ChatState } from '../../../src/chat/state/chat-state.ts';
+import { Column, PairIndex } from '../../../src/chat/state/containers/columns.ts';
+import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
+import { ActivityIndexer } from '../../../src/chat/views/activity-index.ts';
+import { Asking } from './asking.ts';
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Only views are given the state. */
+function stateOf(chat: Asking): ChatState {
+  const spy = vi.spyOn(ActivityIndexer.prototype, 'current');
+  chat.ask('ann', 'activity');
+  const [state] = spy.mock.calls[0]!;
+  spy.mockRestore();
+  return state;
+}
+
+const textsOf = ({ lines }: { readonly lines: readonly string[] }): readonly string[] =>
+  lines.map((line) => line.slice(line.lastIndexOf('|') + 1));
+
+function hall(...others: readonly string[]): Asking {
+  const chat = new Asking(['ann', 'ben', 'eve', ...others]);
+  chat.type('ben', 'create|#hall|open|all');
+  chat.type('ann', 'join|#hall');
+  return chat;
+}
+
+describe('the Activity index', () => {
+  it('takes no memory for the people whom a line names, and keeps earlier entries', async () => {
+    const names = Array.from({ length: 200 }, (_, at) => `user${at}x`);
+    const bytesAfter = async (sign: string): Promise<number> => {
+      const chat = hall(...names);
+      chat.type('ben', '3|#hall|hello @ann');
+      const text = ['ann', ...names].map((name) => `${sign}${name}`).join(' ');
+      for (let at = 0; at < 50; at += 1) chat.type('eve', `create|#r${at}|open|all`, `3|#r${at}|${text}`);
+      expect(textsOf(chat.ask('ann', 'activity'))).toEqual(['hello @ann']);
+      return (await runView(new ActivityIndexer().current(stateOf(chat))))!.memory.bytes;
+    };
+    expect(await bytesAfter('@')).toBe(await bytesAfter(' '));
+  });
+
+  it('lists earlier mentions for a user who joins after they were indexed', () => {
+    const chat = hall();
+    chat.type('ben', '3|#hall|where is @eve?', '3|#hall|hello @all');
+    expect(chat.ask('eve', 'activity').lines).toEqual([]);
+    chat.type('eve', 'join|#hall');
+    expect(textsOf(chat.ask('eve', 'activity'))).toEqual(['hello @all', 'where is @eve?']);
+  });
+
+  it.each([
+    ['bytes', 250_000],
+    ['lines', Infinity],
+  ])('keeps to its limit of %s while it catches up', async (limit, maxBytes) => {
+    const chat = hall();
+    const state = stateOf(chat);
+    const indexer = new ActivityIndexer(10, maxBytes);
+    await runView(indexer.current(state));
+    const last = chat.repeat('ben', limit === 'bytes' ? 5_000 : 10_500, '3|#hall|@ann');
+    const index = (await runView(indexer.current(state)))!;
+    expect(index.indexedCount).toBe(10);
+    expect(index.memory.bytes).toBeLessThan(250_000);
+    expect(index.relevanceTo(chat.account('ann'), messageId(last))).toBe('naming');
+  });
+
+  it('writes a constant amount for an edit, however many mentions follow it', () => {
+    const chat = hall();
+    const last = chat.repeat('ben', 20, '3|#hall|hello');
+    chat.repeat('ben', 500, '3|#hall|@ann');
+    chat.ask('ann', 'activity');
+    for (let at = 0; at < 20; at += 1) chat.type('ben', `edit|${last - at}|now @ann`);
+    const writes = [vi.spyOn(Column.prototype, 'set'), vi.spyOn(IdList.prototype, 'add')];
+    expect(textsOf(chat.ask('ann', `activity|${last + 1}`))).toEqual(Array(20).fill('now @ann'));
+    expect(writes.flatMap(({ mock }) => mock.calls).length).toBeLessThan(100);
+  });
+
+  it('charges for each name that it looks up', () => {
+    const stepsFor = (text: string): number => {
+      const chat = hall();
+      chat.repeat('ben', 50, `3|#hall|${text.repeat(60)}`);
+      return chat.ask('eve', 'activity').steps;
+    };
+    expect(stepsFor(` @a${'.'.repeat(30)}`)).toBeGreaterThan(5 * stepsFor(` @a${'a'.repeat(30)}`));
+  });
+
+  it('pauses among lines that concern others, and returns a rounded cursor if it is late', () => {
+    const chat = hall();
+    chat.type('ben', '3|#hall|hello @ann');
+    chat.repeat('ben', 10_000, '3|#hall|hello');
+    chat.ask('ann', 'activity');
+    expect(chat.ask('ann', 'activity').steps).toBe(2);
+    expect(chat.ask('ann', 'activity', { isLate: true })).toMatchObject({ lines: [], end: 'more|1024' });
+    expect(textsOf(chat.ask('ann', 'activity|1024', { isLate: true }))).toEqual(['hello @ann']);
+  });
+});
+
+describe('PairIndex', () => {
+  it('numbers pairs that share a bucket separately, also with keys above 32 bits', () => {
+    const index = new PairIndex({ bytes: 0 });
+    const keys = [5, 5 + 2 ** 18, 5 + 2 ** 40];
+    expect([...keys, ...keys].map((key) => index.add(key, 7))).toEqual([1, 2, 3, 1, 2, 3]);
+    expect([index.find(5, 7 + 2 ** 18), index.find(5 + 2 ** 19, 7)]).toEqual([0, 0]);
+    expect(index.keys.get(3)).toBe(5 + 2 ** 40);
+  });
+});

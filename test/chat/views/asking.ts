@@ -1,0 +1,72 @@
+import { ChatMachine } from '../../../src/chat/chat-machine.ts';
+import { QUESTIONS, type CommandBody } from '../../../src/chat/commands/index.ts';
+import { parseLine } from '../../../src/chat/pipe/requests.ts';
+import type { Answering, QuestionContext } from '../../../src/chat/views/question.ts';
+import { SmallHistory } from '../../support/history-in-file.ts';
+import { NEXT_RULES } from '../../support/next-rules.ts';
+import { PeopleByName } from '../conversations/people-by-name.ts';
+import { piecesOf, restore } from '../snapshot/carry.ts';
+
+export const STORAGES = ['memory', 'the history file'] as const;
+export type Storage = (typeof STORAGES)[number];
+
+const parsed = (line: string) => parseLine(line, { maxPatternLength: 100 }).request;
+
+/** A chat whose users send lines of the protocol, and whose queries run step by step. */
+export class Asking extends PeopleByName {
+  readonly disk = new SmallHistory({ slabBytes: 8_000, pageBytes: 1_024, cachedPages: 512 });
+
+  constructor(names: readonly string[]) {
+    super(names, { limits: { storedMessages: 2_000_000, mailboxMessages: 10_000, accounts: 2_000 } });
+  }
+
+  /** Applies commands, and returns the ID of the newest message. Throws if one is refused. */
+  type(name: string, ...lines: readonly string[]): number {
+    for (const line of lines) {
+      const request = parsed(line);
+      const body = request.kind === 'send' ? { ...request, wallTimeMs: 0 } : request;
+      const result = this.do(name, body as CommandBody);
+      if (result.kind === 'refused') throw new Error(`${line}: ${JSON.stringify(result)}`);
+    }
+    return this.views.last;
+  }
+
+  repeat(name: string, count: number, line: string): number {
+    return this.type(name, ...Array.from({ length: count }, () => line));
+  }
+
+  /** Restarts the node with its messages in this storage, and lets it prepare its searches. */
+  keepIn(storage: Storage): this {
+    const cold = storage === 'memory' ? null : this.disk.file;
+    const machine = new ChatMachine({ rules: NEXT_RULES, cold });
+    restore(machine, piecesOf(this.chat.machine));
+    this.chat.machine = machine;
+    this.disk.idle(machine);
+    return this;
+  }
+
+  /** Answers a query. `onPause` is called between two steps. */
+  ask(name: string, line: string, { isLate = false, onPause = (): unknown => null } = {}) {
+    const request = parsed(line);
+    if (request.kind !== 'question') throw new Error(`${line} is not a query`);
+    const { answer } = QUESTIONS.find(({ kind }) => kind === request.question.kind)!;
+    const asker: QuestionContext = {
+      views: this.views,
+      account: this.account(name),
+      reader: 'program',
+      readable: (it) => it,
+      isLate: () => isLate,
+      watchPeople: () => undefined,
+      watchActivity: () => undefined,
+    };
+    const answering = (answer as (by: QuestionContext, asked: unknown) => Answering)(asker, request.question);
+    if (!(Symbol.iterator in answering)) throw new Error(`${line} never pauses`);
+    for (let steps = 1; ; steps += 1) {
+      const { done, value } = answering.next();
+      if (done === true && 'refused' in value) throw new Error(`${line}: ${value.refused}`);
+      if (done === true && 'lines' in value) return { lines: [...value.lines], end: value.end, steps };
+      this.disk.raw.settle();
+      onPause();
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import { describe, expect, it } from 'vitest';
+import { Asking, STORAGES, type Storage } from './asking.ts';
+
+const LINES = 1_100;
+
+/** Each writes a text in #board, often enough to fill a step of a query, so that eve cannot read it. */
+const HIDDEN: Readonly<Record<string, (chat: Asking, text: string) => unknown>> = {
+  'a banned member': (chat, text) => {
+    chat.type('eve', 'join|#board');
+    chat.type('ann', 'rank|#board|eve|banned');
+    chat.repeat('ann', LINES, `3|#board|${text}`);
+  },
+  'a removed member': (chat, text) => {
+    chat.type('eve', 'join|#board');
+    chat.type('ann', 'remove|#board|eve');
+    chat.repeat('ann', LINES, `3|#board|${text}`);
+  },
+  'an invited user': (chat, text) => chat.repeat('ann', LINES, `3|#board|${text}`),
+  'a newcomer': (chat, text) => {
+    chat.repeat('ann', LINES, `3|#board|${text}`);
+    chat.type('eve', 'join|#board');
+  },
+  'a member who blocks the author': (chat, text) => {
+    chat.type('eve', 'join|#board', 'block|ann');
+    chat.repeat('ann', LINES, `3|#board|${text}`);
+  },
+  'a member who blocks the author of topics': (chat, text) => {
+    chat.type('eve', 'join|#board', 'block|ann');
+    for (let at = 0; at < LINES; at += 1) chat.type('ann', `topic|#board|${text} ${at}`);
+  },
+  'a member who blocked the author before an edit': (chat, text) => {
+    chat.type('eve', 'join|#board');
+    const last = chat.repeat('ann', LINES, '3|#board|hello');
+    chat.type('eve', 'block|ann');
+    for (let at = 0; at < LINES; at += 1) chat.type('ann', `edit|${last - at}|${text}`);
+  },
+};
+
+const QUERIES = ['search|6543', 'search|6543 after:1970-01-01', 'search|has:file', 'activity', 'chats'];
+
+/** Everything that eve learns from her queries, including their steps and their reads from the disk. */
+function observed(hide: (chat: Asking, text: string) => unknown, text: string, storage: Storage): unknown {
+  const chat = new Asking(['ann', 'ben', 'eve']);
+  chat.type('ann', 'create|#board|invited', 'invite|#board|ben', 'invite|#board|eve');
+  chat.type('ben', 'join|#board', 'create|#hall');
+  chat.type('eve', 'join|#hall');
+  chat.type('ben', '3|#hall|visible 6543 @eve');
+  hide(chat, text);
+  chat.repeat('ben', 120, '3|#board|unread lines');
+  chat.keepIn(storage).ask('ben', 'activity');
+  return QUERIES.flatMap((query) =>
+    [false, true].map((isLate) => {
+      const reply = chat.ask('eve', query, { isLate });
+      return { query, isLate, ...reply, reads: chat.disk.file.status.reads };
+    }),
+  );
+}
+
+describe.each(STORAGES)('queries that filter by content, with messages in %s', (storage) => {
+  it.each(Object.entries(HIDDEN))('reveal nothing about hidden text to %s', (_, hide) => {
+    expect(observed(hide, '6543 @eve /files/', storage)).toEqual(
+      observed(hide, '1111 ,eve /piles/', storage),
+    );
+  });
+
+  it('find direct messages and earlier lines of an author who is blocked now', () => {
+    const chat = new Asking(['ann', 'eve']);
+    chat.type('ann', 'create|#hall');
+    chat.type('eve', 'join|#hall');
+    chat.type('ann', '3|#hall|6543 before', '3|eve|6543 direct');
+    chat.type('eve', 'block|ann');
+    chat.repeat('ann', 300, '3|#hall|6543 hidden');
+    expect(chat.keepIn(storage).ask('eve', 'search|6543').lines).toEqual([
+      expect.stringContaining('6543 direct'),
+      expect.stringContaining('6543 before'),
+    ]);
+  });
+});
