@@ -8,7 +8,7 @@ import type { Request } from './requests.ts';
 import { safeLine, visibleText } from '../text/visible-text.ts';
 import { COMMANDS } from '../commands/index.ts';
 import type { ConversationLimits } from '../state/conversation.ts';
-import type { ChatSummary, MessageReactions, PinnedMessages } from '../views/conversation-types.ts';
+import type { ChatMarks, MessageReactions, PinnedMessages } from '../views/conversation-types.ts';
 import { reactionFields } from '../views/lines.ts';
 import { counted } from '../views/question.ts';
 import type { LoggedOutBecause } from '../state/records.ts';
@@ -329,7 +329,7 @@ export const activityMarksNotice = ({ readUpTo, opened, muted }: ActivityMarks):
 /** Reports to a device that its list of conversations may have changed, and should be fetched again. */
 export const CHANGED_NOTICE = '!changed|\n';
 /** Reports to a device how far its account has read a conversation, and how far others have received it. */
-export const marksNotices = ({ name, readUpTo, receivedUpTo }: ChatSummary): string =>
+export const marksNotices = ({ name, readUpTo, receivedUpTo }: ChatMarks): string =>
   `!read|${name}|${readUpTo}\n!received|${name}|${receivedUpTo}\n`;
 /** Reports all current reactions to a message to a device. */
 export const reactionsNotice = (it: MessageReactions): string =>

@@ -65,6 +65,9 @@ export interface ChatSummary {
   readonly talk: readonly string[] | null;
 }
 
+/** How far an account has read a conversation, and how far others have received its messages. */
+export type ChatMarks = Pick<ChatSummary, 'name' | 'readUpTo' | 'receivedUpTo'>;
+
 /** The order of a list of conversations. */
 export const newestFirst = (a: ChatSummary, b: ChatSummary): number =>
   b.last - a.last || (a.name < b.name ? -1 : 1);

@@ -32,9 +32,9 @@ import {
   ViewCaches,
   firstSince,
   loadPage,
+  marksOf,
   pageOf,
   summaryOf,
-  unseenSummaryOf,
   threadOf,
   type Thread,
   type ThreadQuery,
@@ -66,6 +66,7 @@ import {
   type Line,
   type Page,
   type PageQuery,
+  type ChatMarks,
   type ChatSummary,
   newestFirst,
   type RoomSummary,
@@ -131,7 +132,7 @@ export class ConversationViews {
     return this.#linesOf(account).after(after, query);
   }
 
-  /** Like `nextLines`, but yields while it reads from the disk. */
+  /** Like `nextLines`, but yields while it reads from the disk or skips hidden lines. */
   loadLines(account: AccountIndex, after: number, query: LinesQuery): Generator<Pause, NextLines> {
     return this.#linesOf(account).load(after, query);
   }
@@ -185,20 +186,30 @@ export class ConversationViews {
     return this.#state.conversations.of(account).slice();
   }
 
-  /** The account's conversations with their unread counts, newest first. Each may take a millisecond. */
+  /** The account's conversations with their unread counts, newest first. Blocks like `chat`. */
   chats(account: AccountIndex): readonly ChatSummary[] {
     return this.conversationsOf(account)
       .flatMap((index) => this.chat(account, index) ?? [])
       .sort(newestFirst);
   }
 
+  /** One conversation's summary. It blocks for as long as the count takes, so a node uses `loadChat` or `marks`. */
   chat(account: AccountIndex, conversation: ConversationIndex): ChatSummary | null {
-    const it = this.#state.conversations.table.get(conversation);
-    return it === undefined ? null : summaryOf(this.#state, this.#caches, account, it);
+    const loading = this.loadChat(account, conversation);
+    for (let step = loading.next(); ; step = loading.next()) if (step.done === true) return step.value;
+  }
+
+  /** Like `chat`, but yields about every millisecond. */
+  loadChat(account: AccountIndex, conversation: ConversationIndex): Generator<Pause, ChatSummary | null> {
+    return summaryOf(this.#state, this.#caches, account, conversation);
+  }
+
+  marks(account: AccountIndex, conversation: ConversationIndex): ChatMarks | null {
+    return marksOf(this.#state, account, conversation);
   }
 
   /**
-   * Like `chat`, but also counts the mentions before the newest 100 unread texts. Yields about every millisecond.
+   * Like `loadChat`, but also counts the mentions before the newest 100 unread texts. Yields about every millisecond.
    * @param counts `unseen` is for email reminders. It adds mentions in comments, and leaves out `@here` and messages that were marked as unread again.
    */
   *fullChat(
@@ -206,21 +217,17 @@ export class ConversationViews {
     conversation: ConversationIndex,
     counts: 'unread' | 'unseen' = 'unread',
   ): Generator<Pause, ChatSummary | null> {
-    const summarize = counts === 'unread' ? summaryOf : unseenSummaryOf;
-    const chat = yield* this.read(() => {
-      const it = this.#state.conversations.table.get(conversation);
-      return it === undefined ? null : summarize(this.#state, this.#caches, account, it);
-    });
+    const chat = yield* summaryOf(this.#state, this.#caches, account, conversation, counts);
     const full = chat && (yield* withOlderMentions(this.#state, this.#caches, account, conversation, chat));
     if (full === null || counts === 'unread') return full;
     const missed = yield* withoutHereMentions(this.#state, this.#caches, account, conversation, full);
     return yield* withCommentMentions(this.#state, this.#caches, account, conversation, missed);
   }
 
-  /** The summary of one conversation, by the account's name for it. */
+  /** The summary of one conversation, by the account's name for it. Blocks like `chat`. */
   chatByName(account: AccountIndex, conversation: string): ChatSummary | null {
     const it = findConversation(this.#state, account, conversation);
-    return typeof it === 'string' ? null : summaryOf(this.#state, this.#caches, account, it);
+    return typeof it === 'string' ? null : this.chat(account, it.index);
   }
 
   /** Returns the conversation's first message at or after this time, even if the account may not see it. If there is none, the result is above all IDs. */

@@ -1,15 +1,15 @@
 import { firstLineSince } from '../state/change-imported.ts';
-import { isStarred, levelOf, marksIn, type Conversation } from '../state/conversation.ts';
+import { isStarred, levelOf, marksIn, type Marks, type Pair } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import type { Refusal } from '../state/result.ts';
 import type { Pause } from '../../base/cold-store.ts';
-import type { ChatSummary, Line, Page, PageQuery } from './conversation-types.ts';
+import type { ChatMarks, ChatSummary, Line, Page, PageQuery } from './conversation-types.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { LastEdits, isText, visibleLine, viewerIn, viewerOf } from './who-sees.ts';
+import { LastEdits, isText, seesLine, visibleLine, viewerIn, viewerOf } from './who-sees.ts';
 import { conversationFor, participantsIn } from './room-views.ts';
 import { ActivityIndexer } from './activity-index.ts';
-import { UnreadTexts } from './unread-texts.ts';
+import { UnreadTexts, type Unread } from './unread-texts.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
 import type { LineHead } from '../state/message-codec.ts';
@@ -76,17 +76,40 @@ export function firstSince(
     : firstLineSince(state, conversation.index, wallTimeMs);
 }
 
-/** Builds a conversation's entry in the account's list. Returns null if the account does not take part in it. */
-export function summaryOf(
+/**
+ * Builds a conversation's entry in the account's list. Returns null if the account does not take part in it.
+ * @param counts `unseen` leaves out messages that the account has already seen and then marked as unread.
+ */
+export function* summaryOf(
   state: ChatState,
-  { edits, unread: counts }: ViewCaches,
+  { edits, unread }: ViewCaches,
   account: AccountIndex,
-  conversation: Readonly<Conversation>,
-  marks = marksIn(conversation, account),
+  index: ConversationIndex,
+  counts: 'unread' | 'unseen' = 'unread',
+): Generator<Pause, ChatSummary | null> {
+  yield* unread.resume(state, account, index);
+  const viewer = viewerIn(state, edits, account, index);
+  const stored = marksIn(viewer?.conversation, account);
+  if (stored === null || viewer === null) return null;
+  const marks: Marks =
+    counts === 'unread' || stored.unreadFrom === 0
+      ? stored
+      : { readUpTo: messageId(Math.max(stored.readUpTo, stored.unreadFrom)), unreadFrom: 0 };
+  // The shared cache holds counts for the account's real read marks.
+  const counted = yield* (marks === stored ? unread : new UnreadTexts()).count(viewer, marks);
+  return yield* state.messages.cold.read(() => summarize(state, account, index, marks, counted));
+}
+
+function summarize(
+  state: ChatState,
+  account: AccountIndex,
+  index: ConversationIndex,
+  marks: Marks,
+  { texts, mentions, last }: Unread,
 ): ChatSummary | null {
-  const viewer = viewerOf(state, edits, account, conversation);
-  if (marks === null || viewer === null) return null;
-  const { texts, mentions, last } = counts.count(viewer, marks);
+  // The account may have left during the count.
+  const conversation = viewerIn(state, null, account, index)?.conversation;
+  if (conversation === undefined) return null;
   const notifications =
     state.conversations.marginsFrom === 0
       ? null
@@ -107,34 +130,39 @@ export function summaryOf(
   };
 }
 
-/** Like `summaryOf`, but does not count messages that the account has already seen and then marked as unread. */
-export function unseenSummaryOf(
-  state: ChatState,
-  caches: ViewCaches,
-  account: AccountIndex,
-  conversation: Readonly<Conversation>,
-): ChatSummary | null {
-  const marks = marksIn(conversation, account);
-  if (marks === null || marks.unreadFrom === 0) return summaryOf(state, caches, account, conversation);
-  const readUpTo = messageId(Math.max(marks.readUpTo, marks.unreadFrom));
-  // The shared cache holds counts for the account's real read marks, so bypass it.
-  const uncached = { edits: caches.edits, activity: caches.activity, unread: new UnreadTexts() };
-  return summaryOf(state, uncached, account, conversation, { ...marks, readUpTo, unreadFrom: 0 });
+/** `marksOf` looks for a room's last visible line among this many. Otherwise it reports the read mark as received. */
+const MARKS_LINES = 32;
+
+/** Returns the marks of `summaryOf` without counting unread texts. Returns null if the account does not take part. */
+export function marksOf(state: ChatState, account: AccountIndex, index: ConversationIndex): ChatMarks | null {
+  const viewer = viewerIn(state, null, account, index);
+  const readUpTo = marksIn(viewer?.conversation, account)?.readUpTo;
+  if (viewer === null || readUpTo === undefined) return null;
+  const { conversation } = viewer;
+  const newest = state.conversations.lines.of(index).before(Infinity, MARKS_LINES);
+  const received =
+    conversation.kind === 'pair'
+      ? receivedUpTo(state, account, conversation)
+      : (newest.find((id) => seesLine(viewer, id)) ?? readUpTo);
+  return { name: nameFor(state, account, conversation), readUpTo, receivedUpTo: received };
 }
 
 /** Returns the message up to which all of the account's direct messages in this conversation have been received. */
 function receivedUpTo(
   state: ChatState,
   account: AccountIndex,
-  { index }: Readonly<Conversation>,
+  { index, first, second }: Readonly<Pair>,
 ): MessageId | 0 {
+  // The account's mailbox holds the other side's messages, which need not be read from the disk.
+  const incoming = first.account === second.account ? undefined : state.accounts.get(account)?.mailbox;
   const lines = state.conversations.lines.of(index);
   // Received messages stay received, so the next call continues from there.
   const before = state.conversations.receipts.get(index)?.get(account) ?? 0;
   let upTo: MessageId | 0 = before;
   for (let next = lines.after(before, 64); next.length > 0; next = lines.after(upTo, 64)) {
     for (const id of next) {
-      if (state.messages.isWaiting(id) && state.messages.lineHead(id)?.sender === account)
+      const isUndelivered = state.messages.isWaiting(id) && incoming?.has(id) !== true;
+      if (isUndelivered && state.messages.lineHead(id)?.sender === account)
         return state.conversations.cacheReceipt(index, account, upTo);
       upTo = id;
     }
@@ -200,10 +228,6 @@ export function* mergeConversationIds(
     const rest = span === undefined ? idsFrom(lines, first, direction) : idsWithin(lines, span, first);
     sources.push({ next: sign * first, rest });
   }
-  yield* mergeSources(sources, sign);
-}
-
-function* mergeSources(sources: Source[], sign: 1 | -1): Generator<MessageId> {
   // With a min-heap, each ID takes few steps, however many conversations there are.
   for (let at = sources.length >> 1; at >= 0; at -= 1) {
     const source = sources[at];

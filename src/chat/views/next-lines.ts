@@ -54,12 +54,26 @@ export class AccountLines {
     return { lines, upTo: Math.max(after, this.#state.messages.length) };
   }
 
-  /** Like `after`, but yields while it reads from the disk. */
-  load(after: number, query: LinesQuery): Generator<Pause, NextLines> {
-    return this.#state.messages.cold.read(
-      () => this.after(after, query),
-      () => this.#idsAfter(after, query.of, Math.min(query.max, LOAD_BATCH)),
-    );
+  /** Like `after`, but yields while it reads from the disk, and after every `LOAD_BATCH` lines. */
+  *load(after: number, query: LinesQuery): Generator<Pause, NextLines> {
+    const { messages } = this.#state;
+    const lines: Line[] = [];
+    let [upTo, { max, scanBudget, characters = Infinity }] = [after, query];
+    for (; ; yield) {
+      const step = { of: query.of, max, characters, scanBudget: Math.min(scanBudget, LOAD_BATCH) };
+      // After a step of hidden lines, more of them are likely.
+      const likely = upTo === after ? Math.min(max, LOAD_BATCH) : LOAD_BATCH;
+      const next = yield* messages.cold.read(
+        () => this.after(upTo, step),
+        () => this.#idsAfter(upTo, query.of, likely),
+      );
+      lines.push(...next.lines);
+      ({ upTo } = next);
+      max -= next.lines.length;
+      scanBudget -= LOAD_BATCH;
+      for (const { text } of next.lines) characters -= text.length;
+      if (upTo >= messages.length || Math.min(max, scanBudget, characters) <= 0) return { lines, upTo };
+    }
   }
 
   /** Whether more than `max` visible lines follow `after`. It decodes no texts, because a thousand long ones would take a whole turn. */

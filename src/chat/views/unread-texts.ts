@@ -1,20 +1,22 @@
+import type { Pause } from '../../base/cold-store.ts';
 import type { Block, Marks } from '../state/conversation.ts';
 import type { LineHead } from '../state/message-codec.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
-import { isText, wasVisibleTo, sees, seesText, type Viewer } from './who-sees.ts';
+import { isText, wasVisibleTo, seesLine, seesText, type Viewer } from './who-sees.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { mentionMatcher, withoutHere } from '../text/links.ts';
 
 /** Unread texts are counted up to this number. */
 export const MAX_UNREAD_COUNT = 100;
-/** Lines read from a conversation in one batch. */
-const BATCH = 32;
+/** The most lines of a conversation that are loaded together, and how many are scanned between two pauses. */
+const MAX_BATCH = 128;
+const LINES_PER_TURN = 500;
 /** The most cached counts, one per account and conversation, each with up to 100 texts. Evicted ones are counted again. */
 const MAX_CACHED = 100_000;
 
 /** An account's unread counts in one conversation. */
-interface Unread {
+export interface Unread {
   readonly texts: number;
   /** How many of them mention the account, or reply to it. */
   readonly mentions: number;
@@ -24,6 +26,7 @@ interface Unread {
 
 /** The inputs of an unread count. The cached count is valid while they are unchanged. */
 interface CountInputs {
+  /** The newest line that was scanned. The scan went down only as far as needed. */
   readonly lastLine: number;
   readonly lines: number;
   /** Counts edits and deletions, because their own lines may have been removed already. */
@@ -47,8 +50,6 @@ interface CachedCount {
   readonly unread: Unread;
   /** Blocks hide lines permanently, so a change of blocks invalidates the count. */
   readonly blocks: readonly Block[];
-  /** The newest line that was scanned. The scan went down only as far as needed. */
-  readonly upTo: number;
   /** Unread texts of others, the newest first. */
   readonly texts: readonly MessageId[];
   /** `more` means that the scan stopped early, so there may be unread texts older than the last of `texts`. */
@@ -57,13 +58,28 @@ interface CachedCount {
   readonly ownLastText: MessageId | 0;
 }
 
+/** A computation that yields the IDs of messages before it reads them. */
+type Scan<Result> = Generator<readonly MessageId[], Result>;
+
+/** A count in progress, and its next step. */
+interface RunningCount {
+  readonly scan: Scan<CachedCount>;
+  step: IteratorResult<readonly MessageId[], CachedCount>;
+}
+
+/** What is known about one account in one conversation. */
+interface CacheEntry {
+  count: CachedCount | undefined;
+  running: RunningCount | undefined;
+}
+
 /**
  * Counts each account's unread texts. Counts are cached, so only new lines are scanned, however many older ones are hidden or are not texts. The
  * cache is not part of the state.
  */
 export class UnreadTexts {
   /** In least-recently-used order, with the most recent account last. */
-  readonly #cache = new Map<AccountIndex, Map<ConversationIndex, CachedCount>>();
+  readonly #cache = new Map<AccountIndex, Map<ConversationIndex, CacheEntry>>();
   readonly #capacity: number;
   #size = 0;
 
@@ -73,31 +89,29 @@ export class UnreadTexts {
 
   /**
    * Counts other users' texts after both the read mark and the account's own last text. If the account marked a message as unread, it counts from
-   * there. Also returns the last visible line.
+   * there. Also returns the last visible line. Lines that arrive while it yields are left to the next call.
    */
-  count(viewer: Viewer, marks: Marks): Unread {
-    const { state, account, conversation, blocks } = viewer;
-    const ofAccount = this.#of(account);
-    const cached = ofAccount.get(conversation.index);
-    const before = cached !== undefined && isReusable(cached, viewer) ? cached : undefined;
+  *count(viewer: Viewer, marks: Marks): Generator<Pause, Unread> {
+    const ofAccount = this.#of(viewer.account);
+    const entry = ofAccount.get(viewer.conversation.index) ?? { count: undefined, running: undefined };
+    if (!ofAccount.has(viewer.conversation.index)) this.#size += 1;
+    ofAccount.set(viewer.conversation.index, entry);
+    const before = entry.count !== undefined && isReusable(entry.count, viewer) ? entry.count : undefined;
     const inputs = inputsOf(viewer, marks);
     if (before !== undefined && isSame(before.inputs, inputs)) return before.unread;
-    // A scan for another unread mark cannot be reused.
-    const known = before?.inputs.unreadFrom === marks.unreadFrom ? before : undefined;
-    const { unread: texts, ...counted } = scanUnread(viewer, marks, known);
-    const unread = {
-      texts: texts.length,
-      mentions: inputs.hasMentions ? countMentions(state, account, texts) : 0,
-      last: lastVisible(viewer, before),
-    };
-    ofAccount.set(conversation.index, { ...counted, inputs, blocks, unread });
-    if (cached === undefined) this.#size += 1;
-    return unread;
+    const scan = countUnread(viewer, inputs, before);
+    return yield* finish(viewer.state, entry, { scan, step: scan.next() });
+  }
+
+  /** Finishes the count that an earlier query has begun, if there is one. A query that times out thus loses no work. */
+  *resume(state: ChatState, account: AccountIndex, conversation: ConversationIndex): Generator<Pause, void> {
+    const entry = this.#cache.get(account)?.get(conversation);
+    if (entry?.running !== undefined) yield* finish(state, entry, entry.running);
   }
 
   /** Returns the account's cached counts and marks them as recently used. Evicts the least recently used accounts while the cache is full. */
-  #of(account: AccountIndex): Map<ConversationIndex, CachedCount> {
-    const known = this.#cache.get(account) ?? new Map<ConversationIndex, CachedCount>();
+  #of(account: AccountIndex): Map<ConversationIndex, CacheEntry> {
+    const known = this.#cache.get(account) ?? new Map<ConversationIndex, CacheEntry>();
     this.#cache.delete(account);
     this.#cache.set(account, known);
     for (const [oldest, counts] of this.#cache) {
@@ -108,6 +122,42 @@ export class UnreadTexts {
     }
     return known;
   }
+}
+
+/** Runs a count to its end, and caches the result. Several queries may take turns at one count. */
+function* finish({ messages }: ChatState, entry: CacheEntry, count: RunningCount): Generator<Pause, Unread> {
+  for (let lines = 0, { step } = count; ; { step } = count) {
+    if (step.done === true) {
+      entry.count = step.value;
+      return step.value.unread;
+    }
+    entry.running = count;
+    if (lines >= LINES_PER_TURN) {
+      lines = 0;
+      yield;
+    }
+    yield* messages.cold.load(step.value);
+    lines += step.value.length;
+    // Unset during the step, because a scan that has thrown cannot be resumed.
+    entry.running = undefined;
+    if (count.step === step) count.step = count.scan.next();
+  }
+}
+
+function* countUnread(
+  viewer: Viewer,
+  inputs: CountInputs,
+  before: CachedCount | undefined,
+): Scan<CachedCount> {
+  const { state, account, blocks } = viewer;
+  // A scan for another unread mark cannot be reused.
+  const known = before?.inputs.unreadFrom === inputs.unreadFrom ? before : undefined;
+  const { unread: texts, ...counted } = yield* scanUnread(viewer, inputs, known);
+  const last = yield* lastVisible(viewer, inputs.lastLine, before);
+  yield texts;
+  yield texts.flatMap((id) => state.messages.lineHead(id)?.about || []);
+  const mentions = inputs.hasMentions ? countMentions(state, account, texts) : 0;
+  return { ...counted, inputs, blocks, unread: { texts: texts.length, mentions, last } };
 }
 
 const inputsOf = (
@@ -142,12 +192,12 @@ const isReusable = ({ blocks, ownLastText }: CachedCount, viewer: Viewer): boole
   blocks === viewer.blocks && (ownLastText === 0 || viewer.state.messages.has(ownLastText));
 
 /** Scans from the newest line down to the first one that is read, or until `MAX_UNREAD_COUNT` is reached. Reuses the previous scan, `before`. */
-function scanUnread(
+function* scanUnread(
   viewer: Viewer,
-  { readUpTo: mark, unreadFrom }: Marks,
+  { readUpTo: mark, unreadFrom, lastLine }: CountInputs,
   before: CachedCount | undefined,
-): Pick<CachedCount, 'upTo' | 'texts' | 'below' | 'ownLastText'> & { readonly unread: readonly MessageId[] } {
-  const { state, conversation, account } = viewer;
+): Scan<Pick<CachedCount, 'texts' | 'below' | 'ownLastText'> & { readonly unread: readonly MessageId[] }> {
+  const { state, account } = viewer;
   const readUpTo = unreadFrom === 0 ? mark : unreadFrom - 1;
   // `texts` is cached for the next scan. `unread` is the part of it whose text the viewer can see now.
   const texts: MessageId[] = [];
@@ -158,26 +208,30 @@ function scanUnread(
     if (seesText(viewer, id, head)) unread.push(id);
   };
   /** Collects the unread texts between two IDs, both exclusive. Returns whether older ones may exist. */
-  const scan = (from: number, downTo: number): CachedCount['below'] => {
-    for (const id of linesBelow(viewer, from, Math.max(downTo, readUpTo))) {
-      const head = state.messages.lineHead(id);
-      if (head === undefined || !isTextOrDeleted(head)) continue;
-      if (head.sender === account) {
-        // Writing counts as reading. Replying does not: the author may have seen only the thread.
-        if (unreadFrom !== 0 || head.about !== 0) continue;
-        ownLastText = id;
-        return 'nothing';
+  function* scan(from: number, downTo: number): Scan<CachedCount['below']> {
+    for (const ids of linesBelow(viewer, from, Math.max(downTo, readUpTo))) {
+      yield ids;
+      for (const id of ids) {
+        const head = state.messages.lineHead(id);
+        if (head === undefined || !isTextOrDeleted(head)) continue;
+        if (head.sender === account) {
+          // Writing counts as reading. Replying does not: the author may have seen only the thread.
+          if (unreadFrom !== 0 || head.about !== 0) continue;
+          ownLastText = id;
+          return 'nothing';
+        }
+        // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
+        if (head.flags !== 0) continue;
+        if (head.kind !== 'deleted' && wasVisibleTo(viewer, id, head.sender)) take(id, head);
+        if (unread.length === MAX_UNREAD_COUNT) return 'more';
       }
-      // Thread-only replies do not count, and neither do the lines that carry a message's additional files.
-      if (head.flags !== 0) continue;
-      if (head.kind !== 'deleted' && wasVisibleTo(viewer, id, head.sender)) take(id, head);
-      if (unread.length === MAX_UNREAD_COUNT) return 'more';
     }
     return downTo > readUpTo ? 'more' : 'nothing';
-  };
+  }
   // Scan the new lines first, then recheck the cached texts, and scan older lines only if the count is still incomplete.
-  let below = scan(Infinity, before?.upTo ?? 0);
+  let below = yield* scan(lastLine + 1, before?.inputs.lastLine ?? 0);
   if (before !== undefined && below === 'more' && unread.length < MAX_UNREAD_COUNT) {
+    yield before.texts;
     for (const id of before.texts) {
       const head = id > readUpTo ? state.messages.lineHead(id) : undefined;
       if (head !== undefined) take(id, head);
@@ -186,40 +240,40 @@ function scanUnread(
     const lowest = before.texts.at(-1) ?? 0;
     if (unread.length < MAX_UNREAD_COUNT) {
       ownLastText = before.ownLastText;
-      below = before.below === 'more' ? scan(lowest, 0) : 'nothing';
+      below = before.below === 'more' ? yield* scan(lowest, 0) : 'nothing';
     }
   }
-  const upTo = state.conversations.lines.lastId(conversation.index);
-  return { upTo, texts, below, ownLastText, unread };
+  return { texts, below, ownLastText, unread };
 }
 
 /** Returns the newest line that the viewer can see, or 0. */
-function lastVisible(viewer: Viewer, before: CachedCount | undefined): MessageId | 0 {
-  const isVisible = (id: MessageId): boolean => {
-    const head = viewer.state.messages.lineHead(id);
-    return head !== undefined && sees(viewer, id, head);
-  };
-  for (const id of linesBelow(viewer, Infinity, before?.upTo ?? 0)) if (isVisible(id)) return id;
+function* lastVisible(
+  viewer: Viewer,
+  lastLine: number,
+  before: CachedCount | undefined,
+): Scan<MessageId | 0> {
+  const ranges = [linesBelow(viewer, lastLine + 1, before?.inputs.lastLine ?? 0)];
   // Messages may have been removed since.
-  if (before !== undefined)
-    for (const id of linesBelow(viewer, before.unread.last + 1, 0)) if (isVisible(id)) return id;
+  if (before !== undefined) ranges.push(linesBelow(viewer, before.unread.last + 1, 0));
+  for (const range of ranges)
+    for (const ids of range) {
+      yield ids;
+      const last = ids.find((id) => seesLine(viewer, id));
+      if (last !== undefined) return last;
+    }
   return 0;
 }
 
 const isTextOrDeleted = ({ kind }: LineHead): boolean => isText(kind) || kind === 'deleted';
 
-/** The conversation's lines below one ID and above another, descending. */
-function* linesBelow({ state, conversation }: Viewer, from: number, downTo: number): Generator<MessageId> {
-  const lines = state.conversations.lines.of(conversation.index);
-  for (let at = from; ;) {
-    const some = lines.before(at, BATCH);
-    for (const id of some) {
-      if (id <= downTo) return;
-      yield id;
-    }
-    const lowest = some.at(-1);
-    if (lowest === undefined) return;
-    at = lowest;
+/** The conversation's lines below one ID and above another, descending. The batches grow, because most scans end early. */
+function* linesBelow({ state, conversation }: Viewer, from: number, downTo: number): Scan<void> {
+  for (let [at, max] = [from, 1]; ; max = Math.min(8 * max, MAX_BATCH)) {
+    const lines = state.conversations.lines.of(conversation.index);
+    const ids = lines.before(at, max).filter((id) => id > downTo);
+    yield ids;
+    if (ids.length < max) return;
+    at = ids.at(-1) ?? 0;
   }
 }
 

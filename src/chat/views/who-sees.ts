@@ -144,6 +144,12 @@ export function sees(viewer: Viewer, id: MessageId, { kind, sender, about }: Lin
   return wasVisibleTo(viewer, about, sender) && (kind !== 'edit' || viewer.state.messages.has(about));
 }
 
+/** Like `sees`, for a line of the viewer's conversation that may have been removed. */
+export function seesLine(viewer: Viewer, id: MessageId): boolean {
+  const head = viewer.state.messages.lineHead(id);
+  return head !== undefined && sees(viewer, id, head);
+}
+
 /** Returns the line as the viewer sees it, or null if it is hidden. */
 export function visibleLine(viewer: Viewer, id: MessageId): Line | null {
   const { state, account, conversation, blocks } = viewer;

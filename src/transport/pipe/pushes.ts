@@ -364,7 +364,7 @@ function* noticesFor(account: AccountIndex, changes: ChangeSet, views: Conversat
   if (changes.everything || changes.listChanged.has(account)) yield CHANGED_NOTICE;
   const marks: Iterable<ConversationIndex> = changes.marks.get(account) ?? [];
   for (const conversation of marks) {
-    const chat = views.chat(account, conversation);
+    const chat = views.marks(account, conversation);
     yield chat === null ? CHANGED_NOTICE : marksNotices(chat);
   }
   for (const message of changes.reactions) {

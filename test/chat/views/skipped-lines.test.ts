@@ -1,0 +1,126 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { MessageStore } from '../../../src/chat/state/message-store.ts';
+import { Asking, STORAGES } from './asking.ts';
+
+const FLOOD = 2_000;
+/** The most reads of messages that one step may take. */
+const READS_PER_STEP = 1_500;
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Counts reads of messages. `pause` ends a step. */
+function countReads() {
+  const spies = [vi.spyOn(MessageStore.prototype, 'lineHead'), vi.spyOn(MessageStore.prototype, 'line')];
+  const steps: number[] = [];
+  const pause = (): readonly number[] => {
+    steps.push(spies.reduce((sum, { mock }) => sum + mock.calls.length, 0));
+    for (const spy of spies) spy.mockClear();
+    return steps;
+  };
+  return { pause, longest: () => Math.max(...pause()), total: () => pause().reduce((a, b) => a + b) };
+}
+
+/** Each adds lines that do not count as unread for eve. `first` is a message of ann. */
+const FLOODS: Readonly<Record<string, (chat: Asking, first: number) => unknown>> = {
+  comments: (chat, first) => chat.repeat('ann', FLOOD, `comment|${first}|more`),
+  'lines of a blocked author': (chat) => {
+    chat.type('eve', 'block|ann');
+    chat.repeat('ann', FLOOD, '3|#hall|more');
+  },
+  edits: (chat, first) => {
+    for (let at = 0; at < FLOOD; at += 1) chat.type('ann', `edit|${first}|hello @eve ${at}`);
+  },
+};
+
+function flooded(flood: (chat: Asking, first: number) => unknown): Asking {
+  const chat = new Asking(['ann', 'ben', 'eve']);
+  chat.type('ann', 'create|#hall');
+  for (const name of ['ben', 'eve']) chat.type(name, 'join|#hall');
+  const first = chat.type('ann', '3|#hall|hello @eve');
+  chat.type('ben', '3|#hall|hello');
+  flood(chat, first);
+  return chat;
+}
+
+describe.each(STORAGES)('scans of messages in %s', (storage) => {
+  it.each(Object.entries(FLOODS))('answer chats exactly and in short steps behind many %s', (_, flood) => {
+    const chat = flooded(flood).keepIn(storage);
+    const reads = countReads();
+    const { lines } = chat.ask('eve', 'chats', { onPause: reads.pause });
+    expect(lines).toEqual([expect.stringMatching(/unread=2;.*mentions=1/)]);
+    expect(reads.longest()).toBeLessThan(READS_PER_STEP);
+    expect(chat.disk.file.status.blockingReads).toBe(0);
+  });
+
+  it('answer chats without reading a full mailbox', () => {
+    const chat = new Asking(['ann', 'eve']);
+    chat.do('eve', { kind: 'logout' });
+    chat.repeat('ann', FLOOD, '3|eve|hello');
+    chat.keepIn(storage);
+    const reads = countReads();
+    expect(chat.ask('eve', 'chats').lines).toEqual([
+      expect.stringContaining(`unread=100;read=0;received=${FLOOD}`),
+    ]);
+    expect(reads.total()).toBeLessThan(READS_PER_STEP);
+  });
+
+  it('read missed lines in short steps behind many lines of a blocked author', () => {
+    const chat = flooded(FLOODS['lines of a blocked author']!);
+    chat.type('ben', '3|#hall|second', '3|#hall|third');
+    const { views } = chat.keepIn(storage);
+    const reads = countReads();
+    const loading = views.loadLines(chat.account('eve'), 4, { max: 2, of: 'all', scanBudget: Infinity });
+    let step = loading.next();
+    for (; step.done !== true; step = loading.next()) {
+      chat.disk.raw.settle();
+      reads.pause();
+    }
+    expect(step.value.lines.map(({ text }) => text)).toEqual(['hello', 'second']);
+    expect(reads.longest()).toBeLessThan(READS_PER_STEP);
+    expect(chat.disk.file.status.blockingReads).toBe(0);
+  });
+});
+
+describe('the marks that are pushed to a device', () => {
+  it.each(Object.entries(FLOODS))('take few reads behind many %s', (name, flood) => {
+    const chat = flooded(flood);
+    const eve = chat.account('eve');
+    const [room] = chat.views.conversationsOf(eve);
+    const reads = countReads();
+    const marks = chat.views.marks(eve, room!);
+    expect(reads.total()).toBeLessThan(50);
+    const { readUpTo, receivedUpTo } = chat.views.chat(eve, room!)!;
+    expect(marks).toEqual({
+      name: '#hall',
+      readUpTo,
+      receivedUpTo: name.includes('blocked') ? readUpTo : receivedUpTo,
+    });
+  });
+});
+
+describe('a count of unread texts that takes many steps', () => {
+  it('continues where an abandoned query stopped, and includes lines that arrived since', () => {
+    const chat = flooded(FLOODS['comments']!).keepIn('memory');
+    const [room] = chat.views.conversationsOf(chat.account('eve'));
+    const abandoned = chat.views.fullChat(chat.account('eve'), room!);
+    for (let at = 0; at < 2; at += 1) expect(abandoned.next().done).toBe(false);
+    chat.type('ben', '3|#hall|new');
+    const reads = countReads();
+    expect(chat.ask('eve', 'chats').lines).toEqual([expect.stringContaining('unread=3;')]);
+    expect(reads.total()).toBeLessThan(FLOOD * 0.6);
+  });
+
+  it('ends while lines keep arriving, and misses none of them later', () => {
+    const chat = flooded(FLOODS['comments']!).keepIn('memory');
+    const { steps } = chat.ask('eve', 'chats', { onPause: () => chat.type('ben', '3|#hall|new') });
+    expect(chat.ask('eve', 'chats').lines).toEqual([expect.stringContaining(`unread=${steps + 1};`)]);
+  });
+
+  it('does not list a room from which the user is banned meanwhile', () => {
+    const chat = flooded(FLOODS['comments']!).keepIn('memory');
+    const ban = vi.fn().mockImplementationOnce(() => chat.type('ann', 'rank|#hall|eve|banned'));
+    expect(chat.ask('eve', 'chats', { onPause: ban }).lines).not.toContainEqual(
+      expect.stringContaining('#hall'),
+    );
+  });
+});
