@@ -15,7 +15,7 @@ export const scanCost = (text: string): number => 1 + Math.floor(text.length / C
 const LINES_PER_TURN = 250;
 /** An index begins this many lines before the newest one, which bounds its memory and the time to build it. */
 const INDEXED_LINES = 1_000_000;
-/** An index is rebuilt at this size. A line takes 40 to 104 bytes, so `INDEXED_LINES` always fit. */
+/** An index is rebuilt at this size. A line takes 44 to 108 bytes, so `INDEXED_LINES` always fit. */
 const MAX_BYTES = 128 * 2 ** 20;
 /** An index with fewer lines is never rebuilt, even if all of them were removed. */
 const FEW_LINES = 10_000;
@@ -136,6 +136,8 @@ export class ActivityIndex {
   /** The two halves of the filter of mentioned accounts. `@all` sets every bit. */
   readonly #namesLow = new Column(this.memory);
   readonly #namesHigh = new Column(this.memory);
+  /** `#namesLow` combined with the writers of the row's thread. It lets a scan skip most rows in one test. */
+  readonly #hints = new Column(this.memory);
   /** For a reply: its thread, the row of the previous reply there, and the author of its parent. */
   readonly #threadOfRow = new Column(this.memory);
   readonly #previousReplies = new Column(this.memory);
@@ -171,18 +173,21 @@ export class ActivityIndex {
 
   /** Candidates below an ID for the account's Activity. */
   entriesFor(account: AccountIndex, below: number, mayRead: MayRead): Generator<Candidates> {
-    const [isNamed, isAnswered] = [this.#namedTest(account), this.#answeredTest(account)];
-    const isWanted = (row: number): boolean => (isNamed(row) || isAnswered(row)) && this.#isFor(row, mayRead);
-    return this.#scan(this.#rowBelow(below), 0, null, isWanted);
+    return this.#scan(
+      account,
+      this.#rowBelow(below),
+      0,
+      null,
+      (row) => (this.#isNamed(account, row) || this.#isAnswered(account, row)) && this.#isFor(row, mayRead),
+    );
   }
 
   /** The last reply of each thread in which the account has written, if it is below an ID. */
   lastRepliesFor(account: AccountIndex, below: number): Generator<Candidates> {
-    const isAnswered = this.#answeredTest(account);
-    const isLast = (row: number): boolean => this.#lastReplies.get(this.#threadOfRow.get(row)) === row;
-    const isWanted = (row: number): boolean =>
-      isLast(row) && (this.#senders.get(row) === account || isAnswered(row));
-    return this.#scan(this.#rowBelow(below), 0, null, isWanted);
+    return this.#scan(account, this.#rowBelow(below), 0, null, (row) => {
+      const thread = this.#threadOfRow.get(row);
+      return this.#lastReplies.get(thread) === row && this.#writers.find(thread, account) !== 0;
+    });
   }
 
   /** Texts of one room above an ID that may mention the account or reply to it. */
@@ -192,11 +197,10 @@ export class ActivityIndex {
     after: number,
     mayRead: MayRead,
   ): Generator<Candidates> {
-    const isNamed = this.#namedTest(account);
     const isWanted = (row: number): boolean =>
-      (isNamed(row) || this.#parentAuthors.get(row) === account) && this.#isFor(row, mayRead);
+      (this.#isNamed(account, row) || this.#parentAuthors.get(row) === account) && this.#isFor(row, mayRead);
     const last = this.#lastPosts.get(this.#posters.find(room, ANYBODY));
-    return this.#scan(last, this.#rowBelow(after + 1), this.#previousInRoom, isWanted);
+    return this.#scan(account, last, this.#rowBelow(after + 1), this.#previousInRoom, isWanted);
   }
 
   /** The account's last text in a room that is not a reply, or 0. Everything before it counts as read. */
@@ -207,8 +211,8 @@ export class ActivityIndex {
   /** Returns `answer` for a reply in a thread that the account had written in, and `naming` for a likely mention. */
   relevanceTo(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
     const row = this.#rowOf(id);
-    if (this.#answeredTest(account)(row)) return 'answer';
-    return this.#namedTest(account)(row) ? 'naming' : 'no';
+    if (this.#isAnswered(account, row)) return 'answer';
+    return this.#isNamed(account, row) ? 'naming' : 'no';
   }
 
   /** The first message of a reply's thread; 0 for any other line. */
@@ -226,15 +230,17 @@ export class ActivityIndex {
 
   /** Visits the rows from `from` down to `above` (exclusive): all of them, or those that `links` chains. */
   *#scan(
+    account: AccountIndex,
     from: number,
     above: number,
     links: Column | null,
     isWanted: (row: number) => boolean,
   ): Generator<Candidates> {
+    const bits = bitsOf(account);
     for (let row = from; row > above;) {
       const ids: MessageId[] = [];
       for (let left = ROWS_PER_BATCH; left > 0 && row > above && ids.length < CANDIDATES_PER_BATCH; left--) {
-        if (isWanted(row)) ids.push(messageId(this.#ids.get(row)));
+        if (hasAll(this.#hints.get(row), bits) && isWanted(row)) ids.push(messageId(this.#ids.get(row)));
         row = links === null ? row - 1 : links.get(row);
       }
       yield { ids, downTo: row > above ? this.#ids.get(row) + 1 : 0 };
@@ -247,21 +253,17 @@ export class ActivityIndex {
     return mayRead(messageId(this.#ids.get(row)), { conversation, sender });
   }
 
-  /** Returns a test for whether a row may mention the account. */
-  #namedTest(account: AccountIndex): (row: number) => boolean {
-    const [low, high] = [bitsOf(account), bitsOf(~account)];
-    return (row) => (this.#namesLow.get(row) & low) === low && (this.#namesHigh.get(row) & high) === high;
+  /** Whether a row may mention the account. */
+  #isNamed(account: AccountIndex, row: number): boolean {
+    return (
+      hasAll(this.#namesLow.get(row), bitsOf(account)) && hasAll(this.#namesHigh.get(row), bitsOf(~account))
+    );
   }
 
-  /** Returns a test for whether a row is a reply in a thread that the account had written in. */
-  #answeredTest(account: AccountIndex): (row: number) => boolean {
-    const bits = bitsOf(account);
-    return (row) => {
-      const thread = this.#threadOfRow.get(row);
-      if (thread === 0 || (this.#writerBits.get(thread) & bits) !== bits) return false;
-      const writer = this.#writers.find(thread, account);
-      return writer !== 0 && this.#writersSince.get(writer) < row;
-    };
+  /** Whether a row is a reply in a thread that the account had written in. */
+  #isAnswered(account: AccountIndex, row: number): boolean {
+    const writer = this.#writers.find(this.#threadOfRow.get(row), account);
+    return writer !== 0 && this.#writersSince.get(writer) < row;
   }
 
   /** The last row whose ID is below this one, by binary search; 0 if there is none. */
@@ -330,9 +332,12 @@ export class ActivityIndex {
     }
     this.#namesLow.set(row, low);
     this.#namesHigh.set(row, high);
+    this.#hints.set(row, low | this.#writerBits.get(this.#threadOfRow.get(row)));
     return scanCost(text) + Math.floor(names / NAMES_PER_UNIT);
   }
 }
+
+const hasAll = (filter: number, bits: number): boolean => (filter & bits) === bits;
 
 /** Up to three of 32 bits, which stand for a number in a Bloom filter. */
 function bitsOf(value: number): number {
