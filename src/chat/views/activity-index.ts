@@ -116,9 +116,9 @@ export function* loadWithParents({ messages }: ChatState, ids: readonly MessageI
  * Indexes the mentions and threads in all rooms, for Activity (a user's feed of mentions and thread replies). It is not part of the replicated state.
  * A node builds it on first use, and then adds new lines.
  *
- * Each text has one row of a fixed size, however many people it names, and an edit overwrites that row. The names
- * are a Bloom filter of 64 bits, so callers must check each candidate's text. Rights are checked during a scan,
- * because people who join a room later may read its earlier lines.
+ * Each text has one row of a fixed size, however many people it names, and an edit overwrites that row. The
+ * names are a Bloom filter of 64 bits, so callers must check each candidate's text. Rights are checked during
+ * a scan, because people who join a room later may read its earlier lines.
  */
 export class ActivityIndex {
   /** All lines up to this ID are indexed. */
@@ -150,7 +150,7 @@ export class ActivityIndex {
   /** The writers of each thread, with the row after which replies concern them. */
   readonly #writers = new PairIndex(this.memory);
   readonly #writersSince = new Column(this.memory);
-  /** The writers of each room, with the row of their last text that is not a reply. `ANYBODY` has the last row. */
+  /** Each room's writers, with the row of their last text that is no reply. `ANYBODY` has the last row. */
   readonly #posters = new PairIndex(this.memory);
   readonly #lastPosts = new Column(this.memory);
 
@@ -208,7 +208,7 @@ export class ActivityIndex {
     return this.#ids.get(this.#lastPosts.get(this.#posters.find(room, account)));
   }
 
-  /** Returns `answer` for a reply in a thread that the account had written in, and `naming` for a likely mention. */
+  /** Returns `answer` for a reply in one of the account's threads, and `naming` for a likely mention. */
   relevanceTo(account: AccountIndex, id: MessageId): 'answer' | 'naming' | 'no' {
     const row = this.#rowOf(id);
     if (this.#isAnswered(account, row)) return 'answer';

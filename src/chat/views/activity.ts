@@ -23,7 +23,7 @@ const LAST_REPLIES = 3;
 const REPLIES_CHECKED = 10;
 /** Counting mentions waits at most this many turns for the index. The index keeps its progress for the next request. */
 const MAX_INDEX_TURNS = 1_000;
-/** The most candidate mentions checked in one room. Only quoted ones and long lists of other names can exhaust this limit. */
+/** The most candidate mentions checked in one room. Only quoted ones and long lists of names can reach it. */
 const MAX_CANDIDATES = 2_000;
 
 export interface ActivityEntry extends Line {

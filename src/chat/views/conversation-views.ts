@@ -193,7 +193,7 @@ export class ConversationViews {
       .sort(newestFirst);
   }
 
-  /** One conversation's summary. It blocks for as long as the count takes, so a node uses `loadChat` or `marks`. */
+  /** One conversation's summary. It blocks during the whole count, so a node uses `loadChat` or `marks`. */
   chat(account: AccountIndex, conversation: ConversationIndex): ChatSummary | null {
     const loading = this.loadChat(account, conversation);
     for (let step = loading.next(); ; step = loading.next()) if (step.done === true) return step.value;
@@ -209,7 +209,7 @@ export class ConversationViews {
   }
 
   /**
-   * Like `loadChat`, but also counts the mentions before the newest 100 unread texts. Yields about every millisecond.
+   * Like `loadChat`, but also counts the mentions before the newest 100 unread texts.
    * @param counts `unseen` is for email reminders. It adds mentions in comments, and leaves out `@here` and messages that were marked as unread again.
    */
   *fullChat(

@@ -130,10 +130,10 @@ function summarize(
   };
 }
 
-/** `marksOf` looks for a room's last visible line among this many. Otherwise it reports the read mark as received. */
+/** If this many of a room's newest lines are hidden, `marksOf` reports the read mark as received. */
 const MARKS_LINES = 32;
 
-/** Returns the marks of `summaryOf` without counting unread texts. Returns null if the account does not take part. */
+/** Returns the marks of `summaryOf` without counting unread texts, or null for an outsider. */
 export function marksOf(state: ChatState, account: AccountIndex, index: ConversationIndex): ChatMarks | null {
   const viewer = viewerIn(state, null, account, index);
   const readUpTo = marksIn(viewer?.conversation, account)?.readUpTo;
@@ -207,7 +207,10 @@ export function* idsAfter(
   yield* mergeConversationIds(state, wanted, start, 'after');
 }
 
-/** Merges the IDs of these conversations, ascending above `from` or descending below it. `spanOf` limits a descending merge. */
+/**
+ * Merges the IDs of these conversations, ascending above `from` or descending below it.
+ * @param spanOf limits a descending merge. Null leaves a conversation out.
+ */
 export function* mergeConversationIds(
   state: ChatState,
   indexes: readonly ConversationIndex[],

@@ -69,7 +69,7 @@ export function* queryFor(
 
 const ALL_LINES: Span = { first: 0, below: Infinity };
 
-/** Returns the IDs of the lines that a query covers, newest first, within the history that the account may read. */
+/** Returns the IDs that a query covers in the history that the account may read, newest first. */
 function linesToSearch(
   state: ChatState,
   account: AccountIndex,

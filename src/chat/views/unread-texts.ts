@@ -103,7 +103,7 @@ export class UnreadTexts {
     return yield* finish(viewer.state, entry, { scan, step: scan.next() });
   }
 
-  /** Finishes the count that an earlier query has begun, if there is one. A query that times out thus loses no work. */
+  /** Finishes any count that an earlier query has begun, so that a timeout loses no work. */
   *resume(state: ChatState, account: AccountIndex, conversation: ConversationIndex): Generator<Pause, void> {
     const entry = this.#cache.get(account)?.get(conversation);
     if (entry?.running !== undefined) yield* finish(state, entry, entry.running);
@@ -266,7 +266,7 @@ function* lastVisible(
 
 const isTextOrDeleted = ({ kind }: LineHead): boolean => isText(kind) || kind === 'deleted';
 
-/** The conversation's lines below one ID and above another, descending. The batches grow, because most scans end early. */
+/** The conversation's lines between two IDs, descending. The batches grow, because most scans end early. */
 function* linesBelow({ state, conversation }: Viewer, from: number, downTo: number): Scan<void> {
   for (let [at, max] = [from, 1]; ; max = Math.min(8 * max, MAX_BATCH)) {
     const lines = state.conversations.lines.of(conversation.index);

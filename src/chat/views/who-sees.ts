@@ -128,7 +128,7 @@ export const isAuthoredBy = (head: LineHead, by: AccountIndex): boolean =>
 export const seesText = (viewer: Viewer, id: MessageId, { kind, sender }: LineHead): boolean =>
   isText(kind) && visibilityOf(viewer, id, sender) === 'whole';
 
-/** Returns the account's `MayRead`. A filter by content must apply it first, or its cost reveals hidden text. */
+/** The account's `MayRead`. No match may be loaded or counted without it, or a cursor reveals hidden text. */
 export const mayRead =
   (state: ChatState, edits: LastEdits, account: AccountIndex): MayRead =>
   (id, { conversation, sender }) => {

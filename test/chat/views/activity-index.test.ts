@@ -73,7 +73,7 @@ describe('the Activity index', () => {
     for (let at = 0; at < 20; at += 1) chat.type('ben', `edit|${last - at}|now @ann`);
     const writes = [vi.spyOn(Column.prototype, 'set'), vi.spyOn(IdList.prototype, 'add')];
     expect(textsOf(chat.ask('ann', `activity|${last + 1}`))).toEqual(Array(20).fill('now @ann'));
-    expect(writes.flatMap(({ mock }) => mock.calls).length).toBeLessThan(100);
+    expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBeLessThan(100);
   });
 
   it('charges for each name that it looks up', () => {

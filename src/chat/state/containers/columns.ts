@@ -1,4 +1,4 @@
-/* Tables of numbers outside the JavaScript heap. They grow in chunks, so nothing is ever copied or rehashed. */
+/* Tables of numbers outside the JavaScript heap. They grow in chunks, so nothing is copied or rehashed. */
 
 const CHUNK_BITS = 12;
 const CHUNK = 2 ** CHUNK_BITS;
