@@ -230,6 +230,12 @@ export class ConversationViews {
     return typeof it === 'string' ? null : this.chat(account, it.index);
   }
 
+  /** Like `marks`, by the account's name for the conversation. */
+  marksByName(account: AccountIndex, conversation: string): ChatMarks | null {
+    const it = findConversation(this.#state, account, conversation);
+    return typeof it === 'string' ? null : this.marks(account, it.index);
+  }
+
   /** Returns the conversation's first message at or after this time, even if the account may not see it. If there is none, the result is above all IDs. */
   firstSince(account: AccountIndex, conversation: string, wallTimeMs: number): number {
     return firstSince(this.#state, account, conversation, wallTimeMs);

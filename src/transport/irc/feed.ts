@@ -151,9 +151,10 @@ export class Feed {
   /** Returns the time of the last line that the account has read in this conversation, or 0 if there is none. */
   readTimeOf(conversation: string): number {
     const { views, account } = this.#session;
-    const chat = views.chatByName(account, conversation);
+    const chat = views.marksByName(account, conversation);
     if (chat === null || chat.readUpTo === 0) return 0;
-    const page = views.page(account, conversation, { direction: 'before', from: chat.readUpTo + 1, max: 1 });
+    const query = { direction: 'before', from: chat.readUpTo + 1, max: 1 } as const;
+    const page = views.page(account, conversation, query, PAGE);
     const line = typeof page === 'string' ? undefined : page.lines.at(-1);
     // Joining puts the read mark at the join line, although nothing has been read.
     return line === undefined || (line.kind === 'joined' && this.#session.isMe(line.from))

@@ -31,7 +31,7 @@ export class TopicSetters {
     if (cached?.topic === topic) return cached.line === null ? null : views.line(account, cached.line);
     let from = Number.MAX_SAFE_INTEGER;
     for (let searched = 0; searched < MAX_LINES; searched += PAGE) {
-      const page = views.page(account, room, { direction: 'before', from, max: PAGE });
+      const page = views.page(account, room, { direction: 'before', from, max: PAGE }, PAGE);
       if (typeof page === 'string') return null;
       session.chargeWork(10 * page.lines.length);
       const found = page.lines.findLast(({ kind }) => kind === 'topic');

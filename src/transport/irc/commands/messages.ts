@@ -215,7 +215,7 @@ class HistoryReader {
 
   get exists(): boolean {
     const { views, account } = this.#session;
-    return views.chatByName(account, this.#name) !== null;
+    return views.marksByName(account, this.#name) !== null;
   }
 
   /**
@@ -235,16 +235,16 @@ class HistoryReader {
     while (found.length < max) {
       const query = { direction, from: at, max: MAX_HISTORY };
       yield* this.#session.views.loadPage(account, this.#name, query);
-      const page = yield* read(this.#session, (views) => views.page(account, this.#name, query));
-      if (typeof page === 'string' || page.lines.length === 0) break;
-      this.#session.chargeWork(WORK_PER_LINE * page.lines.length);
+      const page = yield* read(this.#session, (views) => views.page(account, this.#name, query, MAX_HISTORY));
+      if (typeof page === 'string') break;
+      this.#session.chargeWork(page.hiddenTo === undefined ? WORK_PER_LINE * page.lines.length : MAX_HISTORY);
       const inOrder = direction === 'after' ? page.lines : page.lines.toReversed();
       for (const line of inOrder) {
         const isBeyond = direction === 'after' ? line.id >= upTo : line.id <= upTo;
         if (isBeyond || found.length === max) return ordered(found, direction);
         if (isWanted(line)) found.push(line.id);
       }
-      at = inOrder.at(-1)?.id ?? at;
+      at = page.hiddenTo ?? inOrder.at(-1)?.id ?? at;
       if (!page.more) break;
       yield;
     }
@@ -412,7 +412,7 @@ function* targets(session: IrcSession, [from = '', to = '', count = '']: readonl
   }
   const found: { readonly name: string; readonly lastMs: number }[] = [];
   for (const conversation of session.views.conversationsOf(session.account)) {
-    const chat = yield* read(session, (views) => views.chat(session.account, conversation));
+    const chat = yield* session.views.loadChat(session.account, conversation);
     const { name = '', last = 0, lastMs = 0 } = chat ?? {};
     yield;
     // The last line's time is only an upper bound, because that line may be an event such as a join.
@@ -447,7 +447,7 @@ function markRead(session: IrcSession, [target, mark]: readonly string[]): void 
   const { context, views, account, nick } = session;
   const readMark = { account: nick, conversation: target, timeMs };
   context.readMarks.raise(nick, target, timeMs);
-  const chat = views.chatByName(account, target);
+  const chat = views.marksByName(account, target);
   const after = chat === null ? 0 : reader.positionAt(timeMs).after;
   if (chat !== null && after > chat.readUpTo) {
     // The chat notifies the user's other devices.

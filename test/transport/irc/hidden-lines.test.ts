@@ -1,0 +1,52 @@
+import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { MessageStore } from '../../../src/chat/state/message-store.ts';
+import { PipeHarness } from '../pipe/pipe-harness.ts';
+import { IrcMachine } from './irc-machine.ts';
+
+const FLOOD = 2_000;
+/** The most reads of messages that one step of a session may take. */
+const READS_PER_STEP = 1_500;
+
+let harness: PipeHarness;
+
+beforeAll(() => {
+  harness = new PipeHarness({ commandBurst: 100_000 });
+  const [ann, bob] = [harness.connect(), harness.person('bob')];
+  bob.says('create|#tea');
+  ann.says('1|ann|secret', 'join|#tea');
+  bob.says('topic|#tea|green', '3|#tea|visible');
+  ann.says('block|bob');
+  bob.says(...Array.from({ length: FLOOD }, () => '3|#tea|hidden'));
+  ann.says(`read|#tea|${harness.cluster.machine.conversations()!.last}`, 'bye');
+});
+
+afterEach(() => void vi.restoreAllMocks());
+
+describe('an IRC session behind many lines of a blocked author', () => {
+  it.each([
+    ['CHATHISTORY LATEST #tea * 10', 'PRIVMSG #tea :?visible'],
+    ['CHATHISTORY TARGETS timestamp=1970-01-01T00:00:00Z timestamp=2100-01-01T00:00:00Z 9', 'TARGETS #tea'],
+    ['MARKREAD #tea', 'MARKREAD #tea'],
+    ['TOPIC #tea', '#tea :?green'],
+  ])('answers %s in short steps', (command, expected) => {
+    const ann = new IrcMachine(harness);
+    ann.says('CAP REQ :batch server-time draft/chathistory draft/read-marker');
+    ann.logsIn('ann');
+    for (let turns = 0; turns < 20; turns += 1) {
+      harness.pass(1_000);
+      ann.turn();
+    }
+    const reads = [vi.spyOn(MessageStore.prototype, 'lineHead'), vi.spyOn(MessageStore.prototype, 'line')];
+    const before = ann.heard.length;
+    ann.says(command);
+    for (let steps = 0; steps < 100; steps += 1) {
+      harness.pass(100);
+      ann.arrive();
+      ann.session.work(1);
+      expect(reads.flatMap(({ mock }) => mock.calls).length).toBeLessThan(READS_PER_STEP);
+      for (const spy of reads) spy.mockClear();
+    }
+    expect(ann.heard.slice(before)).toMatch(new RegExp(expected));
+    ann.leaves();
+  });
+});
