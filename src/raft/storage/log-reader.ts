@@ -1,4 +1,3 @@
-import { RecentMap } from '../../base/memory.ts';
 import { NO_INDEX, NO_TERM, logIndex, type LogIndex, type Term } from '../core/ids.ts';
 import { RaftInvariantError } from '../core/errors.ts';
 import type { LogPosition } from '../core/snapshot-meta.ts';
@@ -282,7 +281,7 @@ export type EntriesRead = (entries: readonly Entry[] | null, transient?: 'for-no
 
 const BLOCK_BYTES = 256 * 1024;
 /** How many read positions are cached, so that each follower's next read continues where its last one ended. */
-const MAX_POSITIONS = 8;
+const MAX_POSITIONS = 16;
 const TERM_OFFSET = 8;
 const INDEX_OFFSET = 16;
 
@@ -297,8 +296,8 @@ interface ReadPosition {
 export class EntryReader {
   readonly #disk: Pick<Disk, 'read'>;
   readonly #segmentOf: (index: number) => string | null;
-  /** The positions where earlier reads ended, by the index of the next entry. */
-  readonly #positions = new RecentMap<number, ReadPosition>(MAX_POSITIONS);
+  /** Where each reader's last read ended, oldest first. Two readers may be at the same entry. */
+  readonly #positions: { readonly nextIndex: number; readonly place: ReadPosition }[] = [];
 
   /** `segmentOf` returns the name of the segment that holds an entry. */
   constructor(disk: Pick<Disk, 'read'>, segmentOf: (index: number) => string | null) {
@@ -323,7 +322,7 @@ export class EntryReader {
       done(null, 'for-now');
       return;
     }
-    const known = this.#positions.get(next.index);
+    const known = this.#positions.findLast(({ nextIndex }) => nextIndex === next.index)?.place;
     if (known?.name === name) {
       this.#scan(known, wanted, found, done);
       return;
@@ -361,12 +360,20 @@ export class EntryReader {
       const all = [...found, ...block.entries];
       const next = { ...place, position: place.position + block.end };
       if (all.length === wanted.length) {
-        this.#positions.set((wanted.at(-1)?.index ?? 0) + 1, next);
+        this.#advancePosition(wanted, next);
         done(all);
       } else if (block.neededBytes === 'nothing' || bytes.byteLength < blockBytes)
         this.#openNext(place.name, wanted, all, done);
       else this.#scan(next, wanted, all, done, Math.max(BLOCK_BYTES, block.neededBytes));
     });
+  }
+
+  /** Replaces the position where a read began with its end, so that one reader cannot evict the others. */
+  #advancePosition(read: readonly EntryId[], place: ReadPosition): void {
+    const used = this.#positions.findIndex(({ nextIndex }) => nextIndex === read[0]?.index);
+    if (used !== -1) this.#positions.splice(used, 1);
+    this.#positions.push({ nextIndex: (read.at(-1)?.index ?? 0) + 1, place });
+    if (this.#positions.length > MAX_POSITIONS) this.#positions.shift();
   }
 
   /** Called at the end of a segment. The missing entries must be in another one. */

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import type { LogIndex, Term } from '../../../src/raft/core/ids.ts';
 import { randomRuns } from '../../support/random-runs.ts';
@@ -138,5 +138,34 @@ it('gives the wanted entries or none while the log is truncated, and always thos
   };
   fc.assert(fc.property(fc.array(fc.noBias(step), { minLength: 40, maxLength: 80 }), check), {
     numRuns: randomRuns(120),
+  });
+});
+
+describe('read positions', () => {
+  /** Returns a function that reads four entries of a long segment, and counts the reads from disk. */
+  function longSegment(): (first: number) => number {
+    const lab = opened(4 * 2 ** 20);
+    const payload = new Uint8Array(15_000);
+    const entries = Array.from({ length: 260 }, (_, n) => entryOf(n + 1, 1, payload));
+    lab.appendDurably(batchOf({ entries }));
+    const reads = vi.spyOn(lab.disk, 'read');
+    return (first) => {
+      reads.mockClear();
+      expect(readBack(lab, names([first, 1], [first + 1, 1], [first + 2, 1], [first + 3, 1]))).toHaveLength(4);
+      return reads.mock.calls.length;
+    };
+  }
+
+  it('are kept for a slow reader beside a fast one', () => {
+    const diskReads = longSegment();
+    expect(diskReads(240)).toBeGreaterThan(10);
+    for (let first = 1; first < 200; first += 4) diskReads(first);
+    expect(diskReads(244)).toBe(1);
+  });
+
+  it('are kept for each of two readers of the same entries', () => {
+    const diskReads = longSegment();
+    for (const first of [240, 240]) diskReads(first);
+    expect([244, 244, 248, 252, 248, 252].map(diskReads)).toEqual([1, 1, 1, 1, 1, 1]);
   });
 });
