@@ -21,7 +21,7 @@ export class DiskBackedSends {
   /** The queued messages for each peer. The first of each queue is being read. */
   readonly #waiting = new Map<NodeId, AppendEntries[]>();
 
-  /** The number of failed reads, by the index of their first entry. */
+  /** The number of failed reads, by an index that they all include. */
   readonly #failures = new Map<LogIndex, number>();
 
   /** `send` sends a complete message in the next turn. `onUnreadable` reports that some entry up to that index is permanently unreadable. */
@@ -83,9 +83,11 @@ export class DiskBackedSends {
     const [first] = stored;
     const last = stored.at(-1);
     if (first === undefined || last === undefined) return;
-    const times = (this.#failures.get(first.index) ?? 0) + 1;
+    // A follower advances by one entry between failures, so overlapping reads count as the same read.
+    const key = [...this.#failures.keys()].find((at) => at >= first.index && at <= last.index) ?? last.index;
+    const times = (this.#failures.get(key) ?? 0) + 1;
     if (this.#failures.size === MAX_TRACKED_FAILURES) this.#failures.clear();
-    this.#failures.set(first.index, times);
+    this.#failures.set(key, times);
     if (times >= MAX_READ_ATTEMPTS) this.#onUnreadable(last.index);
   }
 
