@@ -151,6 +151,8 @@ function causeOf(node: string, input: Input): TraceEvent {
       };
     case 'snapshot-not-sent':
       return { name: 'SnapshotNotSent', to: input.to };
+    case 'log-reads-stalled':
+      return { name: 'LogReadsStalled' };
     case 'guests':
       return { name: 'Guests', ids: input.ids };
     case 'leader-suspected':

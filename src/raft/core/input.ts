@@ -41,6 +41,8 @@ export type Input =
     }
   /** The driver gave up sending a snapshot to this peer. Success is reported by the peer itself. */
   | { readonly kind: 'snapshot-not-sent'; readonly to: NodeId }
+  /** This leader cannot commit, because its disk does not return entries that a follower needs. */
+  | { readonly kind: 'log-reads-stalled' }
   /** Replicate the log to these guests (future members) too, until they are omitted from this list or become members. */
   | { readonly kind: 'guests'; readonly ids: readonly NodeId[] }
   /**

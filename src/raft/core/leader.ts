@@ -27,6 +27,9 @@ import type { RaftState } from './state.ts';
 import { continueTransfer, tickTransfer } from './transfer.ts';
 import { countResponsive } from './voters.ts';
 
+/** The extra election timeouts that a leader with stalled reads gives the others to elect a successor. */
+const ABSTAIN_TIMEOUTS = 4;
+
 /** Becomes leader, appends the term's noop (§8) and sends it to all peers, which also announces the new leader. */
 export function becomeLeader(state: RaftState, votes: ReadonlySet<NodeId>): void {
   const next = logIndex(state.log.lastIndex + 1);
@@ -62,6 +65,20 @@ export function tickLeader(state: RaftState, role: Leader): void {
   sendDeferred(state, role);
   role.ticksSinceHeartbeat += 1;
   if (role.ticksSinceHeartbeat >= state.options.heartbeatTicks) onHeartbeatInterval(state, role);
+}
+
+/**
+ * Steps down if the other voters can form a majority without this node. It then delays its own campaign,
+ * because its log may be the longest and would win again.
+ */
+export function onLogReadsStalled(state: RaftState): void {
+  const { role, membership, options } = state;
+  if (role.kind !== 'leader') return;
+  if (countResponsive(state, role, membership.otherVoters) < majorityOf(membership.inForce.voters.length))
+    return;
+  const follower = becomeFollower(state, state.term, null, 'disk-stalled');
+  const timeoutTicks = follower.timer.timeoutTicks + ABSTAIN_TIMEOUTS * options.electionTicks;
+  follower.timer = { elapsedTicks: 0, timeoutTicks };
 }
 
 /** Records that a follower is alive. Any message in the current term counts. */

@@ -9,7 +9,7 @@ import type { Entry } from './entry.ts';
 import type { Input } from './input.ts';
 import { onSnapshotReceived } from './install-snapshot.ts';
 import { assertStep, observe } from './invariants.ts';
-import { tickLeader } from './leader.ts';
+import { onLogReadsStalled, tickLeader } from './leader.ts';
 import type { LogView } from './log-view.ts';
 import { changeMembers, dropRemovedPeers, setGuests, stepDownIfRemoved } from './membership-leader.ts';
 import type { Membership, Standing } from './membership.ts';
@@ -249,6 +249,9 @@ export class Raft {
         return;
       case 'snapshot-not-sent':
         onSnapshotNotSent(this.#state, input.to);
+        return;
+      case 'log-reads-stalled':
+        onLogReadsStalled(this.#state);
         return;
       case 'guests':
         setGuests(this.#state, input.ids);

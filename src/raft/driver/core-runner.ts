@@ -98,6 +98,8 @@ export class CoreRunner<Result> {
   tick(): void {
     this.#outbox.tick();
     this.#hasWrittenSinceTick = false;
+    const { core, settings } = this.#parts;
+    this.#diskBackedSends.tick(core, settings.electionTicks, () => this.step({ kind: 'log-reads-stalled' }));
   }
 
   /** Whether the next tick has work. It sends held-back frames. After a write, it also records how far the log is durable, and reads the cluster time. */

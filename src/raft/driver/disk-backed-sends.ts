@@ -2,6 +2,7 @@ import type { NodeId } from '../../base/ordered-log.ts';
 import { isStored, type Entry } from '../core/entry.ts';
 import type { LogIndex } from '../core/ids.ts';
 import type { AppendEntries, Message } from '../core/messages.ts';
+import type { Raft } from '../core/raft.ts';
 import type { ReplicaStore } from './make-replica.ts';
 
 /** Failed reads of the same entries before they count as damaged. A disk error may be transient. */
@@ -23,6 +24,11 @@ export class DiskBackedSends {
 
   /** The number of failed reads, by an index that they all include. */
   readonly #failures = new Map<LogIndex, number>();
+  /** For each peer, the first entry of a read that is pending or has failed temporarily, and for how long. */
+  readonly #unread = new Map<NodeId, { readonly index: LogIndex; ticks: number }>();
+  #commitIndexAtLastTick = 0;
+  /** Step-downs since a read last succeeded in time. */
+  #stepDowns = 0;
 
   /** `send` sends a complete message in the next turn. `onUnreadable` reports that some entry up to that index is permanently unreadable. */
   constructor(
@@ -52,26 +58,54 @@ export class DiskBackedSends {
   /** Drops the messages queued for this peer. */
   forget(peer: NodeId): void {
     this.#waiting.delete(peer);
+    this.#unread.delete(peer);
   }
 
   /** Drops all queued messages. */
   forgetAll(): void {
     this.#waiting.clear();
     this.#failures.clear();
+    this.#unread.clear();
+  }
+
+  /**
+   * Calls `stepDown` once a responsive follower has waited two election timeouts for a read, while nothing
+   * was committed. Each step-down doubles that time, so that leaders with slow disks do not take turns forever.
+   */
+  tick(core: Raft, electionTicks: number, stepDown: () => void): void {
+    const { commitIndex, log } = core;
+    const isStuck = commitIndex === this.#commitIndexAtLastTick && commitIndex < log.lastIndex;
+    this.#commitIndexAtLastTick = commitIndex;
+    let longestWait = 0;
+    for (const [to, read] of this.#unread) {
+      const peer = core.peers.find(({ id }) => id === to);
+      const waits =
+        peer !== undefined && peer.matchIndex < read.index && peer.ticksSinceHeard < electionTicks;
+      read.ticks = isStuck && waits ? read.ticks + 1 : 0;
+      longestWait = Math.max(longestWait, read.ticks);
+    }
+    if (longestWait < 2 * electionTicks * 2 ** this.#stepDowns) return;
+    stepDown();
+    if (core.role !== 'leader') this.#stepDowns += 1;
   }
 
   /** Reads the evicted commands of the queue's first message. */
   #read(to: NodeId, queue: AppendEntries[]): void {
     const [message] = queue;
     const stored = message?.entries.filter(isStored) ?? [];
+    const [first] = stored;
+    if (first !== undefined)
+      this.#unread.set(to, { index: first.index, ticks: this.#unread.get(to)?.ticks ?? 0 });
     this.#store.readEntries?.(stored, (read, transient) => {
       if (this.#waiting.get(to) !== queue || message === undefined) return;
+      if (transient === undefined) this.#unread.delete(to);
       if (read === null) {
         // Treat the whole queue as lost in transit. The leader will probe this follower again.
         this.#waiting.delete(to);
         if (transient === undefined) this.#countFailure(stored);
         return;
       }
+      this.#stepDowns = 0;
       const byIndex = new Map(read.map((entry) => [entry.index, entry]));
       queue[0] = { ...message, entries: message.entries.map((entry) => byIndex.get(entry.index) ?? entry) };
       // More of the message's entries may have been evicted during the read.

@@ -147,6 +147,7 @@ export class NodeCore extends Raft {
       case 'read':
       case 'change-members':
       case 'snapshot-taken':
+      case 'log-reads-stalled':
         return input;
       default:
         return input satisfies never;

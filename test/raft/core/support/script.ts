@@ -103,6 +103,8 @@ function step(server: Server, line: string): readonly Effect[] {
       return server.read(Number(first));
     case 'transfer':
       return server.step({ kind: 'transfer', to: first === '' ? null : nodeId(first) });
+    case 'reads-stalled':
+      return server.step({ kind: 'log-reads-stalled' });
     case 'suspect':
       return server.step({ kind: 'leader-suspected', leader: nodeId(first) });
     // `change n1,n2,~n4`: a learner has a ~.

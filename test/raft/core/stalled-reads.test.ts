@@ -1,0 +1,43 @@
+import { describe, it } from 'vitest';
+import { script } from './support/script.ts';
+import { ELECTION_TICKS } from './support/server.ts';
+
+describe('stalled log reads', () => {
+  it('make a leader step down, and wait four more election timeouts before it campaigns', () => script`
+    leader
+    disk
+    reads-stalled
+    > role-changed role=follower reason=disk-stalled
+    tick ${5 * ELECTION_TICKS - 1}
+    = role=follower term=1
+    tick
+    = role=pre-candidate
+  `);
+
+  it('leave the usual election timeout in force once another node leads', () => script`
+    leader
+    disk
+    reads-stalled
+    n2: heartbeat term=2
+    disk
+    tick ${ELECTION_TICKS}
+    = role=pre-candidate
+  `);
+
+  it('do not depose a leader without which the responsive voters are no majority', () => script`
+    leader
+    disk
+    tick ${ELECTION_TICKS - 1}
+    n2: heartbeat-response
+    tick
+    reads-stalled
+    > nothing
+    = role=leader
+  `);
+
+  it('change nothing on a follower', () => script`
+    follower
+    reads-stalled
+    > nothing
+  `);
+});
