@@ -38,6 +38,8 @@ export class LeaderDuties<Result> {
   #logEnd: LogEndSessions | null = null;
   /** Each node's latest incarnation request that arrived while `#intake` was null. Its sender would repeat it only after an election timeout. */
   readonly #earlyRequests = new Map<NodeId, IncarnationPayload>();
+  /** Nodes that sent commands or requested an incarnation while `#intake` was null. A starting node does neither. */
+  readonly #readyNodes = new Set<NodeId>();
   #lagging: readonly NodeId[] = [];
   #proposalRefusal: ProposalRefusal | null = null;
   #changeRefusal: ChangeRefusal | null = null;
@@ -93,6 +95,7 @@ export class LeaderDuties<Result> {
     this.#intake = null;
     this.#logEnd = null;
     this.#earlyRequests.clear();
+    this.#readyNodes.clear();
     this.#ticksUnready = 0;
     if (this.#parts.core.role !== 'leader') return;
     this.#policy = new MembershipPolicy(this.#parts.settings.electionTicks);
@@ -126,6 +129,7 @@ export class LeaderDuties<Result> {
 
   onCommands(from: NodeId, batch: CommandBatch): void {
     const intake = this.#readyIntake();
+    if (intake === null) this.#readyNodes.add(from);
     if (intake === null) this.#replica.refuse(from, 'not-leader', batch.incarnation, 0);
     else if (this.#exceedsUncommittedLimit(intake, batch))
       this.#replica.refuse(from, 'too-much-uncommitted', batch.incarnation, 0);
@@ -145,6 +149,7 @@ export class LeaderDuties<Result> {
   onIncarnationRequest(from: NodeId, payload: IncarnationPayload): void {
     if (this.#policy === null || this.#isDiskFull) return;
     const intake = this.#readyIntake();
+    if (intake === null && payload.nonce !== ENDED) this.#readyNodes.add(from);
     if (intake === null) this.#earlyRequests.set(from, payload);
     else intake.acceptIncarnation(from, payload);
   }
@@ -331,9 +336,10 @@ export class LeaderDuties<Result> {
   }
 
   /**
-   * Transfers leadership if this leader cannot accept commands, because its disk is full or it is loading a snapshot. The target is a voter with disk
-   * space, and a majority must have space. The target may be loading too, so ties in match index go to the next voter in membership order. Always
-   * picking the first would let two loading nodes hand over to each other and never to the third.
+   * Transfers leadership if this leader cannot accept commands, because its disk is full or it is still
+   * starting. The target is a voter with disk space, and a majority must have space. A starting leader waits
+   * for a target that is ready. Such a target may still be too far behind to lead, so ties go to the next
+   * voter in membership order. Otherwise two nodes could transfer to each other and never to the third.
    */
   #transferIfUnable(): void {
     this.#ticksUntilTransfer -= 1;
@@ -349,6 +355,7 @@ export class LeaderDuties<Result> {
     const next = [...voters.slice(ownIndex + 1), ...voters.slice(0, ownIndex + 1)];
     const [best] = core.peers
       .filter(({ id }) => votersWithSpace.includes(id) && peers.greetings.has(id))
+      .filter(({ id }) => this.#isDiskFull || this.#readyNodes.has(id))
       .toSorted((a, b) => b.matchIndex - a.matchIndex || next.indexOf(a.id) - next.indexOf(b.id));
     if (best === undefined) return;
     this.#ticksUntilTransfer = settings.electionTicks;

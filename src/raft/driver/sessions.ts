@@ -182,8 +182,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     const { leader } = core;
     if (leader === null) return;
     // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no commands to send either.
-    const lags = applier.appliedIndex < core.commitIndex || core.commitIndex === 0;
-    if (this.incarnation === null && (lags || state === 'leaving')) return;
+    if (this.incarnation === null && (this.#lags || state === 'leaving')) return;
     const nonce = this.#ownIncarnation.takeRequestNonce();
     if (nonce !== null) {
       const { incarnation: replaces } = applier.sessions.get(this.#id);
@@ -199,6 +198,12 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       if (batch === 'next-input') return scheduleLater();
       this.#replica.sendToLeader(leader, { kind: 'commands', batch });
     }
+  }
+
+  /** Whether committed entries may be unapplied. The commit index is current only at an entry of this term. */
+  get #lags(): boolean {
+    const { core, applier } = this.#parts;
+    return applier.appliedIndex < core.commitIndex || core.log.termAt(core.commitIndex) !== core.term;
   }
 
   /** Ends this process's own incarnation, if it has one. */

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { encodeFrame } from '../../../src/raft/driver/frames.ts';
+import { encodeCommandBatch } from '../../../src/raft/driver/payloads.ts';
 import type { SnapshotReader } from '../../../src/raft/storage/stores.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
@@ -37,7 +39,7 @@ describe('a node that is still loading its snapshot', () => {
   });
 
   it.each([0, 1, 2])(
-    'passes it on to each in turn: one that loads, too, does not give it back for ever (ready: %i)',
+    'transfers leadership to the node that sends a command, not to another that loads (ready: %i)',
     (place) => {
       const lab = bornLab(3);
       const ready = lab.nodes[place]!;
@@ -49,8 +51,43 @@ describe('a node that is still loading its snapshot', () => {
       for (const one of loading) {
         ready.node.transfer(one.id);
         expect(lab.pass(50, () => lab.leader === one)).toBe(true);
-        expect(lab.pass(8 * LAB_SETTINGS.electionTicks, () => lab.leader === ready)).toBe(true);
+        const { term } = one.node.snapshot();
+        const id = lab.submit(ready, 'meanwhile');
+        expect(lab.pass(2 * LAB_SETTINGS.electionTicks, () => ready.notes.results.has(id))).toBe(true);
+        expect(ready.node.snapshot()).toMatchObject({ role: 'leader', term: term + 1 });
       }
+    },
+  );
+
+  it('does not transfer leadership to a node that is stopping', () => {
+    const { lab, leader, loading } = loadingFollower();
+    leader.node.transfer(loading.id);
+    expect(lab.pass(50, () => lab.leader === loading)).toBe(true);
+    const { term } = loading.node.snapshot();
+    leader.node.stop();
+    lab.pass(3 * LAB_SETTINGS.electionTicks);
+    expect(loading.node.snapshot()).toMatchObject({ role: 'leader', term });
+  });
+
+  it.each([0, 1, 2])(
+    'transfers leadership in membership order if nodes send commands but cannot lead (ready: %i)',
+    (place) => {
+      const lab = bornLab(3);
+      const ready = lab.nodes[place]!;
+      lab.leader!.node.transfer(ready.id);
+      expect(lab.pass(100, () => lab.leader === ready && lab.isSettled)).toBe(true);
+      const loading = lab.nodes.filter((one) => one !== ready);
+      for (const one of loading) startLoading(lab, one);
+      ready.node.transfer(loading[0]!.id);
+      expect(lab.pass(50, () => lab.leader === loading[0])).toBe(true);
+      // Nodes that are far behind with applying send commands like these.
+      const allSend = (): void => {
+        for (const { id } of lab.nodes) {
+          const frame = encodeFrame({ kind: 'commands', batch: encodeCommandBatch(id, 0, 1, 0, []) });
+          for (const to of loading) if (to.id !== id) lab.receive(to, id, frame);
+        }
+      };
+      expect(lab.pass(8 * LAB_SETTINGS.electionTicks, () => (allSend(), lab.leader === ready))).toBe(true);
     },
   );
 });

@@ -71,18 +71,39 @@ it('followers that apply their logs before the leader serve as soon as it has ap
   expect(lab.pass(2, () => allServe(lab))).toBe(true);
 });
 
-it('nodes that all wait for their disks hand leadership around, until the first has applied its log', () => {
-  const lab = bornLab(3);
+/** Starts all nodes on long logs. Each applies nothing until its function is called. */
+function startedHeld(size: number, snapshots: 'with' | 'without' = 'without') {
+  const lab = bornLab(size);
+  if (snapshots === 'with')
+    for (const { node } of lab.nodes) node.administer({ kind: 'take-snapshot' }, () => undefined);
+  lab.pass(5);
   submitEach(lab, lab.leader!, 20);
   lab.pass(5);
   killAll(lab);
   const releases = new Map(lab.nodes.map((node) => [node, holdReads(node)]));
   for (const node of lab.nodes) lab.start(node);
+  expect(lab.pass(100, () => lab.leader !== undefined)).toBe(true);
+  return { lab, releases };
+}
+
+it.each(['with', 'without'] as const)(
+  'leadership stays with one node while all apply their logs, %s snapshots',
+  (snapshots) => {
+    const { lab } = startedHeld(3, snapshots);
+    const { term } = lab.leader!.node.snapshot();
+    lab.pass(20 * electionTicks);
+    expect(lab.leader!.node.snapshot().term).toBe(term);
+  },
+);
+
+it.each([3, 5, 7])('the first of %i nodes to apply its log becomes leader and serves at once', (size) => {
+  const { lab, releases } = startedHeld(size);
   lab.pass(10 * electionTicks);
-  const first = lab.nodes.find((node) => node !== lab.leader)!;
+  // The last node in membership order after the leader.
+  const first = lab.nodes.at(lab.nodes.indexOf(lab.leader!) - 1)!;
   releases.get(first)!();
-  expect(lab.pass(5 * electionTicks, () => lab.leader === first)).toBe(true);
-  expect(serves(first)).toBe(true);
+  expect(lab.pass(electionTicks / 2, () => serves(first))).toBe(true);
+  expect(lab.leader).toBe(first);
   for (const [node, release] of releases) if (node !== first) release();
   expect(lab.pass(2 * electionTicks, () => allServe(lab))).toBe(true);
 });
