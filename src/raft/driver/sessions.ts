@@ -97,15 +97,22 @@ export type LeaderMessage =
   | { readonly kind: 'commands'; readonly batch: CommandBatch }
   | { readonly kind: 'incarnation'; readonly payload: IncarnationPayload };
 
-/** A large command gets one election timeout per this many bytes before it is resent. Earlier copies would only queue behind it. */
+/** Resent commands get one election timeout per this many bytes before the next probe. */
 const BYTES_PER_TIMEOUT = 256 * 1024;
+
+/**
+ * A probe is an empty batch with this number, which no session reaches. A leader of any release appends
+ * nothing, and answers `gap` with the number that it expects.
+ */
+const PROBE_SEQ = Number.MAX_SAFE_INTEGER;
 
 /** The initial backoff after the leader refuses this node's commands. It doubles with each refusal. */
 const FIRST_BACKOFF_TICKS = 2;
 
 /**
  * Sends this node's commands to the leader under its current incarnation, and delivers their results to the listener. Whenever a send may have been
- * lost, it resends in order from the first command that it has not seen applied.
+ * lost, it probes for the first command that the leader lacks, and resends in order from there. A new leader
+ * or connection gets all commands that are not seen applied.
  */
 export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #replica: Replica<Result>;
@@ -114,14 +121,16 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   readonly #listener: LogListener<Result>;
   readonly #submitter: Submitter;
   readonly #ownIncarnation: OwnIncarnation;
-  /** After this many ticks without progress, the commands in flight are presumed lost. */
+  /** After this many ticks without progress, the leader is probed. */
   readonly #resendTicks: number;
   #backoffTicks = 0;
   #nextBackoffTicks = FIRST_BACKOFF_TICKS;
   #ticksWithoutProgress = 0;
   #progressSeq = 0;
   /** The start of the last gap that was resent. Late refusals for the same gap are ignored. */
-  #lastResentGap: number | null = null;
+  #lastResentGap = 0;
+  /** No commands are sent until a probe is answered, so that the answer covers all commands in flight. */
+  #probe: 'none' | 'due' | 'sent' = 'none';
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#replica = replica;
@@ -150,17 +159,27 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#ticksWithoutProgress = isStalled ? this.#ticksWithoutProgress + 1 : 0;
     if (!isStalled) this.#nextBackoffTicks = FIRST_BACKOFF_TICKS;
     this.#progressSeq = appliedSeq;
-    const timeouts = Math.max(1, this.#submitter.oldestBytes / BYTES_PER_TIMEOUT);
-    if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.resendAll();
+    // After a resend, refusals of earlier batches may still arrive. They look like the answer to a probe.
+    const resentBytes = this.#lastResentGap > appliedSeq ? this.#submitter.windowBytes : 0;
+    const timeouts = Math.max(1, resentBytes / BYTES_PER_TIMEOUT);
+    if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.#startProbe();
   }
 
-  /** Presumes the commands or the incarnation request in flight lost, so that they are resent. Called on a role change, a new connection or a timeout. */
+  /** On a slow link, a resend would only queue copies behind commands that are still on their way. */
+  #startProbe(): void {
+    this.#probe = 'due';
+    this.#ticksWithoutProgress = 0;
+    this.#lastResentGap = 0;
+  }
+
+  /** Presumes the commands or the incarnation request in flight lost, so that they are resent. Called on a role change or a new connection. */
   resendAll(): void {
     this.#ownIncarnation.expireRequest();
     this.#submitter.resendAll();
     this.#backoffTicks = 0;
     this.#ticksWithoutProgress = 0;
-    this.#lastResentGap = null;
+    this.#lastResentGap = 0;
+    this.#probe = 'none';
   }
 
   refused(from: NodeId, refusal: Refusal): void {
@@ -168,10 +187,11 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     if (refusal.reason === 'gap') {
       if (refusal.expected === this.#lastResentGap) return;
       this.#lastResentGap = refusal.expected;
+      this.#probe = 'none';
       this.#submitter.resendFrom(refusal.expected);
       return;
     }
-    this.#submitter.resendAll();
+    this.#startProbe();
     this.#backoffTicks = this.#nextBackoffTicks;
     this.#nextBackoffTicks = Math.min(this.#resendTicks, this.#nextBackoffTicks * 2);
   }
@@ -192,7 +212,13 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       });
     }
     const format = program.batches.writtenIn(applier.versions.writes);
-    while (this.#backoffTicks === 0) {
+    if (!this.#submitter.hasUnapplied) this.#probe = 'none';
+    if (this.#probe === 'due' && this.#backoffTicks === 0) {
+      this.#probe = 'sent';
+      const batch = format.encode(this.#id, this.incarnation ?? 0, PROBE_SEQ, 0, []);
+      this.#replica.sendToLeader(leader, { kind: 'commands', batch });
+    }
+    while (this.#probe === 'none' && this.#backoffTicks === 0) {
       const batch = this.#submitter.nextBatch(format);
       if (batch === null) return;
       if (batch === 'next-input') return scheduleLater();
@@ -258,6 +284,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     switch (change) {
       case 'began':
         this.#submitter.begin(incarnation);
+        this.#lastResentGap = 0;
         this.#parts.observer({ kind: 'incarnation-began', incarnation });
         this.#listener.incarnationBegan(incarnation);
         return;

@@ -50,10 +50,9 @@ export class Submitter {
     return this.#window.length > 0;
   }
 
-  /** The size of the next command to be applied, or 0 if the window is empty. */
-  get oldestBytes(): number {
-    const oldest = this.#window.at(0);
-    return oldest === undefined ? 0 : bytesOf(oldest);
+  /** Bytes of the commands that are numbered and not applied yet. */
+  get windowBytes(): number {
+    return this.#windowBytes;
   }
 
   get pendingCount(): number {

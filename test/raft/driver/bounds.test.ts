@@ -83,7 +83,8 @@ describe('a leader whose followers’ disks stand still', () => {
     pour(lab, LAB_SETTINGS.silenceTicks - 10, held);
     expect(leader.node.core?.role).toBe('leader');
     expect(uncommittedBytes(leader)).toBeLessThanOrEqual(settings.maxUncommittedBytes + 4_096);
-    expect(new Set(refusals)).toEqual(new Set(['too-much-uncommitted']));
+    // `gap` answers the probe that follows a refusal.
+    expect(new Set(refusals)).toEqual(new Set(['too-much-uncommitted', 'gap']));
     lab.carries = () => true;
     expect(lab.pass(400, () => lab.isSettled && lab.running.every((one) => openAt(held, one) === 0))).toBe(
       true,

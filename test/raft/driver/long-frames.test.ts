@@ -75,19 +75,4 @@ describe('a frame that takes longer than an election timeout', () => {
     lab.settle();
     expect(kinds).toEqual(['heartbeat', 'heartbeat', 'append-entries']);
   });
-
-  it('is not sent again at each election timeout, but in the end', () => {
-    const { lab, followers } = threeNodes();
-    let copies = 0;
-    lab.carries = ({ bytes }) => {
-      const isCommands = decodeFrame(bytes).kind === 'commands';
-      if (isCommands) copies += 1;
-      return !isCommands;
-    };
-    lab.submit(followers[0]!, new Uint8Array(2 << 20));
-    lab.pass(TICKS);
-    expect(copies).toBe(1);
-    lab.pass(TICKS);
-    expect(copies).toBe(2);
-  });
 });

@@ -1,0 +1,113 @@
+import { describe, expect, it } from 'vitest';
+import { decodeFrame, mayOvertake } from '../../../src/raft/driver/frames.ts';
+import { replicaSettings } from '../../../src/raft/library/replica-options.ts';
+import { bornLab, type LabFrame, type LabNode } from './support/node-lab.ts';
+
+const settings = replicaSettings();
+const { electionTicks } = settings;
+
+/** The number of commands in a frame. Null if it is not a batch. */
+function commandsIn({ bytes }: LabFrame): number | null {
+  const frame = decodeFrame(bytes);
+  return frame.kind === 'commands' ? frame.batch.count : null;
+}
+
+/** Three nodes, with a follower whose link to the leader carries `bytesPerTick`. Short Raft messages overtake. */
+function withSlowFollower(bytesPerTick: number) {
+  const lab = bornLab(3, { settings });
+  const leader = lab.leader!;
+  const follower = lab.nodes.find((node) => node !== leader)!;
+  const queue: { readonly bytes: Uint8Array; left: number }[] = [];
+  const link = { sent: 0, loses: (_: LabFrame): boolean => false };
+  lab.carries = (frame) => {
+    if (frame.from !== follower.id || mayOvertake(frame.bytes)) return true;
+    link.sent += commandsIn(frame) ?? 0;
+    if (!link.loses(frame)) queue.push({ bytes: frame.bytes, left: frame.bytes.length });
+    return false;
+  };
+  const transmit = (): void => {
+    for (let budget = bytesPerTick; budget > 0 && queue.length > 0;) {
+      const first = queue[0]!;
+      const part = Math.min(budget, first.left);
+      budget -= part;
+      first.left -= part;
+      if (first.left === 0) lab.receive(leader, follower.id, queue.shift()!.bytes);
+    }
+  };
+  /** Submits commands on the follower, and returns whether they were applied within `ticks`. */
+  const run = (count: number, bytes: number, ticks: number, eachTick = (): void => undefined): boolean => {
+    const ids = Array.from({ length: count }, () => lab.submit(follower, new Uint8Array(bytes)));
+    return lab.pass(ticks, () => {
+      eachTick();
+      transmit();
+      return ids.every((id) => follower.notes.results.has(id));
+    });
+  };
+  return { leader, link, run };
+}
+
+const lastIndexOf = ({ node }: LabNode): number => node.core!.log.lastIndex;
+
+describe('a follower on a slow link', () => {
+  // With ticks of 10 ms, these are 5 Mbit/s and 1 Mbit/s.
+  it.each([
+    { count: 1, bytes: 2_000_000, bytesPerTick: 6_250 },
+    { count: 8, bytes: 250_000, bytesPerTick: 6_250 },
+    { count: 4, bytes: 100_000, bytesPerTick: 1_250 },
+  ])(
+    'sends $count commands of $bytes bytes once at $bytesPerTick bytes per tick',
+    ({ count, bytes, bytesPerTick }) => {
+      const { link, run } = withSlowFollower(bytesPerTick);
+      expect(run(count, bytes, 1_000)).toBe(true);
+      expect(link.sent).toBe(count);
+      expect(run(1, 10, 5), 'the next command does not wait behind copies').toBe(true);
+    },
+  );
+
+  it('resends only once after a loss, although every later batch is refused', () => {
+    const { link, run } = withSlowFollower(12_500);
+    link.loses = (frame) => link.sent === 1 && commandsIn(frame) === 1;
+    expect(run(8, 250_000, 1_000)).toBe(true);
+    expect(link.sent).toBe(2 * 8);
+  });
+
+  it('resends nothing while the leader refuses commands, and once afterwards', () => {
+    const { leader, link, run } = withSlowFollower(1_250);
+    leader.log.roomBytes = 0;
+    let ticks = 0;
+    const makeRoomLater = (): void => {
+      ticks += 1;
+      if (ticks !== 400) return;
+      expect(link.sent).toBe(4);
+      leader.log.makeRoom();
+    };
+    expect(run(4, 100_000, 1_000, makeRoomLater)).toBe(true);
+    expect(link.sent).toBe(2 * 4);
+  });
+});
+
+describe('a probe for lost commands', () => {
+  it('makes the follower resend a last batch that was lost, within an election timeout', () => {
+    const { link, run } = withSlowFollower(Infinity);
+    link.loses = (frame) => link.sent === 1 && commandsIn(frame) === 1;
+    expect(run(1, 2_000_000, electionTicks + 5)).toBe(true);
+    expect(link.sent).toBe(2);
+  });
+
+  it('is repeated if it is lost, and so is the resent batch', () => {
+    const { link, run } = withSlowFollower(Infinity);
+    const lost = new Set([1, 2, 4]);
+    let frames = 0;
+    link.loses = (frame) => commandsIn(frame) !== null && lost.has((frames += 1));
+    expect(run(1, 10, 4 * electionTicks)).toBe(true);
+    expect(link.sent).toBe(3);
+  });
+
+  it('adds no entry to the log', () => {
+    const { leader, run } = withSlowFollower(1_250);
+    const before = lastIndexOf(leader);
+    expect(run(1, 200_000, 1_000)).toBe(true);
+    expect(run(1, 10, 5)).toBe(true);
+    expect(lastIndexOf(leader)).toBe(before + 2);
+  });
+});
