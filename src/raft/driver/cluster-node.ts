@@ -31,6 +31,7 @@ import {
 import { LostMajorityWatch, recordDataLoss, recoveringReason } from './node-core.ts';
 import { encodeFrame, mayOvertake } from './frames.ts';
 import { makeReplica, type ClusterNodeParts, type ReplicaInput, type ReplicaStart } from './make-replica.ts';
+import { nodeNameProblem } from './node-name.ts';
 import { emptyStatus, statusOf, type NodeSnapshot } from './node-status.ts';
 import { PassedTicks } from './passed-ticks.ts';
 import { Peers, type Greeting, type PeerNetworkListener } from './peers.ts';
@@ -69,6 +70,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
   readonly #peers = new Peers();
   readonly #duplicates: DuplicateNodes;
   readonly #processId: string;
+  readonly #nameProblem: string | null;
   readonly #lostMajority: LostMajorityWatch;
   /** Peers whose unfinished frames were reported to the core in this tick. */
   readonly #arriving = new Set<NodeId>();
@@ -89,6 +91,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
     this.#submitter = new Submitter(parts.self.id, parts.settings.submitter);
     this.#duplicates = new DuplicateNodes(DUPLICATE_MEMORY_TIMEOUTS * parts.settings.silenceTicks);
     this.#processId = Buffer.from(parts.randomBytes(16)).toString('hex');
+    this.#nameProblem = nodeNameProblem(parts.self.id);
     this.#lostMajority = new LostMajorityWatch(parts.recoverWords);
     this.#passedTicks = new PassedTicks(parts.tickMs, parts.nowMs());
     this.#listener = listenerOf(this);
@@ -102,7 +105,9 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   // The ordered log, for the services built on it.
 
-  submit(command: Uint8Array): SubmitAnswer {
+  /** A node whose name the log cannot store refuses all commands like a stopping one, with the cause in `why`. */
+  submit(command: Uint8Array): SubmitAnswer & { readonly why?: string } {
+    if (this.#nameProblem !== null) return { kind: 'refused', reason: 'stopping', why: this.#nameProblem };
     if (this.#stopping) return { kind: 'refused', reason: 'stopping' };
     if (this.#replica?.diskSpace.isMajorityFull === true) return { kind: 'refused', reason: 'no-room' };
     const answer = this.#submitter.submit(command);

@@ -1,6 +1,7 @@
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { ClusterMember, MemberAddresses, MembersPayload } from './payloads.ts';
 import type { ChangeRefusal } from '../core/effect.ts';
+import { nodeNameProblem } from './node-name.ts';
 import { movedMembers } from './peers.ts';
 
 /** A node to add to the cluster. `folderId` identifies its data folder. If it is null, the ID is taken from the node's greeting. */
@@ -324,6 +325,8 @@ function addition(
   if (current.members.some(({ id }) => id === member.id)) {
     return { kind: 'refused', why: `${member.id} is already a member; choose another name for the new node` };
   }
+  const nameProblem = nodeNameProblem(member.id);
+  if (nameProblem !== null) return { kind: 'refused', why: nameProblem };
   // A replacement may reuse the address of the member that it replaces.
   const sameAddress = current.members.find(
     ({ id, peer }) => id !== replaces && peer !== '' && peer === member.peer,

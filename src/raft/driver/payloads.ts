@@ -1,6 +1,7 @@
 import { nodeId, type Incarnation, type NodeId } from '../../base/ordered-log.ts';
 import { CodecError } from '../codec/bytes.ts';
 import type { Member, Membership } from '../core/membership.ts';
+import { nodeNameProblem } from './node-name.ts';
 import type { Greeting, VersionRange } from './peers.ts';
 
 /** A node and its addresses. Each is `host:port`, or empty if unknown. */
@@ -176,7 +177,16 @@ function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Layout: format u8, node (u8 length, ASCII), incarnation u32, first number u64, count u32, then each command (u32 length, bytes). */
+/** Writes the format and the node's name, and returns the offset after them. Throws `CodecError`. */
+function writeHead(payload: Buffer, node: NodeId): number {
+  const problem = nodeNameProblem(node);
+  if (problem !== null) throw new CodecError(problem);
+  payload[0] = FORMAT;
+  payload[1] = node.length;
+  return 2 + payload.write(node, 2, 'latin1');
+}
+
+/** Layout: format u8, node (u8 length, Latin-1), incarnation u32, first number u64, count u32, then each command (u32 length, bytes). */
 export function encodeCommandBatch(
   node: NodeId,
   incarnation: Incarnation,
@@ -188,10 +198,7 @@ export function encodeCommandBatch(
   let size = bodyOffset;
   for (const piece of body) size += piece.length;
   const payload = Buffer.allocUnsafeSlow(size);
-  payload[0] = FORMAT;
-  payload[1] = node.length;
-  let at = 2 + payload.write(node, 2, 'latin1');
-  at = payload.writeUInt32LE(incarnation, at);
+  let at = payload.writeUInt32LE(incarnation, writeHead(payload, node));
   at = payload.writeBigUInt64LE(BigInt(firstSeq), at);
   at = payload.writeUInt32LE(count, at);
   for (const piece of body) {
@@ -263,10 +270,7 @@ export function trimCommandBatch(batch: CommandBatch, from: number): CommandBatc
 
 export function encodeIncarnation(incarnation: IncarnationPayload): Uint8Array {
   const payload = Buffer.alloc(2 + incarnation.node.length + 12);
-  payload[0] = FORMAT;
-  payload[1] = incarnation.node.length;
-  let at = 2 + payload.write(incarnation.node, 2, 'latin1');
-  at = payload.writeUInt32LE(incarnation.replaces, at);
+  const at = payload.writeUInt32LE(incarnation.replaces, writeHead(payload, incarnation.node));
   payload.write(incarnation.nonce, at, 'hex');
   return payload;
 }

@@ -4,6 +4,7 @@ import type { LogIndex } from '../core/ids.ts';
 import type { ApplyVisitor } from './applier.ts';
 import type { Refusal } from './frames.ts';
 import type { ReplicaParts } from './make-replica.ts';
+import { classifyNodeName } from './node-name.ts';
 import type { Replica } from './replica.ts';
 import type { Submitter } from './submitter.ts';
 
@@ -131,6 +132,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   #lastResentGap = 0;
   /** No commands are sent until a probe is answered, so that the answer covers all commands in flight. */
   #probe: 'none' | 'due' | 'sent' = 'none';
+  readonly #hasValidName: boolean;
 
   constructor(replica: Replica<Result>, parts: ReplicaParts<Result>) {
     this.#replica = replica;
@@ -139,6 +141,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#listener = parts.listener;
     this.#submitter = parts.submitter;
     this.#resendTicks = parts.settings.electionTicks;
+    this.#hasValidName = classifyNodeName(parts.id) === 'valid';
     this.#ownIncarnation = new OwnIncarnation(this.#resendTicks, parts.newNonce);
   }
 
@@ -202,7 +205,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     const { leader } = core;
     if (leader === null) return;
     // A lagging replica would ask to replace an outdated incarnation. Without an incarnation, it has no commands to send either.
-    if (this.incarnation === null && (this.#lags || state === 'leaving')) return;
+    if (this.incarnation === null && (this.#lags || state === 'leaving' || !this.#hasValidName)) return;
     const nonce = this.#ownIncarnation.takeRequestNonce();
     if (nonce !== null) {
       const { incarnation: replaces } = applier.sessions.get(this.#id);

@@ -9,6 +9,7 @@ import {
   type SubmissionId,
 } from '../../base/ordered-log.ts';
 import type { AdminAnswer, AdminDone, AdminWish, NewMember } from '../driver/membership-policy.ts';
+import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
 
 /**
  * `NOT_DONE`: the command was not applied and never will be. `IN_DOUBT`: it may have been applied, or may still be. `BAD_ARGUMENT`: the command or
@@ -116,8 +117,10 @@ export class PromisedLog<Result> implements LogListener<Result> {
     const refused = refuseCommand(command, this.#maxCommandBytes()) ?? this.#refuse(signal);
     if (refused !== null) return Promise.reject(refused);
     const answer = this.#log.submit(command);
-    if (answer.kind === 'refused')
-      return Promise.reject(new ProposalError('NOT_DONE', `The command was refused: ${answer.reason}.`));
+    if (answer.kind === 'refused') {
+      const why = 'why' in answer ? String(answer.why) : answer.reason;
+      return Promise.reject(new ProposalError('NOT_DONE', `The command was refused: ${why}.`));
+    }
     return this.#proposals.wait(answer.id, signal, () =>
       this.#abandon(answer.id, 'The signal was aborted', { cause: signal?.reason }),
     );
@@ -303,6 +306,7 @@ export interface MemberOptions {
 export interface ReplicaAdmin {
   /**
    * Adds a node to the cluster. It starts as a learner, and becomes a voter once it has caught up. Start it afterwards, with the option `joining`.
+   * @param id its name, 1 to 255 Latin-1 characters.
    * @param address its peer address, `host:port`. Required over TCP.
    */
   addMember(id: string, address?: string, options?: MemberOptions): Promise<void>;
@@ -409,10 +413,10 @@ function errorOf(answer: AdminAnswer): AdminError | null {
 }
 
 function nameOf(id: unknown): NodeId {
-  if (typeof id !== 'string' || id === '' || id.length > 256)
+  if (typeof id !== 'string' || classifyNodeName(id) === 'invalid')
     throw new AdminError(
       'REFUSED',
-      `The name of a node must have 1 to 256 characters, not ${describeValue(id)}.`,
+      `The name of a node must have 1 to ${MAX_NAME_CHARACTERS} characters, not ${describeValue(id)}.`,
     );
   return nodeId(id);
 }

@@ -6,6 +6,7 @@ import type { PeerAddress, PeerNetwork, PeerNetworkListener } from '../driver/pe
 import type { DiskAlarm } from '../runtime/raft-folder.ts';
 import type { RaftSettings } from '../driver/cluster-node.ts';
 import { MAX_CHUNK_BYTES } from '../driver/frames.ts';
+import { MAX_NAME_CHARACTERS, classifyNodeName } from '../driver/node-name.ts';
 import type { NodeId, StateMachine } from '../../base/ordered-log.ts';
 
 /** The options are invalid. Nothing was opened or changed. */
@@ -15,15 +16,13 @@ export class ReplicaOptionsError extends Error {
 }
 
 const MAX_NODES = 7;
-/** A stored vote includes the candidate's name, of which the log reads back at most 1,024 bytes. */
-const MAX_ID_CHARACTERS = 256;
 /** The longest delay that a Node timer supports. */
 const MAX_TICK_MS = 2 ** 31 - 1;
 
 /** A problem that does not stop the replica. */
 export interface ReplicaWarning {
   /** Stable from release to release. */
-  readonly code: 'async-apply' | 'snapshot-failed' | 'timings-differ';
+  readonly code: 'async-apply' | 'node-name' | 'snapshot-failed' | 'timings-differ';
   /** What is wrong, and what to do. */
   readonly message: string;
 }
@@ -33,7 +32,7 @@ export interface ReplicaOptions<Result> {
   /** The name of this node: one of `nodes`. */
   readonly id: string;
   /**
-   * The names of the cluster's 1 to 7 initial nodes, each 1 to 256 characters. Use the same list on every node. Once the cluster exists, its log
+   * The names of the cluster's 1 to 7 initial nodes, each 1 to 255 Latin-1 characters. Use the same list on every node. Once the cluster exists, its log
    * defines the membership, and a replica with a different list still takes part.
    */
   readonly nodes: readonly string[];
@@ -153,9 +152,9 @@ export function assertNodes(id: string, nodes: readonly string[]): void {
   for (const name of nodes as readonly unknown[]) {
     if (typeof name !== 'string')
       throw new ReplicaOptionsError(`The name of a node must be a string, not ${describeValue(name)}.`);
-    if (name.length < 1 || name.length > MAX_ID_CHARACTERS)
+    if (classifyNodeName(name) === 'invalid')
       throw new ReplicaOptionsError(
-        `The name of a node must have 1 to ${MAX_ID_CHARACTERS} characters, not ${name.length}.`,
+        `The name of a node must have 1 to ${MAX_NAME_CHARACTERS} characters, not ${name.length}.`,
       );
   }
   if (new Set(nodes).size < nodes.length)

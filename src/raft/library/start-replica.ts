@@ -3,6 +3,7 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { nodeId } from '../../base/ordered-log.ts';
 import { seededRandom } from '../core/random.ts';
 import { ClusterNode, type ClusterNodeParts } from '../driver/cluster-node.ts';
+import { nodeNameProblem } from '../driver/node-name.ts';
 import type { NodeSnapshot } from '../driver/node-status.ts';
 import {
   diskAlarm,
@@ -233,6 +234,8 @@ async function run<Result>(
   });
   const network = new DeferredNetwork();
   const monitor = new Monitor(options);
+  for (const problem of options.nodes.map(nodeNameProblem))
+    if (problem !== null) monitor.warn('node-name', `A node cannot propose commands, because ${problem}.`);
   let log: PromisedLog<Result> | undefined;
   const node = new ClusterNode<Result>(
     partsOf(platform, options, folder, network, monitor, turns),

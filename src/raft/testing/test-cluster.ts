@@ -1,6 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { DiskError } from '../../files/disk.ts';
 import { seededRandom, type Random } from '../core/random.ts';
+import { classifyNodeName } from '../driver/node-name.ts';
 import type { ReplicaMachine, ReplicaOptions } from '../library/replica-options.ts';
 import { startOn, type Platform, type RunningReplica } from '../library/start-replica.ts';
 import { openFolder } from '../storage/open-folder.ts';
@@ -185,7 +186,8 @@ export class TestCluster<Machine extends ReplicaMachine<unknown>> {
       hashes = states.map(({ stateHash }) => stateHash);
       return (
         running.every(({ promote }) => !promote) &&
-        states.every((one) => one.term === term && one.appliedIndex === lastIndex && one.incarnation !== null)
+        states.every((one) => one.term === term && one.appliedIndex === lastIndex) &&
+        states.every((one) => one.incarnation !== null || classifyNodeName(one.node) !== 'valid')
       );
     }, withinMs);
     if (new Set(hashes).size > 1)

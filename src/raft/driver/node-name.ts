@@ -1,0 +1,22 @@
+import { describeValue } from '../../base/arguments.ts';
+
+/** Payloads store a name as Latin-1, with a length of one byte. */
+const MAX_ENCODED_CHARACTERS = 255;
+const BEYOND_LATIN_1 = /[\u0100-\uffff]/;
+/** A stored vote includes the candidate's name, of which the log reads back at most 1,024 bytes. */
+export const MAX_NAME_CHARACTERS = 256;
+
+/**
+ * Decides what a node name may be. Earlier releases accepted `unencodable` names, so such a member still
+ * starts, votes, leads and can be removed. It cannot submit commands, and no new one can be added.
+ */
+export function classifyNodeName(name: string): 'valid' | 'unencodable' | 'invalid' {
+  if (name === '' || name.length > MAX_NAME_CHARACTERS) return 'invalid';
+  return name.length > MAX_ENCODED_CHARACTERS || BEYOND_LATIN_1.test(name) ? 'unencodable' : 'valid';
+}
+
+/** Explains why the log cannot store this name. Returns null if it can. */
+export function nodeNameProblem(name: string): string | null {
+  if (classifyNodeName(name) === 'valid') return null;
+  return `the log cannot store the node name ${describeValue(name)}; use a name of 1 to ${MAX_ENCODED_CHARACTERS} Latin-1 characters`;
+}
