@@ -36,10 +36,19 @@ export const transferBugs: readonly Mutant[] = [
     heldBy: 'test/raft/core/transfer.test.ts',
   },
   {
+    name: 'transfer-to-a-starting-node',
+    origin: shippedBy('Conclave', '0.6.0'),
+    breaks: 'Leadership rotates for as long as all nodes apply their logs.',
+    file: 'src/raft/driver/leader-duties.ts',
+    find: '      .filter(({ id }) => this.#isDiskFull || this.#readyNodes.has(id))\n',
+    replace: '',
+    heldBy: 'test/raft/driver/long-log-start.test.ts',
+  },
+  {
     name: 'useless-to-the-useless',
     origin: plantedByUs,
     breaks:
-      'Two nodes that load their snapshots give leadership to each other, and never to the third, which is ready.',
+      'Two nodes that cannot lead give leadership to each other, and never to the third, which is ready.',
     file: 'src/raft/driver/leader-duties.ts',
     find: ' || next.indexOf(a.id) - next.indexOf(b.id)',
     replace: '',

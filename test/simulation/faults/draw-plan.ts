@@ -58,6 +58,7 @@ function isInThePaper(fault: Fault): boolean {
 const BEYOND_THE_PAPER: ReadonlySet<Fault['kind']> = new Set([
   'damage',
   'misread',
+  'unreadable-entry',
   'goes-back',
   'cut-start',
   'members',

@@ -43,6 +43,7 @@ export class FaultRunner {
       host.disk.slowness = 1;
       host.disk.hangsUntilUs = 0;
       host.disk.sim.freeBytes = Number.MAX_SAFE_INTEGER;
+      host.logReads.resume();
       host.history.isFull = false;
       host.history.misreadNext(null);
       host.ticksStallUntilUs = 0;
@@ -146,6 +147,12 @@ export class FaultRunner {
       case 'misread':
         this.#misread(fault);
         return;
+      case 'stall-reads':
+        this.#stallReads(fault);
+        return;
+      case 'unreadable-entry':
+        this.#world.operator.leader?.damageEntry(fault.luck);
+        return;
       case 'history-misread':
         this.#host(fault.node).history.misreadNext(fault.how);
         return;
@@ -232,6 +239,14 @@ export class FaultRunner {
       operator.mend(host);
       host.restartIn(1);
     });
+  }
+
+  #stallReads({ node, how, restarts, forMs, id }: Extract<Fault, { kind: 'stall-reads' }>): void {
+    const host = node === 'leader' ? this.#world.operator.leader : this.#host(node);
+    if (host === undefined) return;
+    if (restarts) host.kill('crashed', { of: 'process', keep: 100 }, 1, id);
+    host.logReads.stall = how;
+    this.#later(forMs, () => host.logReads.resume());
   }
 
   #fill(nodes: readonly NodeId[], forMs: number): void {

@@ -209,6 +209,19 @@ export type Fault = Timed &
       }
     /** A disk gives back a wrong bit of the log until somebody sees to it. Strikes only whoever is alone. */
     | { readonly kind: 'misread'; readonly node: NodeId; readonly downMs: number }
+    /**
+     * Reads of log entries fail for a while with too many open files, or hang. Writes go on. `restarts`: the
+     * node starts again first, so that uncommitted entries may be only on its disk.
+     */
+    | {
+        readonly kind: 'stall-reads';
+        readonly node: NodeId | 'leader';
+        readonly how: 'fail' | 'hang';
+        readonly restarts: boolean;
+        readonly forMs: number;
+      }
+    /** One committed and applied entry of the leader's log cannot be read until its process ends. */
+    | { readonly kind: 'unreadable-entry'; readonly luck: number }
     /** The node's next read of its history file fails, or returns wrong bytes. */
     | { readonly kind: 'history-misread'; readonly node: NodeId; readonly how: Misread }
     /** The node ends its log segment, and a moment later takes a snapshot and drops the ended segments. */

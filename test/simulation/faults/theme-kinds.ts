@@ -260,3 +260,16 @@ export const purged = kind('purge-log', 8, (s, ids) => ({
   node: s.pick(ids),
   afterMs: s.skewed(100),
 }));
+
+export const stalledReads = kind('stall-reads', 2, (s, ids) => ({
+  kind: 'stall-reads',
+  node: s.chance(0.6) ? 'leader' : s.pick(ids),
+  how: s.pick(['fail', 'hang'] as const),
+  restarts: s.chance(0.5),
+  forMs: s.between(50, 800),
+}));
+
+export const unreadableEntry = kind('unreadable-entry', 4, (s) => ({
+  kind: 'unreadable-entry',
+  luck: s.below(1_000),
+}));

@@ -35,10 +35,12 @@ import {
   slowForLong,
   slowForLonger,
   spoiled,
+  stalledReads,
   startsAgain,
   stopped,
   stoppedForLong,
   syncFails,
+  unreadableEntry,
 } from './theme-kinds.ts';
 
 /**
@@ -339,6 +341,16 @@ export const THEMES: readonly Theme[] = [
     snapshots: oftenOrSeldom,
     thinkMs: BUSY,
     inRuns: 0.02,
+  },
+  {
+    name: 'unreadable logs',
+    kinds: [stalledReads, unreadableEntry, deaf, gone],
+    weather: {},
+    snapshots: seldom,
+    thinkMs: BUSY,
+    // Followers that are a little behind are already served from the disk.
+    raft: { keptLogBytes: 0 },
+    inRuns: 0.03,
   },
 ];
 

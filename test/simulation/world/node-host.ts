@@ -20,6 +20,7 @@ import { tapCore } from './core-tap.ts';
 import type { Stream } from './dice.ts';
 import { HistoryDisk } from './history-disk.ts';
 import { HostClock } from './host-clock.ts';
+import { LogReads } from './log-reads.ts';
 import { StartOptions } from './start-options.ts';
 import { TimedDisk } from './timed-disk.ts';
 import type { World } from './world.ts';
@@ -34,6 +35,7 @@ export class NodeHost {
   readonly place: number;
   readonly disk: TimedDisk;
   readonly history: HistoryDisk;
+  readonly logReads = new LogReads((afterUs, act) => this.later(afterUs, act));
   readonly health: FolderHealth;
   process: NodeProcess | null = null;
   /** A machine that is on refuses connections to a process that is not there; one without power answers nothing. */
@@ -122,6 +124,7 @@ export class NodeHost {
         release: this.release,
         disk: this.disk,
         history: this.history,
+        logReads: this.logReads,
         settings: world.settings,
         chance: world.dice.of('process', this.id, this.#lives),
         network: world.mesh.endOf(this),
@@ -257,6 +260,16 @@ export class NodeHost {
     this.#eventIsOver(process);
   }
 
+  /** Makes an applied entry unreadable, if possible one that a follower lacks. A snapshot can replace it. */
+  damageEntry(luck: number): void {
+    const core = this.process?.node.core ?? null;
+    const applied = this.process?.node.snapshot().appliedIndex ?? 0;
+    // While uncommitted commands are only on disk, a failed read that includes them rightly stops the node.
+    if (core === null || core.log.termAt(core.commitIndex) !== core.term) return;
+    const after = Math.min(applied - 1, ...core.peers.map(({ matchIndex }) => matchIndex));
+    this.logReads.damagedIndex = applied - (luck % (applied - after));
+  }
+
   bunchTicks(count: number): void {
     this.act(({ node }) => {
       for (let n = 0; n < count; n += 1) node.tick();
@@ -330,6 +343,7 @@ export class NodeHost {
     this.process = null;
     this.refusesConnections = connections === 'reset';
     this.#held.length = 0;
+    this.logReads.processEnded();
     this.#turnPlanned = false;
     this.#laterTurnPlanned = false;
     this.#crashes.takeStruck();

@@ -22,6 +22,7 @@ import type { ChatViews } from '../../../src/chat/views/chat-views.ts';
 import { PICTURE, accountOfLink } from '../clients/workload.ts';
 import type { Stream } from './dice.ts';
 import type { HistoryDisk } from './history-disk.ts';
+import type { LogReads } from './log-reads.ts';
 import type { Release } from '../../../src/node/release.ts';
 import { RecordingMachine, type MachineEvents } from './recording-machine.ts';
 import { TICK_MS, type WorldSettings } from './settings.ts';
@@ -35,6 +36,7 @@ export interface ProcessParts {
   readonly release: Release;
   readonly disk: Disk;
   readonly history: HistoryDisk;
+  readonly logReads: LogReads;
   readonly settings: WorldSettings;
   readonly chance: Stream;
   readonly network: PeerNetwork;
@@ -92,7 +94,7 @@ export class NodeProcess {
         recovered: withoutOldCommands(recovered),
         clusterId: clusterOf(folder),
         self: { id, folderId, nodes, joining, forgotCluster },
-        store: watched(store, events),
+        store: watched(store, events, parts.logReads),
         machine: this.machine,
         genesis: encodeGenesis(settings.chat),
         network,
@@ -184,7 +186,7 @@ function clusterOf(folder: OpenedFolder): string | null {
 }
 
 /** The store, with what goes in and what has been made durable told. */
-function watched(store: DiskLogStore, events: ProcessEvents): ReplicaStore {
+function watched(store: DiskLogStore, events: ProcessEvents, reads: LogReads): ReplicaStore {
   return {
     append: (batch, done) => {
       events.issued(batch);
@@ -195,7 +197,7 @@ function watched(store: DiskLogStore, events: ProcessEvents): ReplicaStore {
     },
     dropUpTo: (index) => store.dropUpTo(index),
     markEnd: () => store.markEnd(),
-    readEntries: (wanted, done) => store.readEntries?.(wanted, done),
+    readEntries: (wanted, done) => reads.read(wanted, done, () => store.readEntries?.(wanted, done)),
     get roomBytes() {
       return store.roomBytes;
     },

@@ -1,0 +1,45 @@
+import { describe, expect, it } from 'vitest';
+import { nodeId } from '../../src/base/ordered-log.ts';
+import { IS_DEEP } from '../support/random-runs.ts';
+import { calmBut, live } from './calm.ts';
+import { drawPlan, nodeIds } from './faults/draw-plan.ts';
+import type { Fault } from './faults/plan.ts';
+
+const [n1, n2, n3, n4] = [nodeId('n1'), nodeId('n2'), nodeId('n3'), nodeId('n4')];
+
+const down = (id: number, atMs: number, node: typeof n1, downMs: number): Fault => ({
+  id,
+  atMs,
+  kind: 'crash',
+  node,
+  moment: 'at-once',
+  loss: { of: 'process', keep: 100 },
+  downMs,
+});
+
+describe.runIf(IS_DEEP)('a simulated cluster with unreadable logs', () => {
+  it.each([1, 2, 3, 4])('keeps every promise, seed %i', (seed) => {
+    live(drawPlan(seed, { nodes: null, steps: 6_000, budget: 'within', theme: 'unreadable logs' }));
+  });
+
+  it.each(['fail', 'hang'] as const)(
+    'replaces a leader whose reads %s while the majority needs them',
+    (how) => {
+      const plan = calmBut(1, 'within', [
+        ...nodeIds(5).map((node, n): Fault => ({ id: 10 + n, atMs: 100, kind: 'transfer', node, to: n1 })),
+        down(1, 200, n2, 200),
+        down(2, 200, n3, 200),
+        { id: 3, atMs: 350, kind: 'stall-reads', node: n1, how, restarts: false, forMs: 400 },
+        down(4, 420, n4, 300),
+      ]);
+      const { raft } = plan.settings;
+      const snapshots = { ...raft.snapshots, everyLogBytes: 1_000_000_000 };
+      const settings = { ...plan.settings, raft: { ...raft, snapshots, keptLogBytes: 0 } };
+      const stalled: string[] = [];
+      live({ ...plan, nodes: 5, thinkMs: 8, settings }, ({ happening }) => {
+        if (happening.kind === 'role' && happening.reason === 'disk-stalled') stalled.push(happening.node);
+      });
+      expect(stalled).toEqual([n1]);
+    },
+  );
+});
