@@ -37,7 +37,8 @@ Faults:
              different rates; too little time for a turn, also on one node only
   power      lost on any number of nodes, with any part of the unsynced writes
              kept; lost again while a node repairs its folder
-  disks      slow, hung, failing or full, on one node or on most
+  disks      slow, hung, failing or full, on one node or on most; reads of
+             the log that hang or fail
   damage     flipped bits; lost segments, marks or log tails; a log file that
              goes back in time; folders emptied, or replaced by those of another
              node or cluster

@@ -19,7 +19,7 @@ export const logIsDropped: Invariant = {
 export const logCanBeRead: Invariant = {
   name: 'What Is Durable Can Be Read',
   told(_history, record, event) {
-    if (event.kind === 'log-damaged' && !record.destroyed)
+    if (event.kind === 'log-damaged' && !record.destroyed && event.index < record.unreadableFrom)
       throw new BrokenInvariant(
         this.name,
         `${record.id} does not find an entry up to ${event.index} on its disk, which has lost nothing`,

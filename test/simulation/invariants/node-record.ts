@@ -39,6 +39,8 @@ export class NodeRecord {
   truncating = 0;
   /** What was durable has been destroyed behind the node's back: nothing is expected of it any more. */
   destroyed = false;
+  /** The lowest entry that a fault has made unreadable for the present process. */
+  unreadableFrom = Infinity;
   /** What it had before that, and may have told others of. */
   readonly hadBefore: Entry[] = [];
   /** It was destroyed once more before it was well again: what it had then is not remembered. */
@@ -120,6 +122,7 @@ export class NodeRecord {
   }
 
   ended(): void {
+    this.unreadableFrom = Infinity;
     this.core = null;
     this.log.length = 0;
     this.role = 'follower';

@@ -267,7 +267,10 @@ export class NodeHost {
     // While uncommitted commands are only on disk, a failed read that includes them rightly stops the node.
     if (core === null || core.log.termAt(core.commitIndex) !== core.term) return;
     const after = Math.min(applied - 1, ...core.peers.map(({ matchIndex }) => matchIndex));
-    this.logReads.damagedIndex = applied - (luck % (applied - after));
+    const index = applied - (luck % (applied - after));
+    this.logReads.damagedIndex = index;
+    const record = this.#world.checker.history.record(this.id);
+    record.unreadableFrom = Math.min(record.unreadableFrom, index);
   }
 
   bunchTicks(count: number): void {
