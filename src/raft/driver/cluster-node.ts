@@ -105,7 +105,7 @@ export class ClusterNode<Result> implements OrderedLog, PeerNetworkListener {
 
   // The ordered log, for the services built on it.
 
-  /** A node whose name the log cannot store refuses all commands like a stopping one, with the cause in `why`. */
+  /** A node whose name the log cannot store refuses like a stopping one, with the cause in `why`. */
   submit(command: Uint8Array): SubmitAnswer & { readonly why?: string } {
     if (this.#nameProblem !== null) return { kind: 'refused', reason: 'stopping', why: this.#nameProblem };
     if (this.#stopping) return { kind: 'refused', reason: 'stopping' };

@@ -70,7 +70,7 @@ export class DiskBackedSends {
 
   /**
    * Calls `stepDown` once a responsive follower has waited two election timeouts for a read, while nothing
-   * was committed. Each step-down doubles that time, so that leaders with slow disks do not take turns forever.
+   * was committed. Each step-down doubles that time, or leaders with slow disks would take turns forever.
    */
   tick(core: Raft, electionTicks: number, stepDown: () => void): void {
     const { commitIndex, log } = core;

@@ -38,7 +38,7 @@ export class LeaderDuties<Result> {
   #logEnd: LogEndSessions | null = null;
   /** Each node's latest incarnation request that arrived while `#intake` was null. Its sender would repeat it only after an election timeout. */
   readonly #earlyRequests = new Map<NodeId, IncarnationPayload>();
-  /** Nodes that sent commands or requested an incarnation while `#intake` was null. A starting node does neither. */
+  /** Nodes that sent commands or requested an incarnation while `#intake` was null. */
   readonly #readyNodes = new Set<NodeId>();
   #lagging: readonly NodeId[] = [];
   #proposalRefusal: ProposalRefusal | null = null;

@@ -186,7 +186,10 @@ function writeHead(payload: Buffer, node: NodeId): number {
   return 2 + payload.write(node, 2, 'latin1');
 }
 
-/** Layout: format u8, node (u8 length, Latin-1), incarnation u32, first number u64, count u32, then each command (u32 length, bytes). */
+/**
+ * Layout: format u8, node (u8 length, Latin-1), incarnation u32, first number u64, count u32, then each
+ * command (u32 length, bytes).
+ */
 export function encodeCommandBatch(
   node: NodeId,
   incarnation: Incarnation,

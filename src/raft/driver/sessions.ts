@@ -175,7 +175,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     this.#lastResentGap = 0;
   }
 
-  /** Presumes the commands or the incarnation request in flight lost, so that they are resent. Called on a role change or a new connection. */
+  /** Resends the commands or the incarnation request in flight, after a role change or a new connection. */
   resendAll(): void {
     this.#ownIncarnation.expireRequest();
     this.#submitter.resendAll();
@@ -229,7 +229,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     }
   }
 
-  /** Whether committed entries may be unapplied. The commit index is current only at an entry of this term. */
+  /** Whether committed entries may be unapplied. The commit index is current only in this term. */
   get #lags(): boolean {
     const { core, applier } = this.#parts;
     return applier.appliedIndex < core.commitIndex || core.log.termAt(core.commitIndex) !== core.term;

@@ -32,8 +32,9 @@ export interface ReplicaOptions<Result> {
   /** The name of this node: one of `nodes`. */
   readonly id: string;
   /**
-   * The names of the cluster's 1 to 7 initial nodes, each 1 to 255 Latin-1 characters. Use the same list on every node. Once the cluster exists, its log
-   * defines the membership, and a replica with a different list still takes part.
+   * The names of the cluster's 1 to 7 initial nodes, each 1 to 255 Latin-1 characters. Use the same list on
+   * every node. Once the cluster exists, its log defines the membership, and a replica with a different list
+   * still takes part.
    */
   readonly nodes: readonly string[];
   /** Join a running cluster whose leader has added this node. A joining node never creates a cluster. */

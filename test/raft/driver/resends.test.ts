@@ -12,13 +12,13 @@ function commandsIn({ bytes }: LabFrame): number | null {
   return frame.kind === 'commands' ? frame.batch.count : null;
 }
 
-/** Three nodes, with a follower whose link to the leader carries `bytesPerTick`. Short Raft messages overtake. */
+/** Three nodes. One follower's link to the leader carries `bytesPerTick`. Short Raft messages overtake. */
 function withSlowFollower(bytesPerTick: number) {
   const lab = bornLab(3, { settings });
   const leader = lab.leader!;
   const follower = lab.nodes.find((node) => node !== leader)!;
   const queue: { readonly bytes: Uint8Array; left: number }[] = [];
-  const link = { sent: 0, loses: (_: LabFrame): boolean => false };
+  const link: { sent: number; loses: (frame: LabFrame) => boolean } = { sent: 0, loses: () => false };
   lab.carries = (frame) => {
     if (frame.from !== follower.id || mayOvertake(frame.bytes)) return true;
     link.sent += commandsIn(frame) ?? 0;

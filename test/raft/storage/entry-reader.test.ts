@@ -151,7 +151,9 @@ describe('read positions', () => {
     const reads = vi.spyOn(lab.disk, 'read');
     return (first) => {
       reads.mockClear();
-      expect(readBack(lab, names([first, 1], [first + 1, 1], [first + 2, 1], [first + 3, 1]))).toHaveLength(4);
+      expect(readBack(lab, names([first, 1], [first + 1, 1], [first + 2, 1], [first + 3, 1]))).toHaveLength(
+        4,
+      );
       return reads.mock.calls.length;
     };
   }
