@@ -9,7 +9,7 @@ export const isObject = (it: unknown): it is Fields => typeof it === 'object' &&
 const SETTING =
   /^(?:channel|username|icon_\w+|as_user|parse|link_names|mrkdwn\w*|unfurl_\w+|thread_ts|reply_broadcast|response_type|replace_original|delete_original|type|ts|color)$/;
 const CREDENTIAL =
-  /(?:token|secret|passw(?:or)?d|passphrase|pwd|credentials?|auth|authorization|signature|(?:api|access|auth|private|secret)[_-]?key)\]?$/i;
+  /(?:token|secret|passw(?:or)?d|passphrase|pwd|credentials?|authorization|(?:api|access|auth|private|secret)[_-]?key)\]?$/i;
 
 export const isCredential = (name: string): boolean => CREDENTIAL.test(name);
 

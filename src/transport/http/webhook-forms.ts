@@ -25,18 +25,20 @@ export const MAX_FIELDS = 100;
 export async function decodeBody(bytes: Buffer, type: string): Promise<Body> {
   const text = decode(bytes, type);
   const firstPart = /^--(.{1,100})\r?\ncontent-[\w-]{1,30}:/im.exec(text);
-  if (firstPart !== null && (firstPart.index === 0 || /^multipart\//i.test(type)))
+  const hasField = /^content-disposition: *form-data/im.test(text);
+  if (firstPart !== null && hasField && (firstPart.index === 0 || /^multipart\//i.test(type)))
     return multipartForm(bytes, firstPart[1] ?? '');
   if (text.includes('\0') && !isUtf8(bytes)) return { kind: 'refused', why: 'file' };
-  return urlEncodedForm(text, type) ?? { kind: 'text', text };
+  return urlEncodedForm(text, type) ?? plainText(text);
 }
 
 /** Prefers Unicode to the declared charset, which is often a library's default. The fallback is Windows-1252. */
 function decode(bytes: Buffer, type: string): string {
   const unicode = decodeText(bytes);
+  if (isUtf8(bytes) && !/utf-16/i.test(type)) return unicode;
   // oxlint-disable-next-line no-control-regex -- These are the high bytes of UTF-16.
   if (!/[\0-\x06\ufffd]/.test(unicode)) return unicode;
-  const isMostlyUtf8 = isUtf8(bytes) || /[\x80-\ufffc]/.test(unicode);
+  const isMostlyUtf8 = /[\x80-\ufffc]/.test(unicode);
   const [, charset = isMostlyUtf8 ? 'utf-8' : 'latin1'] = /charset="?([\w-]+)/i.exec(type) ?? [];
   try {
     const decoder = new TextDecoder(charset);
@@ -56,16 +58,36 @@ function urlEncodedForm(text: string, type: string): Body | null {
   if (!FIELD.test(text)) return null;
   const form: Form = text.split(SEPARATOR, MAX_FIELDS + 1).map((field) => {
     const [, name = '', value = ''] = FIELD.exec(field) ?? [];
-    return [percentDecoded(name, type), percentDecoded(value, type)];
+    // A sender that leaves spaces in a text means its plus signs literally.
+    const isLiteral = name !== 'payload' && value.includes(' ');
+    return [
+      percentDecoded(name, type),
+      percentDecoded(isLiteral ? value.replaceAll('+', '%2B') : value, type),
+    ];
   });
-  const isSentence = form.length === 1 && /\s/.test(text.trim());
+  const isEncoded = !/\s|&(?![^&=]{1,64}=|$)/.test(text.trim());
   // In `level=error url=https://example.com/?a=1&text=b`, the fields belong to the URL.
   const isLogLine = /^(?!text=|payload=)[^\s&]*\s[^&?]*\?[^\s&?]+&/.test(text);
-  const isKnown = ([name, value]: Form[number]): boolean =>
+  const isKnown = ([name]: Form[number]): boolean =>
     (!isLogLine && (name === 'payload' || (name === 'text' && !/^text\/plain/i.test(type)))) ||
-    (!isSentence && (isCredential(name) || (name === 'channel' && isUser(value))));
+    (isEncoded && isCredential(name));
   if (!form.some(isKnown)) return null;
   return form.length > MAX_FIELDS ? { kind: 'refused', why: 'bad-form' } : { kind: 'form', form };
+}
+
+/** Matches a field that `curl -d` has joined to plain text, or else the query of a URL, which stays as it is. */
+const JOINED_FIELD = /\?\w[^\s"]*|&([\w.%[\]-]{1,64})=([^\s&]*)(?=&|\s*$)/g;
+
+/** Returns the text without the credential of `curl -d 'disk full' -d token=abc`. */
+function plainText(body: string): Body {
+  // Nothing is joined to JSON that ends the body.
+  if (/^\s*[{[]/.test(body) && /[}\]]\s*$/.test(body)) return { kind: 'text', text: body };
+  let isForUser = false;
+  const text = `&${body}`.replace(JOINED_FIELD, (field, name = '', value = '') => {
+    isForUser ||= name === 'channel' && isUser(percentDecoded(value, ''));
+    return isCredential(name) ? '' : field;
+  });
+  return isForUser ? { kind: 'refused', why: 'direct-message' } : { kind: 'text', text: text.slice(1) };
 }
 
 /** Whether the value of the field `channel` names a user. */

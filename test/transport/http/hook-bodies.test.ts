@@ -96,6 +96,7 @@ describe('webhook field channel', () => {
     ['[{"text":"a"},{"text":"b","channel":" @ben"}]', JSON_TYPE],
     ['{"channel": "@ben", "text": "a "quoted" word"}', JSON_TYPE],
     ['message=hi&channel=@ben', FORM],
+    ['disk full&channel=%40ben', FORM],
   ])('gets 400 if it names a user: %j', async (body, type) => {
     expect(await post(body, type)).toMatch(/^400 .*direct message/);
   });
@@ -111,6 +112,8 @@ describe('webhook forms', () => {
     ['text=95%25+full', '95% full'],
     ['username=my bot&text=R&D is 95% done', 'R&D is 95% done'],
     ['text=Gr%FC%DFe', 'Grüße'],
+    ['text=C++ build failed%0Aat 12:00+01:00', 'C++ build failed\nat 12:00+01:00'],
+    ['payload={"text": "disk+full"}', 'disk full'],
   ])('decodes %j', async (body, posted) => {
     expect(await post(body)).toBe(posted);
   });
@@ -123,6 +126,11 @@ describe('webhook forms', () => {
     'see https://example.com/?a=1&text=b&token=c',
     'level=error url=https://example.com/?a=1&text=b',
     '-- backup --\ncontent-length was wrong',
+    '-- report --\nContent-Length: 5\nrest',
+    'auth=failed',
+    'signature=invalid&oauth=ok',
+    'token=expired user=bob url=/a?x=1&y=2',
+    'R&D&token=expired for bob',
   ])('posts the plain text %j unchanged', async (text) => {
     expect(await post(text)).toBe(text);
   });
@@ -131,6 +139,10 @@ describe('webhook forms', () => {
     ['text=hello&token=xoxb-1', FORM],
     ['token=xoxb-1&text=hello', 'text/plain'],
     ['api_key=xoxb-1&message=hello', FORM],
+    ['hello&token=xoxb-1', FORM],
+    ['token=xoxb-1&hello', FORM],
+    ['token=xoxb-1&secret=xoxb-2&hello&password=xoxb-3\n', FORM],
+    ['{"text":"hello"}&token=xoxb-1', FORM],
     ['{"token":"xoxb-1","message":"hello"}', JSON_TYPE],
     ['{"message":"hello","accessToken":"xoxb-1","secret":{"title":"xoxb-1"}}', JSON_TYPE],
     [multipart(['text', 'hello'], ['token', 'xoxb-1']), MULTIPART],
@@ -145,6 +157,19 @@ describe('webhook forms', () => {
     expect(await post(large, MULTIPART)).toMatch(/^x+…$/);
     expect(await post('{"token": "xoxb-1", "text": "a "b""}')).toBe('{ "text": "a "b""}');
     expect(await post('token=xoxb-1')).toMatch(/^400 There is no text/);
+  });
+
+  it('removes only the credential that curl -d has joined to plain text', async () => {
+    expect(await post('is R&D 95% full?&token=xoxb-1&host=a+b')).toBe('is R&D 95% full?&host=a+b');
+  });
+
+  it('tells a field that is joined to JSON from one inside its text', async () => {
+    expect(await post('{"text":"a&channel=@ben&token=c"}')).toBe('a&channel=@ben&token=c');
+    expect(await post('{"text":"/a?b=1"}&token=xoxb-1')).toBe('/a?b=1');
+  });
+
+  it('reads UTF-8 with a control character as UTF-8, whatever charset is declared', async () => {
+    expect(await post('Grüße \x01', 'text/plain; charset=iso-8859-1')).toBe('Grüße \x01');
   });
 
   it('posts the other fields of a multipart form, and plain text with that content type', async () => {
