@@ -138,6 +138,19 @@ describe('the loader of Activity', () => {
     expect(unread()).toEqual([20, 10]);
   });
 
+  it('keeps a thread reply new at the first visit if the open room is read during the request', async () => {
+    const store = new Store<ChatState>({ ...state, activity: null });
+    const ask = (line: string): Promise<ClientReply> => {
+      store.change((before) => withConversation(before, '#g', (room) => ({ ...room, readUpTo: 11 })));
+      const lines = [`1|${fields(10).replace('|text|', '|text+thread|')}`];
+      return Promise.resolve({ ticket: null, number: null, line, ...listing(), lines });
+    };
+    const loader = new ActivityLoader(store, ask, new MemoryStorage());
+    loader.onMarks('0||');
+    await loader.load();
+    expect(newActivity(store.value)).toMatchObject([{ id: 10, isComment: true }]);
+  });
+
   it('asks a node of an earlier release after each reply', async () => {
     const ids = [10];
     const { loader, unread } = await start((asked) =>

@@ -175,7 +175,8 @@ export class ActivityLoader {
       const downTo = older.length > 0 ? (known?.downTo ?? 0) : pageDownTo;
       // `done` is null if no read marks have been stored yet.
       const { done, muted } = known ?? this.#markStorage.load(this.#account);
-      const marks = done ?? initialReadEntries(state, lines, downTo, this.#markStorage.isShared);
+      // The open room may have been read since the request, but not its threads.
+      const marks = done ?? initialReadEntries(stateAtRequest, lines, downTo, this.#markStorage.isShared);
       const activity = { lines, downTo, done: marks, muted };
       return withMentionCounts({ ...state, activity });
     });
