@@ -102,7 +102,7 @@ describe.skipIf(file === null || !IS_DEEP)('display names of rooms, and profiles
     }
     const field = mia.page.getByRole('textbox', { name: 'Message to #Sales Leads' });
     await mia.say('/msg #Sales Leads is typed out');
-    await mia.page.getByRole('status').getByText('can mean #sales, #leads').waitFor();
+    await mia.page.getByRole('status').getByText('can mean #sales or #leads').waitFor();
     await until('the command is back', async () => (await field.inputValue()).endsWith('is typed out'));
     await field.clear();
     await field.pressSequentially('/msg #Sales');

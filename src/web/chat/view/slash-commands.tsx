@@ -8,6 +8,9 @@ import { useGroups } from './mentioned.tsx';
 import { leaveWarning } from './conversation-dialogs.tsx';
 import { NamesContext } from './text.tsx';
 import { say } from '../words/all.ts';
+import { language } from '../words/say.ts';
+
+const EITHER = new Intl.ListFormat(language, { type: 'disjunction' });
 
 interface SlashCommandsProps {
   /** Receives the function that the composer calls to submit its text. */
@@ -94,7 +97,7 @@ export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
     const command = readSlashCommand(text, conversation, session.state.value);
     if (command === null) return;
     if (command.kind === 'ambiguous')
-      return fail(say('ambiguousName', { name: command.typed, names: command.candidates.join(', ') }));
+      return fail(say('ambiguousName', { name: command.typed, names: EITHER.format(command.candidates) }));
     if ('name' in command) fail(mistakeText(command));
     else run(command);
   };
