@@ -8,7 +8,7 @@ import { HERE, mentionMatcher } from '../text/links.ts';
 import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.ts';
 import type { ChatSummary, Line } from './conversation-types.ts';
 import type { ViewCaches } from './history-views.ts';
-import { MAX_UNREAD_COUNT, countMentions } from './unread-texts.ts';
+import { MAX_UNREAD_COUNT, isMention } from './unread-texts.ts';
 import { mayRead, visibleLine, seesText, viewerIn, type LastEdits } from './who-sees.ts';
 
 /** Lines checked in one turn of the event loop. Finding code and URLs in a long text takes a millisecond. */
@@ -258,7 +258,7 @@ function* unreadMentions(
     for (const id of ids) {
       const line =
         state.messages.lineHead(id)?.sender === account ? null : textSeenBy(state, edits, account, id);
-      if (line !== null && isCounted(line)) mentions += countMentions(state, account, [id], ignoresHere);
+      if (line !== null && isCounted(line) && isMention(state, account, line, ignoresHere)) mentions += 1;
       scanned += scanCost(line?.text ?? '');
       if (scanned < LINES_PER_TURN) continue;
       scanned = 0;

@@ -28,7 +28,7 @@ import { findAccount } from '../state/people.ts';
 import { activityMarksOf, fileWithId } from '../state/personal.ts';
 import { safeLines } from '../text/visible-text.ts';
 import { NO_ACTIVITY_MATCH, type ActivityMatch } from './activity.ts';
-import { countMentions } from './unread-texts.ts';
+import { isMention } from './unread-texts.ts';
 import { isText, visibleLine, viewerOf } from './who-sees.ts';
 import {
   UPLOAD_KEY,
@@ -156,8 +156,8 @@ function noticeOf(
   const level = levelForLine(state, conversation, account, line);
   // `@here` alone makes a line an entry of Activity, but is no reason for a push notification.
   const isEntry = activityMatch.isEntry && (activityMatch.isAnswer === true || !line.text.includes(HERE));
-  const isMention = (): boolean => isEntry || countMentions(state, account, [id], true) > 0;
-  const isWanted = level === 'all' || (level === 'mentions' && isMention());
+  const isWanted =
+    level === 'all' || (level === 'mentions' && (isEntry || isMention(state, account, line, true)));
   if (!isWanted || hasRead(state, conversation, account, line, activityMatch)) return null;
   const { from } = line;
   const text = plainText(safeLines(line.text));

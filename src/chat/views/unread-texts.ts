@@ -3,6 +3,7 @@ import type { Block, Marks } from '../state/conversation.ts';
 import type { LineHead } from '../state/message-codec.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { isText, wasVisibleTo, seesLine, seesText, type Viewer } from './who-sees.ts';
+import type { Line } from './conversation-types.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { mentionMatcher, withoutHere } from '../text/links.ts';
@@ -12,6 +13,8 @@ export const MAX_UNREAD_COUNT = 100;
 /** The most lines of a conversation that are loaded together, and how many are scanned between two pauses. */
 const MAX_BATCH = 128;
 const LINES_PER_TURN = 500;
+/** Finding the mentions in this many characters can take a few milliseconds. */
+const CHARACTERS_PER_TURN = 16_000;
 /** The most cached counts, one per account and conversation, each with up to 100 texts. Evicted ones are counted again. */
 const MAX_CACHED = 100_000;
 
@@ -58,13 +61,13 @@ interface CachedCount {
   readonly ownLastText: MessageId | 0;
 }
 
-/** A computation that yields the IDs of messages before it reads them. */
-type Scan<Result> = Generator<readonly MessageId[], Result>;
+/** A computation that yields the IDs of messages before it reads them, or `pause` to end the turn. */
+type Scan<Result> = Generator<readonly MessageId[] | 'pause', Result>;
 
 /** A count in progress, and its next step. */
 interface RunningCount {
   readonly scan: Scan<CachedCount>;
-  step: IteratorResult<readonly MessageId[], CachedCount>;
+  step: IteratorResult<readonly MessageId[] | 'pause', CachedCount>;
 }
 
 /** What is known about one account in one conversation. */
@@ -132,12 +135,13 @@ function* finish({ messages }: ChatState, entry: CacheEntry, count: RunningCount
       return step.value.unread;
     }
     entry.running = count;
-    if (lines >= LINES_PER_TURN) {
+    if (step.value === 'pause' || lines >= LINES_PER_TURN) {
       lines = 0;
       yield;
     }
-    yield* messages.cold.load(step.value);
-    lines += step.value.length;
+    const ids = step.value === 'pause' ? [] : step.value;
+    yield* messages.cold.load(ids);
+    lines += ids.length;
     // Unset during the step, because a scan that has thrown cannot be resumed.
     entry.running = undefined;
     if (count.step === step) count.step = count.scan.next();
@@ -156,7 +160,15 @@ function* countUnread(
   const last = yield* lastVisible(viewer, inputs.lastLine, before);
   yield texts;
   yield texts.flatMap((id) => state.messages.lineHead(id)?.about || []);
-  const mentions = inputs.hasMentions ? countMentions(state, account, texts) : 0;
+  let [mentions, characters] = [0, 0];
+  for (const id of inputs.hasMentions ? texts : []) {
+    const line = state.messages.line(id);
+    if (line !== undefined && isMention(state, account, line)) mentions += 1;
+    characters += line?.text.length ?? 0;
+    if (characters < CHARACTERS_PER_TURN) continue;
+    characters = 0;
+    yield 'pause';
+  }
   return { ...counted, inputs, blocks, unread: { texts: texts.length, mentions, last } };
 }
 
@@ -267,7 +279,11 @@ function* lastVisible(
 const isTextOrDeleted = ({ kind }: LineHead): boolean => isText(kind) || kind === 'deleted';
 
 /** The conversation's lines between two IDs, descending. The batches grow, because most scans end early. */
-function* linesBelow({ state, conversation }: Viewer, from: number, downTo: number): Scan<void> {
+function* linesBelow(
+  { state, conversation }: Viewer,
+  from: number,
+  downTo: number,
+): Generator<readonly MessageId[]> {
   for (let [at, max] = [from, 1]; ; max = Math.min(8 * max, MAX_BATCH)) {
     const lines = state.conversations.lines.of(conversation.index);
     const ids = lines.before(at, max).filter((id) => id > downTo);
@@ -278,28 +294,25 @@ function* linesBelow({ state, conversation }: Viewer, from: number, downTo: numb
 }
 
 /**
- * Counts the texts that mention the account by name or `@all`, or reply to its messages. Computed from the texts, never stored.
+ * Whether a text mentions the account by name or `@all`, or replies to one of its messages.
  * @param ignoresHere whether to leave out `@here`, as emails and push notifications do.
  */
-export function countMentions(
+export function isMention(
   state: ChatState,
   account: AccountIndex,
-  texts: readonly MessageId[],
+  line: Pick<Line, 'about' | 'text'>,
   ignoresHere = false,
-): number {
+): boolean {
   const { accounts, people, messages } = state;
   const name = accounts.get(account)?.name;
-  if (name === undefined || texts.length === 0) return 0;
-  const isMentionedIn = mentionMatcher(name, people.personOf(account).isBot);
+  if (name === undefined) return false;
   const { muted } = activityMarksOf(state, account);
-  const countsAsMention = (id: MessageId): boolean => {
-    const line = messages.line(id);
-    if (line === undefined) return false;
-    const parentLine = line.about === 0 ? undefined : messages.lineHead(line.about);
-    // Most replies are at most two steps from the start of their thread.
-    const isReply =
-      parentLine?.sender === account && !muted.some((it) => it === line.about || it === parentLine.about);
-    return isReply || isMentionedIn(ignoresHere ? withoutHere(line.text) : line.text);
-  };
-  return texts.filter(countsAsMention).length;
+  const parentLine = line.about === 0 ? undefined : messages.lineHead(line.about);
+  // Most replies are at most two steps from the start of their thread.
+  if (parentLine?.sender === account && !muted.some((it) => it === line.about || it === parentLine.about))
+    return true;
+  return mentionMatcher(
+    name,
+    people.personOf(account).isBot,
+  )(ignoresHere ? withoutHere(line.text) : line.text);
 }

@@ -52,6 +52,20 @@ describe.each(STORAGES)('scans of messages in %s', (storage) => {
     expect(chat.disk.file.status.blockingReads).toBe(0);
   });
 
+  it('answer chats in short steps if the unread texts are long', () => {
+    const chat = flooded((it) => it.repeat('ann', 40, `3|#hall|@eve ${'www.a.b/( '.repeat(790)}`));
+    chat.keepIn(storage);
+    const texts = vi.spyOn(MessageStore.prototype, 'line');
+    const { lines } = chat.ask('eve', 'chats', {
+      onPause: () => {
+        expect(texts.mock.calls.length).toBeLessThan(5);
+        texts.mockClear();
+      },
+    });
+    expect(lines).toEqual([expect.stringMatching(/unread=42;.*mentions=41/)]);
+    expect(chat.disk.file.status.blockingReads).toBe(0);
+  });
+
   it('answer chats without reading a full mailbox', () => {
     const chat = new Asking(['ann', 'eve']);
     chat.do('eve', { kind: 'logout' });
