@@ -24,8 +24,8 @@ export class DiskBackedSends {
 
   /** The number of failed reads, by an index that they all include. */
   readonly #failures = new Map<LogIndex, number>();
-  /** For each peer, the first entry of a read that is pending or has failed temporarily, and for how long. */
-  readonly #unread = new Map<NodeId, { readonly index: LogIndex; ticks: number }>();
+  /** For each peer, the last entry of the reads that are pending or failed temporarily, and for how long. */
+  readonly #unread = new Map<NodeId, { readonly index: number; ticks: number }>();
   #commitIndexAtLastTick = 0;
   /** Step-downs since a read last succeeded in time. */
   #stepDowns = 0;
@@ -93,12 +93,13 @@ export class DiskBackedSends {
   #read(to: NodeId, queue: AppendEntries[]): void {
     const [message] = queue;
     const stored = message?.entries.filter(isStored) ?? [];
-    const [first] = stored;
-    if (first !== undefined)
-      this.#unread.set(to, { index: first.index, ticks: this.#unread.get(to)?.ticks ?? 0 });
+    const lastIndex = stored.at(-1)?.index ?? 0;
+    const { index, ticks } = this.#unread.get(to) ?? { index: 0, ticks: 0 };
+    this.#unread.set(to, { index: Math.max(index, lastIndex), ticks });
     this.#store.readEntries?.(stored, (read, transient) => {
       if (this.#waiting.get(to) !== queue || message === undefined) return;
-      if (transient === undefined) this.#unread.delete(to);
+      // A shorter read may succeed between failures. That does not end the wait.
+      if (transient === undefined && lastIndex >= index) this.#unread.delete(to);
       if (read === null) {
         // Treat the whole queue as lost in transit. The leader will probe this follower again.
         this.#waiting.delete(to);

@@ -85,6 +85,17 @@ describe.each(HOW)('a leader whose reads %s', (how) => {
     expect(lab.leader).toBe(current[1]);
   });
 
+  it('steps down although it can still read the first entries that the followers lack', () => {
+    const { lab, leader, away, current, lastShared } = withMinorityBehind(5, 250);
+    const read = leader.log.readEntries.bind(leader.log);
+    leader.log.readEntries = (wanted, done) =>
+      wanted.some(({ index }) => index >= lastShared + 200) ? STALLS[how](wanted, done) : read(wanted, done);
+    for (const node of away) lab.start(node);
+    lab.kill(current[0]!);
+    const id = lab.submit(current[1]!, 'needs a follower that is behind');
+    expect(lab.pass(10 * electionTicks, () => current[1]!.notes.results.has(id))).toBe(true);
+  });
+
   it('stays leader while it commits without the follower that is behind, or is idle', () => {
     const { lab, leader, away } = withMinorityBehind(3);
     leader.log.readEntries = STALLS[how];
