@@ -130,6 +130,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
   #progressSeq = 0;
   /** The start of the last gap that was resent. Late refusals for the same gap are ignored. */
   #lastResentGap = 0;
+  #resentBytes = 0;
   /** No commands are sent until a probe is answered, so that the answer covers all commands in flight. */
   #probe: 'none' | 'due' | 'sent' = 'none';
   readonly #hasValidName: boolean;
@@ -163,7 +164,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
     if (!isStalled) this.#nextBackoffTicks = FIRST_BACKOFF_TICKS;
     this.#progressSeq = appliedSeq;
     // After a resend, refusals of earlier batches may still arrive. They look like the answer to a probe.
-    const resentBytes = this.#lastResentGap > appliedSeq ? this.#submitter.windowBytes : 0;
+    const resentBytes = this.#lastResentGap > appliedSeq ? this.#resentBytes : 0;
     const timeouts = Math.max(1, resentBytes / BYTES_PER_TIMEOUT);
     if (this.#ticksWithoutProgress >= timeouts * this.#resendTicks) this.#startProbe();
   }
@@ -191,7 +192,7 @@ export class OwnSession<Result> implements ApplyVisitor<Result> {
       if (refusal.expected === this.#lastResentGap) return;
       this.#lastResentGap = refusal.expected;
       this.#probe = 'none';
-      this.#submitter.resendFrom(refusal.expected);
+      this.#resentBytes = this.#submitter.resendFrom(refusal.expected);
       return;
     }
     this.#startProbe();

@@ -50,11 +50,6 @@ export class Submitter {
     return this.#window.length > 0;
   }
 
-  /** Bytes of the commands that are numbered and not applied yet. */
-  get windowBytes(): number {
-    return this.#windowBytes;
-  }
-
   get pendingCount(): number {
     return this.#window.length + this.#waiting.length;
   }
@@ -139,10 +134,11 @@ export class Submitter {
     this.#pacing.resendAfter(this.#sentSeq);
   }
 
-  /** Rewinds to `expected`, the first sequence number that the leader lacks. */
-  resendFrom(expected: number): void {
+  /** Rewinds to `expected`, the first number that the leader lacks. Returns the most bytes that are resent. */
+  resendFrom(expected: number): number {
     this.#sentSeq = Math.max(this.#appliedSeq, Math.min(this.#sentSeq, expected - 1));
     this.#pacing.resendAfter(this.#sentSeq);
+    return expected > this.#appliedSeq + this.#window.length ? 0 : this.#windowBytes;
   }
 
   /**

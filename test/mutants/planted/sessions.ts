@@ -80,7 +80,7 @@ export const sessionBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks: 'After a loss on a slow link, each timeout makes the follower resend all commands again.',
     file: 'src/raft/driver/sessions.ts',
-    find: 'this.#lastResentGap > appliedSeq ? this.#submitter.windowBytes : 0;',
+    find: 'this.#lastResentGap > appliedSeq ? this.#resentBytes : 0;',
     replace: '0;',
     heldBy: 'test/raft/driver/resends.test.ts',
   },

@@ -103,6 +103,13 @@ describe('a probe for lost commands', () => {
     expect(link.sent).toBe(3);
   });
 
+  it('does not delay a later resend if it found nothing lost', () => {
+    const { link, run } = withSlowFollower(25_000);
+    expect(run(1, 2_000_000, 1_000)).toBe(true);
+    link.loses = (frame) => link.sent === 2 && commandsIn(frame) === 1;
+    expect(run(1, 2_000_000, electionTicks + 100)).toBe(true);
+  });
+
   it('adds no entry to the log', () => {
     const { leader, run } = withSlowFollower(1_250);
     const before = lastIndexOf(leader);
