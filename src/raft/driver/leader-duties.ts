@@ -338,13 +338,14 @@ export class LeaderDuties<Result> {
   /**
    * Transfers leadership if this leader cannot accept commands, because its disk is full or it is still
    * starting. The target is a voter with disk space, and a majority must have space. A starting leader waits
-   * for a target that is ready. Such a target may still be too far behind to lead, so ties go to the next
-   * voter in membership order. Otherwise two nodes could transfer to each other and never to the third.
+   * until some node is ready, and prefers that node. The target may still be unable to lead, so ties go to the
+   * next voter in membership order. Otherwise two nodes could transfer to each other and never to the third.
    */
   #transferIfUnable(): void {
     this.#ticksUntilTransfer -= 1;
     const { core, peers, settings } = this.#parts;
-    const isUnable = this.#isDiskFull || this.#ticksUnready >= settings.electionTicks;
+    const ready = this.#readyNodes;
+    const isUnable = this.#isDiskFull || (this.#ticksUnready >= settings.electionTicks && ready.size > 0);
     if (!isUnable || core.transferTarget !== null || this.#ticksUntilTransfer > 0) return;
     const voters = core.membership.members.filter(({ role }) => role === 'voter').map(({ id }) => id);
     const votersWithSpace = voters.filter(
@@ -353,9 +354,11 @@ export class LeaderDuties<Result> {
     if (votersWithSpace.length < majorityOf(voters.length)) return;
     const ownIndex = voters.indexOf(core.id);
     const next = [...voters.slice(ownIndex + 1), ...voters.slice(0, ownIndex + 1)];
-    const [best] = core.peers
-      .filter(({ id }) => votersWithSpace.includes(id) && peers.greetings.has(id))
-      .filter(({ id }) => this.#isDiskFull || this.#readyNodes.has(id))
+    const targets = core.peers.filter(({ id }) => votersWithSpace.includes(id) && peers.greetings.has(id));
+    const [best] = targets
+      .filter(
+        ({ id }) => this.#isDiskFull || ready.has(id) || !targets.some((target) => ready.has(target.id)),
+      )
       .toSorted((a, b) => b.matchIndex - a.matchIndex || next.indexOf(a.id) - next.indexOf(b.id));
     if (best === undefined) return;
     this.#ticksUntilTransfer = settings.electionTicks;

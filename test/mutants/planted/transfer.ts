@@ -40,7 +40,7 @@ export const transferBugs: readonly Mutant[] = [
     origin: shippedBy('Conclave', '0.6.0'),
     breaks: 'Leadership rotates for as long as all nodes apply their logs.',
     file: 'src/raft/driver/leader-duties.ts',
-    find: '      .filter(({ id }) => this.#isDiskFull || this.#readyNodes.has(id))\n',
+    find: ' && ready.size > 0',
     replace: '',
     heldBy: 'test/raft/driver/long-log-start.test.ts',
   },

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { encodeFrame } from '../../../src/raft/driver/frames.ts';
 import { encodeCommandBatch } from '../../../src/raft/driver/payloads.ts';
 import type { SnapshotReader } from '../../../src/raft/storage/stores.ts';
-import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
+import { addressesOf, bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
 /** One that never comes to an end. */
 const ENDLESS: SnapshotReader = { next: () => undefined, close: () => undefined };
@@ -58,6 +58,18 @@ describe('a node that is still loading its snapshot', () => {
       }
     },
   );
+
+  it('transfers leadership to an idle voter if only a learner sends a command', () => {
+    const { lab, leader, loading } = loadingFollower();
+    const learner = lab.join('n4');
+    const member = { ...addressesOf(learner.id), folderId: null };
+    leader.node.administer({ kind: 'add-member', member, voter: false }, () => undefined);
+    expect(lab.pass(200, () => learner.node.snapshot().incarnation !== null)).toBe(true);
+    leader.node.transfer(loading.id);
+    expect(lab.pass(50, () => lab.leader === loading)).toBe(true);
+    const id = lab.submit(learner, 'meanwhile');
+    expect(lab.pass(4 * LAB_SETTINGS.electionTicks, () => learner.notes.results.has(id))).toBe(true);
+  });
 
   it('does not transfer leadership to a node that is stopping', () => {
     const { lab, leader, loading } = loadingFollower();
