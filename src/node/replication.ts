@@ -25,6 +25,7 @@ import { MembershipMonitor, memberAddresses, reachableNodes, streamMembers } fro
 import type { EventLoopWatch } from './process-and-disk.ts';
 import { RaftCounts } from './counts.ts';
 import { releaseRecoveredLog, type RaftFolder } from '../raft/runtime/raft-folder.ts';
+import { InitialUpgrade } from './initial-upgrade.ts';
 import { LogPurge } from './log-purge.ts';
 import { NodeHistory } from './node-history.ts';
 import type { Release } from './release.ts';
@@ -352,7 +353,7 @@ export class Replication {
     if (this.#parts.halt.halted) return;
     const nowMs = performance.now();
     this.#parts.watch.measure();
-    this.#initialUpgrade.poll(nowMs);
+    this.#initialUpgrade.poll(nowMs, this.machine);
     if (nowMs - this.#noticesAtMs < NOTICES_EVERY_MS) return;
     this.#noticesAtMs = nowMs;
     if (!this.#isLeaving) this.#pushNotices.poll();
@@ -435,42 +436,6 @@ export async function handOver(node: HandoverSource, withinMs: number): Promise<
   while (node.isLeader) {
     if ((await Promise.race([node.transfer(), timeIsUp])) !== 'asked') return;
     if ((await Promise.race([node.waitForTransfer(), timeIsUp])) === 'time-is-up') return;
-  }
-}
-
-/** The retry interval. Retries are likely, because a new cluster has only just elected its first leader. */
-const RETRY_MS = 200;
-
-/**
- * Raises a new cluster to the newest version. Every cluster starts at version 1, which any release can read.
- * A cluster created while this process runs has no node with an older release, so its leader raises the version immediately.
- */
-class InitialUpgrade {
-  readonly #node: Pick<ClusterNode<unknown>, 'core' | 'administer'>;
-  readonly #onRaised: () => void;
-  #phase: 'to-be-raised' | 'asked' | 'settled' = 'settled';
-  #askedAtMs = Number.NEGATIVE_INFINITY;
-
-  /** `onRaised` is called when this node, as the leader, has raised the version. */
-  constructor(node: Pick<ClusterNode<unknown>, 'core' | 'administer'>, onRaised: () => void) {
-    this.#node = node;
-    this.#onRaised = onRaised;
-  }
-
-  founded(): void {
-    this.#phase = 'to-be-raised';
-  }
-
-  /** Call this whenever the node is active. */
-  poll(nowMs: number): void {
-    if (this.#phase !== 'to-be-raised' || this.#node.core?.role !== 'leader') return;
-    if (nowMs - this.#askedAtMs < RETRY_MS) return;
-    this.#askedAtMs = nowMs;
-    this.#phase = 'asked';
-    this.#node.administer({ kind: 'raise-version' }, ({ kind }) => {
-      this.#phase = kind === 'done' ? 'settled' : 'to-be-raised';
-      if (kind === 'done') this.#onRaised();
-    });
   }
 }
 

@@ -88,6 +88,19 @@ describe('conclave limits', () => {
   });
 });
 
+describe('the limits of a new cluster', () => {
+  it('stay as the operator set them when another founding node becomes the leader', async () => {
+    cluster = await RealCluster.raise();
+    onTestFinished(() => cluster.remove());
+    await untilLimitsAreSet();
+    expect((await limits('historyDays=30')).code).toBe(0);
+    await cluster.kill(await cluster.leader(), 'SIGTERM');
+    // This write follows whatever the new leader submits on its own.
+    await until('the new leader stores a change', async () => (await limits('blocked=7')).code === 0);
+    expect(await shown()).toContain('historyDays=30\n');
+  });
+});
+
 describe.runIf(IS_DEEP)('conclave limits with a node of 0.6.0', () => {
   it('warns without a count, and changes the limit only after a yes', async () => {
     cluster = await RealCluster.prepare({ nodes: 1 });
