@@ -16,6 +16,8 @@ export class InitialUpgrade {
   readonly #onRaised: () => void;
   #phase: 'to-be-raised' | 'asked' | 'settled' = 'settled';
   #askedAtMs = Number.NEGATIVE_INFINITY;
+  /** Kept so that most turns compare only references. */
+  #seenLimits = DEFAULT_CONVERSATION_LIMITS;
 
   /** `onRaised` is called when this node, as the leader, has raised the version. */
   constructor(node: Pick<ClusterNode<unknown>, 'core' | 'administer'>, onRaised: () => void) {
@@ -31,8 +33,9 @@ export class InitialUpgrade {
   poll(nowMs: number, machine: ChatMachine): void {
     if (this.#phase !== 'to-be-raised') return;
     // Another leader has done it. Repeating it would replace the operator's limits with those in the file.
-    const limits = machine.conversations()?.limits ?? DEFAULT_CONVERSATION_LIMITS;
-    if (!isDeepStrictEqual(limits, DEFAULT_CONVERSATION_LIMITS)) this.#phase = 'settled';
+    const limits = machine.conversations()?.limits ?? this.#seenLimits;
+    if (limits !== this.#seenLimits && !isDeepStrictEqual(limits, this.#seenLimits)) this.#phase = 'settled';
+    this.#seenLimits = limits;
     if (this.#phase === 'settled' || this.#node.core?.role !== 'leader') return;
     if (nowMs - this.#askedAtMs < RETRY_MS) return;
     this.#askedAtMs = nowMs;
