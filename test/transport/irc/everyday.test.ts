@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { commandsFor } from '../../../src/node/purge-messages.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { NEXT } from '../../support/next-rules.ts';
@@ -211,6 +211,26 @@ test('a kick without a reason says so', async () => {
   ann.say('KICK #kicks bob13');
   await bob.until(/^:ann13!ann13@conclave KICK #kicks bob13 :no reason given$/);
   await ann.until(/^:ann13!ann13@conclave KICK #kicks bob13 :no reason given$/);
+});
+
+test('a kicked user can rejoin in the first turn after the kick', async () => {
+  const [ann, bob] = (await pair('#rejoin', ['ann31', 'bob31'])) as [IrcClient, IrcClient];
+  const { machine } = chat;
+  const { account } = machine.credentialById('ann31123')!;
+  const outsidersBetweenTurns = new Set<string>();
+  const apply = machine.apply.bind(machine);
+  const spy = vi.spyOn(machine, 'apply').mockImplementation((...args) => {
+    queueMicrotask(() =>
+      outsidersBetweenTurns.add(JSON.stringify(machine.conversations()?.outsiders(account, '#rejoin'))),
+    );
+    return apply(...args);
+  });
+  onTestFinished(() => spy.mockRestore());
+  ann.say('KICK #rejoin bob31');
+  await bob.until(/ KICK #rejoin bob31 /);
+  bob.say('JOIN #rejoin');
+  expect(await bob.until(/ (366|473) /)).toContain(' 366 ');
+  expect([...outsidersBetweenTurns]).toEqual(['[]']);
 });
 
 test('the node answers programs that ask for a person, and nobody else sees that', async () => {

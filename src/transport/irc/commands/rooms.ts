@@ -162,14 +162,14 @@ function kickOne(session: IrcSession, room: string, name: string, reason: string
   else if (session.views.member(session.account, room, name) === null)
     session.reply('441', name, room, "They aren't on that channel");
   else
-    session.shareReason(actions.leaves(name, own.name), reason, () =>
-      session.requestAndEcho(
-        `remove|${room}|${name}`,
-        (reply) => refuse(session, reply.code, room, errorText(reply)),
-        // Removal also blocks rejoining. Clear the rank to undo that, because an IRC kick is not a ban.
-        () => session.request(`rank|${room}|${name}|none`, () => undefined),
-      ),
-    );
+    session.shareReason(actions.leaves(name, own.name), reason, () => {
+      session.requestAndEcho(`remove|${room}|${name}`, (reply) =>
+        refuse(session, reply.code, room, errorText(reply)),
+      );
+      // Removal also blocks rejoining, but an IRC kick is not a ban. The rank is cleared without waiting for
+      // the reply, because many clients rejoin at once. If the user is still a member, this changes nothing.
+      session.request(`rank|${room}|${name}|none`, () => undefined);
+    });
 }
 
 /** Handles `RENAME`, which is part of `draft/channel-rename`. */
