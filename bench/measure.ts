@@ -1,4 +1,4 @@
-import { runClosedLoop, type LoadResult } from '../src/cli/bench.ts';
+import { runClosedLoop, type LoadResult } from '../src/cli/local/bench.ts';
 import { machineTimeUs, processorTimeUs, residentBytes } from './system/proc-stat.ts';
 import type { LoadSource, System } from './system/system.ts';
 

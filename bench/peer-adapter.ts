@@ -1,4 +1,4 @@
-import { LineConnection, ReplyLines, classifyByPrefix } from '../src/cli/chat-load.ts';
+import { LineConnection, ReplyLines, classifyByPrefix } from '../src/cli/local/chat-load.ts';
 import { randomBytes } from 'node:crypto';
 import { ClusterSystem } from './system/cluster-system.ts';
 

@@ -2,4 +2,4 @@
 export const PROGRAM = 'dist/cli/main.js';
 export const SOURCE = 'src/cli/main.ts';
 /** Further entries, which the program loads into threads. */
-export const THREADS = ['src/file-store/file-look.ts', 'src/node/search-thread.ts'];
+export const THREADS = ['src/uploads/file-look.ts', 'src/node/history/search-thread.ts'];

@@ -1,6 +1,6 @@
 import { encodeCommand } from '../../src/chat/command-codec.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
-import type { ClientRequest } from '../../src/chat/decide/command.ts';
+import type { ClientRequest } from '../../src/chat/rules/command.ts';
 import { clientKey, connectionNumber } from '../../src/chat/ids.ts';
 
 /** What is applied, over and over: messages that are kept, that go in flight at once, or that a program has numbered. */

@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import type { ChatLimits } from '../../src/chat/state/records.ts';
-import { openHistoryFile } from '../../src/node/node-history.ts';
+import { openHistoryFile } from '../../src/node/history/node-history.ts';
 import { THIS_RELEASE } from '../../src/node/release.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeGenesis } from '../../src/chat/command-codec.ts';

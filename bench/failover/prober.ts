@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { LineConnection, ReplyLines, classifyByPrefix } from '../../src/cli/chat-load.ts';
+import { LineConnection, ReplyLines, classifyByPrefix } from '../../src/cli/local/chat-load.ts';
 import type { Address } from '../../src/config/address.ts';
 import { SilenceMeter } from './silence-meter.ts';
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Latencies } from '../../src/cli/bench.ts';
-import { LoadSender } from '../../src/cli/chat-load.ts';
-import { queryNode } from '../../src/cli/query-node.ts';
+import { Latencies } from '../../src/cli/local/bench.ts';
+import { LoadSender } from '../../src/cli/local/chat-load.ts';
+import { queryNode } from '../../src/cli/api/query-node.ts';
 import { levelName } from '../levels.ts';
 import { median } from '../load/summary.ts';
 import type { Level } from '../measure.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import type { Address } from '../../src/config/address.ts';
-import { LineConnection } from '../../src/cli/chat-load.ts';
+import { LineConnection } from '../../src/cli/local/chat-load.ts';
 
 /** The largest that a cluster takes, unless its operator says otherwise. */
 const FILE_BYTES = 25 * 2 ** 20;

@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LineConnection } from '../../src/cli/chat-load.ts';
+import { LineConnection } from '../../src/cli/local/chat-load.ts';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
 import { measure, type Duration, type Level, type Measurement } from '../measure.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';

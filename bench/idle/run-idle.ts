@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LineConnection } from '../../src/cli/chat-load.ts';
+import { LineConnection } from '../../src/cli/local/chat-load.ts';
 import type { Circumstances } from '../machine.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';

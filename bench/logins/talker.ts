@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LineConnection } from '../../src/cli/chat-load.ts';
+import { LineConnection } from '../../src/cli/local/chat-load.ts';
 import type { Address } from '../../src/config/address.ts';
 
 const EVERY_MS = 10;

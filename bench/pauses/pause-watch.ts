@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { queryNode } from '../../src/cli/query-node.ts';
+import { queryNode } from '../../src/cli/api/query-node.ts';
 import type { ClusterSystem } from '../system/cluster-system.ts';
 import type { Pause, PauseNotes } from './pause-notes.ts';
 

@@ -15,7 +15,7 @@ export const releaseIn = (folder: string): Release => ({
 
 /** The V8 flags with which `conclave up` starts the nodes of this program. They are read from its clone, because releases are tuned differently. */
 export async function flagsOf(program: string): Promise<readonly string[]> {
-  const source = pathToFileURL(join(program, '../../src/cli/node-flags.ts'));
+  const source = pathToFileURL(join(program, '../../src/cli/node/node-flags.ts'));
   return ((await import(source.href)) as { readonly NODE_FLAGS: readonly string[] }).NODE_FLAGS;
 }
 

@@ -1,10 +1,10 @@
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { checkReady } from '../../src/cli/query-node.ts';
-import { runClosedLoop } from '../../src/cli/bench.ts';
-import { ChatLoad } from '../../src/cli/chat-load.ts';
-import { NODE_FLAGS, NODE_VARIABLES } from '../../src/cli/node-flags.ts';
+import { checkReady } from '../../src/cli/api/query-node.ts';
+import { runClosedLoop } from '../../src/cli/local/bench.ts';
+import { ChatLoad } from '../../src/cli/local/chat-load.ts';
+import { NODE_FLAGS, NODE_VARIABLES } from '../../src/cli/node/node-flags.ts';
 import { median } from '../load/summary.ts';
 import { figure, markdownTable } from '../report/table.ts';
 import { makeBenchFolder, type BenchFolder } from '../system/bench-folder.ts';

@@ -1,6 +1,6 @@
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LineConnection } from '../../src/cli/chat-load.ts';
+import { LineConnection } from '../../src/cli/local/chat-load.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { machineTimeUs, processorTimeUs } from '../system/proc-stat.ts';
 import { Returner } from './returner.ts';

@@ -1,5 +1,5 @@
-import { LineConnection } from '../../src/cli/chat-load.ts';
-import { queryNode } from '../../src/cli/query-node.ts';
+import { LineConnection } from '../../src/cli/local/chat-load.ts';
+import { queryNode } from '../../src/cli/api/query-node.ts';
 import { ClusterSystem } from '../system/cluster-system.ts';
 import { DeviceLine } from './device-line.ts';
 

@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findFreePorts } from '../../src/cli/preflight.ts';
+import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { SECRET_FILE_NAME, writeSecretFile } from '../../src/keys/secret-file.ts';
-import { newSecret } from '../../src/keys/cluster-keys.ts';
+import { SECRET_FILE_NAME, writeSecretFile } from '../../src/secrets/secret-file.ts';
+import { newSecret } from '../../src/secrets/cluster-keys.ts';
 
 const PORTS_PER_NODE = 4;
 

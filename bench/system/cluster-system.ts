@@ -1,6 +1,6 @@
-import { ChatLoad } from '../../src/cli/chat-load.ts';
-import { queryNode } from '../../src/cli/query-node.ts';
-import { LocalCluster } from '../../src/cli/local-cluster.ts';
+import { ChatLoad } from '../../src/cli/local/chat-load.ts';
+import { queryNode } from '../../src/cli/api/query-node.ts';
+import { LocalCluster } from '../../src/cli/local/local-cluster.ts';
 import type { Address } from '../../src/config/address.ts';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
 import { flagsOf } from '../releases/release.ts';

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { classifyByPrefix, type SenderConnection } from '../../src/cli/chat-load.ts';
-import { findFreePorts } from '../../src/cli/preflight.ts';
-import { NODE_FLAGS, NODE_VARIABLES, OPTIMIZE_EARLY } from '../../src/cli/node-flags.ts';
+import { classifyByPrefix, type SenderConnection } from '../../src/cli/local/chat-load.ts';
+import { findFreePorts } from '../../src/cli/node/preflight.ts';
+import { NODE_FLAGS, NODE_VARIABLES, OPTIMIZE_EARLY } from '../../src/cli/node/node-flags.ts';
 import type { LoadSource, System } from './system.ts';
 
 const PROGRAM = fileURLToPath(new URL('../relay/relay-node.js', import.meta.url));

@@ -1,4 +1,4 @@
-import type { SenderConnection } from '../../src/cli/chat-load.ts';
+import type { SenderConnection } from '../../src/cli/local/chat-load.ts';
 
 /** Three processes under load. */
 export interface System {

@@ -17,7 +17,7 @@ const slackNames = new Map(
 );
 
 /**
- * All emoji, as `src/web/chat/view/emoji.tsx` reads them: by category, each with the names by which it can be typed, further words that find it, and how
+ * All emoji, as `src/web/chat/composer/emoji.tsx` reads them: by category, each with the names by which it can be typed, further words that find it, and how
  * people call it in this language.
  * @param language `de`; English names are the typed ones.
  */

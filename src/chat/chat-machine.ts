@@ -1,6 +1,6 @@
 import type { CommittedCommand, IncarnationChange, StateMachine, StateRestore } from '../base/ordered-log.ts';
 import { decodeCommand, decodeGenesis } from './command-codec.ts';
-import type { ClientRequest } from './decide/command.ts';
+import type { ClientRequest } from './rules/command.ts';
 import {
   replayResult,
   RULES,
@@ -9,8 +9,8 @@ import {
   VERSION_WITH_METADATA,
   VERSION_WITH_PEOPLE,
   type Rules,
-} from './rules.ts';
-import { sharedSettingChange } from './orders/settings.ts';
+} from './versions.ts';
+import { sharedSettingChange } from './operator/settings.ts';
 import {
   EXPIRED_FLOOR,
   newNodeRecord,
@@ -31,8 +31,8 @@ import { setClock } from './state/conversation-tables.ts';
 import { snapshotPieces } from './snapshot/encode-snapshot.ts';
 import { SnapshotRestore } from './snapshot/snapshot-restore.ts';
 import type { ColdStore } from '../base/cold-store.ts';
-import type { ColdMessages } from './state/cold-messages.ts';
-import { applyChange } from './state/change.ts';
+import type { ColdMessages } from './state/messages/cold-messages.ts';
+import { applyChange } from './state/changes/change.ts';
 import { ChatState, recomputeHash, type FrozenState } from './state/chat-state.ts';
 import {
   ConnectionView,

@@ -1,8 +1,8 @@
 import { ByteReader, UnreadableBytesError } from './bytes/byte-reader.ts';
 import { ByteWriter } from './bytes/byte-writer.ts';
 import { LOGGED, type ChatCommand, type CommandBody } from './commands/index.ts';
-import type { ClientRequest } from './decide/command.ts';
-import type { Codec } from './declare/field.ts';
+import type { ClientRequest } from './rules/command.ts';
+import type { Codec } from './schema/field.ts';
 import { connectionNumber } from './ids.ts';
 import { limits, type ChatLimits } from './state/records.ts';
 

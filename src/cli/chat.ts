@@ -3,7 +3,7 @@ import { parseNodeList } from '../client/nodes.ts';
 import { interactiveChat, pipedChat } from '../client/terminal/terminal-chat.ts';
 import { dialAddress } from '../config/address.ts';
 import { CliError, EXIT, coloursFor, withoutColours } from './output.ts';
-import { configToRun } from './preflight.ts';
+import { configToRun } from './node/preflight.ts';
 
 interface ChatOptions {
   readonly config?: string;

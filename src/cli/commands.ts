@@ -1,24 +1,24 @@
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import type { ReplayOptions } from './replay.ts';
-import type { OrderKind } from '../chat/orders/order.ts';
+import type { ReplayOptions } from './replay/replay.ts';
+import type { OrderKind } from '../chat/operator/order.ts';
 import { programFile } from '../config/folders.ts';
 import type { Release } from '../node/release.ts';
-import type { LimitsOptions } from './limits.ts';
-import type { ClusterOptions } from './query-cluster.ts';
-import type { BackupOptions } from './backup.ts';
-import type { BenchOptions } from './bench.ts';
-import type { DoctorOptions } from './doctor.ts';
-import type { InitOptions } from './init.ts';
-import type { SecretOptions } from './keys.ts';
-import { addMachineCommands } from './machine/commands.ts';
-import type { ImportOptions } from './moving/import-command.ts';
-import type { NodeOptions } from './node.ts';
+import type { LimitsOptions } from './admin/limits.ts';
+import type { ClusterOptions } from './api/query-cluster.ts';
+import type { BackupOptions } from './admin/backup.ts';
+import type { BenchOptions } from './local/bench.ts';
+import type { DoctorOptions } from './diagnose/doctor.ts';
+import type { InitOptions } from './setup/init.ts';
+import type { SecretOptions } from './admin/keys.ts';
+import { addMachineCommands } from './setup/commands.ts';
+import type { ImportOptions } from './import-export/import-command.ts';
+import type { NodeOptions } from './node/node.ts';
 import { rewriteCommands } from './output.ts';
-import type { StartOptions } from './preflight.ts';
-import type { RecoverOptions } from './restore.ts';
-import type { StatusOptions } from './status.ts';
-import { type Finish, addPeople } from './people-commands.ts';
+import type { StartOptions } from './node/preflight.ts';
+import type { RecoverOptions } from './admin/restore.ts';
+import type { StatusOptions } from './diagnose/status.ts';
+import { type Finish, addPeople } from './admin/people-commands.ts';
 
 const CONFIG_OPTION = [
   '--config <file>',
@@ -53,7 +53,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .description('start all configured nodes on this machine; Ctrl-C stops them')
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
-    .action(async (options: StartOptions) => finish((await import('./up.ts')).upCommand(options)));
+    .action(async (options: StartOptions) => finish((await import('./local/up.ts')).upCommand(options)));
   program
     .command('node')
     .description('run a single node')
@@ -67,7 +67,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .option('--http <address>', 'with --join: host:port for HTTP')
     .option(...DATA_OPTION)
     .action(async (id: string, options: NodeOptions) =>
-      finish((await import('./node.ts')).nodeCommand(id, options, release)),
+      finish((await import('./node/node.ts')).nodeCommand(id, options, release)),
     );
   program
     .command('chat')
@@ -84,7 +84,9 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .option('--json', 'print the full status of every node as JSON')
-    .action(async (options: StatusOptions) => finish((await import('./status.ts')).statusCommand(options)));
+    .action(async (options: StatusOptions) =>
+      finish((await import('./diagnose/status.ts')).statusCommand(options)),
+    );
   program
     .command('doctor')
     .description('check the configuration and all nodes, and suggest fixes; exits with 0 if none are needed')
@@ -101,8 +103,8 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     )
     .action(async ({ bundle, ...options }: DoctorOptions & { bundle?: string }) =>
       bundle === undefined
-        ? finish((await import('./doctor.ts')).doctorCommand(options))
-        : finish((await import('./bundle.ts')).bundleCommand(bundle, options)),
+        ? finish((await import('./diagnose/doctor.ts')).doctorCommand(options))
+        : finish((await import('./diagnose/bundle.ts')).bundleCommand(bundle, options)),
     );
   program
     .command('replay')
@@ -117,7 +119,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (file: string, options: ReplayOptions) =>
-      finish((await import('./replay.ts')).replayCommand(file, options)),
+      finish((await import('./replay/replay.ts')).replayCommand(file, options)),
     );
   addMembers(program, finish);
   addMachineCommands((name) => program.command(name).option(...CONFIG_OPTION), finish, wholeNumber);
@@ -128,7 +130,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (id: string | undefined, options: ClusterOptions) =>
-      finish((await import('./change-cluster.ts')).transferCommand(id, options)),
+      finish((await import('./admin/change-cluster.ts')).transferCommand(id, options)),
     );
   program
     .command('upgrade')
@@ -136,7 +138,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (options: ClusterOptions) =>
-      finish((await import('./change-cluster.ts')).upgradeCommand(options)),
+      finish((await import('./admin/change-cluster.ts')).upgradeCommand(options)),
     );
   program
     .command('snapshot')
@@ -145,7 +147,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .option(...CONFIG_OPTION)
     .option(...ASK_OPTION)
     .action(async (ids: string[], options: ClusterOptions) =>
-      finish((await import('./change-cluster.ts')).snapshotCommand(ids, options)),
+      finish((await import('./admin/change-cluster.ts')).snapshotCommand(ids, options)),
     );
   program
     .command('limits')
@@ -158,7 +160,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .option(...ASK_OPTION)
     .option('--yes', 'do not ask before lowering a limit that deletes messages or files')
     .action(async (changes: string[], options: LimitsOptions) =>
-      finish((await import('./limits.ts')).limitsCommand(changes, options)),
+      finish((await import('./admin/limits.ts')).limitsCommand(changes, options)),
     );
   addBackupCommands(program, finish);
   addImportExport(program, finish);
@@ -172,7 +174,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .description('show or change the settings of all nodes: public URL, proxies, limits for clients')
     .argument('[changes...]', 'NAME=VALUE pairs; NAME= resets a setting; omit them to show all settings')
     .action(async (changes: string[], options: ClusterOptions) =>
-      finish((await import('./settings.ts')).settingsCommand(changes, options)),
+      finish((await import('./admin/settings.ts')).settingsCommand(changes, options)),
     );
   addPeople(program, finish, withCluster, orders);
   program
@@ -180,7 +182,7 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .description(
       'start a temporary cluster, kill its leader under load, and check that every message arrived',
     )
-    .action(async () => finish((await import('./demo.ts')).demoCommand()));
+    .action(async () => finish((await import('./local/demo.ts')).demoCommand()));
   program
     .command('bench')
     .description(
@@ -193,18 +195,20 @@ export function buildProgram(finish: Finish, orders: readonly OrderKind[], relea
     .option('--spread', 'connect to all nodes, not only to the leader')
     .option('--online', 'keep recipients online, and also measure delivery latency')
     .option('--json', 'print the results as JSON')
-    .action(async (options: BenchOptions) => finish((await import('./bench.ts')).benchCommand(options)));
+    .action(async (options: BenchOptions) =>
+      finish((await import('./local/bench.ts')).benchCommand(options)),
+    );
   program
     .command('stop', { hidden: true })
     .description('show how to stop the nodes on this machine')
     .option(...CONFIG_OPTION)
     .action(async (options: { config?: string }) =>
-      finish((await import('./change-cluster.ts')).stopCommand(options)),
+      finish((await import('./admin/change-cluster.ts')).stopCommand(options)),
     );
   program
     .command('schema', { hidden: true })
     .description('print the JSON Schema of the configuration')
-    .action(async () => finish(Promise.resolve((await import('./init.ts')).schemaCommand())));
+    .action(async () => finish(Promise.resolve((await import('./setup/init.ts')).schemaCommand())));
   return program;
 }
 
@@ -228,7 +232,7 @@ function addMembers(program: Command, finish: Finish): void {
         command.error(
           `error: unknown command 'members ${unknown}' (commands: ${members.commands.map((one) => one.name()).join(', ')})`,
         );
-      return finish((await import('./change-cluster.ts')).listMembers(command.optsWithGlobals()));
+      return finish((await import('./admin/change-cluster.ts')).listMembers(command.optsWithGlobals()));
     });
   const withAddresses = (command: Command): Command =>
     withCluster(command)
@@ -241,13 +245,13 @@ function addMembers(program: Command, finish: Finish): void {
       .description('add a node; it becomes a voter once it has caught up')
       .argument('<id>', 'the id of the new node'),
   ).action(async (id: string, _options: unknown, command: Command) =>
-    finish((await import('./change-cluster.ts')).addMember(id, command.optsWithGlobals())),
+    finish((await import('./admin/change-cluster.ts')).addMember(id, command.optsWithGlobals())),
   );
   withCluster(members.command('remove'))
     .description('remove a node permanently')
     .argument('<id>', 'the id of the node')
     .action(async (id: string, _options: unknown, command: Command) =>
-      finish((await import('./change-cluster.ts')).removeMember(id, command.optsWithGlobals())),
+      finish((await import('./admin/change-cluster.ts')).removeMember(id, command.optsWithGlobals())),
     );
   withAddresses(
     members
@@ -256,7 +260,7 @@ function addMembers(program: Command, finish: Finish): void {
       .argument('<old>', 'the node to remove')
       .argument('<new>', 'the node to add'),
   ).action(async (old: string, id: string, _options: unknown, command: Command) =>
-    finish((await import('./change-cluster.ts')).replaceMember(old, id, command.optsWithGlobals())),
+    finish((await import('./admin/change-cluster.ts')).replaceMember(old, id, command.optsWithGlobals())),
   );
 }
 
@@ -271,7 +275,7 @@ function addBackupCommands(program: Command, finish: Finish): void {
     .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .action(async (file: string, given: BackupOptions) =>
-      finish((await import('./backup.ts')).backupCommand(file, given)),
+      finish((await import('./admin/backup.ts')).backupCommand(file, given)),
     );
   program
     .command('restore')
@@ -281,7 +285,7 @@ function addBackupCommands(program: Command, finish: Finish): void {
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
     .action(async (file: string, given: StartOptions & { node?: string }) =>
-      finish((await import('./restore.ts')).restoreCommand(file, given)),
+      finish((await import('./admin/restore.ts')).restoreCommand(file, given)),
     );
   program
     .command('recover')
@@ -297,7 +301,7 @@ function addBackupCommands(program: Command, finish: Finish): void {
     .option(...CONFIG_OPTION)
     .option(...DATA_OPTION)
     .action(async (id: string | undefined, given: RecoverOptions) =>
-      finish((await import('./restore.ts')).recoverCommand(id, given)),
+      finish((await import('./admin/restore.ts')).recoverCommand(id, given)),
     );
 }
 
@@ -325,7 +329,7 @@ function addImportExport(program: Command, finish: Finish): void {
     .option(...NODES_DATA_OPTION)
     .option(...ASK_OPTION)
     .action(async (file: string, options: ImportOptions) =>
-      finish((await import('./moving/import-command.ts')).importCommand(file, options)),
+      finish((await import('./import-export/import-command.ts')).importCommand(file, options)),
     );
   importing.option('--keep-access', 'do not take away rights that people have lost since an earlier import');
   program
@@ -334,7 +338,7 @@ function addImportExport(program: Command, finish: Finish): void {
     .argument('<backup>', 'the backup file; its files folder must be next to it')
     .argument('<file>', 'the zip file to write')
     .action(async (backup: string, file: string) =>
-      finish((await import('./moving/export-command.ts')).exportCommand(backup, file)),
+      finish((await import('./import-export/export-command.ts')).exportCommand(backup, file)),
     );
 }
 
@@ -349,10 +353,10 @@ function addKeysCommands(program: Command, finish: Finish): void {
     .option('--data <folder>', 'data folder on every machine (default: ./data)')
     .option('--start', 'copy both files to the other machines with ssh, and start all nodes')
     .action(async (hosts: string[], options: InitOptions) =>
-      finish((await import('./init.ts')).initCommand(hosts, options)),
+      finish((await import('./setup/init.ts')).initCommand(hosts, options)),
     );
   const secret = program.command('secret').description('show or change the cluster secret');
-  const secrets = () => import('./keys.ts');
+  const secrets = () => import('./admin/keys.ts');
   secret
     .command('show', { isDefault: true })
     .description('show the ID of the current secret, but not the secret itself (default)')
@@ -378,7 +382,7 @@ function addKeysCommands(program: Command, finish: Finish): void {
   const keys = program
     .command('keys')
     .description('list, add or revoke operator keys, which allow remote administration');
-  const operators = () => import('./keys.ts');
+  const operators = () => import('./admin/keys.ts');
   keys
     .command('list', { isDefault: true })
     .description('list the operators who have a key (default)')

@@ -7,7 +7,7 @@ import type { ClusterConfig } from '../config/cluster-config.ts';
 import { PROGRAM_FOLDER, isWithin } from '../config/folders.ts';
 import { configFilePath } from '../config/load-config.ts';
 import type { SavedChat } from '../node/backups.ts';
-import type { NodeStatus } from '../transport/http/node-status.ts';
+import type { NodeStatus } from '../status/node-status.ts';
 
 /** An expected failure of a command. The message is written for the user. */
 export class CliError extends Error {

@@ -23,7 +23,7 @@ import {
   type ConnectionListener,
   type ShellOptions,
 } from './client-shell.ts';
-import { replaceFile } from '../files/durable-files.ts';
+import { replaceFile } from '../disk/durable-files.ts';
 import { formatSavedState, parseSavedState, type SavedState } from './saved-state.ts';
 
 /** Options of `createClient`. */

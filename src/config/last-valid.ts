@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, uti
 import { dirname, join, resolve } from 'node:path';
 import { parse, stripComments } from 'jsonc-parser';
 import { z } from 'zod';
-import { IDENTITY_FILE, NOTES_FOLDER } from '../files/disk.ts';
-import { adoptPath, replaceFile } from '../files/durable-files.ts';
+import { IDENTITY_FILE, NOTES_FOLDER } from '../disk/disk.ts';
+import { adoptPath, replaceFile } from '../disk/durable-files.ts';
 import { nodeId } from '../base/ordered-log.ts';
 import { nearestKey } from './check-cluster.ts';
 import type { ClusterConfig } from './cluster-config.ts';

@@ -3,7 +3,7 @@
  * What `apply` reads belongs in the chat's state instead, like `historyDays`.)
  * 1. Declare it with a description and `.optional()`, not `.default()`: joining nodes copy the settings, and 0.3.0 rejects unknown keys.
  * 2. Apply the default where you read it, and don't cache the value, because the file is reloaded. The pipe service has `options` (`pipeOptions`
- *    in `node/settings.ts`); other code has `inForce` (`node/settings-file.ts`). `timings`, `storage` and `PEER_LIMITS` need a restart.
+ *    in `node/settings/settings.ts`); other code has `inForce` (`node/settings/settings-file.ts`). `timings`, `storage` and `PEER_LIMITS` need a restart.
  * 3. Run `node bin/conclave.js schema > cluster.schema.json`, format that file, and mention the setting in docs/running.md.
  */
 import { z } from 'zod';

@@ -19,8 +19,8 @@ import {
 } from './cluster-schema.ts';
 import { ConfigError, decodeText, formatKeyPath, parseJson, readText } from './config-error.ts';
 import { findDataFolder, programFile } from './folders.ts';
-import { JOINED_FILE } from '../files/disk.ts';
-import { makeFolder, replaceFile } from '../files/durable-files.ts';
+import { JOINED_FILE } from '../disk/disk.ts';
+import { makeFolder, replaceFile } from '../disk/durable-files.ts';
 import { LimitsSchema, StrangersSchema, TimingsSchema } from './limits-schema.ts';
 
 const FILE_NAME = 'cluster.config.json';

@@ -7,15 +7,15 @@ import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatAddress, isWildcardHost, type Address } from '../config/address.ts';
 import type { NodeConfig } from '../config/cluster-config.ts';
-import { Certificate } from '../keys/certificate.ts';
-import { isLoopback } from '../transport/http/admin-guard.ts';
+import { Certificate } from '../secrets/certificate.ts';
+import { isLoopback } from '../transport/http/admin/admin-guard.ts';
 import type { HttpServer } from '../transport/http/http-server.ts';
 import type { IrcServer } from '../transport/irc/irc-server.ts';
 import type { PipeServer } from '../transport/pipe/pipe-server.ts';
-import type { Alarms } from './operator-log.ts';
-import type { SettingsFile } from './settings-file.ts';
+import type { Alarms } from './monitoring/operator-log.ts';
+import type { SettingsFile } from './settings/settings-file.ts';
 import { ListenError } from '../transport/listen-error.ts';
-import { SECURED } from '../keys/cluster-keys.ts';
+import { SECURED } from '../secrets/cluster-keys.ts';
 import { addressesOf } from '../transport/peers/outgoing-connection.ts';
 
 /** Returns a cached lookup of the addresses to listen on for a host. It logs each host's notice once. */

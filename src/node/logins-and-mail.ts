@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import type { Logger } from 'pino';
 import type { ChatViews } from '../chat/views/chat-views.ts';
-import { SingleSignOn } from '../transport/logins/single-sign-on.ts';
-import { ProviderClient } from '../transport/logins/provider.ts';
-import { AccountMail, linkless } from '../transport/logins/mail.ts';
-import { CHECK_MS, Mailer, type Email } from '../transport/logins/mailer.ts';
-import { fillPlaceholders, type MailWords } from '../transport/logins/mail-words.ts';
-import { MissedMail } from '../transport/logins/missed-mail.ts';
-import type { ResetPeers } from '../transport/logins/pending-resets.ts';
+import { SingleSignOn } from '../transport/sso/single-sign-on.ts';
+import { ProviderClient } from '../transport/sso/provider.ts';
+import { AccountMail, linkless } from '../transport/mail/mail.ts';
+import { CHECK_MS, Mailer, type Email } from '../transport/mail/mailer.ts';
+import { fillPlaceholders, type MailWords } from '../transport/mail/mail-words.ts';
+import { MissedMail } from '../transport/mail/missed-mail.ts';
+import type { ResetPeers } from '../transport/mail/pending-resets.ts';
 import type { OutsideCommand, TaskDone } from '../transport/pipe/submissions.ts';
 
 interface LoginsAndMailParts {

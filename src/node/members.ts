@@ -6,9 +6,9 @@ import type { ReachableNode } from '../transport/pipe/redirect.ts';
 import type { ChatLimits } from '../chat/state/records.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { RaftEvent } from '../raft/driver/node-status.ts';
-import { ignoredLimitsWarning } from './settings.ts';
-import type { StreamMember } from '../transport/http/stream-message.ts';
-import { joinWithAnd } from './in-words.ts';
+import { ignoredLimitsWarning } from './settings/settings.ts';
+import type { StreamMember } from '../status/cluster-events.ts';
+import { joinWithAnd } from '../base/in-words.ts';
 
 /**
  * A node's addresses as the cluster's log records them. A wildcard host is replaced by the host of the peer address. An address with port 0 is not

@@ -5,15 +5,15 @@ import type { Logger } from 'pino';
 import type { ChatViews } from '../chat/views/chat-views.ts';
 import type { AccountIndex } from '../chat/ids.ts';
 import { programFile } from '../config/folders.ts';
-import { FileFolder } from '../file-store/file-folder.ts';
-import { FileInspector } from '../file-store/file-inspector.ts';
-import { SENT_WITHIN_MS } from '../file-store/file-keeper.ts';
-import { FileStore } from '../file-store/file-store.ts';
-import type { Upload } from '../file-store/upload.ts';
-import type { Credentials } from '../keys/cluster-keys.ts';
+import { FileFolder } from '../uploads/file-folder.ts';
+import { FileInspector } from '../uploads/file-inspector.ts';
+import { SENT_WITHIN_MS } from '../uploads/file-keeper.ts';
+import { FileStore } from '../uploads/file-store.ts';
+import type { Upload } from '../uploads/upload.ts';
+import type { Credentials } from '../secrets/cluster-keys.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import type { NodeSnapshot } from '../raft/driver/node-status.ts';
-import type { NodeStatus } from '../transport/http/node-status.ts';
+import type { NodeStatus } from '../status/node-status.ts';
 import { HttpPeers, PeerFilesServer } from '../transport/http/peer-files.ts';
 import { writeTicket } from '../transport/http/file-routes.ts';
 import type { FileService, TicketAnswer } from '../transport/pipe/files.ts';
@@ -46,7 +46,7 @@ export function startThread(entry: string): Worker {
 }
 
 /** Starts the thread that inspects uploaded files. */
-export const startInspector = (): Worker => startThread('file-store/file-look');
+export const startInspector = (): Worker => startThread('uploads/file-look');
 
 const WARN_AGAIN_MS = 600_000;
 /** The polling interval while the node is otherwise idle. */

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ClusterConfig, NodeConfig } from '../config/cluster-config.ts';
-import { WatchedFiles, replaceFile } from '../files/durable-files.ts';
+import { WatchedFiles, replaceFile } from '../disk/durable-files.ts';
 import {
   derive,
   folderKeyFile,
@@ -15,11 +15,11 @@ import {
   type ClusterKeys,
   type FindOperator,
   type Credentials,
-} from '../keys/cluster-keys.ts';
-import { permissionWarning, parseSecretFile, readSecretBytes } from '../keys/secret-file.ts';
-import { AT_THIS_MACHINE, isLoopback } from '../transport/http/admin-guard.ts';
-import type { KeysStatus } from '../transport/http/node-status.ts';
-import type { Alarms } from './operator-log.ts';
+} from '../secrets/cluster-keys.ts';
+import { permissionWarning, parseSecretFile, readSecretBytes } from '../secrets/secret-file.ts';
+import { AT_THIS_MACHINE, isLoopback } from '../transport/http/admin/admin-guard.ts';
+import type { KeysStatus } from '../status/node-status.ts';
+import type { Alarms } from './monitoring/operator-log.ts';
 
 /** The cluster's secret and the keys derived from it. The file is reloaded when it changes, and an invalid file leaves the previous keys in use. */
 class NodeKeys {

@@ -5,8 +5,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { NodeId } from '../base/ordered-log.ts';
-import { HASH_BYTES, SCRYPT_COST } from '../transport/pipe/password-hasher.ts';
-import type { OnKey, RemoteThreads, ScryptJob, ScryptPool } from '../transport/pipe/scrypt-pool.ts';
+import { HASH_BYTES, SCRYPT_COST } from '../transport/pipe/passwords/password-hasher.ts';
+import type { OnKey, RemoteThreads, ScryptJob, ScryptPool } from '../transport/pipe/passwords/scrypt-pool.ts';
 import type { NodeFiles } from './node-files.ts';
 import type { Replication } from './replication.ts';
 

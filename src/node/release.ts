@@ -1,5 +1,5 @@
 import packageJson from '../../package.json' with { type: 'json' };
-import { RULES, type Rules } from '../chat/rules.ts';
+import { RULES, type Rules } from '../chat/versions.ts';
 import { PROGRAM, type Program } from '../raft/driver/payloads.ts';
 
 /** What differs between releases of Conclave during a rolling upgrade. */

@@ -2,18 +2,18 @@ import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import type { ClusterConfig } from '../config/cluster-config.ts';
 import type { NodeId } from '../base/ordered-log.ts';
-import type { AdminSource } from '../transport/http/admin-answers.ts';
+import type { AdminSource } from '../transport/http/admin/admin-answers.ts';
 import type { SiteNode } from '../transport/http/http-gate.ts';
 import type { Replication } from './replication.ts';
 import { httpOf } from './members.ts';
 import type { NodeFiles } from './node-files.ts';
-import type { SettingsFile } from './settings-file.ts';
-import { validateMemoryLimit } from './settings.ts';
-import { settingsSource } from './shared-settings.ts';
+import type { SettingsFile } from './settings/settings-file.ts';
+import { validateMemoryLimit } from './settings/settings.ts';
+import { settingsSource } from './settings/shared-settings.ts';
 import type { Release } from './release.ts';
-import { replayPage } from './replay-page.ts';
-import { purgeMessages } from './purge-messages.ts';
-import type { ImportSource } from '../transport/http/import-routes.ts';
+import { replayPage } from './monitoring/replay-page.ts';
+import { purgeMessages } from './history/purge-messages.ts';
+import type { ImportSource } from '../transport/http/admin/import-routes.ts';
 
 /** The components of a node from which this file builds the backends of the admin and import HTTP routes. Other services use them too. */
 export interface NodeParts {

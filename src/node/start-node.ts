@@ -4,13 +4,13 @@ import { randomBytes, randomInt } from 'node:crypto';
 import type { Logger } from 'pino';
 import { formatAddress, type Address } from '../config/address.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../config/cluster-config.ts';
-import { Certificate } from '../keys/certificate.ts';
+import { Certificate } from '../secrets/certificate.ts';
 import type { NodeId } from '../base/ordered-log.ts';
 import { seededRandom } from '../raft/core/random.ts';
 import { PEER_PROTOCOL } from '../raft/driver/cluster-node.ts';
-import { CATCH_UP_TIMEOUT_MS } from '../transport/http/admin-answers.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../transport/http/admin/admin-answers.ts';
 import { startHttpServer } from '../transport/http/http-server.ts';
-import type { NodeStatus } from '../transport/http/node-status.ts';
+import type { NodeStatus } from '../status/node-status.ts';
 import { publicUrls, siteNodes, type SiteNode } from '../transport/http/http-gate.ts';
 import type { IrcContext } from '../transport/irc/irc-context.ts';
 import { applyIrcEvents } from '../transport/irc/irc-events.ts';
@@ -21,24 +21,30 @@ import { TopicSetters } from '../transport/irc/topic-setters.ts';
 import { ReadMarks } from '../transport/irc/read-marks.ts';
 import { GuestList } from '../transport/irc/guest-list.ts';
 import { IrcServer } from '../transport/irc/irc-server.ts';
-import { RESETS_PATH } from '../transport/logins/pending-resets.ts';
+import { RESETS_PATH } from '../transport/mail/pending-resets.ts';
 import { PeerLinks } from '../transport/peers/peer-links.ts';
-import { PLAIN } from '../keys/cluster-keys.ts';
-import { Alarms, PeerLog, logRecovered } from './operator-log.ts';
+import { PLAIN } from '../secrets/cluster-keys.ts';
+import { Alarms, PeerLog, logRecovered } from './monitoring/operator-log.ts';
 import { BackupNotes, openBackup } from './backups.ts';
 import { FolderKey, openNodeKeys, warnIfOpen } from './node-keys.ts';
 import { Halt, Replication } from './replication.ts';
-import { DiskWatch, EventLoopWatch, connectionBounds, openFilesLimit, ownUnit } from './process-and-disk.ts';
+import {
+  DiskWatch,
+  EventLoopWatch,
+  connectionBounds,
+  openFilesLimit,
+  ownUnit,
+} from './monitoring/process-and-disk.ts';
 import { knownMembers } from './members.ts';
-import { NodeMetrics } from './metrics.ts';
+import { NodeMetrics } from './monitoring/metrics.ts';
 import { diskAlarm, openRaftFolder, type RaftFolder } from '../raft/runtime/raft-folder.ts';
 import { sharePasswordHashing } from './peer-hashing.ts';
 import { NodeFiles } from './node-files.ts';
 import { listenForClients, listenHostsFor, openTlsListeners } from './listeners.ts';
-import { statusSource } from './node-status-source.ts';
-import { SettingsFile } from './settings-file.ts';
-import { limitsCommandHint } from './settings.ts';
-import { SharedSettings } from './shared-settings.ts';
+import { statusSource } from './monitoring/node-status-source.ts';
+import { SettingsFile } from './settings/settings-file.ts';
+import { limitsCommandHint } from './settings/settings.ts';
+import { SharedSettings } from './settings/shared-settings.ts';
 import type { Release } from './release.ts';
 import { type NodeParts, adminSource } from './route-sources.ts';
 

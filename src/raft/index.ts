@@ -48,9 +48,9 @@ export type { LogPosition, SnapshotMeta } from './core/snapshot-meta.ts';
 export { DiskForgotError, RaftInvariantError } from './core/errors.ts';
 export { sealEntry } from './codec/entries-and-messages.ts';
 export { openLog } from './storage/log-writer.ts';
-export type { Disk, DiskDone, DiskErrorCode } from '../files/disk.ts';
-export { DiskError } from '../files/disk.ts';
-export { NodeDisk } from '../files/node-disk.ts';
+export type { Disk, DiskDone, DiskErrorCode } from '../disk/disk.ts';
+export { DiskError } from '../disk/disk.ts';
+export { NodeDisk } from '../disk/node-disk.ts';
 export {
   IdentityError,
   LogDamagedError,
@@ -103,7 +103,7 @@ export type { VersionRange } from './driver/peers.ts';
 export type { ReplicaStore, ReplicaTimings } from './driver/make-replica.ts';
 export type { OptionalMethod } from './library/replica-options.ts';
 export type { AsideFiles, Doubt, DoubtKind, ForgottenLog } from './storage/folder-identity.ts';
-export type { DiskReadDone, FilePart, Lack } from '../files/disk.ts';
+export type { DiskReadDone, FilePart, Lack } from '../disk/disk.ts';
 export type {
   DiskFailure,
   DiskLogStore,

@@ -1,5 +1,5 @@
 import type { CommandBody } from '../../src/chat/commands/index.ts';
-import type { LoginProof } from '../../src/chat/decide/logins.ts';
+import type { LoginProof } from '../../src/chat/rules/logins.ts';
 import {
   accountIndex,
   clientKey,
@@ -9,7 +9,7 @@ import {
   type AccountIndex,
   type MessageId,
 } from '../../src/chat/ids.ts';
-import type { Order } from '../../src/chat/orders/index.ts';
+import type { Order } from '../../src/chat/operator/index.ts';
 import type { seededRandom } from '../../src/raft/core/random.ts';
 import { n1, n2, type Chat, type Seat } from './harness.ts';
 import type { Step } from './random-log.ts';

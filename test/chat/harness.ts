@@ -1,6 +1,6 @@
 import { encodeCommand, encodeGenesis } from '../../src/chat/command-codec.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
-import type { LoginProof } from '../../src/chat/decide/logins.ts';
+import type { LoginProof } from '../../src/chat/rules/logins.ts';
 import type { ChatLimits } from '../../src/chat/state/records.ts';
 import type { ChatResult, Message } from '../../src/chat/state/result.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';

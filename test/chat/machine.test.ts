@@ -3,7 +3,7 @@ import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { encodeCommand } from '../../src/chat/command-codec.ts';
 import type { CommandBody } from '../../src/chat/commands/index.ts';
 import { connectionNumber } from '../../src/chat/ids.ts';
-import { RULES } from '../../src/chat/rules.ts';
+import { RULES } from '../../src/chat/versions.ts';
 import { recomputeHash } from '../../src/chat/state/chat-state.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { Chat, create, delivered, hello, login, logout, lyingIn, n1, n2, remove, send } from './harness.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader } from '../../src/chat/bytes/byte-reader.ts';
 import { COMMANDS, LOGGED, QUESTIONS, type CommandBody } from '../../src/chat/commands/index.ts';
-import type { Command, CommandExtension } from '../../src/chat/decide/command.ts';
-import { commandWordOf } from '../../src/chat/declare/line.ts';
-import { ORDERS, order, type Order } from '../../src/chat/orders/index.ts';
+import type { Command, CommandExtension } from '../../src/chat/rules/command.ts';
+import { commandWordOf } from '../../src/chat/schema/line.ts';
+import { ORDERS, order, type Order } from '../../src/chat/operator/index.ts';
 import { AUDIT_KINDS } from '../../src/chat/state/people.ts';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { seededRandom } from '../../src/raft/core/random.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { LOGGED } from '../../src/chat/commands/index.ts';
-import { NEWEST } from '../../src/chat/newest-rules.ts';
-import { ORDERS } from '../../src/chat/orders/index.ts';
-import { RULES } from '../../src/chat/rules.ts';
+import { NEWEST } from '../../src/chat/newest-version.ts';
+import { ORDERS } from '../../src/chat/operator/index.ts';
+import { RULES } from '../../src/chat/versions.ts';
 import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { Chat, nextChat, send } from './harness.ts';
 import { copyOf } from './snapshot/carry.ts';

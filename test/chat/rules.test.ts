@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
-import { RULES, type Rules } from '../../src/chat/rules.ts';
+import { RULES, type Rules } from '../../src/chat/versions.ts';
 import { Chat, send } from './harness.ts';
 import { copyOf } from './snapshot/carry.ts';
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { createServer } from 'node:net';
 import { expect, it } from 'vitest';
 import { explainError } from '../../src/cli/output.ts';
-import { requestHttp } from '../../src/cli/query-node.ts';
-import { holderKey, newSecret, credentialsFor } from '../../src/keys/cluster-keys.ts';
+import { requestHttp } from '../../src/cli/api/query-node.ts';
+import { holderKey, newSecret, credentialsFor } from '../../src/secrets/cluster-keys.ts';
 import { BIN } from '../support/command.ts';
 
 it('a node that does not take a key is one sentence, and no stack trace', async () => {

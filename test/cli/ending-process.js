@@ -4,7 +4,7 @@ import { registerTypeScript } from '../../bin/typescript.js';
 
 registerTypeScript();
 const { endProcess } = await import('../../src/cli/process-end.ts');
-const { openNodeLog } = await import('../../src/cli/node-log.ts');
+const { openNodeLog } = await import('../../src/cli/node/node-log.ts');
 
 const [, , how, file] = process.argv;
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);

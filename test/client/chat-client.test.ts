@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../src/cli/preflight.ts';
+import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import {
   ClientError,
   createClient,

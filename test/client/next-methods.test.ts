@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseLine } from '../../src/chat/pipe/requests.ts';
+import { parseLine } from '../../src/chat/protocol/requests.ts';
 import { messageMethods } from '../../src/client/messages.ts';
 import { readChange } from '../../src/client/notices.ts';
 import { peopleMethods } from '../../src/client/people.ts';

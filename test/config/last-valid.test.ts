@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { configToRun } from '../../src/cli/preflight.ts';
+import { configToRun } from '../../src/cli/node/preflight.ts';
 import {
   abandonedFolder,
   loadLeniently,

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { parseChanges } from '../../src/cli/settings.ts';
+import { parseChanges } from '../../src/cli/admin/settings.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import {
   ignoredIn,

@@ -12,7 +12,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { MemberStatus } from '../../src/transport/http/node-status.ts';
+import type { MemberStatus } from '../../src/status/node-status.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';
 import { until } from '../support/until.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { recordingsIn } from '../../src/cli/replay/recordings.ts';
 import { formatAddress } from '../../src/config/address.ts';
-import { newSecret } from '../../src/keys/cluster-keys.ts';
+import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';

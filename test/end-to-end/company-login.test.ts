@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { hashOf } from '../../src/transport/logins/single-sign-on.ts';
+import { hashOf } from '../../src/transport/sso/single-sign-on.ts';
 import { Command } from '../support/command.ts';
 import { CLIENT, CompanyProvider, LoginBrowser } from '../support/company-provider.ts';
 import { TestMailServer } from '../support/mail-server.ts';

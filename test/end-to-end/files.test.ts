@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../src/client/index.ts';
-import { newSecret } from '../../src/keys/cluster-keys.ts';
+import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { Command } from '../support/command.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { IS_DEEP } from '../support/random-runs.ts';

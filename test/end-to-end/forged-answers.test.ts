@@ -3,8 +3,8 @@ import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { writeSecretFile } from '../../src/keys/secret-file.ts';
-import { newSecret } from '../../src/keys/cluster-keys.ts';
+import { writeSecretFile } from '../../src/secrets/secret-file.ts';
+import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { statusWith } from '../transport/http/statuses.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatAddress } from '../../src/config/address.ts';
-import { readSecretFile } from '../../src/keys/secret-file.ts';
+import { readSecretFile } from '../../src/secrets/secret-file.ts';
 import { Command, type CommandResult } from '../support/command.ts';
 import { Crowd } from '../support/crowd.ts';
 import { ExtraNode } from '../support/extra-node.ts';

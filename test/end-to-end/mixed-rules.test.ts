@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { COMMANDS, QUESTIONS } from '../../src/chat/commands/index.ts';
-import { commandWordOf } from '../../src/chat/declare/line.ts';
-import { RULES } from '../../src/chat/rules.ts';
-import { requestHttp } from '../../src/cli/query-node.ts';
+import { commandWordOf } from '../../src/chat/schema/line.ts';
+import { RULES } from '../../src/chat/versions.ts';
+import { requestHttp } from '../../src/cli/api/query-node.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { unpackProgram } from '../releases/stored-release.ts';
 import { Command } from '../support/command.ts';

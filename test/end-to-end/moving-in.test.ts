@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { Workplace, slackWith, type Contents } from '../archives/made-archives.ts';
+import { Workplace, slackWith, type Contents } from '../import-export/made-archives.ts';
 import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';

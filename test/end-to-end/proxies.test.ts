@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FileViews } from '../../src/chat/views/outside-views.ts';
-import type { FileStore } from '../../src/file-store/file-store.ts';
+import type { FileStore } from '../../src/uploads/file-store.ts';
 import { writeTicket } from '../../src/transport/http/file-routes.ts';
 import { startHttpServer, type HttpServer } from '../../src/transport/http/http-server.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { ReservedPorts } from '../support/reserved-ports.ts';
 import { until } from '../support/until.ts';
 import { statusWith } from '../transport/http/statuses.ts';
-import { adminSourceWith } from '../transport/http/admin-source.ts';
+import { adminSourceWith } from '../transport/http/admin/admin-source.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const [location = '', outside = ''] = Array.from(

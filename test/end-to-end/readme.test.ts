@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { GREETING } from '../../src/chat/pipe/replies.ts';
+import { GREETING } from '../../src/chat/protocol/replies.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { renderBanner } from '../../src/cli/up.ts';
+import { renderBanner } from '../../src/cli/local/up.ts';
 import { Command } from '../support/command.ts';
 import { LineClient } from '../support/line-client.ts';
 import { RealCluster } from '../support/real-cluster.ts';

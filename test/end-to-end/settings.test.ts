@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sendOrder } from '../../src/cli/people.ts';
+import { sendOrder } from '../../src/cli/admin/people.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { sharedIn } from '../../src/config/shared-settings.ts';
 import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { GREETING } from '../../src/chat/pipe/replies.ts';
-import { newSecret } from '../../src/keys/cluster-keys.ts';
+import { GREETING } from '../../src/chat/protocol/replies.ts';
+import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import type { LineClient } from '../support/line-client.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';

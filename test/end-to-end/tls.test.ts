@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import irc from 'irc-framework';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { GREETING } from '../../src/chat/pipe/replies.ts';
+import { GREETING } from '../../src/chat/protocol/replies.ts';
 import { Command } from '../support/command.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 import { RealCluster } from '../support/real-cluster.ts';

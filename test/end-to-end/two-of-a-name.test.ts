@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../src/cli/preflight.ts';
+import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { Command } from '../support/command.ts';
 import { RealCluster } from '../support/real-cluster.ts';

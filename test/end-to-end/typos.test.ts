@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { newSecret } from '../../src/keys/cluster-keys.ts';
+import { newSecret } from '../../src/secrets/cluster-keys.ts';
 import { raiseUnderVersion5 } from '../releases/version-5-cluster.ts';
 import { Command } from '../support/command.ts';
 

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parser } from '@prometheus-io/lezer-promql';
 import { describe, expect, it } from 'vitest';
-import { METRICS } from '../../src/node/metrics.ts';
+import { METRICS } from '../../src/node/monitoring/metrics.ts';
 import { alerts, expressions, panels, prometheus } from './monitoring-files.ts';
 
 /** The names of the metrics in an expression, and whether all of it can be read. */

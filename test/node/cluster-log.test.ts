@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ClusterConfig } from '../../src/config/cluster-config.ts';
 import { resolveConfig } from '../../src/config/load-config.ts';
 import { MembershipMonitor, type MembershipMonitorParts } from '../../src/node/members.ts';
-import { chatLimits } from '../../src/node/settings.ts';
+import { chatLimits } from '../../src/node/settings/settings.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 
 interface Told {

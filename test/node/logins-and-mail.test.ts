@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
 import { LoginsAndMail } from '../../src/node/logins-and-mail.ts';
-import type { Email } from '../../src/transport/logins/mail.ts';
+import type { Email } from '../../src/transport/mail/mail.ts';
 import { TestMailServer } from '../support/mail-server.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { PipeHarness } from '../transport/pipe/pipe-harness.ts';

@@ -77,7 +77,7 @@ it.runIf(IS_DEEP)(
   'the next one leaves what processes may still load, for an hour; a package holds nothing of it',
   () => {
     const before = shared();
-    appendFileSync(inClone('src/cli/up.ts'), 'export const changed = true;\n');
+    appendFileSync(inClone('src/cli/local/up.ts'), 'export const changed = true;\n');
     expect(run('bin/build.js')).toEqual({ status: 0, said: '' });
     expect(runsBuilt()).toBe(true);
     expect(shared()).toEqual(expect.arrayContaining([...before]));

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../src/cli/preflight.ts';
+import { findFreePorts } from '../../src/cli/node/preflight.ts';
 import { IS_DEEP } from '../support/random-runs.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

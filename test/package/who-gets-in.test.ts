@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Order } from '../../src/chat/orders/index.ts';
-import { SingleSignOn, hashOf } from '../../src/transport/logins/single-sign-on.ts';
-import { ProviderClient } from '../../src/transport/logins/provider.ts';
-import { AccountMail } from '../../src/transport/logins/mail.ts';
+import type { Order } from '../../src/chat/operator/index.ts';
+import { SingleSignOn, hashOf } from '../../src/transport/sso/single-sign-on.ts';
+import { ProviderClient } from '../../src/transport/sso/provider.ts';
+import { AccountMail } from '../../src/transport/mail/mail.ts';
 import { CLIENT, LoginBrowser, OddProvider } from '../support/company-provider.ts';
 import { NEXT_RULES } from '../support/next-rules.ts';
 import { PipeHarness, type Person } from '../transport/pipe/pipe-harness.ts';

@@ -1,6 +1,6 @@
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
-import { PasswordHasher } from '../../src/transport/pipe/password-hasher.ts';
+import { PasswordHasher } from '../../src/transport/pipe/passwords/password-hasher.ts';
 import type { PasswordAnswer } from '../../src/transport/pipe/pipe-context.ts';
 import { piecesOf, restore } from '../chat/snapshot/carry.ts';
 import { PipeHarness, type HarnessNode, type Person } from '../transport/pipe/pipe-harness.ts';

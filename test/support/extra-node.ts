@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { queryAddress, checkReady } from '../../src/cli/query-node.ts';
+import { queryAddress, checkReady } from '../../src/cli/api/query-node.ts';
 import { formatAddress, type Address } from '../../src/config/address.ts';
-import type { NodeStatus } from '../../src/transport/http/node-status.ts';
+import type { NodeStatus } from '../../src/status/node-status.ts';
 import { Command } from './command.ts';
 import type { RealCluster } from './real-cluster.ts';
 import { until, within } from './until.ts';

@@ -1,7 +1,7 @@
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
-import { searchTextsOf } from '../../src/chat/state/search-texts.ts';
-import { HistoryFile, type HistoryFileSizes } from '../../src/files/history-file.ts';
-import { HistoryKeeper } from '../../src/node/history-keeper.ts';
+import { searchTextsOf } from '../../src/chat/state/messages/search-texts.ts';
+import { HistoryFile, type HistoryFileSizes } from '../../src/disk/history-file.ts';
+import { HistoryKeeper } from '../../src/node/history/history-keeper.ts';
 import { MemoryFile } from './memory-file.ts';
 
 /** A history file in memory, so small that nearly every message goes there. */

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { GREETING } from '../../src/chat/pipe/replies.ts';
+import { GREETING } from '../../src/chat/protocol/replies.ts';
 import type { Address } from '../../src/config/address.ts';
 import { within } from './until.ts';
 

@@ -2,7 +2,7 @@ import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { readIdentity } from '../../src/raft/storage/folder-identity.ts';
 import { encodeBatch, encodeBody } from '../../src/raft/storage/records.ts';
-import { NodeDisk } from '../../src/files/node-disk.ts';
+import { NodeDisk } from '../../src/disk/node-disk.ts';
 import { recoverLog } from '../../src/raft/storage/recover-log.ts';
 import { scanSnapshots } from '../../src/raft/storage/snapshot-file.ts';
 import { readSegment, type FoundBatch } from '../../src/raft/storage/log-reader.ts';

@@ -1,4 +1,4 @@
-import type { RawFile } from '../../src/files/unnamed-file.ts';
+import type { RawFile } from '../../src/disk/unnamed-file.ts';
 
 /** How the next read goes wrong. `stale` returns zeros, as if the write had been lost. */
 export type Misread = 'error' | 'flipped-bit' | 'stale' | 'misdirected';

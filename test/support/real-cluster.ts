@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { queryNode, checkReady } from '../../src/cli/query-node.ts';
-import { LocalCluster, type NodeExit, type NodeProcess } from '../../src/cli/local-cluster.ts';
+import { queryNode, checkReady } from '../../src/cli/api/query-node.ts';
+import { LocalCluster, type NodeExit, type NodeProcess } from '../../src/cli/local/local-cluster.ts';
 import type { ClientNode } from '../../src/client/client-types.ts';
 import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../src/config/cluster-config.ts';
 import { loadConfig } from '../../src/config/load-config.ts';
-import { SECRET_FILE_NAME, writeSecretFile } from '../../src/keys/secret-file.ts';
-import type { NodeStatus } from '../../src/transport/http/node-status.ts';
+import { SECRET_FILE_NAME, writeSecretFile } from '../../src/secrets/secret-file.ts';
+import type { NodeStatus } from '../../src/status/node-status.ts';
 import { LineClient } from './line-client.ts';
 import { ReservedPorts } from './reserved-ports.ts';
 import { until, within } from './until.ts';

@@ -1,5 +1,5 @@
 import { createServer, type Server } from 'node:net';
-import { findFreePorts } from '../../src/cli/preflight.ts';
+import { findFreePorts } from '../../src/cli/node/preflight.ts';
 
 /** Another address of this machine, where no node listens: whoever listens there has reserved the port. */
 const ASIDE = '127.0.0.2';

@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { operatorCredentials } from '../../src/cli/credentials.ts';
-import { sendAdminRequest } from '../../src/cli/admin-request.ts';
+import { operatorCredentials } from '../../src/cli/api/credentials.ts';
+import { sendAdminRequest } from '../../src/cli/api/admin-request.ts';
 import { formatAddress } from '../../src/config/address.ts';
 import { Browser as Phone, PushService } from '../support/push-service.ts';
 import { IS_DEEP } from '../support/random-runs.ts';

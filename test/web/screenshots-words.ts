@@ -1,6 +1,6 @@
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { formatAddress } from '../../src/config/address.ts';
-import { LANGUAGES } from '../../src/web/chat/words/say.ts';
+import { LANGUAGES } from '../../src/web/chat/i18n/say.ts';
 import type { RealCluster } from '../support/real-cluster.ts';
 
 type Shoot = (page: Page, name: string) => Promise<void>;

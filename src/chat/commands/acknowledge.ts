@@ -1,5 +1,5 @@
-import { changeNothing, command, type Decision, type CommandSource } from '../decide/command.ts';
-import { message } from '../declare/field.ts';
+import { changeNothing, command, type Decision, type CommandSource } from '../rules/command.ts';
+import { message } from '../schema/field.ts';
 import { messageId, type ClientKey, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 

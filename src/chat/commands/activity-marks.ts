@@ -1,6 +1,6 @@
-import { command, done } from '../decide/command.ts';
-import { flag, message } from '../declare/field.ts';
-import { fault, isFault, lineReader } from '../declare/line.ts';
+import { command, done } from '../rules/command.ts';
+import { flag, message } from '../schema/field.ts';
+import { fault, isFault, lineReader } from '../schema/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { findVisibleMessage } from './subject.ts';

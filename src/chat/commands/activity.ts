@@ -1,5 +1,5 @@
 import type { Pause } from '../../base/cold-store.ts';
-import { fault } from '../declare/line.ts';
+import { fault } from '../schema/line.ts';
 import type { ActivityQuery } from '../views/activity.ts';
 import { fieldsOf } from '../views/lines.ts';
 import {

@@ -1,7 +1,7 @@
-import { changeNothing, internalCommand } from '../decide/command.ts';
-import { isMentionAllName } from '../decide/logins.ts';
-import { text } from '../declare/field.ts';
-import { ORDERS, decideOrder, order } from '../orders/index.ts';
+import { changeNothing, internalCommand } from '../rules/command.ts';
+import { isMentionAllName } from '../rules/logins.ts';
+import { text } from '../schema/field.ts';
+import { ORDERS, decideOrder, order } from '../operator/index.ts';
 
 /** Returns the rule of an earlier version, which rejects orders of later versions as unreadable. */
 const ruleOfVersion =

@@ -1,8 +1,8 @@
-import { changeNothing, command, done, internalCommand, refuse } from '../decide/command.ts';
-import { refuseIfFull } from '../decide/limits.ts';
-import { revokeAppPassword, logIn, refuseIfAppPassword } from '../decide/logins.ts';
-import { digest, messageOrNone, text } from '../declare/field.ts';
-import { fault, firstField } from '../declare/line.ts';
+import { changeNothing, command, done, internalCommand, refuse } from '../rules/command.ts';
+import { refuseIfFull } from '../rules/limits.ts';
+import { revokeAppPassword, logIn, refuseIfAppPassword } from '../rules/logins.ts';
+import { digest, messageOrNone, text } from '../schema/field.ts';
+import { fault, firstField } from '../schema/line.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { accountWithId, appKey, MAX_APPS } from '../state/people.ts';
 import { normalText, profileFault } from '../text/visible-text.ts';

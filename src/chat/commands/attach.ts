@@ -1,6 +1,6 @@
-import { internalCommand } from '../decide/command.ts';
-import { logIn, loginProof } from '../decide/logins.ts';
-import { messageOrNone, text } from '../declare/field.ts';
+import { internalCommand } from '../rules/command.ts';
+import { logIn, loginProof } from '../rules/logins.ts';
+import { messageOrNone, text } from '../schema/field.ts';
 import { decideLogin } from './login.ts';
 
 /**

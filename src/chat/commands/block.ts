@@ -1,6 +1,6 @@
-import { command } from '../decide/command.ts';
-import { setBlock } from '../decide/messages.ts';
-import { text } from '../declare/field.ts';
+import { command } from '../rules/command.ts';
+import { setBlock } from '../rules/messages.ts';
+import { text } from '../schema/field.ts';
 
 /** Blocks a user's messages. */
 export const block = command('block', {

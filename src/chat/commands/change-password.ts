@@ -1,7 +1,7 @@
-import { changeNothing, command, done, refuse } from '../decide/command.ts';
-import { endLogins, checkProof, loginProof, refuseIfAppPassword } from '../decide/logins.ts';
-import { text } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
+import { changeNothing, command, done, refuse } from '../rules/command.ts';
+import { endLogins, checkProof, loginProof, refuseIfAppPassword } from '../rules/logins.ts';
+import { text } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
 
 /** Changes the account's own password. All its other logins end, as one of them may be an intruder. */
 export const changePassword = command('change-password', {

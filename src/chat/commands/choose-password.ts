@@ -1,6 +1,6 @@
-import { changeNothing, internalCommand, refuse } from '../decide/command.ts';
-import { checkProof, loginChanges, loginProof } from '../decide/logins.ts';
-import { text } from '../declare/field.ts';
+import { changeNothing, internalCommand, refuse } from '../rules/command.ts';
+import { checkProof, loginChanges, loginProof } from '../rules/logins.ts';
+import { text } from '../schema/field.ts';
 import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { accountWithId } from '../state/people.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';

@@ -1,5 +1,5 @@
-import { internalCommand } from '../decide/command.ts';
-import { whole } from '../declare/field.ts';
+import { internalCommand } from '../rules/command.ts';
+import { whole } from '../schema/field.ts';
 import { clockChange } from './send.ts';
 
 /** Records the offset between a node's wall clock and cluster time. The timestamps of lines are derived from these offsets. */

@@ -1,9 +1,9 @@
-import { changeNothing, command, mayUse, type Decision, type CommandSource } from '../decide/command.ts';
-import { unlessBanned } from '../decide/logins.ts';
+import { changeNothing, command, mayUse, type Decision, type CommandSource } from '../rules/command.ts';
+import { unlessBanned } from '../rules/logins.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { text } from '../declare/field.ts';
+import { text } from '../schema/field.ts';
 import { accountWithId, idOfName } from '../state/people.ts';
-import { StoredMail } from '../state/message-codec.ts';
+import { StoredMail } from '../state/messages/message-codec.ts';
 
 /** Reads the messages in an account's mailbox. */
 export const collect = command('collect', {

@@ -1,7 +1,7 @@
-import { command, done } from '../decide/command.ts';
-import { refuseIfAppPassword } from '../decide/logins.ts';
-import { digest } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
+import { command, done } from '../rules/command.ts';
+import { refuseIfAppPassword } from '../rules/logins.ts';
+import { digest } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
 
 /** Long enough for another device, or another page of the same browser, to log in. */
 const CODE_VALID_MS = 60_000;

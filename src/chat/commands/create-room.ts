@@ -1,10 +1,10 @@
-import { command, refuse, type Decision } from '../decide/command.ts';
-import { doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../decide/rooms.ts';
-import { enforceQuotas } from '../decide/limits.ts';
-import { text, word } from '../declare/field.ts';
-import { added } from '../declare/group.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
-import { fault, isFault, lineReader, type Fault } from '../declare/line.ts';
+import { command, refuse, type Decision } from '../rules/command.ts';
+import { doneInRoom, roomLine, addMember, refuseIfTooManyRooms } from '../rules/rooms.ts';
+import { enforceQuotas } from '../rules/limits.ts';
+import { text, word } from '../schema/field.ts';
+import { added } from '../schema/group.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import { fault, isFault, lineReader, type Fault } from '../schema/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { RoomEntry, HistoryVisibility } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';

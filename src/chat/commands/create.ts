@@ -1,7 +1,7 @@
-import { command, refuse, type Decision, type CommandSource } from '../decide/command.ts';
-import { createAccount, createPerson, refuseNameAll, type NewAccount } from '../decide/logins.ts';
-import { optional, text } from '../declare/field.ts';
-import { fault, firstField } from '../declare/line.ts';
+import { command, refuse, type Decision, type CommandSource } from '../rules/command.ts';
+import { createAccount, createPerson, refuseNameAll, type NewAccount } from '../rules/logins.ts';
+import { optional, text } from '../schema/field.ts';
+import { fault, firstField } from '../schema/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { nameFault } from '../text/visible-text.ts';
 

@@ -1,7 +1,7 @@
-import { leaveSomeRooms } from '../decide/departures.ts';
-import { changeNothing, command, mayUse, type Decision, type CommandSource } from '../decide/command.ts';
-import { refuseIfAppPassword, unlessBanned } from '../decide/logins.ts';
-import { text } from '../declare/field.ts';
+import { leaveSomeRooms } from '../rules/departures.ts';
+import { changeNothing, command, mayUse, type Decision, type CommandSource } from '../rules/command.ts';
+import { refuseIfAppPassword, unlessBanned } from '../rules/logins.ts';
+import { text } from '../schema/field.ts';
 import type { InFlightEntry } from '../state/containers/message-lists.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { accountWithId } from '../state/people.ts';

@@ -1,5 +1,5 @@
-import { changeNothing, internalCommand } from '../decide/command.ts';
-import { whole } from '../declare/field.ts';
+import { changeNothing, internalCommand } from '../rules/command.ts';
+import { whole } from '../schema/field.ts';
 
 /**
  * Records that the client's operating system has acknowledged the connection's messages up to the ordinal (sequence number) `upTo`. For a plain

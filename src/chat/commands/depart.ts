@@ -1,6 +1,6 @@
-import { internalCommand } from '../decide/command.ts';
-import { leaveSomeRooms } from '../decide/departures.ts';
-import { VERSION_WITH_DEPARTURES } from '../newest-rules.ts';
+import { internalCommand } from '../rules/command.ts';
+import { leaveSomeRooms } from '../rules/departures.ts';
+import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
 
 /** Continues removing a deleted account from its rooms, oldest account first. The leader submits this until no deleted account is in a room. */
 export const depart = internalCommand('depart', {

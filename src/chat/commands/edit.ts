@@ -1,6 +1,6 @@
-import { command, type Decision } from '../decide/command.ts';
-import { rewrite } from '../decide/messages.ts';
-import { message, text, type ValueOf } from '../declare/field.ts';
+import { command, type Decision } from '../rules/command.ts';
+import { rewrite } from '../rules/messages.ts';
+import { message, text, type ValueOf } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
 import type { Account } from '../state/records.ts';

@@ -1,5 +1,5 @@
-import { internalCommand } from '../decide/command.ts';
-import { text } from '../declare/field.ts';
+import { internalCommand } from '../rules/command.ts';
+import { text } from '../schema/field.ts';
 
 /** Removes a subscription that its push service has reported as expired. */
 export const endPush = internalCommand('end-push', {

@@ -1,7 +1,7 @@
-import { command, refuse } from '../decide/command.ts';
-import { logIn } from '../decide/logins.ts';
-import { digest, text } from '../declare/field.ts';
-import { fault, firstField } from '../declare/line.ts';
+import { command, refuse } from '../rules/command.ts';
+import { logIn } from '../rules/logins.ts';
+import { digest, text } from '../schema/field.ts';
+import { fault, firstField } from '../schema/line.ts';
 import { accountWithId } from '../state/people.ts';
 
 /** Logs in with a one-time login code, which is stored as the user's `pass`. `key` is the code's digest. Like every login, it invalidates the code. */

@@ -1,9 +1,9 @@
-import { command, done, refuse, type Decision } from '../decide/command.ts';
-import { rewrite } from '../decide/messages.ts';
-import { latestLineMs } from '../decide/rooms.ts';
-import { message } from '../declare/field.ts';
+import { command, done, refuse, type Decision } from '../rules/command.ts';
+import { rewrite } from '../rules/messages.ts';
+import { latestLineMs } from '../rules/rooms.ts';
+import { message } from '../schema/field.ts';
 import type { MessageId } from '../ids.ts';
-import { timeOfLine } from '../state/change-lines.ts';
+import { timeOfLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf } from '../state/conversation.ts';
 import { isPinned } from '../state/message-metadata.ts';

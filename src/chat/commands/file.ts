@@ -1,9 +1,9 @@
-import { changeNothing, command, done, refuse, type Decision } from '../decide/command.ts';
-import { latestLineMs, roomLine, roomToWriteIn } from '../decide/rooms.ts';
-import { enforceQuotas } from '../decide/limits.ts';
-import { message, name, textInPlace, type ValueOf } from '../declare/field.ts';
-import { fault, firstField, isFault, lineReader } from '../declare/line.ts';
-import { timeOfLine } from '../state/change-lines.ts';
+import { changeNothing, command, done, refuse, type Decision } from '../rules/command.ts';
+import { latestLineMs, roomLine, roomToWriteIn } from '../rules/rooms.ts';
+import { enforceQuotas } from '../rules/limits.ts';
+import { message, name, textInPlace, type ValueOf } from '../schema/field.ts';
+import { fault, firstField, isFault, lineReader } from '../schema/line.ts';
+import { timeOfLine } from '../state/changes/lines.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata, fileLimits, storedFile, type StoredFile } from '../state/message-metadata.ts';
 import { findAccount } from '../state/people.ts';

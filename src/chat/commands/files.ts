@@ -1,12 +1,12 @@
-import { changeNothing, command, refuse, type Decision } from '../decide/command.ts';
-import { list, message, name, textInPlace, type ValueOf } from '../declare/field.ts';
-import { group, oneOf } from '../declare/group.ts';
-import { fault, firstField } from '../declare/line.ts';
+import { changeNothing, command, refuse, type Decision } from '../rules/command.ts';
+import { list, message, name, textInPlace, type ValueOf } from '../schema/field.ts';
+import { group, oneOf } from '../schema/group.ts';
+import { fault, firstField } from '../schema/line.ts';
 import { messageId } from '../ids.ts';
-import type { Change } from '../state/change.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { MessageMetadata, storedFile } from '../state/message-metadata.ts';
-import { FLAG } from '../state/message-codec.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
 import type { Account } from '../state/records.ts';
 import { FILE_ID, fileRefusal, sendTo } from './file.ts';
 import { replyTo } from './reply.ts';

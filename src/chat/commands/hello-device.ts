@@ -1,5 +1,5 @@
-import { internalCommand } from '../decide/command.ts';
-import { client as clientField, whole } from '../declare/field.ts';
+import { internalCommand } from '../rules/command.ts';
+import { client as clientField, whole } from '../schema/field.ts';
 import { helloAs } from './hello.ts';
 
 /** The form `hello|clientId|n|device` of `hello`, which identifies the client as a device. */

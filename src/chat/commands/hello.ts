@@ -1,10 +1,10 @@
-import { changeNothing, command, refuse, type Decision, type CommandSource } from '../decide/command.ts';
-import { evictUnboundClients } from '../decide/logins.ts';
-import { refuseIfReserveFull } from '../decide/limits.ts';
-import { client as clientField, whole } from '../declare/field.ts';
-import { fault, type Fault } from '../declare/line.ts';
+import { changeNothing, command, refuse, type Decision, type CommandSource } from '../rules/command.ts';
+import { evictUnboundClients } from '../rules/logins.ts';
+import { refuseIfReserveFull } from '../rules/limits.ts';
+import { client as clientField, whole } from '../schema/field.ts';
+import { fault, type Fault } from '../schema/line.ts';
 import type { ClientKey } from '../ids.ts';
-import type { Change } from '../state/change.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { EXPIRED_FLOOR } from '../state/records.ts';
 

@@ -1,5 +1,5 @@
 import { counted, linesFor, question } from '../views/question.ts';
-import { fault } from '../declare/line.ts';
+import { fault } from '../schema/line.ts';
 import type { PageQuery } from '../views/conversation-types.ts';
 
 const DEFAULT_LINES = 20;

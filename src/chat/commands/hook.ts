@@ -1,7 +1,7 @@
-import { command, refuse } from '../decide/command.ts';
-import { makeHook, roomOfOperator } from '../decide/rooms.ts';
-import { digest, text } from '../declare/field.ts';
-import { fault, isFault, lineReader } from '../declare/line.ts';
+import { command, refuse } from '../rules/command.ts';
+import { makeHook, roomOfOperator } from '../rules/rooms.ts';
+import { digest, text } from '../schema/field.ts';
+import { fault, isFault, lineReader } from '../schema/line.ts';
 import { hookOf, isHookName } from '../state/settings-and-hooks.ts';
 import { refusalText } from '../text/refusals.ts';
 

@@ -3,9 +3,9 @@
  * without recorded progress. Rooms and accounts keep their `origin`, which is their source chat and ID there, so a later import finds them under any
  * name.
  */
-import { changeNothing, done, internalCommand, refuse, type Decision } from '../decide/command.ts';
-import { GROUPS_PER_ROOM, refuseIfNoSpaceForLine, withTrim } from '../decide/limits.ts';
-import { findRoom, roomLine } from '../decide/rooms.ts';
+import { changeNothing, done, internalCommand, refuse, type Decision } from '../rules/command.ts';
+import { GROUPS_PER_ROOM, refuseIfNoSpaceForLine, withTrim } from '../rules/limits.ts';
+import { findRoom, roomLine } from '../rules/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
 import {
   account,
@@ -18,12 +18,12 @@ import {
   whole,
   word,
   type ValueOf,
-} from '../declare/field.ts';
-import { added, group, oneOf } from '../declare/group.ts';
+} from '../schema/field.ts';
+import { added, group, oneOf } from '../schema/group.ts';
 import { accountIndex, messageId, type ConversationIndex } from '../ids.ts';
-import { VERSION_WITH_IMPORT_UPDATES } from '../newest-rules.ts';
-import { importedEnd, type ImportedEnd, type ImportedLine } from '../state/change-imported.ts';
-import type { Change } from '../state/change.ts';
+import { VERSION_WITH_IMPORT_UPDATES } from '../newest-version.ts';
+import { importedEnd, type ImportedEnd, type ImportedLine } from '../state/changes/imported.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { TOPIC_SETTERS, WRITERS, isBeingImported } from '../state/conversation.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';

@@ -1,9 +1,9 @@
-import { internalCommand } from '../decide/command.ts';
-import { displayNameFor } from '../decide/logins.ts';
-import { accountOrNone, list, text, whole } from '../declare/field.ts';
-import { group } from '../declare/group.ts';
+import { internalCommand } from '../rules/command.ts';
+import { displayNameFor } from '../rules/logins.ts';
+import { accountOrNone, list, text, whole } from '../schema/field.ts';
+import { group } from '../schema/group.ts';
 import { accountIndex } from '../ids.ts';
-import type { Change } from '../state/change.ts';
+import type { Change } from '../state/changes/change.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { Person, idOfName, isTaken, nameKey } from '../state/people.ts';
 import { LAST_MS } from '../text/search-terms.ts';

@@ -1,4 +1,4 @@
-import type { ClientRequest, Command, ProtocolCommand } from '../decide/command.ts';
+import type { ClientRequest, Command, ProtocolCommand } from '../rules/command.ts';
 import type { Question } from '../views/question.ts';
 import type { ConnectionNumber } from '../ids.ts';
 import { acknowledge } from './acknowledge.ts';

@@ -1,10 +1,10 @@
-import { command, done, refuse } from '../decide/command.ts';
-import { refuseIfFull } from '../decide/limits.ts';
-import { refuseIfAppPassword } from '../decide/logins.ts';
-import { digest } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
-import { createInvitation } from '../orders/invite.ts';
-import { DAY_MS } from '../orders/order.ts';
+import { command, done, refuse } from '../rules/command.ts';
+import { refuseIfFull } from '../rules/limits.ts';
+import { refuseIfAppPassword } from '../rules/logins.ts';
+import { digest } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
+import { createInvitation } from '../operator/invite.ts';
+import { DAY_MS } from '../operator/order.ts';
 import { MAX_INVITATIONS } from '../state/people.ts';
 import { invitationsPerUser } from '../state/settings-and-hooks.ts';
 

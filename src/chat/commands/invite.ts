@@ -1,9 +1,9 @@
-import { command, refuse } from '../decide/command.ts';
-import { doneInRoom, refuseHookBot, roomOfMember } from '../decide/rooms.ts';
-import { text } from '../declare/field.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
+import { command, refuse } from '../rules/command.ts';
+import { doneInRoom, refuseHookBot, roomOfMember } from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { isBlocked } from '../state/conversation.ts';
-import type { Change } from '../state/change.ts';
+import type { Change } from '../state/changes/change.ts';
 import { findAccount } from '../state/people.ts';
 
 /** Invites a user to a room. Any member may invite, even a user who was removed before. A banned user must be unbanned first. */

@@ -1,4 +1,4 @@
-import { command, refuse } from '../decide/command.ts';
+import { command, refuse } from '../rules/command.ts';
 import {
   doneInRoom,
   latestLineMs,
@@ -6,8 +6,8 @@ import {
   roomLine,
   addMember,
   refuseIfTooManyRooms,
-} from '../decide/rooms.ts';
-import { text } from '../declare/field.ts';
+} from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
 import { isBeingImported } from '../state/conversation.ts';
 
 /** Joins a room. A user who was removed from it (`barred`) needs an invitation, even if the room is open. */

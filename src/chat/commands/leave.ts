@@ -1,6 +1,6 @@
-import { command, done, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestLineMs, leaveChanges, findRoom, roomOfMember } from '../decide/rooms.ts';
-import { text } from '../declare/field.ts';
+import { command, done, type Decision } from '../rules/command.ts';
+import { doneInRoom, latestLineMs, leaveChanges, findRoom, roomOfMember } from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
 

@@ -1,6 +1,6 @@
-import { internalCommand, refuse } from '../decide/command.ts';
+import { internalCommand, refuse } from '../rules/command.ts';
 import { conversationLimits } from '../state/conversation.ts';
-import { optional, whole } from '../declare/field.ts';
+import { optional, whole } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { ChatLimits } from '../state/records.ts';
 

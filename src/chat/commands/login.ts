@@ -1,8 +1,8 @@
-import { changeNothing, command, type Decision, type CommandSource } from '../decide/command.ts';
-import { checkProof, logIn, loginProof, type LoginProof } from '../decide/logins.ts';
-import { text } from '../declare/field.ts';
-import { fault, firstField } from '../declare/line.ts';
-import { logInWithoutPerson } from '../decide/earlier.ts';
+import { changeNothing, command, type Decision, type CommandSource } from '../rules/command.ts';
+import { checkProof, logIn, loginProof, type LoginProof } from '../rules/logins.ts';
+import { text } from '../schema/field.ts';
+import { fault, firstField } from '../schema/line.ts';
+import { logInWithoutPerson } from '../rules/earlier.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { accountWithId } from '../state/people.ts';
 import type { Account } from '../state/records.ts';

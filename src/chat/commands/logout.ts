@@ -1,4 +1,4 @@
-import { internalCommand } from '../decide/command.ts';
+import { internalCommand } from '../rules/command.ts';
 
 /** Ends a connection. Messages in flight to it return to the mailbox. */
 export const logout = internalCommand('logout', {

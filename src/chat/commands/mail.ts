@@ -1,8 +1,8 @@
-import { changeNothing, command, done, internalCommand, refuse } from '../decide/command.ts';
-import { endLogins, loginChanges, recordAppPassword, refuseIfAppPassword } from '../decide/logins.ts';
-import { refuseHookBot } from '../decide/rooms.ts';
-import { account as accountField, messageOrNone, text, whole } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
+import { changeNothing, command, done, internalCommand, refuse } from '../rules/command.ts';
+import { endLogins, loginChanges, recordAppPassword, refuseIfAppPassword } from '../rules/logins.ts';
+import { refuseHookBot } from '../rules/rooms.ts';
+import { account as accountField, messageOrNone, text, whole } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
 import { mailKey } from '../state/people.ts';
 import { asciiAddress, isMailAddress, providerOf } from '../state/login-and-mail.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';

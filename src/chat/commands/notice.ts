@@ -1,6 +1,6 @@
-import { command } from '../decide/command.ts';
-import { addLineTo } from '../decide/messages.ts';
-import { text, textInPlace } from '../declare/field.ts';
+import { command } from '../rules/command.ts';
+import { addLineTo } from '../rules/messages.ts';
+import { text, textInPlace } from '../schema/field.ts';
 
 /**
  * Sends a text that bots must never answer. It goes to devices only, because plain connections show no line kind, so a bot there could not

@@ -1,6 +1,6 @@
-import { command, done, refuse } from '../decide/command.ts';
-import { flag, text, word } from '../declare/field.ts';
-import { fault, isFault, lineReader } from '../declare/line.ts';
+import { command, done, refuse } from '../rules/command.ts';
+import { flag, text, word } from '../schema/field.ts';
+import { fault, isFault, lineReader } from '../schema/line.ts';
 import { findConversation } from '../state/conversation-tables.ts';
 import { LEVELS, isStarred, levelOf } from '../state/conversation.ts';
 

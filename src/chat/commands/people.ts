@@ -1,6 +1,6 @@
 import { personLine } from '../views/lines.ts';
 import { counted, formatLazily, question } from '../views/question.ts';
-import { fault } from '../declare/line.ts';
+import { fault } from '../schema/line.ts';
 import { folded } from '../text/search-terms.ts';
 
 const WHOLE = /^[0-9]{1,15}$/;

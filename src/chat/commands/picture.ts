@@ -1,7 +1,7 @@
-import { command, done, refuse } from '../decide/command.ts';
-import { refuseIfFull } from '../decide/limits.ts';
-import { optional } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
+import { command, done, refuse } from '../rules/command.ts';
+import { refuseIfFull } from '../rules/limits.ts';
+import { optional } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
 import { fileLimits, storedFile } from '../state/message-metadata.ts';
 import { fileWithId } from '../state/personal.ts';
 import { FILE_ID } from './file.ts';

@@ -1,6 +1,6 @@
-import { command, done, refuse } from '../decide/command.ts';
-import { refuseIfFull } from '../decide/limits.ts';
-import { message } from '../declare/field.ts';
+import { command, done, refuse } from '../rules/command.ts';
+import { refuseIfFull } from '../rules/limits.ts';
+import { message } from '../schema/field.ts';
 import type { AccountIndex } from '../ids.ts';
 import { isOperatorOf, type Room } from '../state/conversation.ts';
 import { MAX_PINS, pinsOf } from '../state/message-metadata.ts';

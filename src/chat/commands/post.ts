@@ -1,8 +1,8 @@
-import { done, internalCommand, refuse, type Decision } from '../decide/command.ts';
-import { latestLineMs, roomLine } from '../decide/rooms.ts';
-import { refuseIfNoSpaceForLine, withTrim } from '../decide/limits.ts';
-import { digest, textInPlace } from '../declare/field.ts';
-import { timeOfLine } from '../state/change-lines.ts';
+import { done, internalCommand, refuse, type Decision } from '../rules/command.ts';
+import { latestLineMs, roomLine } from '../rules/rooms.ts';
+import { refuseIfNoSpaceForLine, withTrim } from '../rules/limits.ts';
+import { digest, textInPlace } from '../schema/field.ts';
+import { timeOfLine } from '../state/changes/lines.ts';
 import { busyAfterPost, MAX_BURST } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 

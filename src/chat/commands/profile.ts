@@ -1,7 +1,7 @@
-import { command, done, refuse } from '../decide/command.ts';
-import { text, word } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
+import { command, done, refuse } from '../rules/command.ts';
+import { text, word } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import { findAccount, type Profile } from '../state/people.ts';
 import { areQuietHours } from '../text/quiet-hours.ts';
 import { LAST_MS, isoTime, timeOf } from '../text/search-terms.ts';

@@ -1,8 +1,8 @@
-import { changeNothing, internalCommand } from '../decide/command.ts';
-import { account, conversation, flag, list, message } from '../declare/field.ts';
-import { group } from '../declare/group.ts';
+import { changeNothing, internalCommand } from '../rules/command.ts';
+import { account, conversation, flag, list, message } from '../schema/field.ts';
+import { group } from '../schema/group.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import type { MailboxEntry } from '../state/change-mail.ts';
+import type { MailboxEntry } from '../state/changes/mailbox.ts';
 import { otherSide, sideOf } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';
 import { clearingText } from '../text/room-events.ts';

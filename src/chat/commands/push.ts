@@ -1,9 +1,9 @@
-import { command, done, refuse } from '../decide/command.ts';
-import { refuseIfFull } from '../decide/limits.ts';
-import { refuseIfAppPassword } from '../decide/logins.ts';
-import { text } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
-import type { Change } from '../state/change.ts';
+import { command, done, refuse } from '../rules/command.ts';
+import { refuseIfFull } from '../rules/limits.ts';
+import { refuseIfAppPassword } from '../rules/logins.ts';
+import { text } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
+import type { Change } from '../state/changes/change.ts';
 import { MAX_SUBSCRIPTIONS, isPushOn } from '../state/settings-and-hooks.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 

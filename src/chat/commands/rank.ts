@@ -1,4 +1,4 @@
-import { command, done, refuse, type Decision } from '../decide/command.ts';
+import { command, done, refuse, type Decision } from '../rules/command.ts';
 import {
   doneInRoom,
   refuseUnprivileged,
@@ -8,10 +8,10 @@ import {
   removeMember,
   roomLine,
   roomOfMember,
-} from '../decide/rooms.ts';
-import { text, word } from '../declare/field.ts';
-import { fault, isFault, lineReader } from '../declare/line.ts';
-import type { Change } from '../state/change.ts';
+} from '../rules/rooms.ts';
+import { text, word } from '../schema/field.ts';
+import { fault, isFault, lineReader } from '../schema/line.ts';
+import type { Change } from '../state/changes/change.ts';
 import { roomEventText } from '../text/room-events.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isOperatorOf, memberOf, type Member, type Room } from '../state/conversation.ts';

@@ -1,6 +1,6 @@
-import { command, done, refuse } from '../decide/command.ts';
-import { refuseIfFull } from '../decide/limits.ts';
-import { message, text } from '../declare/field.ts';
+import { command, done, refuse } from '../rules/command.ts';
+import { refuseIfFull } from '../rules/limits.ts';
+import { message, text } from '../schema/field.ts';
 import { MessageMetadata } from '../state/message-metadata.ts';
 import { findReactableMessage } from './subject.ts';
 

@@ -1,7 +1,7 @@
 import type { MessageReactions } from '../views/conversation-types.ts';
 import { reactionFields, reactionLine } from '../views/lines.ts';
 import { counted, formatLazily, question } from '../views/question.ts';
-import { fault } from '../declare/line.ts';
+import { fault } from '../schema/line.ts';
 
 const WHOLE = /^[1-9][0-9]{0,15}$/;
 /** How many lines are scanned in one turn, and in total. */

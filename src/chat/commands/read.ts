@@ -1,7 +1,7 @@
-import { command, done, refuse } from '../decide/command.ts';
-import { flag, message, text } from '../declare/field.ts';
-import { addedWithDefault } from '../declare/group.ts';
-import { isFault, lineReader } from '../declare/line.ts';
+import { command, done, refuse } from '../rules/command.ts';
+import { flag, message, text } from '../schema/field.ts';
+import { addedWithDefault } from '../schema/group.ts';
+import { isFault, lineReader } from '../schema/line.ts';
 import { messageId, type MessageId } from '../ids.ts';
 import { memberOf, sideOf } from '../state/conversation.ts';
 import { findConversation, nameFor } from '../state/conversation-tables.ts';

@@ -1,8 +1,8 @@
-import { command, refuse, type Decision, type CommandSource } from '../decide/command.ts';
-import { createPerson, refuseNameAll, type NewAccount } from '../decide/logins.ts';
-import { digest, optional, text } from '../declare/field.ts';
-import { fault, firstField } from '../declare/line.ts';
-import type { Change } from '../state/change.ts';
+import { command, refuse, type Decision, type CommandSource } from '../rules/command.ts';
+import { createPerson, refuseNameAll, type NewAccount } from '../rules/logins.ts';
+import { digest, optional, text } from '../schema/field.ts';
+import { fault, firstField } from '../schema/line.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Invitation } from '../state/people.ts';
 import { nameFault } from '../text/visible-text.ts';

@@ -1,6 +1,6 @@
-import { command, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestLineMs, memberForOwner, memberToRemove, removeMember } from '../decide/rooms.ts';
-import { text } from '../declare/field.ts';
+import { command, type Decision } from '../rules/command.ts';
+import { doneInRoom, latestLineMs, memberForOwner, memberToRemove, removeMember } from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Room } from '../state/conversation.ts';
 import type { Account } from '../state/records.ts';

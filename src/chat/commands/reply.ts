@@ -1,13 +1,13 @@
-import { changeNothing, command, done, type Decision } from '../decide/command.ts';
-import { enforceQuotas } from '../decide/limits.ts';
-import { refusePosting } from '../decide/rooms.ts';
-import { message, textInPlace, type ValueOf } from '../declare/field.ts';
+import { changeNothing, command, done, type Decision } from '../rules/command.ts';
+import { enforceQuotas } from '../rules/limits.ts';
+import { refusePosting } from '../rules/rooms.ts';
+import { message, textInPlace, type ValueOf } from '../schema/field.ts';
 import type { MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import type { Account } from '../state/records.ts';
-import { timeOfLine } from '../state/change-lines.ts';
+import { timeOfLine } from '../state/changes/lines.ts';
 import { otherSide } from '../state/conversation.ts';
-import { FLAG } from '../state/message-codec.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
 import { sendDirect } from './send.ts';
 import { findVisibleMessage } from './subject.ts';
 

@@ -1,10 +1,10 @@
-import { changeNothing, internalCommand } from '../decide/command.ts';
-import { roomLine } from '../decide/rooms.ts';
-import { account, flag, list, text, word } from '../declare/field.ts';
-import { group } from '../declare/group.ts';
+import { changeNothing, internalCommand } from '../rules/command.ts';
+import { roomLine } from '../rules/rooms.ts';
+import { account, flag, list, text, word } from '../schema/field.ts';
+import { group } from '../schema/group.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
-import { VERSION_WITH_IMPORT_UPDATES } from '../newest-rules.ts';
-import type { Change } from '../state/change.ts';
+import { VERSION_WITH_IMPORT_UPDATES } from '../newest-version.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { inviterOf, isBeingImported, type Member, type Room } from '../state/conversation.ts';

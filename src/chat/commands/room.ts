@@ -1,10 +1,10 @@
-import { command, refuse, type Decision } from '../decide/command.ts';
-import { doneInRoom, latestLineMs, roomLine, roomOfOperator } from '../decide/rooms.ts';
+import { command, refuse, type Decision } from '../rules/command.ts';
+import { doneInRoom, latestLineMs, roomLine, roomOfOperator } from '../rules/rooms.ts';
 import { roomEventText } from '../text/room-events.ts';
-import { text, word } from '../declare/field.ts';
-import { fault, isFault, lineReader, type Fault } from '../declare/line.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
-import type { Change } from '../state/change.ts';
+import { text, word } from '../schema/field.ts';
+import { fault, isFault, lineReader, type Fault } from '../schema/line.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { TOPIC_SETTERS, WRITERS, type Room, type RoomSettings } from '../state/conversation.ts';
 import { nameKey } from '../state/people.ts';

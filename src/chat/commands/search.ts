@@ -1,6 +1,6 @@
 import { linesFor, question } from '../views/question.ts';
-import { fault } from '../declare/line.ts';
-import type { Shortlist } from '../state/cold-messages.ts';
+import { fault } from '../schema/line.ts';
+import type { Shortlist } from '../state/messages/cold-messages.ts';
 import { searchTerms } from '../text/search-terms.ts';
 import type { Line } from '../views/conversation-types.ts';
 

@@ -1,21 +1,14 @@
-import {
-  changeNothing,
-  command,
-  done,
-  refuse,
-  type Decision,
-  type CommandSource,
-} from '../decide/command.ts';
-import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from '../decide/rooms.ts';
-import { refuseIfNoSpaceForLine, enforceQuotas } from '../decide/limits.ts';
+import { changeNothing, command, done, refuse, type Decision, type CommandSource } from '../rules/command.ts';
+import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn } from '../rules/rooms.ts';
+import { refuseIfNoSpaceForLine, enforceQuotas } from '../rules/limits.ts';
 import type { TextInPlace } from '../bytes/byte-writer.ts';
-import { name, textInPlace, whole } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
-import { sendByVersion1 } from '../decide/earlier.ts';
+import { name, textInPlace, whole } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
+import { sendByVersion1 } from '../rules/earlier.ts';
 import type { MessageId } from '../ids.ts';
 import { isBlocked } from '../state/conversation.ts';
-import { timeOfLine } from '../state/change-lines.ts';
-import type { Change } from '../state/change.ts';
+import { timeOfLine } from '../state/changes/lines.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { onlineConnection } from '../state/presence.ts';
 import { findAccount } from '../state/people.ts';

@@ -1,5 +1,5 @@
-import { internalCommand } from '../decide/command.ts';
-import { text } from '../declare/field.ts';
+import { internalCommand } from '../rules/command.ts';
+import { text } from '../schema/field.ts';
 import { PUSH_KEY } from '../state/settings-and-hooks.ts';
 
 /** Stores the key with which all nodes sign requests to push services. An existing key is never replaced, because browsers' subscriptions are tied to it. */

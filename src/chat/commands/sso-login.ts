@@ -1,4 +1,4 @@
-import { command, type Decision, internalCommand, type CommandSource, refuse } from '../decide/command.ts';
+import { command, type Decision, internalCommand, type CommandSource, refuse } from '../rules/command.ts';
 import {
   createPerson,
   displayNameFor,
@@ -8,16 +8,16 @@ import {
   logOut,
   recordAppPassword,
   refuseIfAppPassword,
-} from '../decide/logins.ts';
-import { digest, text } from '../declare/field.ts';
-import { fault, firstField } from '../declare/line.ts';
+} from '../rules/logins.ts';
+import { digest, text } from '../schema/field.ts';
+import { fault, firstField } from '../schema/line.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
 import { isTaken, mailKey, type Person } from '../state/people.ts';
 import type { Account } from '../state/records.ts';
 import { NO_PASSWORD } from '../state/settings-and-hooks.ts';
-import type { Change } from '../state/change.ts';
+import type { Change } from '../state/changes/change.ts';
 
 /** A user's identity, as the node received it from the single sign-on provider. */
 interface VerifiedIdentity {

@@ -1,8 +1,8 @@
-import { refuse, type Decision } from '../decide/command.ts';
+import { refuse, type Decision } from '../rules/command.ts';
 import type { MessageId } from '../ids.ts';
 import { isBlocked, otherSide, type Conversation } from '../state/conversation.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import type { LineHead } from '../state/message-codec.ts';
+import type { LineHead } from '../state/messages/message-codec.ts';
 import type { Account } from '../state/records.ts';
 import { isText, sees, seesText, viewerIn } from '../views/who-sees.ts';
 

@@ -1,4 +1,4 @@
-import { command, refuse, type Decision } from '../decide/command.ts';
+import { command, refuse, type Decision } from '../rules/command.ts';
 import {
   doneInRoom,
   latestLineMs,
@@ -6,12 +6,12 @@ import {
   roomLine,
   addMember,
   refuseIfTooManyRooms,
-} from '../decide/rooms.ts';
-import { checkGroupQuota } from '../decide/limits.ts';
-import { list, text } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
+} from '../rules/rooms.ts';
+import { checkGroupQuota } from '../rules/limits.ts';
+import { list, text } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
 import { accountIndex, type AccountIndex } from '../ids.ts';
-import type { Change } from '../state/change.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { isBlocked, memberOf, type Room } from '../state/conversation.ts';
 import { findAccount } from '../state/people.ts';

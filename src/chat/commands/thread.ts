@@ -1,4 +1,4 @@
-import { fault } from '../declare/line.ts';
+import { fault } from '../schema/line.ts';
 import { messageId } from '../ids.ts';
 import type { ThreadQuery } from '../views/history-views.ts';
 import { counted, linesFor, question } from '../views/question.ts';

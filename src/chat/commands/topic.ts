@@ -1,7 +1,7 @@
 /*
  * To add a command, copy this file. The log, the rules, the parser and `help` all derive from the declaration.
  * 1. Take the next free `code`, which a test title in `test/chat/commands/declarations.test.ts` names. Set `terminal` to null: the slash commands are frozen.
- * 2. Set `since` to `NEWEST` + 1 (`chat/newest-rules.ts`), so that it stays off until that version is released. Tests use `nextChat()`; to try it on
+ * 2. Set `since` to `NEWEST` + 1 (`chat/newest-version.ts`), so that it stays off until that version is released. Tests use `nextChat()`; to try it on
  *    a new cluster, raise `NEWEST`. Additions to a released command go in its `newer`, and a replaced rule moves to `decide/earlier.ts`.
  * 3. List it in `index.ts`, in the order of `help`. Its `help` is a line, or `{ besides }` if another command's line covers it.
  * 4. Announce it in the conversation with `addLineTo` or `roomLine`. Every client shows a line of the kind `room` as text; only what clients must
@@ -10,10 +10,10 @@
  * 6. Test its rule in `test/chat`, and add values to `test/chat/all-commands.ts`. If it affects delivery, access or logins, add it to `test/simulation/oracle`.
  * 7. At its release, add it to docs/protocol.md and its bytes to `test/chat/commands/released-bytes.test.ts`.
  */
-import { command, refuse } from '../decide/command.ts';
-import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../decide/rooms.ts';
-import { text } from '../declare/field.ts';
-import { fault, isFault, lineReader } from '../declare/line.ts';
+import { command, refuse } from '../rules/command.ts';
+import { doneInRoom, latestLineMs, roomLine, roomOfMember, refusePosting } from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
+import { fault, isFault, lineReader } from '../schema/line.ts';
 import { isOperatorOf } from '../state/conversation.ts';
 import { refusalText } from '../text/refusals.ts';
 

@@ -1,6 +1,6 @@
-import { command } from '../decide/command.ts';
-import { doneInRoom, latestLineMs, memberForOwner, roomLine } from '../decide/rooms.ts';
-import { text } from '../declare/field.ts';
+import { command } from '../rules/command.ts';
+import { doneInRoom, latestLineMs, memberForOwner, roomLine } from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
 
 /** Transfers a room from its owner to another member. */
 export const transferOwnership = command('hand-on', {

@@ -1,5 +1,5 @@
-import { internalCommand } from '../decide/command.ts';
-import { withTrim } from '../decide/limits.ts';
+import { internalCommand } from '../rules/command.ts';
+import { withTrim } from '../rules/limits.ts';
 
 /** Deletes history that exceeds the age or size limits. */
 export const trim = internalCommand('trim', {

@@ -1,8 +1,8 @@
-import { changeNothing, internalCommand } from '../decide/command.ts';
-import { list, text } from '../declare/field.ts';
+import { changeNothing, internalCommand } from '../rules/command.ts';
+import { list, text } from '../schema/field.ts';
 import type { ConversationIndex } from '../ids.ts';
-import { importedEnd } from '../state/change-imported.ts';
-import type { Change } from '../state/change.ts';
+import { importedEnd } from '../state/changes/imported.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { wallTimeNow } from '../state/conversation-tables.ts';
 

@@ -1,7 +1,7 @@
-import { command } from '../decide/command.ts';
-import { roomOfOperator, deleteHook } from '../decide/rooms.ts';
-import { text } from '../declare/field.ts';
-import { isFault, lineReader } from '../declare/line.ts';
+import { command } from '../rules/command.ts';
+import { roomOfOperator, deleteHook } from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
+import { isFault, lineReader } from '../schema/line.ts';
 import { hookOf } from '../state/settings-and-hooks.ts';
 
 const readHook = lineReader('unhook|#room|name');

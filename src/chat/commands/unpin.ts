@@ -1,5 +1,5 @@
-import { command, done, refuse } from '../decide/command.ts';
-import { message } from '../declare/field.ts';
+import { command, done, refuse } from '../rules/command.ts';
+import { message } from '../schema/field.ts';
 import { isPinned } from '../state/message-metadata.ts';
 import { mayPin } from './pin.ts';
 import { findReactableMessage } from './subject.ts';

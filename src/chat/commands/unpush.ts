@@ -1,6 +1,6 @@
-import { command, done } from '../decide/command.ts';
-import { text } from '../declare/field.ts';
-import { fault } from '../declare/line.ts';
+import { command, done } from '../rules/command.ts';
+import { text } from '../schema/field.ts';
+import { fault } from '../schema/line.ts';
 
 /** Removes a browser's push subscription. */
 export const unpush = command('unpush', {

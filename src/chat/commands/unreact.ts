@@ -1,5 +1,5 @@
-import { command, done } from '../decide/command.ts';
-import { message, text } from '../declare/field.ts';
+import { command, done } from '../rules/command.ts';
+import { message, text } from '../schema/field.ts';
 import { findVisibleMessage } from './subject.ts';
 
 /** Removes the caller's reaction from a message's metadata (its `margin`). Does nothing if there is none. */

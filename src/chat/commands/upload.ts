@@ -1,5 +1,5 @@
 import { question } from '../views/question.ts';
-import { fault } from '../declare/line.ts';
+import { fault } from '../schema/line.ts';
 
 const BYTES = /^(?:0|[1-9][0-9]{0,14})$/;
 

@@ -1,8 +1,8 @@
-import { command, done } from '../decide/command.ts';
-import { findRoom, roomLine, addMember } from '../decide/rooms.ts';
-import { checkRoomQuota } from '../decide/limits.ts';
+import { command, done } from '../rules/command.ts';
+import { findRoom, roomLine, addMember } from '../rules/rooms.ts';
+import { checkRoomQuota } from '../rules/limits.ts';
 import { conversationIndex } from '../ids.ts';
-import type { Change } from '../state/change.ts';
+import type { Change } from '../state/changes/change.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { nameKey } from '../state/people.ts';
 import type { Account } from '../state/records.ts';

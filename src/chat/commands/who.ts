@@ -1,5 +1,5 @@
 import { namesAnswer, question } from '../views/question.ts';
-import { fault } from '../declare/line.ts';
+import { fault } from '../schema/line.ts';
 
 /** Lists the users who are online. `watch` turns presence updates on or off instead. */
 export const who = question<'who', { readonly watch: 'on' | 'off' | null }>('who', {

@@ -4,7 +4,7 @@ import { Account, Client, Connection, limits } from '../state/records.ts';
 import { PeopleScalars } from '../state/people.ts';
 import type { MessageId } from '../ids.ts';
 import type { FrozenState } from '../state/chat-state.ts';
-import type { FrozenMessages } from '../state/message-store.ts';
+import type { FrozenMessages } from '../state/messages/message-store.ts';
 import { chatResult } from '../state/result.ts';
 import {
   FIRST_WITH_APPS,
@@ -19,8 +19,8 @@ import {
   WITH_METADATA,
   WITH_PEOPLE,
 } from './snapshot-format.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
-import { signed } from '../declare/field.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import { signed } from '../schema/field.ts';
 import { Pair, Room, block, place } from '../state/conversation.ts';
 import { ConversationScalars, Hour, type FrozenConversations } from '../state/conversation-tables.ts';
 

@@ -1,4 +1,4 @@
-import { message } from '../declare/field.ts';
+import { message } from '../schema/field.ts';
 import type { ByteReader } from '../bytes/byte-reader.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {

@@ -1,5 +1,5 @@
 import type { ByteReader } from '../bytes/byte-reader.ts';
-import { signed } from '../declare/field.ts';
+import { signed } from '../schema/field.ts';
 import {
   Pair,
   Room,
@@ -12,16 +12,16 @@ import {
   type Conversation,
 } from '../state/conversation.ts';
 import { RestoredMetadata } from '../state/message-metadata.ts';
-import { setBlocks } from '../state/change-conversations.ts';
+import { setBlocks } from '../state/changes/conversations.ts';
 import { ConversationScalars, Hour, clockFact } from '../state/conversation-tables.ts';
 import { deviceFact, type Account, type Client } from '../state/records.ts';
 import { accountIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { checkMessage, type CheckedLine } from '../state/message-codec.ts';
+import { checkMessage, type CheckedLine } from '../state/messages/message-codec.ts';
 import { SnapshotError } from './snapshot-format.ts';
-import { countAsUnread } from '../state/change-lines.ts';
-import { avalanche } from '../declare/state-hash.ts';
+import { countAsUnread } from '../state/changes/lines.ts';
+import { avalanche } from '../schema/state-hash.ts';
 import { nameKey } from '../state/people.ts';
 
 /** Restores conversations, and the lists of their lines, from a snapshot. Most methods read one kind of item (`snapshot-format.ts`). */

@@ -1,5 +1,5 @@
 import { ByteReader, UnreadableBytesError } from '../bytes/byte-reader.ts';
-import { UnknownRulesError } from '../rules.ts';
+import { UnknownRulesError } from '../versions.ts';
 import { nodeId, type StateRestore } from '../../base/ordered-log.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { FORMAT, ITEM, ItemSplitter, SnapshotError, WITH_FLAGS } from './snapshot-format.ts';

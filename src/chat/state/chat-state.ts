@@ -51,10 +51,10 @@ import { ActivityMarks, Picture } from './personal.ts';
 import { MAX_EXEMPT_FACTOR } from './retention.ts';
 import { Hook, Setting, Subscription } from './settings-and-hooks.ts';
 import { Level, blockFact, conversationFact, levelKey, relationFact } from './conversation.ts';
-import { MessageStore, type FrozenMessages } from './message-store.ts';
-import { StateHash } from '../declare/state-hash.ts';
+import { MessageStore, type FrozenMessages } from './messages/message-store.ts';
+import { StateHash } from '../schema/state-hash.ts';
 import type { ColdStore } from '../../base/cold-store.ts';
-import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-rules.ts';
+import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-version.ts';
 import { asBytes } from '../bytes/byte-writer.ts';
 
 /** The limits before the cluster is created, which allow nothing. */

@@ -1,6 +1,6 @@
-import { message, messageOrNone, node, signed, whole, type ValueOf } from '../declare/field.ts';
-import { addedWithDefault } from '../declare/group.ts';
-import { factOf, notInHash, record } from '../declare/record.ts';
+import { message, messageOrNone, node, signed, whole, type ValueOf } from '../schema/field.ts';
+import { addedWithDefault } from '../schema/group.ts';
+import { factOf, notInHash, record } from '../schema/record.ts';
 import {
   conversationIndex,
   type AccountIndex,

@@ -13,12 +13,12 @@ import {
   word,
   type Field,
   type ValueOf,
-} from '../declare/field.ts';
-import { added, group, addedWithDefault, oneOf } from '../declare/group.ts';
-import { derived, factOf, initially, record, type MutableRecord } from '../declare/record.ts';
+} from '../schema/field.ts';
+import { added, group, addedWithDefault, oneOf } from '../schema/group.ts';
+import { derived, factOf, initially, record, type MutableRecord } from '../schema/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { version } from './records.ts';
-import type { Fact } from '../declare/state-hash.ts';
+import type { Fact } from '../schema/state-hash.ts';
 import type { ChatState } from './chat-state.ts';
 
 /** A direct conversation or a room. */

@@ -1,5 +1,5 @@
 import type { ChatState } from './chat-state.ts';
-import type { Change } from './change.ts';
+import type { Change } from './changes/change.ts';
 import type { Person } from './people.ts';
 import type { WithSettings } from './settings-and-hooks.ts';
 

@@ -11,12 +11,12 @@ import {
   whole,
   type Field,
   type ValueOf,
-} from '../declare/field.ts';
-import { group } from '../declare/group.ts';
-import { initially, record } from '../declare/record.ts';
+} from '../schema/field.ts';
+import { group } from '../schema/group.ts';
+import { initially, record } from '../schema/record.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
-import { decodeLineHead } from './message-codec.ts';
+import { decodeLineHead } from './messages/message-codec.ts';
 import type { ChatState } from './chat-state.ts';
 import { IdList } from './containers/message-lists.ts';
 

@@ -10,9 +10,9 @@ import {
   word,
   type Field,
   type ValueOf,
-} from '../declare/field.ts';
-import { FIRST_ADDED_CODE, group, addedWithDefault } from '../declare/group.ts';
-import { initially, record } from '../declare/record.ts';
+} from '../schema/field.ts';
+import { FIRST_ADDED_CODE, group, addedWithDefault } from '../schema/group.ts';
+import { initially, record } from '../schema/record.ts';
 import type { AccountIndex, ConversationIndex } from '../ids.ts';
 import type { StoredTables } from './containers/stored-tables.ts';
 import { grown } from '../../base/memory.ts';

@@ -1,5 +1,5 @@
-import { account, list, message, messageOrNone, withMemoryCost, type ValueOf } from '../declare/field.ts';
-import { initially, record } from '../declare/record.ts';
+import { account, list, message, messageOrNone, withMemoryCost, type ValueOf } from '../schema/field.ts';
+import { initially, record } from '../schema/record.ts';
 import type { AccountIndex, MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';
 import { storedFile, type StoredFile } from './message-metadata.ts';

@@ -25,8 +25,8 @@ import {
   wordOrNone,
   type Field,
   type ValueOf,
-} from '../declare/field.ts';
-import { group, addedWithDefault, oneOf } from '../declare/group.ts';
+} from '../schema/field.ts';
+import { group, addedWithDefault, oneOf } from '../schema/group.ts';
 import {
   derived,
   claimCode,
@@ -36,7 +36,7 @@ import {
   record,
   notInItem,
   type MutableRecord,
-} from '../declare/record.ts';
+} from '../schema/record.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import {
   accountIndex,
@@ -48,7 +48,7 @@ import {
 import { IdList, InFlightQueue, type InFlightEntry } from './containers/message-lists.ts';
 import { RecordTable } from './containers/copy-on-write.ts';
 import { chatResult, type ChatResult } from './result.ts';
-import { FactDigest, type Fact } from '../declare/state-hash.ts';
+import { FactDigest, type Fact } from '../schema/state-hash.ts';
 import type { BytesInPlace } from '../bytes/byte-writer.ts';
 
 /* Records refer to each other by key, never by reference, because a record may be copied when it is changed. */

@@ -1,7 +1,7 @@
 import { wordAt, type ByteReader } from '../bytes/byte-reader.ts';
-import { message, messageOrNone, text, whole, word, type Field, type ValueOf } from '../declare/field.ts';
-import { oneOf } from '../declare/group.ts';
-import { derived } from '../declare/record.ts';
+import { message, messageOrNone, text, whole, word, type Field, type ValueOf } from '../schema/field.ts';
+import { oneOf } from '../schema/group.ts';
+import { derived } from '../schema/record.ts';
 import type { MessageId } from '../ids.ts';
 import { REFUSALS, type Refusal } from '../text/refusals.ts';
 

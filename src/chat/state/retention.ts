@@ -1,5 +1,5 @@
 import { Hour } from './conversation-tables.ts';
-import { dropLine, trimToLineLimit } from './change-lines.ts';
+import { dropLine, trimToLineLimit } from './changes/lines.ts';
 import { dropPin, hasTooManyFiles, isPinned, evictFiles } from './message-metadata.ts';
 import { conversationIndex, messageId, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from './chat-state.ts';

@@ -1,5 +1,5 @@
-import { account, accountOrNone, conversation, digest, text, whole, type ValueOf } from '../declare/field.ts';
-import { initially, record } from '../declare/record.ts';
+import { account, accountOrNone, conversation, digest, text, whole, type ValueOf } from '../schema/field.ts';
+import { initially, record } from '../schema/record.ts';
 import type { ChatState } from './chat-state.ts';
 
 /** A cluster-wide setting, by its name. Absent: the default. */

@@ -2,7 +2,7 @@ import type { Pause } from '../../base/cold-store.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { Column, PairIndex, type MemoryMeter } from '../state/containers/columns.ts';
-import type { LineHead, MayRead } from '../state/message-codec.ts';
+import type { LineHead, MayRead } from '../state/messages/message-codec.ts';
 import { nameKey } from '../state/people.ts';
 import { namesIn } from '../text/links.ts';
 import { isText } from './who-sees.ts';

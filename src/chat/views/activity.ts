@@ -1,8 +1,8 @@
 import type { Pause } from '../../base/cold-store.ts';
 import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../ids.ts';
-import { VERSION_WITH_COMMENTS } from '../newest-rules.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import { FLAG } from '../state/message-codec.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
 import { activityMarksOf } from '../state/personal.ts';
 import { HERE, mentionMatcher } from '../text/links.ts';
 import { loadWithParents, scanCost, type ActivityIndex } from './activity-index.ts';

@@ -1,4 +1,4 @@
-import type { ClientRequest } from '../decide/command.ts';
+import type { ClientRequest } from '../rules/command.ts';
 import type { ChatResult, Message } from '../state/result.ts';
 import type { ConversationViews } from './conversation-views.ts';
 import type { AccountIndex, ClientKey, ConnectionNumber, MessageId, NodeId } from '../ids.ts';

@@ -6,7 +6,7 @@ import type {
   RoomWriters,
   TopicSetters,
 } from '../state/conversation.ts';
-import type { LineKind } from '../state/message-codec.ts';
+import type { LineKind } from '../state/messages/message-codec.ts';
 
 /** One item of a conversation's history, a message or an event, as one account sees it. */
 export interface Line {

@@ -41,7 +41,7 @@ import {
 } from './history-views.ts';
 import { queryFor, searchStep, shortlistFor, type SearchQuery, type SearchStep } from './search-views.ts';
 import type { Pause } from '../../base/cold-store.ts';
-import type { Shortlist } from '../state/cold-messages.ts';
+import type { Shortlist } from '../state/messages/cold-messages.ts';
 import {
   hooksIn,
   memberByName,

@@ -9,8 +9,8 @@ import {
   VERSION_WITH_HISTORY_ON_DISK,
   VERSION_WITH_IMPORTS,
   VERSION_WITH_IMPORT_UPDATES,
-} from '../newest-rules.ts';
-import { importedEnd } from '../state/change-imported.ts';
+} from '../newest-version.ts';
+import { importedEnd } from '../state/changes/imported.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import {
   inviterOf,
@@ -22,7 +22,7 @@ import {
   type Room,
 } from '../state/conversation.ts';
 import { UPLOAD_KEY, fileLimits, isPinned, type MessageMetadata } from '../state/message-metadata.ts';
-import type { StoredLine } from '../state/message-codec.ts';
+import type { StoredLine } from '../state/messages/message-codec.ts';
 import { roomEventIn, type RoomEvent } from '../text/room-events.ts';
 import { isText } from './who-sees.ts';
 

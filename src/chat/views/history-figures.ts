@@ -1,5 +1,5 @@
 import { conversationIndex } from '../ids.ts';
-import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-rules.ts';
+import { VERSION_WITH_HISTORY_ON_DISK } from '../newest-version.ts';
 import type { ChatState } from '../state/chat-state.ts';
 import { HISTORY_SHARE, MAX_EXEMPT_FACTOR, NEARLY_FULL } from '../state/retention.ts';
 

@@ -1,4 +1,4 @@
-import { firstLineSince } from '../state/change-imported.ts';
+import { firstLineSince } from '../state/changes/imported.ts';
 import { isStarred, levelOf, marksIn, type Marks, type Pair } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
 import type { Refusal } from '../state/result.ts';
@@ -12,7 +12,7 @@ import { ActivityIndexer } from './activity-index.ts';
 import { UnreadTexts, type Unread } from './unread-texts.ts';
 import type { IdList } from '../state/containers/message-lists.ts';
 import { unreceivedBy } from '../state/presence.ts';
-import type { LineHead } from '../state/message-codec.ts';
+import type { LineHead } from '../state/messages/message-codec.ts';
 
 /** A node's local caches for views. They are not replicated, and no command's result depends on them. */
 export class ViewCaches {

@@ -6,7 +6,7 @@ import type {
   MessageReactions,
   RoomSummary,
 } from './conversation-types.ts';
-import { FLAG } from '../state/message-codec.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
 import type { AppPassword } from '../state/people.ts';
 import type { PrivateProfile, PersonCard } from './people-views.ts';
 import { safeLine, encodeDeviceText } from '../text/visible-text.ts';

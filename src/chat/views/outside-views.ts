@@ -21,7 +21,7 @@ import {
 import { nameFor } from '../state/conversation-tables.ts';
 import { plainText } from '../text/markup.ts';
 import { endOfQuietHours } from '../text/quiet-hours.ts';
-import { FLAG } from '../state/message-codec.ts';
+import { FLAG } from '../state/messages/message-codec.ts';
 import { HERE, mentionMatcher, withoutHere } from '../text/links.ts';
 import type { Line } from './conversation-types.ts';
 import { findAccount } from '../state/people.ts';

@@ -1,6 +1,6 @@
-import { VERSION_WITH_SHARED_SETTINGS } from '../newest-rules.ts';
+import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
 import type { Pause } from '../../base/cold-store.ts';
-import { logOut } from '../decide/logins.ts';
+import { logOut } from '../rules/logins.ts';
 import {
   accountIndex,
   conversationIndex,

@@ -1,6 +1,6 @@
 import type { Pause } from '../../base/cold-store.ts';
-import type { Help, Terminal } from '../decide/command.ts';
-import { lineReader, type LineReader } from '../declare/line.ts';
+import type { Help, Terminal } from '../rules/command.ts';
+import { lineReader, type LineReader } from '../schema/line.ts';
 import type { AccountIndex } from '../ids.ts';
 import type { Refusal } from '../state/result.ts';
 import type { ConversationViews } from './conversation-views.ts';

@@ -1,9 +1,9 @@
 import type { Pause } from '../../base/cold-store.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
-import { firstLineSince } from '../state/change-imported.ts';
+import { firstLineSince } from '../state/changes/imported.ts';
 import type { ChatState } from '../state/chat-state.ts';
-import type { Shortlist } from '../state/cold-messages.ts';
-import { decodeLineHead, decodeText } from '../state/message-codec.ts';
+import type { Shortlist } from '../state/messages/cold-messages.ts';
+import { decodeLineHead, decodeText } from '../state/messages/message-codec.ts';
 import { findAccount } from '../state/people.ts';
 import type { Refusal } from '../state/result.ts';
 import { fileIn } from '../text/file-address.ts';

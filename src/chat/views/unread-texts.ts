@@ -1,6 +1,6 @@
 import type { Pause } from '../../base/cold-store.ts';
 import type { Block, Marks } from '../state/conversation.ts';
-import type { LineHead } from '../state/message-codec.ts';
+import type { LineHead } from '../state/messages/message-codec.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import { isText, wasVisibleTo, seesLine, seesText, type Viewer } from './who-sees.ts';
 import type { Line } from './conversation-types.ts';

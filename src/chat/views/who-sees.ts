@@ -9,7 +9,7 @@ import {
   type Conversation,
 } from '../state/conversation.ts';
 import { nameFor } from '../state/conversation-tables.ts';
-import { isText, type LineHead, type MayRead } from '../state/message-codec.ts';
+import { isText, type LineHead, type MayRead } from '../state/messages/message-codec.ts';
 import type { Line } from './conversation-types.ts';
 import type { AccountIndex, ConversationIndex, MessageId } from '../ids.ts';
 import type { ChatState } from '../state/chat-state.ts';

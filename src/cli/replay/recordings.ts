@@ -1,9 +1,9 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { RECORDING_FORMAT, type Recording } from '../../raft/driver/flight-recorder.ts';
-import { queryCluster, type ClusterOptions } from '../query-cluster.ts';
-import { operatorCredentials } from '../credentials.ts';
-import { requestHttp, reasonOf, type NodeAnswer } from '../query-node.ts';
+import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
+import { operatorCredentials } from '../api/credentials.ts';
+import { requestHttp, reasonOf, type NodeAnswer } from '../api/query-node.ts';
 import { CliError } from '../output.ts';
 
 const TIMEOUT_MS = 10_000;

@@ -5,9 +5,9 @@ import {
   type HelpPage,
   type TerminalAction,
   type TerminalForm,
-} from '../../chat/decide/command.ts';
-import { commandWordOf } from '../../chat/declare/line.ts';
-import { NEWEST } from '../../chat/newest-rules.ts';
+} from '../../chat/rules/command.ts';
+import { commandWordOf } from '../../chat/schema/line.ts';
+import { NEWEST } from '../../chat/newest-version.ts';
 import { namesInList } from '../../chat/text/read-replies.ts';
 import { escapeText } from '../../chat/text/visible-text.ts';
 import type { ClientReply } from '../client-types.ts';

@@ -1,5 +1,5 @@
 import { formOf, type KnownForm } from './slash-commands.ts';
-import type { TerminalForm } from '../../chat/decide/command.ts';
+import type { TerminalForm } from '../../chat/rules/command.ts';
 import { newSecretCode } from '../saved-state.ts';
 
 /*

@@ -1,4 +1,4 @@
-import { DiskError } from '../../files/disk.ts';
+import { DiskError } from '../../disk/disk.ts';
 import { isStored, type Entry } from '../core/entry.ts';
 import { NO_INDEX, logIndex, type LogIndex } from '../core/ids.ts';
 import type { Raft } from '../core/raft.ts';

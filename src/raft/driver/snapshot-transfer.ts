@@ -12,7 +12,7 @@ import type {
 import type { Observer } from './node-status.ts';
 import { isSameFile, type SnapshotChunk, type SnapshotProgress } from './frames.ts';
 import type { SnapshotSettings } from './snapshots.ts';
-import type { DiskErrorCode } from '../../files/disk.ts';
+import type { DiskErrorCode } from '../../disk/disk.ts';
 
 interface Transfer {
   readonly sender: SnapshotSender;

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { syncFolder } from '../../files/durable-files.ts';
-import { lockFolder } from '../../files/folder-lock.ts';
-import { NodeDisk } from '../../files/node-disk.ts';
+import { syncFolder } from '../../disk/durable-files.ts';
+import { lockFolder } from '../../disk/folder-lock.ts';
+import { NodeDisk } from '../../disk/node-disk.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import { sealEntry } from '../codec/entries-and-messages.ts';
 import { logIndex, term } from '../core/ids.ts';

@@ -21,10 +21,10 @@ import {
   writeIdentity,
   type AsideFiles,
 } from '../storage/folder-identity.ts';
-import { DiskError, type DiskReader } from '../../files/disk.ts';
-import { lockFolder } from '../../files/folder-lock.ts';
-import { GuardedDisk, type FolderState } from '../../files/guarded-disk.ts';
-import { NodeDisk } from '../../files/node-disk.ts';
+import { DiskError, type DiskReader } from '../../disk/disk.ts';
+import { lockFolder } from '../../disk/folder-lock.ts';
+import { GuardedDisk, type FolderState } from '../../disk/guarded-disk.ts';
+import { NodeDisk } from '../../disk/node-disk.ts';
 import { dropCoveredLog, openFolder, type FolderOptions, type OpenedFolder } from '../storage/open-folder.ts';
 import type { LogStoreAlarm, StoredSnapshot } from '../storage/stores.ts';
 import type { NodeId, StateMachine } from '../../base/ordered-log.ts';
@@ -37,7 +37,7 @@ import {
   type LoadedSnapshot,
 } from '../driver/snapshot-state.ts';
 import { PieceReader } from '../storage/snapshot-file.ts';
-import { syncFolder } from '../../files/durable-files.ts';
+import { syncFolder } from '../../disk/durable-files.ts';
 import { sealEntry } from '../codec/entries-and-messages.ts';
 import { logIndex } from '../core/ids.ts';
 import { startLog } from '../storage/log-writer.ts';

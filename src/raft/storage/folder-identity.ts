@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { DiskError, IDENTITY_FILE, type Disk, type DiskReader } from '../../files/disk.ts';
+import { DiskError, IDENTITY_FILE, type Disk, type DiskReader } from '../../disk/disk.ts';
 import { IdentityError, LogFormatError, UNKNOWN_OWNER_ADVICE } from './stores.ts';
 import { FOLDER_IDENTITY_BYTES, RECORDS_START, endOfData, sequenceOf } from './segments.ts';
 import { majorityOf } from '../core/quorum.ts';

@@ -18,7 +18,7 @@ import {
 import { CodecError, getU64, viewOf } from '../codec/bytes.ts';
 import { decodeEntry } from '../codec/entries-and-messages.ts';
 import { RECORDS_START, readHeader } from './segments.ts';
-import { shortageOf, type Disk, type DiskError, type DiskReader } from '../../files/disk.ts';
+import { shortageOf, type Disk, type DiskError, type DiskReader } from '../../disk/disk.ts';
 
 /** The position before entry 1. */
 export const BEGINNING: LogPosition = { index: NO_INDEX, term: NO_TERM };

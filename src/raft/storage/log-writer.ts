@@ -8,7 +8,7 @@ import {
   type DiskDone,
   type FilePart,
   type Lack,
-} from '../../files/disk.ts';
+} from '../../disk/disk.ts';
 import type { DiskLogStore, LogBatch, LogOptions, RecoveredLog } from './stores.ts';
 import {
   OlderSegments,

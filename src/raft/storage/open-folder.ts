@@ -6,7 +6,7 @@ import {
   removeAtStart,
   type Disk,
   type DiskReader,
-} from '../../files/disk.ts';
+} from '../../disk/disk.ts';
 import {
   IdentityError,
   LogSuspectError,

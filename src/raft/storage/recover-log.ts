@@ -8,7 +8,7 @@ import {
   type LogPlace,
   type RecoveredLog,
 } from './stores.ts';
-import type { DiskReader } from '../../files/disk.ts';
+import type { DiskReader } from '../../disk/disk.ts';
 import {
   FORMAT_VERSION,
   OlderSegments,

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { getU64, putU64, viewOf } from '../codec/bytes.ts';
 import { logIndex, term, type LogIndex, type Term } from '../core/ids.ts';
 import type { LogRecord } from './records.ts';
-import { shortageOf, type Disk, type DiskError, type Lack } from '../../files/disk.ts';
+import { shortageOf, type Disk, type DiskError, type Lack } from '../../disk/disk.ts';
 
 /*
  * A segment is one preallocated file. Its first 4096 bytes are the header block. Parts of it that are written at

@@ -10,7 +10,7 @@ import {
   type SnapshotReader,
   type StoredSnapshot,
 } from './stores.ts';
-import { DiskError, type Disk, type DiskReadDone, type DiskReader } from '../../files/disk.ts';
+import { DiskError, type Disk, type DiskReadDone, type DiskReader } from '../../disk/disk.ts';
 
 /*
  * A snapshot is one file, identical on the node that took it and on those that received it. Little-endian. Magic, version, checksum and head

@@ -6,7 +6,7 @@ import {
   type DiskDone,
   type DiskError,
   type Lack,
-} from '../../files/disk.ts';
+} from '../../disk/disk.ts';
 import type {
   LogStoreAlarm,
   SnapshotFile,

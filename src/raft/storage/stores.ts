@@ -2,7 +2,7 @@ import type { Entry } from '../core/entry.ts';
 import type { HardState } from '../core/effect.ts';
 import type { LogIndex } from '../core/ids.ts';
 import type { LogPosition, SnapshotMeta } from '../core/snapshot-meta.ts';
-import type { Disk, DiskDone, DiskError, Lack } from '../../files/disk.ts';
+import type { Disk, DiskDone, DiskError, Lack } from '../../disk/disk.ts';
 import type { EntriesRead, EntryId } from './log-reader.ts';
 import type { Mark } from './segments.ts';
 

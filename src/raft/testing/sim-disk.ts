@@ -5,7 +5,7 @@ import {
   type DiskErrorCode,
   type DiskReadDone,
   type FilePart,
-} from '../../files/disk.ts';
+} from '../../disk/disk.ts';
 import { SimFile, type KeepSector } from './sim-file.ts';
 
 export type { KeepSector } from './sim-file.ts';

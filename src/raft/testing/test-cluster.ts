@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { DiskError } from '../../files/disk.ts';
+import { DiskError } from '../../disk/disk.ts';
 import { seededRandom, type Random } from '../core/random.ts';
 import { classifyNodeName } from '../driver/node-name.ts';
 import type { ReplicaMachine, ReplicaOptions } from '../library/replica-options.ts';

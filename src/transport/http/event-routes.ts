@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { WebSocket } from 'ws';
 import { ClientAddresses } from './http-gate.ts';
-import { admits } from './admin-guard.ts';
+import { admits } from './admin/admin-guard.ts';
 import type { SocketHandler } from './web-sockets.ts';
 import { isOwnMachine, rateLimitKey } from '../pipe/rate-limits.ts';
 import { FairSlots } from './http-limits.ts';

@@ -12,11 +12,11 @@ import {
   isFileId,
   type FileFolderFault,
   type UploadFault,
-} from '../../file-store/upload.ts';
-import { SENT_WITHIN_MS } from '../../file-store/file-keeper.ts';
-import type { FileStore } from '../../file-store/file-store.ts';
+} from '../../uploads/upload.ts';
+import { SENT_WITHIN_MS } from '../../uploads/file-keeper.ts';
+import type { FileStore } from '../../uploads/file-store.ts';
 import { ownsBody } from './http-limits.ts';
-import { admits } from './admin-guard.ts';
+import { admits } from './admin/admin-guard.ts';
 
 /** What the file routes need from the node. */
 export interface FileRouteSource {

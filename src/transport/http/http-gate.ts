@@ -4,9 +4,9 @@ import proxyAddr from '@fastify/proxy-addr';
 import { formatAddress } from '../../config/address.ts';
 import type { ClusterConfig } from '../../config/cluster-config.ts';
 import { publicUrlIn } from '../../config/shared-settings.ts';
-import type { MemberStatus } from './node-status.ts';
+import type { MemberStatus } from '../../status/node-status.ts';
 import { Networks } from '../../config/limits-schema.ts';
-import { isLoopback, isThroughProxy } from './admin-guard.ts';
+import { isLoopback, isThroughProxy } from './admin/admin-guard.ts';
 
 /** Decides which browser requests a node accepts. It checks `Host` against DNS rebinding, and `Origin` against pages of other sites. */
 export class HttpGate {

@@ -5,7 +5,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import fastify from 'fastify';
 import { formatAddress, isWildcardHost, type Address } from '../../config/address.ts';
-import type { FindOperator } from '../../keys/cluster-keys.ts';
+import type { FindOperator } from '../../secrets/cluster-keys.ts';
 import { ListenError } from '../listen-error.ts';
 import {
   AdminGuard,
@@ -17,18 +17,18 @@ import {
   watchRoutes,
   type OperatorRules,
   type Route,
-} from './admin-guard.ts';
-import { addAdminRoutes } from './admin-routes.ts';
-import type { AdminSource } from './admin-answers.ts';
+} from './admin/admin-guard.ts';
+import { addAdminRoutes } from './admin/admin-routes.ts';
+import type { AdminSource } from './admin/admin-answers.ts';
 import { FairSlots, boundBodies, limitHandlerTime } from './http-limits.ts';
 import { EventSockets, addEventsRoute, type EventStream } from './event-routes.ts';
 import { TRANSFER_STARTED, TRANSFER_ENDED, addFileRoutes, type FileRouteSource } from './file-routes.ts';
 import { addHookRoute, isHookRequest, type HookSource } from './webhooks.ts';
-import type { SingleSignOn } from '../logins/single-sign-on.ts';
+import type { SingleSignOn } from '../sso/single-sign-on.ts';
 import { addLoginRoutes, addMailRoutes, type MailSource } from './login-routes.ts';
 import { ClientAddresses, HttpGate, type ProxyRules, type SiteNode } from './http-gate.ts';
-import type { StatusSource } from './node-status.ts';
-import { addRestartRoutes } from './restart-routes.ts';
+import type { StatusSource } from '../../status/node-status.ts';
+import { addRestartRoutes } from './admin/restart-routes.ts';
 import type { IrcServer } from '../irc/irc-server.ts';
 import type { PipeServer } from '../pipe/pipe-server.ts';
 import { ircSocketHandler, openWebSockets, pipeSocketHandler, type SocketHandler } from './web-sockets.ts';

@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import type { SignInRedirect, SingleSignOn } from '../logins/single-sign-on.ts';
-import { MAIL_WORDS, languageFor, type MailLanguage, type MailWords } from '../logins/mail-words.ts';
-import { ProviderError } from '../logins/provider.ts';
+import type { SignInRedirect, SingleSignOn } from '../sso/single-sign-on.ts';
+import { MAIL_WORDS, languageFor, type MailLanguage, type MailWords } from '../mail/mail-words.ts';
+import { ProviderError } from '../sso/provider.ts';
 import { rateLimitKey } from '../pipe/rate-limits.ts';
-import { admits } from './admin-guard.ts';
+import { admits } from './admin/admin-guard.ts';
 import type { ClientAddresses } from './http-gate.ts';
 import { KeyedRateLimiter } from './http-limits.ts';
 import type { OutsideCommand, TaskDone } from '../pipe/submissions.ts';
-import { withCallbackTimeout } from './admin-answers.ts';
+import { withCallbackTimeout } from './admin/admin-answers.ts';
 
 const COOKIE = 'conclave-login';
 /** The format of `for=HASH`, which is the hash of a code that the chat page generates for one sign-in. */

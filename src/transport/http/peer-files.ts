@@ -19,10 +19,10 @@ import {
   type FilePeers,
   type FileSource,
   type Upload,
-} from '../../file-store/upload.ts';
-import type { FileStore } from '../../file-store/file-store.ts';
+} from '../../uploads/upload.ts';
+import type { FileStore } from '../../uploads/file-store.ts';
 import { parseAddress } from '../../config/address.ts';
-import { connectPsk, type Credentials } from '../../keys/cluster-keys.ts';
+import { connectPsk, type Credentials } from '../../secrets/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 
 /** Carries the cluster ID, which the receiver checks. Web pages cannot send this header, because it requires a CORS preflight. */

@@ -1,7 +1,7 @@
 /* Extracts the text to post from the body of a webhook request. */
 
 import { normalizeAllMentions } from '../../chat/text/all-mentions.ts';
-import { asText, webhookText } from './slack-text.ts';
+import { asText, webhookText } from '../../chat/text/slack-text.ts';
 import { isCredential, isObject, mayPost, withoutTerminalCodes } from './webhook-fields.ts';
 import { hexDigit, isUser, type Body, type Form } from './webhook-forms.ts';
 

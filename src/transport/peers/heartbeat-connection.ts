@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { connectPsk, type Credentials } from '../../keys/cluster-keys.ts';
+import { connectPsk, type Credentials } from '../../secrets/cluster-keys.ts';
 import { encodeFrames, encodeOpening, type HeartbeatOpening } from './protocol.ts';
 
 /** The main connection counts as backlogged once this much is queued on it: 20 ms at 100 Mbit/s. */

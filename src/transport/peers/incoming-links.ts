@@ -16,7 +16,7 @@ import {
   checkGreeting,
   type HeartbeatOpening,
 } from './protocol.ts';
-import { PLAIN, acceptPsk, keyIn, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
+import { PLAIN, acceptPsk, keyIn, credentialName, type Credentials } from '../../secrets/cluster-keys.ts';
 
 /** The limit for connections that are not identified yet. Above it the oldest is closed, because a real node identifies itself quickly. */
 const MAX_UNGREETED = 64;

@@ -7,7 +7,7 @@ import {
   peerKey,
   credentialsFor,
   type Credentials,
-} from '../../keys/cluster-keys.ts';
+} from '../../secrets/cluster-keys.ts';
 import { nodeId } from '../../base/ordered-log.ts';
 import type { PeerNetworkListener } from '../../raft/driver/peers.ts';
 import { ReplicaOptionsError, type ReplicaNetwork } from '../../raft/library/replica-options.ts';

@@ -1,7 +1,7 @@
 import { connect, type LookupFunction, type Socket } from 'node:net';
 import { lookup } from 'node:dns/promises';
 import { parseAddress } from '../../config/address.ts';
-import { PLAIN, connectPsk, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
+import { PLAIN, connectPsk, credentialName, type Credentials } from '../../secrets/cluster-keys.ts';
 import type { NodeId } from '../../base/ordered-log.ts';
 import type { Greeting } from '../../raft/driver/peers.ts';
 import {

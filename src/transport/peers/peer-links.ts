@@ -9,7 +9,7 @@ import type {
   VersionRange,
 } from '../../raft/driver/peers.ts';
 import { IncomingLinks } from './incoming-links.ts';
-import { PLAIN, credentialName, type Credentials } from '../../keys/cluster-keys.ts';
+import { PLAIN, credentialName, type Credentials } from '../../secrets/cluster-keys.ts';
 import type { PeerTimeouts } from './protocol.ts';
 import { OutgoingConnection, DialOrder, type ConnectionEnd, type DialTarget } from './outgoing-connection.ts';
 

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { connectionNumber } from '../../chat/ids.ts';
-import { formatReply, nothingDone } from '../../chat/pipe/replies.ts';
+import { formatReply, nothingDone } from '../../chat/protocol/replies.ts';
 import { Networks } from '../../config/limits-schema.ts';
 import { Connection, type ConnectionRules } from './connection.ts';
 import type { PipeListener, PipeOptions, SocketId } from './pipe-context.ts';

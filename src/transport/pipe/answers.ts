@@ -12,9 +12,9 @@ import {
   busyReply,
   type Pieces,
   type Reply,
-} from '../../chat/pipe/replies.ts';
-import { compilePattern, type NamePattern } from '../../chat/pipe/names-and-passwords.ts';
-import type { ConversationQuestion } from '../../chat/pipe/requests.ts';
+} from '../../chat/protocol/replies.ts';
+import { compilePattern, type NamePattern } from '../../chat/protocol/names-and-passwords.ts';
+import type { ConversationQuestion } from '../../chat/protocol/requests.ts';
 import { refused } from '../../chat/state/result.ts';
 import { LIST_ALL_PREFIX, LIST_MATCHED_PREFIX } from '../../chat/text/read-replies.ts';
 import type { FrozenNames } from '../../chat/views/chat-views.ts';

@@ -1,10 +1,10 @@
 import { createHash, createHmac } from 'node:crypto';
 import type { CommandBody } from '../../chat/commands/index.ts';
-import type { LoginProof } from '../../chat/decide/logins.ts';
+import type { LoginProof } from '../../chat/rules/logins.ts';
 import { clientKey, type AccountIndex, type ClientKey, type MessageId } from '../../chat/ids.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
-import { replyTo, type ShortResult } from '../../chat/pipe/replies.ts';
-import type { ParsedLine, Request } from '../../chat/pipe/requests.ts';
+import { replyTo, type ShortResult } from '../../chat/protocol/replies.ts';
+import type { ParsedLine, Request } from '../../chat/protocol/requests.ts';
 import type { Connection, PendingRequest, Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 

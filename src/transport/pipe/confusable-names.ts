@@ -1,4 +1,4 @@
-import { skeleton } from '../../chat/pipe/names-and-passwords.ts';
+import { skeleton } from '../../chat/protocol/names-and-passwords.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 
 /** How many names are indexed in one turn. That takes one or two milliseconds. */

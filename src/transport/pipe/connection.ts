@@ -1,8 +1,8 @@
 import { Deque } from '../../base/deque.ts';
 import type { ConnectionNumber, MessageId } from '../../chat/ids.ts';
-import { LineFramer, type FramerOptions } from '../../chat/pipe/line-framer.ts';
-import type { Pieces, Reply } from '../../chat/pipe/replies.ts';
-import type { ParsedLine, Request } from '../../chat/pipe/requests.ts';
+import { LineFramer, type FramerOptions } from '../../chat/protocol/line-framer.ts';
+import type { Pieces, Reply } from '../../chat/protocol/replies.ts';
+import type { ParsedLine, Request } from '../../chat/protocol/requests.ts';
 import type { LoggedOutBecause } from '../../chat/state/records.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { ReadId, SubmissionId } from '../../base/ordered-log.ts';

@@ -1,6 +1,6 @@
 import type { Pause, PendingReads } from '../../base/cold-store.ts';
 import type { AccountIndex } from '../../chat/ids.ts';
-import { gapNotice, historyNotice, statusNotices } from '../../chat/pipe/replies.ts';
+import { gapNotice, historyNotice, statusNotices } from '../../chat/protocol/replies.ts';
 import type { ConnectionView } from '../../chat/views/chat-views.ts';
 import type { Line } from '../../chat/views/conversation-types.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';

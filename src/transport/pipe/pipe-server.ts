@@ -4,7 +4,7 @@ import { formatAddress } from '../../config/address.ts';
 import { ListenError } from '../listen-error.ts';
 import { slotsFor } from './admission.ts';
 import { Arrivals } from './arrivals.ts';
-import { PasswordHasher } from './password-hasher.ts';
+import { PasswordHasher } from './passwords/password-hasher.ts';
 import {
   socketId,
   type PasswordJobId,
@@ -13,7 +13,7 @@ import {
   type SocketId,
 } from './pipe-context.ts';
 import type { PipeService } from './pipe-service.ts';
-import type { ScryptPool } from './scrypt-pool.ts';
+import type { ScryptPool } from './passwords/scrypt-pool.ts';
 import { closeDeadConnections } from './tcp-table.ts';
 
 const TICK_EVERY_MS = 10;

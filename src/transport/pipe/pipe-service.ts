@@ -1,5 +1,5 @@
 import type { ConnectionNumber, MessageId } from '../../chat/ids.ts';
-import { GREETING, SHUTDOWN_NOTICE, leaderNotice } from '../../chat/pipe/replies.ts';
+import { GREETING, SHUTDOWN_NOTICE, leaderNotice } from '../../chat/protocol/replies.ts';
 import type { ChatResult } from '../../chat/state/result.ts';
 import type { Incarnation, LogListener, NodeId, ReadId, SubmissionId } from '../../base/ordered-log.ts';
 import { ConnectionLimits } from './admission.ts';
@@ -7,7 +7,7 @@ import { Answers, LinearizableReads } from './answers.ts';
 import type { Connection } from './connection.ts';
 import { Deliveries } from './deliveries.ts';
 import { Writes } from './outbox.ts';
-import { PasswordRequests } from './passwords.ts';
+import { PasswordRequests } from './passwords/passwords.ts';
 import type { PasswordAnswer, PasswordJobId, PipeContext, PipeListener, SocketId } from './pipe-context.ts';
 import { ChangeNotices, Pushes } from './pushes.ts';
 import { Problems, Reports, type Problem } from './rate-limits.ts';

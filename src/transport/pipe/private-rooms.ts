@@ -1,6 +1,6 @@
 import { messageId } from '../../chat/ids.ts';
-import type { ShortResult } from '../../chat/pipe/replies.ts';
-import type { Request } from '../../chat/pipe/requests.ts';
+import type { ShortResult } from '../../chat/protocol/replies.ts';
+import type { Request } from '../../chat/protocol/requests.ts';
 import { refused, type Refusal } from '../../chat/state/result.ts';
 import type { Connection } from './connection.ts';
 import type { PipeContext } from './pipe-context.ts';

@@ -1,5 +1,5 @@
 import type { TypedCommand } from '../../chat/commands/index.ts';
-import { invalidReply } from '../../chat/pipe/replies.ts';
+import { invalidReply } from '../../chat/protocol/replies.ts';
 import type { PendingRequest, Steps } from './connection.ts';
 import type { PipeService } from './pipe-service.ts';
 

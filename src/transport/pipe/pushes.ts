@@ -17,8 +17,8 @@ import {
   reactionsNotice,
   statusNotices,
   type Reply,
-} from '../../chat/pipe/replies.ts';
-import type { Request } from '../../chat/pipe/requests.ts';
+} from '../../chat/protocol/replies.ts';
+import type { Request } from '../../chat/protocol/requests.ts';
 import type { ChangeSet } from '../../chat/state/presence.ts';
 import type { ConnectionView, InFlight } from '../../chat/views/chat-views.ts';
 import type { ConversationViews } from '../../chat/views/conversation-views.ts';

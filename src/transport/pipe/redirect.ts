@@ -1,4 +1,4 @@
-import { nodesNotice } from '../../chat/pipe/replies.ts';
+import { nodesNotice } from '../../chat/protocol/replies.ts';
 import type { NodeId, OrderedLog } from '../../base/ordered-log.ts';
 import type { PipeClock, PipeListener } from './pipe-context.ts';
 import { CATCHING_UP, NO_MEMBER } from './failure-reasons.ts';

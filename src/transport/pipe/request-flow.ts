@@ -1,6 +1,6 @@
-import { formatAsNotice, formatReply } from '../../chat/pipe/replies.ts';
-import type { FramedLine } from '../../chat/pipe/line-framer.ts';
-import { parseLine, unreadableLine, type ParsedLine } from '../../chat/pipe/requests.ts';
+import { formatAsNotice, formatReply } from '../../chat/protocol/replies.ts';
+import type { FramedLine } from '../../chat/protocol/line-framer.ts';
+import { parseLine, unreadableLine, type ParsedLine } from '../../chat/protocol/requests.ts';
 import { parseInternalLine } from './client-identity.ts';
 import { PendingRequest, type Connection } from './connection.ts';
 import type { PipeClock } from './pipe-context.ts';

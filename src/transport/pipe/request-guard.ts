@@ -4,9 +4,9 @@ import {
   invalidReply,
   oneLine,
   type Reply,
-} from '../../chat/pipe/replies.ts';
-import type { Request } from '../../chat/pipe/requests.ts';
-import { endsInServ, isService, skeleton, looksOfficial } from '../../chat/pipe/names-and-passwords.ts';
+} from '../../chat/protocol/replies.ts';
+import type { Request } from '../../chat/protocol/requests.ts';
+import { endsInServ, isService, skeleton, looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
 import { refused } from '../../chat/state/result.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection } from './connection.ts';

@@ -1,10 +1,10 @@
 import { helloDevice } from '../../chat/commands/hello-device.ts';
 import { HELLO_USAGE } from '../../chat/commands/hello.ts';
 import { COMMANDS, QUESTIONS, type TypedCommand } from '../../chat/commands/index.ts';
-import type { CommandExtension } from '../../chat/decide/command.ts';
-import { commandWordOf } from '../../chat/declare/line.ts';
-import { invalidReply, type Reply } from '../../chat/pipe/replies.ts';
-import { commandNumber, helpFor, noCommand, type Request } from '../../chat/pipe/requests.ts';
+import type { CommandExtension } from '../../chat/rules/command.ts';
+import { commandWordOf } from '../../chat/schema/line.ts';
+import { invalidReply, type Reply } from '../../chat/protocol/replies.ts';
+import { commandNumber, helpFor, noCommand, type Request } from '../../chat/protocol/requests.ts';
 import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import type { ChatViews } from '../../chat/views/chat-views.ts';
 import type { Connection, PendingRequest } from './connection.ts';

@@ -1,5 +1,5 @@
 import type { CommandBody } from '../../chat/commands/index.ts';
-import type { ClientRequest } from '../../chat/decide/command.ts';
+import type { ClientRequest } from '../../chat/rules/command.ts';
 import {
   GOODBYE,
   collectedLines,
@@ -11,8 +11,8 @@ import {
   textOf,
   busyReply,
   type Reply,
-} from '../../chat/pipe/replies.ts';
-import { commandNumber, type Request } from '../../chat/pipe/requests.ts';
+} from '../../chat/protocol/replies.ts';
+import { commandNumber, type Request } from '../../chat/protocol/requests.ts';
 import type { ChatResult, Message } from '../../chat/state/result.ts';
 import { decodeDeviceText } from '../../chat/text/visible-text.ts';
 import {
@@ -27,7 +27,7 @@ import {
 import { subscribe } from './push-subscription.ts';
 import { wait, type Connection, type PendingRequest, type Role, type Steps } from './connection.ts';
 import { withFileUrl, sendFile } from './files.ts';
-import { mail, ssoLogin } from './passwords.ts';
+import { mail, ssoLogin } from './passwords/passwords.ts';
 import type { PipeService } from './pipe-service.ts';
 import { downgraded, isSupported, validate, rulesVersionOf, withPlainText } from './request-rules.ts';
 import {

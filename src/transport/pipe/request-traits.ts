@@ -1,6 +1,6 @@
 import { COMMANDS, type TypedCommand } from '../../chat/commands/index.ts';
-import type { ProtocolCommand } from '../../chat/decide/command.ts';
-import type { Request } from '../../chat/pipe/requests.ts';
+import type { ProtocolCommand } from '../../chat/rules/command.ts';
+import type { Request } from '../../chat/protocol/requests.ts';
 import type { Connection, PendingRequest } from './connection.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { commandView } from '../../chat/command-codec.ts';
 import type { ChatCommand, CommandBody } from '../../chat/commands/index.ts';
 import { connectionNumber, type ConnectionNumber } from '../../chat/ids.ts';
-import type { Order } from '../../chat/orders/index.ts';
+import type { Order } from '../../chat/operator/index.ts';
 import type { ConversationLimits } from '../../chat/state/conversation.ts';
 import type { FileLimits } from '../../chat/state/message-metadata.ts';
 import type { ChatResult } from '../../chat/state/result.ts';

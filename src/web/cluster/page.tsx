@@ -1,8 +1,8 @@
 /*
- * The cluster page. Pure functions in `model` compute what it shows from each node's `GET /events` (`transport/http/stream-message.ts`).
- * `node/cluster-events.ts` produces that stream. It reports elections immediately and everything else in periodic samples, but only while it has a
+ * The cluster page. Pure functions in `model` compute what it shows from each node's `GET /events` (`status/cluster-events.ts`).
+ * `node/monitoring/event-stream.ts` produces that stream. It reports elections immediately and everything else in periodic samples, but only while it has a
  * reader.
- * `conclave up` serves a variant of this page (`cli/buttons-server.ts`), which merges all streams and has buttons that stop and restart nodes.
+ * `conclave up` serves a variant of this page (`cli/local/buttons-server.ts`), which merges all streams and has buttons that stop and restart nodes.
  */
 import { render, type JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';

@@ -7,7 +7,7 @@ import {
   type PageMessage,
 } from './model/cluster-view.ts';
 import { summarizeHealth, stageAfter, type GuideStage, type Verdict } from './model/verdict.ts';
-import type { Sample } from '../../transport/http/stream-message.ts';
+import type { Sample } from '../../status/cluster-events.ts';
 
 /** The state for one render of the page. */
 export interface PageState {

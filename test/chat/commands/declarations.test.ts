@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { COMMANDS, LOGGED, PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
-import { formsOf } from '../../../src/chat/decide/command.ts';
-import { commandWordOf } from '../../../src/chat/declare/line.ts';
-import { NEWEST } from '../../../src/chat/newest-rules.ts';
-import { helpFor as pipeHelpFor, parseLine } from '../../../src/chat/pipe/requests.ts';
-import { LINE_KINDS } from '../../../src/chat/state/message-codec.ts';
+import { formsOf } from '../../../src/chat/rules/command.ts';
+import { commandWordOf } from '../../../src/chat/schema/line.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
+import { helpFor as pipeHelpFor, parseLine } from '../../../src/chat/protocol/requests.ts';
+import { LINE_KINDS } from '../../../src/chat/state/messages/message-codec.ts';
 import { REFUSALS } from '../../../src/chat/state/result.ts';
 import type { LineKind } from '../../../src/client/server-line.ts';
 import { SLASH_WORDS, helpFor } from '../../../src/client/terminal/slash-commands.ts';

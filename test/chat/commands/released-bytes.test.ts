@@ -10,7 +10,7 @@ import {
   conversationIndex,
   messageId,
 } from '../../../src/chat/ids.ts';
-import { NEWEST } from '../../../src/chat/newest-rules.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { NO_MAIL, REFUSALS, chatResult, type ChatResult } from '../../../src/chat/state/result.ts';
 import { plainly } from '../../support/plain-command.ts';
 

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import { decodeLineHead, type LineHead } from '../../../src/chat/state/message-codec.ts';
+import { decodeLineHead, type LineHead } from '../../../src/chat/state/messages/message-codec.ts';
 import { placesOf } from '../places.ts';
 
 /** Fails unless the conversations of this state are ones that can be. `pinned`: messages that stay for that reason. */

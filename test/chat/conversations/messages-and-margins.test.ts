@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE } from '../../../src/chat/rules.ts';
+import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { send, type Chat, type Seat } from '../harness.ts';

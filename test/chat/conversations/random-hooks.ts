@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/orders/index.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
 import { n1, n2 } from '../harness.ts';
 import type { RawStep } from '../random-log.ts';
 

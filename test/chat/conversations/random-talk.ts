@@ -6,7 +6,7 @@ import { Chat, n1, n2, type Seat } from '../harness.ts';
 import { randomPeople } from '../people/random-people.ts';
 import { randomLog, TIGHT, type RawStep, type Step } from '../random-log.ts';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE, type Rules } from '../../../src/chat/rules.ts';
+import { RULES, VERSION_WITH_METADATA, VERSION_WITH_PEOPLE, type Rules } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { Judged } from './judged.ts';

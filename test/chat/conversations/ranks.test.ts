@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { finished } from '../../support/finished.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import { RULES } from '../../../src/chat/rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import { folded } from '../../../src/chat/text/search-terms.ts';
 import { Chat, n1 } from '../harness.ts';
 import { ALL, Typed } from './typed.ts';

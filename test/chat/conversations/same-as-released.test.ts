@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { account, list, withMemoryCost, text } from '../../../src/chat/declare/field.ts';
-import { FactDigest, type Fact } from '../../../src/chat/declare/state-hash.ts';
+import { account, list, withMemoryCost, text } from '../../../src/chat/schema/field.ts';
+import { FactDigest, type Fact } from '../../../src/chat/schema/state-hash.ts';
 import { accountIndex, messageId } from '../../../src/chat/ids.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { MessageMetadata } from '../../../src/chat/state/message-metadata.ts';

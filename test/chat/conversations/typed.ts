@@ -1,10 +1,10 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/orders/index.ts';
-import { conversationReply } from '../../../src/chat/pipe/replies.ts';
-import { parseLine } from '../../../src/chat/pipe/requests.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
+import { conversationReply } from '../../../src/chat/protocol/replies.ts';
+import { parseLine } from '../../../src/chat/protocol/requests.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { n1 } from '../harness.ts';
-import { NEWEST } from '../../../src/chat/newest-rules.ts';
+import { NEWEST } from '../../../src/chat/newest-version.ts';
 import { PeopleByName } from './people-by-name.ts';
 
 const replyOf = (result: ChatResult): string =>

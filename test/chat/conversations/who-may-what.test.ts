@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import { RULES } from '../../../src/chat/rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import { clientKey, messageId } from '../../../src/chat/ids.ts';
 import {
   acknowledge,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { addressesIn } from '../../../src/chat/state/login-and-mail.ts';
-import { ADDRESS_LIST } from '../../../src/transport/http/address-list.ts';
+import { ADDRESS_LIST } from '../../../src/transport/http/admin/address-list.ts';
 
 test.each([
   'ann@example.com bob@example.com',

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
-import type { Order } from '../../../src/chat/orders/index.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { randomRuns } from '../../support/random-runs.ts';

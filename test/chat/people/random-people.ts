@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/orders/index.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 
 const name = fc.constantFrom('ann', 'Bob', 'cleo', 'nobody');

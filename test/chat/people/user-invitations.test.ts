@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
-import type { Order } from '../../../src/chat/orders/index.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
 import { MAX_INVITATIONS } from '../../../src/chat/state/people.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { n1, nextChat, type Chat, type Seat } from '../harness.ts';

@@ -1,5 +1,5 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import type { Rules } from '../../../src/chat/rules.ts';
+import type { Rules } from '../../../src/chat/versions.ts';
 
 /** The pieces of a snapshot of this machine, as it is now. */
 export const piecesOf = (machine: ChatMachine): Uint8Array[] => taken(machine.takeSnapshot());

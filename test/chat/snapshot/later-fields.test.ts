@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
 import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
-import type { Codec } from '../../../src/chat/declare/field.ts';
-import { FactDigest, type Fact } from '../../../src/chat/declare/state-hash.ts';
+import type { Codec } from '../../../src/chat/schema/field.ts';
+import { FactDigest, type Fact } from '../../../src/chat/schema/state-hash.ts';
 import {
   accountIndex,
   clientKey,

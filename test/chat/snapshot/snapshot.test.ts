@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { messageId } from '../../../src/chat/ids.ts';
-import { RULES } from '../../../src/chat/rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import { snapshotPieces } from '../../../src/chat/snapshot/encode-snapshot.ts';
 import { Chat, collect, create, hello, loggedIn, login, n1, n2, send, textsOf } from '../harness.ts';
 import { copyOf, joined, piecesOf, restore, taken } from './carry.ts';

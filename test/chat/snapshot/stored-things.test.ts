@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/orders/index.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
 import { clientKey, messageId } from '../../../src/chat/ids.ts';
 import { ItemSplitter } from '../../../src/chat/snapshot/snapshot-format.ts';
 import { acknowledge, Chat, checkedLogin, n1, n2, send, type Seat } from '../harness.ts';

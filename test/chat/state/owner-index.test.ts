@@ -1,13 +1,13 @@
 import { describe, expect, it, vi } from 'vitest';
 import { accountIndex, conversationIndex } from '../../../src/chat/ids.ts';
-import { leaveSomeRooms } from '../../../src/chat/decide/departures.ts';
+import { leaveSomeRooms } from '../../../src/chat/rules/departures.ts';
 import {
   addRoom,
   leavePairs,
   openPair,
   setOwner,
   setRelation,
-} from '../../../src/chat/state/change-conversations.ts';
+} from '../../../src/chat/state/changes/conversations.ts';
 import { ChatState } from '../../../src/chat/state/chat-state.ts';
 
 const [ann, bob] = [accountIndex(1), accountIndex(2)];

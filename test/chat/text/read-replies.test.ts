@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { messageId } from '../../../src/chat/ids.ts';
-import { collectedLines, replyTo } from '../../../src/chat/pipe/replies.ts';
+import { collectedLines, replyTo } from '../../../src/chat/protocol/replies.ts';
 import { messageInMailboxLine, nameInLogin } from '../../../src/chat/text/read-replies.ts';
 
 it.each(['Ann', 'r2123', '1'])(

@@ -1,5 +1,10 @@
 import { expect, it } from 'vitest';
-import { conversationReply, invalidReply, inDoubtReply, busyReply } from '../../../src/chat/pipe/replies.ts';
+import {
+  conversationReply,
+  invalidReply,
+  inDoubtReply,
+  busyReply,
+} from '../../../src/chat/protocol/replies.ts';
 import { refused } from '../../../src/chat/state/result.ts';
 import { REFUSALS, refusalIn, refusalText, type Refusal } from '../../../src/chat/text/refusals.ts';
 import { nameFault } from '../../../src/chat/text/visible-text.ts';

@@ -1,6 +1,6 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { QUESTIONS, type CommandBody } from '../../../src/chat/commands/index.ts';
-import { parseLine } from '../../../src/chat/pipe/requests.ts';
+import { parseLine } from '../../../src/chat/protocol/requests.ts';
 import type { Answering, QuestionContext } from '../../../src/chat/views/question.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { MessageStore } from '../../../src/chat/state/message-store.ts';
+import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import { Asking, STORAGES } from './asking.ts';
 
 const FLOOD = 2_000;

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
-import { RULES } from '../../../src/chat/rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import type { ConversationViews } from '../../../src/chat/views/conversation-views.ts';
 import type { Line } from '../../../src/chat/views/conversation-types.ts';

@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { replay } from '../../../src/cli/replay.ts';
+import { replay } from '../../../src/cli/replay/replay.ts';
 import { recordingsIn } from '../../../src/cli/replay/recordings.ts';
 import { replayRecording } from '../../../src/cli/replay/run-again.ts';
 import { logIndex } from '../../../src/raft/core/ids.ts';

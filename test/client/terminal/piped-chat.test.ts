@@ -1,7 +1,7 @@
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { findFreePorts } from '../../../src/cli/preflight.ts';
+import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { pipedChat } from '../../../src/client/terminal/terminal-chat.ts';
 
 it('a script ends when no node can serve, and is told where nobody listens, what was not done and what was not sent', async () => {

@@ -1,4 +1,4 @@
-import { RULES, type Rules } from '../../../src/chat/rules.ts';
+import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import type { Release } from '../../../src/node/release.ts';
 import { programOf } from '../../support/next-program.ts';
 

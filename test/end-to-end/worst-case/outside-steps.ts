@@ -1,7 +1,7 @@
 /* Steps for which the node calls other servers: a mail server, a push service and a provider of logins, all in this process. */
 
 import { fileURLToPath } from 'node:url';
-import { hashOf } from '../../../src/transport/logins/single-sign-on.ts';
+import { hashOf } from '../../../src/transport/sso/single-sign-on.ts';
 import { CLIENT, LoginBrowser, OddProvider } from '../../support/company-provider.ts';
 import { TestMailServer } from '../../support/mail-server.ts';
 import { Browser, PushService } from '../../support/push-service.ts';

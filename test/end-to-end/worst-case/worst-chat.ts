@@ -1,8 +1,8 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId, type AccountIndex, type MessageId } from '../../../src/chat/ids.ts';
-import type { Rules } from '../../../src/chat/rules.ts';
-import type { Change } from '../../../src/chat/state/change.ts';
+import type { Rules } from '../../../src/chat/versions.ts';
+import type { Change } from '../../../src/chat/state/changes/change.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { nodeDataDir, type ClusterConfig } from '../../../src/config/cluster-config.ts';
 import { memberAddresses } from '../../../src/node/members.ts';

@@ -1,8 +1,8 @@
 import { plantedByUs, shippedBy, type Mutant } from '../mutant.ts';
 
 const WORLD = 'test/simulation/files.test.ts';
-const KEEPER = 'src/file-store/file-keeper.ts';
-const STORE = 'test/file-store/file-store.test.ts';
+const KEEPER = 'src/uploads/file-keeper.ts';
+const STORE = 'test/uploads/file-store.test.ts';
 
 /** Bugs of the files that people send. */
 export const fileBugs: readonly Mutant[] = [
@@ -29,7 +29,7 @@ export const fileBugs: readonly Mutant[] = [
     name: 'files-sent-to-a-full-disk',
     origin: shippedBy('Conclave', '0.4.1'),
     breaks: 'A node without room for files has the others send those that it lacks all the same.',
-    file: 'src/file-store/copies.ts',
+    file: 'src/uploads/copies.ts',
     find: '      await folder.checkRoom(this.#find(id)?.bytes ?? 0);\n',
     replace: '',
     heldBy: STORE,
@@ -74,7 +74,7 @@ export const fileBugs: readonly Mutant[] = [
     name: 'file-copied-with-other-bytes',
     origin: plantedByUs,
     breaks: 'A copy that was damaged on its way counts as one of a majority.',
-    file: 'src/file-store/file-folder.ts',
+    file: 'src/uploads/file-folder.ts',
     find: 'if (checksum !== upload.checksum || this.#bytes !== upload.bytes)',
     replace: 'if (this.#bytes !== upload.bytes)',
     heldBy: STORE,
@@ -83,7 +83,7 @@ export const fileBugs: readonly Mutant[] = [
     name: 'file-sent-before-a-majority-has-it',
     origin: plantedByUs,
     breaks: 'A message is acknowledged, and its picture dies with one node.',
-    file: 'src/file-store/file-store.ts',
+    file: 'src/uploads/file-store.ts',
     find: "return (await settled) === 'safe' ? upload : null;",
     replace: 'void settled;\n    return upload;',
     heldBy: STORE,
@@ -92,7 +92,7 @@ export const fileBugs: readonly Mutant[] = [
     name: 'file-renamed-without-a-sync',
     origin: plantedByUs,
     breaks: 'After a power cut, a file has its name and none of its bytes.',
-    file: 'src/file-store/file-folder.ts',
+    file: 'src/uploads/file-folder.ts',
     find: '        await this.#handle.sync();\n        await this.#handle.close();',
     replace: '        await this.#handle.close();',
     heldBy: STORE,
@@ -101,7 +101,7 @@ export const fileBugs: readonly Mutant[] = [
     name: 'file-name-not-durable',
     origin: plantedByUs,
     breaks: 'After a power cut, a file that was acknowledged has no name.',
-    file: 'src/file-store/file-folder.ts',
+    file: 'src/uploads/file-folder.ts',
     find: '        await syncFolder(folder);\n',
     replace: '',
     heldBy: STORE,

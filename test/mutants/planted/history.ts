@@ -1,7 +1,7 @@
 import { plantedByUs, type Mutant } from '../mutant.ts';
 
-const FILE = 'src/files/history-file.ts';
-const COLD_TEST = 'test/chat/state/cold-messages.test.ts';
+const FILE = 'src/disk/history-file.ts';
+const COLD_TEST = 'test/chat/state/messages/cold-messages.test.ts';
 
 /** Bugs of the history file, and of the messages in it. */
 export const historyBugs: readonly Mutant[] = [
@@ -33,7 +33,7 @@ export const historyBugs: readonly Mutant[] = [
     name: 'history-in-use-is-released',
     origin: plantedByUs,
     breaks: 'The file overwrites messages that are still stored.',
-    file: 'src/node/history-keeper.ts',
+    file: 'src/node/history/history-keeper.ts',
     find: '      messages().retain();\n',
     replace: '',
   },
@@ -41,7 +41,7 @@ export const historyBugs: readonly Mutant[] = [
     name: 'history-erases-what-is-stored',
     origin: plantedByUs,
     breaks: 'Erasing deleted text also erases the first message of the slab.',
-    file: 'src/chat/state/message-slab.ts',
+    file: 'src/chat/state/messages/message-slab.ts',
     find: 'if (!isStored(record.id, at))',
     replace: 'if (at === 0 || !isStored(record.id, at))',
   },
@@ -52,13 +52,13 @@ export const historyBugs: readonly Mutant[] = [
     file: FILE,
     find: 'page++) this.#cache.delete(extent.firstPage + page);',
     replace: 'page++) this.#cache.has(extent.firstPage + page);',
-    heldBy: 'test/files/history-file.test.ts',
+    heldBy: 'test/disk/history-file.test.ts',
   },
   {
     name: 'history-search-trusts-old-texts',
     origin: plantedByUs,
     breaks: 'A search skips every line whose slab has no search texts yet.',
-    file: 'src/chat/state/cold-messages.ts',
+    file: 'src/chat/state/messages/cold-messages.ts',
     find: 'if (!matches) return slab !== undefined;',
     replace: 'if (!matches) return false;',
     heldBy: COLD_TEST,
@@ -67,7 +67,7 @@ export const historyBugs: readonly Mutant[] = [
     name: 'history-search-counts-hidden-matches',
     origin: plantedByUs,
     breaks: 'The cursor of a search reveals which hidden lines contain a word.',
-    file: 'src/chat/state/cold-messages.ts',
+    file: 'src/chat/state/messages/cold-messages.ts',
     find: 'origin !== undefined && mayRead(id, origin)',
     replace: 'origin !== undefined',
     heldBy: 'test/chat/views/hidden-text.test.ts',
@@ -76,7 +76,7 @@ export const historyBugs: readonly Mutant[] = [
     name: 'history-reuses-lent-memory',
     origin: plantedByUs,
     breaks: 'A reply or a snapshot reads a slab whose memory now holds other messages.',
-    file: 'src/chat/state/message-slab.ts',
+    file: 'src/chat/state/messages/message-slab.ts',
     find: 'this.#isShared ? undefined : () => onFree(bytes)',
     replace: '() => onFree(bytes)',
     heldBy: COLD_TEST,
@@ -85,7 +85,7 @@ export const historyBugs: readonly Mutant[] = [
     name: 'history-keeps-deleted-text',
     origin: plantedByUs,
     breaks: 'Deleted text stays in the history file.',
-    file: 'src/chat/state/message-slab.ts',
+    file: 'src/chat/state/messages/message-slab.ts',
     find: '.fill(0, at + HEAD_BYTES, next);',
     replace: ';',
     heldBy: COLD_TEST,

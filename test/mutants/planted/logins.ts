@@ -3,7 +3,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 const APPS = 'test/chat/people/app-passwords.test.ts';
 const COMPANY = 'test/chat/people/company-logins.test.ts';
 const MAIL = 'test/chat/people/mail-addresses.test.ts';
-const TICKETS = 'test/transport/logins/company-logins.test.ts';
+const TICKETS = 'test/transport/sso/company-logins.test.ts';
 
 /** Bugs of app passwords, logins at a company, and links in mail: of those that keep somebody out. */
 export const loginBugs: readonly Mutant[] = [
@@ -11,7 +11,7 @@ export const loginBugs: readonly Mutant[] = [
     name: 'app-password-makes-logins',
     origin: plantedByUs,
     breaks: 'Whoever finds the password of a bot makes a login that outlives it.',
-    file: 'src/chat/decide/logins.ts',
+    file: 'src/chat/rules/logins.ts',
     find: "appOf(from) === '' ? null : refuse('only-logs-in', appOf(from));",
     replace: "appOf(from) === appOf(from) ? null : refuse('only-logs-in', appOf(from));",
     heldBy: APPS,
@@ -21,7 +21,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'A program with an app password takes the place of a phone, and may do all that its owner did there.',
-    file: 'src/chat/decide/logins.ts',
+    file: 'src/chat/rules/logins.ts',
     find: "app === (from.login === account ? appOf(from) : '') ?",
     replace: 'app === appOf(from) || from.login === account ?',
     heldBy: APPS,
@@ -30,7 +30,7 @@ export const loginBugs: readonly Mutant[] = [
     name: 'ended-app-stays-logged-in',
     origin: plantedByUs,
     breaks: 'The password of a stolen laptop is ended, and the laptop goes on reading.',
-    file: 'src/chat/decide/logins.ts',
+    file: 'src/chat/rules/logins.ts',
     find: 'devices.filter((client) => usesAppPassword(state.clients.get(client), name))',
     replace: "devices.filter((client) => usesAppPassword(state.clients.get(client), ''))",
     heldBy: APPS,
@@ -39,7 +39,7 @@ export const loginBugs: readonly Mutant[] = [
     name: 'app-passwords-outlive-a-new-one',
     origin: plantedByUs,
     breaks: 'Somebody changes a stolen password, and the thief comes back with an app password.',
-    file: 'src/chat/decide/logins.ts',
+    file: 'src/chat/rules/logins.ts',
     find: "    { kind: 'drop-apps', account: index },\n",
     replace: '',
     heldBy: APPS,
@@ -76,7 +76,7 @@ export const loginBugs: readonly Mutant[] = [
     name: 'who-left-comes-back-with-a-password',
     origin: plantedByUs,
     breaks: 'Somebody leaves the company, and still has the password or a program from before.',
-    file: 'src/chat/decide/logins.ts',
+    file: 'src/chat/rules/logins.ts',
     find: "  if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');\n",
     replace: '',
     heldBy: COMPANY,
@@ -103,7 +103,7 @@ export const loginBugs: readonly Mutant[] = [
     name: 'ticket-good-in-every-tab',
     origin: plantedByUs,
     breaks: 'A link with the ticket of somebody else logs its reader in as them.',
-    file: 'src/transport/logins/single-sign-on.ts',
+    file: 'src/transport/sso/single-sign-on.ts',
     find: 'found === null || found.for !== hashOf(code)',
     replace: 'found === null',
     heldBy: TICKETS,
@@ -112,7 +112,7 @@ export const loginBugs: readonly Mutant[] = [
     name: 'ticket-good-for-ever',
     origin: plantedByUs,
     breaks: 'A ticket in the history of a browser logs in whoever comes next, if the tab is still open.',
-    file: 'src/transport/logins/single-sign-on.ts',
+    file: 'src/transport/sso/single-sign-on.ts',
     find: 'nowMs < (value as Expiring).untilMs ? value : null',
     replace: 'nowMs < Infinity ? value : null',
     heldBy: TICKETS,
@@ -121,7 +121,7 @@ export const loginBugs: readonly Mutant[] = [
     name: 'everybody-at-the-provider-comes-in',
     origin: plantedByUs,
     breaks: 'All who have an account at a large provider can log in, and not only the company.',
-    file: 'src/transport/logins/provider.ts',
+    file: 'src/transport/sso/provider.ts',
     find: '  if (!isAdmitted(provider.only, claims))\n',
     replace: "  if (!isAdmitted('', claims))\n",
     heldBy: TICKETS,
@@ -131,7 +131,7 @@ export const loginBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Somebody writes any address into the own profile at the provider, and gets the account that has it.',
-    file: 'src/transport/logins/claims.ts',
+    file: 'src/transport/sso/claims.ts',
     find: "mail === 'trusted' || DIFFERENCES.verifiedValue.variants.some((it) => it === flag)",
     replace: 'true',
     heldBy: TICKETS,
@@ -140,9 +140,9 @@ export const loginBugs: readonly Mutant[] = [
     name: 'app-password-sets-mail-address',
     origin: plantedByUs,
     breaks: 'Whoever finds the password of a bot has a link to a new password mailed to themselves.',
-    file: 'src/transport/pipe/passwords.ts',
+    file: 'src/transport/pipe/passwords/passwords.ts',
     find: "  if (app !== '') return conversationReply(",
     replace: "  if (app === '|') return conversationReply(",
-    heldBy: 'test/transport/logins/account-mail.test.ts',
+    heldBy: 'test/transport/mail/account-mail.test.ts',
   },
 ];

@@ -8,7 +8,7 @@ export const marginBugs: readonly Mutant[] = [
     name: 'margin-outlives-its-message',
     origin: plantedByUs,
     breaks: 'Reactions to messages that are gone fill the memory.',
-    file: 'src/chat/state/change-lines.ts',
+    file: 'src/chat/state/changes/lines.ts',
     find: '    dropMetadata(state, id);\n    dropPin(state, index, id);\n',
     replace: '    dropPin(state, index, id);\n',
     heldBy: MARGINS,

@@ -2,7 +2,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 
 const WRITERS = 'test/chat/conversations/who-writes.test.ts';
 const MARKS = 'test/chat/conversations/marks.test.ts';
-const UNSAYING = 'test/node/unsaying.test.ts';
+const UNSAYING = 'test/node/history/unsaying.test.ts';
 const TALKS = 'test/chat/conversations/talks.test.ts';
 const BESIDE = 'test/chat/brought-beside-written.test.ts';
 
@@ -31,7 +31,7 @@ export const orderBugs: readonly Mutant[] = [
     name: 'mark-ended-by-an-old-read',
     origin: plantedByUs,
     breaks: 'Another device repeats what was read long ago, and the mark that went back is gone.',
-    file: 'src/chat/state/change-conversations.ts',
+    file: 'src/chat/state/changes/conversations.ts',
     find: '  const isAdvancing = before.readUpTo < upTo;',
     replace: '  const isAdvancing = before.readUpTo <= upTo;',
     heldBy: MARKS,

@@ -17,7 +17,7 @@ export const outsideBugs: readonly Mutant[] = [
     file: 'src/chat/commands/import-batch.ts',
     find: 'if (lastMs !== after || lines.length === 0) return',
     replace: 'if (lines.length === 0) return',
-    heldBy: 'test/archives/newer-export.test.ts',
+    heldBy: 'test/import-export/newer-export.test.ts',
   },
   {
     name: 'revocation-keeps-the-owner',
@@ -31,7 +31,7 @@ export const outsideBugs: readonly Mutant[] = [
     name: 'unfinished-import-stays',
     origin: plantedByUs,
     breaks: 'What was half imported cannot be taken back: its room stays, and nobody is in it.',
-    file: 'src/chat/state/change-imported.ts',
+    file: 'src/chat/state/changes/imported.ts',
     find: '  if (accounts.length === 0) endConversation(state, index);\n',
     replace: '',
   },

@@ -3,7 +3,7 @@ import { plantedByUs, type Mutant } from '../mutant.ts';
 const OPERATORS = 'test/chat/people/operators.test.ts';
 const DEPARTURES = 'test/chat/people/departures.test.ts';
 const GUESSES = 'test/transport/pipe/login-throttle.test.ts';
-const UNSAYING = 'test/node/unsaying.test.ts';
+const UNSAYING = 'test/node/history/unsaying.test.ts';
 
 /** Bugs of what operators do, of passwords that change, and of shares. */
 export const peopleBugs: readonly Mutant[] = [
@@ -11,7 +11,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'banned-open-account-is-read',
     origin: plantedByUs,
     breaks: 'An account without a password is read and deleted by everybody after an operator has closed it.',
-    file: 'src/chat/decide/logins.ts',
+    file: 'src/chat/rules/logins.ts',
     find: "return ban === null ? rule(state, from, body) : refuse('banned', ban);",
     replace: "return ban === undefined ? refuse('banned', '') : rule(state, from, body);",
     heldBy: 'test/chat/people/operators.test.ts',
@@ -20,7 +20,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'departure-is-forgotten',
     origin: plantedByUs,
     breaks: 'A deleted account stays forever in the rooms that the first command did not leave.',
-    file: 'src/chat/decide/departures.ts',
+    file: 'src/chat/rules/departures.ts',
     find: "return [...changes, { kind: 'begin-departure', account: deleted.index, name: deleted.name }];",
     replace: 'return changes;',
   },
@@ -28,7 +28,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'deleted-account-inherits-a-room',
     origin: plantedByUs,
     breaks: 'A room has no owner until a deleted account has left it.',
-    file: 'src/chat/decide/rooms.ts',
+    file: 'src/chat/rules/rooms.ts',
     find: '(account) => !isDeleted(account))',
     replace: '() => true)',
     heldBy: DEPARTURES,
@@ -37,7 +37,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'reset-leaves-devices-logged-in',
     origin: plantedByUs,
     breaks: 'Whoever has a stolen phone goes on reading after the password was reset.',
-    file: 'src/chat/decide/logins.ts',
+    file: 'src/chat/rules/logins.ts',
     find: '  for (const client of devices)\n',
     replace: '  for (const client of devices.slice(1))\n',
     heldBy: OPERATORS,
@@ -46,7 +46,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'old-password-good-after-reset',
     origin: plantedByUs,
     breaks: 'A password that was checked before it was reset still lets somebody in.',
-    file: 'src/chat/state/change.ts',
+    file: 'src/chat/state/changes/change.ts',
     find: '      account.credentialVersion += 1;\n',
     replace: '',
   },
@@ -71,7 +71,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'pass-serves-again',
     origin: plantedByUs,
     breaks: 'A code that was to let one device in lets in whoever reads it later.',
-    file: 'src/chat/decide/logins.ts',
+    file: 'src/chat/rules/logins.ts',
     find: 'loginMs: wallTimeNow(state), pass: null }',
     replace: 'loginMs: wallTimeNow(state) }',
     heldBy: OPERATORS,
@@ -80,7 +80,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'read-mail-counts-for-ever',
     origin: plantedByUs,
     breaks: 'Whoever has sent much is refused, though all of it was read.',
-    file: 'src/chat/state/change-mail.ts',
+    file: 'src/chat/state/changes/mailbox.ts',
     find: '  uncountOnReceipt(state, by, id, head, bytes);\n',
     replace: '',
     heldBy: OPERATORS,
@@ -100,7 +100,7 @@ export const peopleBugs: readonly Mutant[] = [
     origin: plantedByUs,
     breaks:
       'Messages on their way to an account that an operator deletes stay for ever, and no snapshot can be restored.',
-    file: 'src/chat/state/change-mail.ts',
+    file: 'src/chat/state/changes/mailbox.ts',
     find: '  for (const [client, number] of holdersOf(state, account)) deliverHeld(state, client, number);\n',
     replace: '',
     heldBy: OPERATORS,
@@ -109,7 +109,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'anybody-gives-orders',
     origin: plantedByUs,
     breaks: 'A command of a connection is taken for an order of an operator.',
-    file: 'src/chat/rules.ts',
+    file: 'src/chat/versions.ts',
     find: 'ref.number === 0 ?',
     replace: 'ref.number >= 0 ?',
     heldBy: OPERATORS,
@@ -163,7 +163,7 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'unsaid-from-the-front',
     origin: plantedByUs,
     breaks: 'After an interruption, devices are told of only a part of what was removed.',
-    file: 'src/node/purge-messages.ts',
+    file: 'src/node/history/purge-messages.ts',
     find: 'const ids = lines[group].toReversed();',
     replace: 'const ids = [...lines[group]];',
     heldBy: UNSAYING,
@@ -181,9 +181,9 @@ export const peopleBugs: readonly Mutant[] = [
     name: 'memory-by-hearsay',
     origin: plantedByUs,
     breaks: 'The chat is given memory that a node which is away may not have.',
-    file: 'src/node/settings.ts',
+    file: 'src/node/settings/settings.ts',
     find: '  if (silent.length > 0)\n',
     replace: '  if (silent.length > others.length)\n',
-    heldBy: 'test/node/settings.test.ts',
+    heldBy: 'test/node/settings/settings.test.ts',
   },
 ];

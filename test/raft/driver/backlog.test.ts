@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { DiskError } from '../../../src/files/disk.ts';
+import { DiskError } from '../../../src/disk/disk.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { resolveConfig } from '../../../src/config/load-config.ts';
-import { raftSettings } from '../../../src/node/settings.ts';
+import { raftSettings } from '../../../src/node/settings/settings.ts';
 import type { RaftSettings } from '../../../src/raft/driver/cluster-node.ts';
 import { openRaftFolder } from '../../../src/raft/runtime/raft-folder.ts';
 import { openFolder } from '../../../src/raft/storage/open-folder.ts';

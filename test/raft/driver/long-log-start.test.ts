@@ -1,6 +1,6 @@
 /* After a start on a long log, all commands are only on the disk, including the uncommitted ones. */
 import { expect, it } from 'vitest';
-import { DiskError } from '../../../src/files/disk.ts';
+import { DiskError } from '../../../src/disk/disk.ts';
 import { bornLab, LAB_SETTINGS, type LabNode, type NodeLab } from './support/node-lab.ts';
 
 const { electionTicks } = LAB_SETTINGS;

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../../src/cli/preflight.ts';
+import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import {
   AdminError,
   bodyOf,

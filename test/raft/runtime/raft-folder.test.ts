@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { openRaftFolder } from '../../../src/raft/index.ts';
-import type { DiskError } from '../../../src/files/disk.ts';
+import type { DiskError } from '../../../src/disk/disk.ts';
 import { sealEntry } from '../../../src/raft/codec/entries-and-messages.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { logIndex, term } from '../../../src/raft/core/ids.ts';

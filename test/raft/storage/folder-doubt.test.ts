@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { DiskError } from '../../../src/files/disk.ts';
+import { DiskError } from '../../../src/disk/disk.ts';
 import { LogFormatError } from '../../../src/raft/storage/stores.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import { endOf, readFolder } from '../../../src/raft/storage/open-folder.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { lockFolder } from '../../../src/files/folder-lock.ts';
+import { lockFolder } from '../../../src/disk/folder-lock.ts';
 import { until } from '../../support/until.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { encodeMembers } from '../../../src/raft/driver/payloads.ts';
 import { openRaftFolder } from '../../../src/raft/runtime/raft-folder.ts';
-import { lockFolder } from '../../../src/files/folder-lock.ts';
+import { lockFolder } from '../../../src/disk/folder-lock.ts';
 import { CLUSTER_ID, memberFolder, metaOf } from './folder-lab.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { lockFolder, processStart } from '../../../src/files/folder-lock.ts';
+import { lockFolder, processStart } from '../../../src/disk/folder-lock.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 const lockOf = (folder: string): string => join(folder, 'lock');

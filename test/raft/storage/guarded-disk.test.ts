@@ -1,10 +1,10 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { lockFolder } from '../../../src/files/folder-lock.ts';
-import { GuardedDisk } from '../../../src/files/guarded-disk.ts';
-import { IDENTITY_FILE, type DiskError } from '../../../src/files/disk.ts';
-import { NodeDisk } from '../../../src/files/node-disk.ts';
+import { lockFolder } from '../../../src/disk/folder-lock.ts';
+import { GuardedDisk } from '../../../src/disk/guarded-disk.ts';
+import { IDENTITY_FILE, type DiskError } from '../../../src/disk/disk.ts';
+import { NodeDisk } from '../../../src/disk/node-disk.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -2,7 +2,7 @@
 import { registerTypeScript } from '../../../bin/typescript.js';
 
 registerTypeScript();
-const { lockFolder } = await import('../../../src/files/folder-lock.ts');
+const { lockFolder } = await import('../../../src/disk/folder-lock.ts');
 
 try {
   lockFolder(process.argv[2]);

@@ -1,9 +1,9 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { lockFolder } from '../../../src/files/folder-lock.ts';
-import { makeFolder } from '../../../src/files/durable-files.ts';
-import { NodeDisk } from '../../../src/files/node-disk.ts';
+import { lockFolder } from '../../../src/disk/folder-lock.ts';
+import { makeFolder } from '../../../src/disk/durable-files.ts';
+import { NodeDisk } from '../../../src/disk/node-disk.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 describe('a data folder that is to be made', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { diskErrorCode } from '../../../src/files/disk.ts';
+import { diskErrorCode } from '../../../src/disk/disk.ts';
 import { memberFolder, metaOf } from './folder-lab.ts';
 import { batchOf, LogLab, votes } from './log-lab.ts';
 

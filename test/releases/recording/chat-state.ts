@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { GREETING } from '../../../src/chat/pipe/replies.ts';
+import { GREETING } from '../../../src/chat/protocol/replies.ts';
 import { until } from '../../support/until.ts';
 import type { StoredChat } from '../contents.ts';
 import { BOX } from './story.ts';

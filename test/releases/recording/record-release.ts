@@ -22,8 +22,13 @@ const SEGMENT_BYTES = 65_536;
 
 const DATA = 'data/';
 
-/** The `THREADS` of `bin/program.js`, which a node loads from `dist`. Earlier releases have fewer. */
-const THREADS = ['file-store/file-look', 'node/search-thread'];
+/** The `THREADS` of `bin/program.js`, which a node loads from `dist`. Each release has some of these paths. */
+const THREADS = [
+  'file-store/file-look',
+  'node/search-thread',
+  'uploads/file-look',
+  'node/history/search-thread',
+];
 
 /** Bundles the program in a checkout, lets it store what the story tells, and keeps both. Returns a sentence about it. */
 export async function recordRelease(checkout: string): Promise<string> {

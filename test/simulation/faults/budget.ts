@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../src/base/ordered-log.ts';
-import { IDENTITY_FILE } from '../../../src/files/disk.ts';
+import { IDENTITY_FILE } from '../../../src/disk/disk.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
 import { majorityOf, votersOf } from '../invariants/quorum.ts';

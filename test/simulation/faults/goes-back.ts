@@ -1,6 +1,6 @@
 import type { HardState } from '../../../src/raft/core/effect.ts';
 import type { Entry } from '../../../src/raft/core/entry.ts';
-import { IDENTITY_FILE } from '../../../src/files/disk.ts';
+import { IDENTITY_FILE } from '../../../src/disk/disk.ts';
 import { readIdentity } from '../../../src/raft/storage/folder-identity.ts';
 import { RECORDS_START, endOfData, sequenceOf } from '../../../src/raft/storage/segments.ts';
 import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';

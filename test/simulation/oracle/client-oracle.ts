@@ -1,5 +1,5 @@
 import { plainText } from '../../../src/chat/bytes/byte-writer.ts';
-import { conversationReply } from '../../../src/chat/pipe/replies.ts';
+import { conversationReply } from '../../../src/chat/protocol/replies.ts';
 import { refused } from '../../../src/chat/state/result.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';

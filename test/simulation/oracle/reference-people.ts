@@ -1,6 +1,6 @@
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult, Refusal } from '../../../src/chat/state/result.ts';
-import type { LoginProof } from '../../../src/chat/decide/logins.ts';
+import type { LoginProof } from '../../../src/chat/rules/logins.ts';
 import type { RefAccount, RefConnection, ReferenceState } from './reference-state.ts';
 import { devicesOf, emptyFor } from './reference-mail.ts';
 import { isOnline } from './reference-reading.ts';

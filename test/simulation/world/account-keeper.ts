@@ -1,9 +1,9 @@
-import type { Order } from '../../../src/chat/orders/index.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import type { OutsideCommand } from '../../../src/transport/pipe/submissions.ts';
 import { accountIndex, type AccountIndex } from '../../../src/chat/ids.ts';
 import type { Stream } from './dice.ts';
-import { commandsFor } from '../../../src/node/purge-messages.ts';
+import { commandsFor } from '../../../src/node/history/purge-messages.ts';
 import type { NodeHost } from './node-host.ts';
 import { MS } from './settings.ts';
 import type { World } from './world.ts';

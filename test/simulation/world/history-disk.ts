@@ -1,7 +1,7 @@
 import type { ChatMachine } from '../../../src/chat/chat-machine.ts';
-import { searchTextsOf } from '../../../src/chat/state/search-texts.ts';
-import { HistoryFile, type HistoryFileSizes } from '../../../src/files/history-file.ts';
-import { HistoryKeeper } from '../../../src/node/history-keeper.ts';
+import { searchTextsOf } from '../../../src/chat/state/messages/search-texts.ts';
+import { HistoryFile, type HistoryFileSizes } from '../../../src/disk/history-file.ts';
+import { HistoryKeeper } from '../../../src/node/history/history-keeper.ts';
 import { MemoryFile, type Misread } from '../../support/memory-file.ts';
 import { BrokenInvariant } from '../invariants/invariant.ts';
 import type { Stream } from './dice.ts';

@@ -1,11 +1,11 @@
-import type { ArchivePerson, ArchiveRoom } from '../../../src/archives/archive.ts';
+import type { ArchivePerson, ArchiveRoom } from '../../../src/import-export/archive.ts';
 import {
   hasNoLocalPosts,
   appendLateAfter,
   originOf,
   planFor,
   type Planned,
-} from '../../../src/archives/plan.ts';
+} from '../../../src/import-export/plan.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { accountIndex } from '../../../src/chat/ids.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';

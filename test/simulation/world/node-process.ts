@@ -7,8 +7,8 @@ import { decodeMembers, type MemberAddresses } from '../../../src/raft/driver/pa
 import type { RaftEvent } from '../../../src/raft/driver/node-status.ts';
 import type { PeerNetwork } from '../../../src/raft/driver/peers.ts';
 import type { ReplicaStore } from '../../../src/raft/driver/make-replica.ts';
-import { UNKNOWN_FILE_INFO } from '../../../src/file-store/upload.ts';
-import type { Disk } from '../../../src/files/disk.ts';
+import { UNKNOWN_FILE_INFO } from '../../../src/uploads/upload.ts';
+import type { Disk } from '../../../src/disk/disk.ts';
 import type { DiskLogStore, LogBatch, RecoveredLog } from '../../../src/raft/storage/stores.ts';
 import { openFolder, type OpenedFolder } from '../../../src/raft/storage/open-folder.ts';
 import type { PipeService } from '../../../src/transport/pipe/pipe-service.ts';

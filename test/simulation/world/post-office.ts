@@ -1,5 +1,5 @@
 import type { AccountIndex, MessageId } from '../../../src/chat/ids.ts';
-import type { Order } from '../../../src/chat/orders/index.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
 import type { OutsideCommand } from '../../../src/transport/pipe/submissions.ts';
 import { Asker } from './asker.ts';
 import type { Stream } from './dice.ts';

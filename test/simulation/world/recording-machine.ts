@@ -1,6 +1,6 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
-import type { Rules } from '../../../src/chat/rules.ts';
+import type { Rules } from '../../../src/chat/versions.ts';
 import type { ColdStore } from '../../../src/base/cold-store.ts';
 import type { CommittedCommand, IncarnationChange } from '../../../src/base/ordered-log.ts';
 

@@ -1,5 +1,5 @@
 import type { ChatCommand, CommandBody } from '../../../src/chat/commands/index.ts';
-import { RULES, type Rules } from '../../../src/chat/rules.ts';
+import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import type { Release } from '../../../src/node/release.ts';
 import { PROGRAM } from '../../../src/raft/driver/payloads.ts';
 import { NEXT_PROGRAM } from '../../support/next-program.ts';

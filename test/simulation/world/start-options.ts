@@ -1,4 +1,4 @@
-import { IDENTITY_FILE } from '../../../src/files/disk.ts';
+import { IDENTITY_FILE } from '../../../src/disk/disk.ts';
 import type { NodeId } from '../../../src/base/ordered-log.ts';
 import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import type { World } from './world.ts';

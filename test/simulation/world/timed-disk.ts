@@ -4,7 +4,7 @@ import {
   type DiskDone,
   type DiskReadDone,
   type FilePart,
-} from '../../../src/files/disk.ts';
+} from '../../../src/disk/disk.ts';
 import type { DiskCondition } from '../invariants/node-record.ts';
 import type { SimDisk } from '../../../src/raft/testing/sim-disk.ts';
 import { writeStepByStep } from '../../../src/raft/testing/sim-disk.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { adminSourceWith } from './admin/admin-source.ts';
 import { statusWith } from './statuses.ts';
 
 const FORM = 'application/x-www-form-urlencoded';

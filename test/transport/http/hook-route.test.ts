@@ -5,7 +5,7 @@ import type { HookSource } from '../../../src/transport/http/webhooks.ts';
 import { hookKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
 import { statusWith } from './statuses.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { adminSourceWith } from './admin/admin-source.ts';
 
 const CODE = 'a-code-that-nobody-guesses';
 const POSTED: ChatResult = { kind: 'done', deed: 'noticed', subject: '#den', name: '', id: 0, wallTimeMs: 0 };

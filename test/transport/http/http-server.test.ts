@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { buildHttpApp, startHttpServer, type HttpServer } from '../../../src/transport/http/http-server.ts';
-import type { MemberStatus, StatusSource } from '../../../src/transport/http/node-status.ts';
-import { memberOf } from '../../cli/members/some-members.ts';
+import type { MemberStatus, StatusSource } from '../../../src/status/node-status.ts';
+import { memberOf } from '../../cli/admin/some-members.ts';
 import { ListenError } from '../../../src/transport/listen-error.ts';
 import { statusWith } from './statuses.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { adminSourceWith } from './admin/admin-source.ts';
 
 const ready: StatusSource = {
   status: () => statusWith({}),

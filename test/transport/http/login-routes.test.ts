@@ -2,10 +2,10 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Provider } from '../../../src/chat/state/login-and-mail.ts';
 import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
 import type { TaskOutcome } from '../../../src/transport/pipe/submissions.ts';
-import { SingleSignOn, hashOf } from '../../../src/transport/logins/single-sign-on.ts';
-import { ProviderClient } from '../../../src/transport/logins/provider.ts';
+import { SingleSignOn, hashOf } from '../../../src/transport/sso/single-sign-on.ts';
+import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { CLIENT, CompanyProvider, LoginBrowser } from '../../support/company-provider.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { adminSourceWith } from './admin/admin-source.ts';
 import { statusWith } from './statuses.ts';
 
 const SITE = 'https://chat.example.com';

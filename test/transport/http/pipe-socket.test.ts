@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { GREETING } from '../../../src/chat/pipe/replies.ts';
+import { GREETING } from '../../../src/chat/protocol/replies.ts';
 import { EventSockets } from '../../../src/transport/http/event-routes.ts';
 import { ClientAddresses, HttpGate } from '../../../src/transport/http/http-gate.ts';
 import { LivenessCheck, openWebSockets, pipeSocketHandler } from '../../../src/transport/http/web-sockets.ts';

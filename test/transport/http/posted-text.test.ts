@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { webhookText } from '../../../src/transport/http/slack-text.ts';
+import { webhookText } from '../../../src/chat/text/slack-text.ts';
 import { decodeBody } from '../../../src/transport/http/webhook-forms.ts';
 import { postedText } from '../../../src/transport/http/webhook-text.ts';
 import { SLACK_BODIES } from './slack-bodies.ts';

@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { FileViews } from '../../../src/chat/views/outside-views.ts';
 import type { PeopleViews } from '../../../src/chat/views/people-views.ts';
-import { requestHttp } from '../../../src/cli/query-node.ts';
-import type { FileStore } from '../../../src/file-store/file-store.ts';
+import { requestHttp } from '../../../src/cli/api/query-node.ts';
+import type { FileStore } from '../../../src/uploads/file-store.ts';
 import type { SnapshotFile } from '../../../src/raft/storage/stores.ts';
-import { AdminGuard } from '../../../src/transport/http/admin-guard.ts';
+import { AdminGuard } from '../../../src/transport/http/admin/admin-guard.ts';
 import {
   buildHttpApp,
   routesOf,
@@ -17,7 +17,7 @@ import {
 } from '../../../src/transport/http/http-server.ts';
 import { IS_DEEP } from '../../support/random-runs.ts';
 import { statusWith } from './statuses.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { adminSourceWith } from './admin/admin-source.ts';
 
 /** A connection is closed that is silent for so long, unless its route says otherwise. */
 const CLOSED_AFTER_MS = 10_000;

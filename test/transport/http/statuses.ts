@@ -1,4 +1,4 @@
-import type { NodeStatus } from '../../../src/transport/http/node-status.ts';
+import type { NodeStatus } from '../../../src/status/node-status.ts';
 
 /** A healthy follower's status, with whatever a test wants to be different. */
 export function statusWith(changes: Partial<NodeStatus>): NodeStatus {

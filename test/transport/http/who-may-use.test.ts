@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { FastifyInstance } from 'fastify';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { requestHttp } from '../../../src/cli/query-node.ts';
-import type { FileStore } from '../../../src/file-store/file-store.ts';
-import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/keys/cluster-keys.ts';
-import type { Admits, Route } from '../../../src/transport/http/admin-guard.ts';
+import { requestHttp } from '../../../src/cli/api/query-node.ts';
+import type { FileStore } from '../../../src/uploads/file-store.ts';
+import { holderKey, newSecret, operatorFinder, credentialsFor } from '../../../src/secrets/cluster-keys.ts';
+import type { Admits, Route } from '../../../src/transport/http/admin/admin-guard.ts';
 import {
   buildHttpApp,
   routesOf,
@@ -14,10 +14,10 @@ import {
   type HttpServer,
   type HttpServerOptions,
 } from '../../../src/transport/http/http-server.ts';
-import { SingleSignOn } from '../../../src/transport/logins/single-sign-on.ts';
-import { ProviderClient } from '../../../src/transport/logins/provider.ts';
+import { SingleSignOn } from '../../../src/transport/sso/single-sign-on.ts';
+import { ProviderClient } from '../../../src/transport/sso/provider.ts';
 import { statusWith } from './statuses.ts';
-import { adminSourceWith } from './admin-source.ts';
+import { adminSourceWith } from './admin/admin-source.ts';
 
 const PAGE = readFileSync(new URL('../../../docs/http.md', import.meta.url), 'utf8');
 const FROM: Readonly<Record<string, Admits>> = {

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { commandsFor } from '../../../src/node/purge-messages.ts';
+import { commandsFor } from '../../../src/node/history/purge-messages.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { NEXT } from '../../support/next-rules.ts';
 import { IrcChat, type IrcClient } from './irc-harness.ts';

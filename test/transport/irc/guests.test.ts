@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RULES } from '../../../src/chat/rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import { ChatLinks, type ChatListener } from '../../../src/transport/irc/chat-link.ts';
 import { AbandonedGuests, guestId } from '../../../src/transport/irc/abandoned-guests.ts';
 import { LineClient } from '../../support/line-client.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { MessageStore } from '../../../src/chat/state/message-store.ts';
+import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import { PipeHarness } from '../pipe/pipe-harness.ts';
 import { IrcMachine } from './irc-machine.ts';
 

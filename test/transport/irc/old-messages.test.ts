@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { HistoryFile } from '../../../src/files/history-file.ts';
+import { HistoryFile } from '../../../src/disk/history-file.ts';
 import { LineClient } from '../../support/line-client.ts';
 import { MemoryFile } from '../../support/memory-file.ts';
 import { until } from '../../support/until.ts';

@@ -2,7 +2,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import type { Address } from '../../../src/config/address.ts';
-import { PLAIN, newSecret, peerKey, type Credentials } from '../../../src/keys/cluster-keys.ts';
+import { PLAIN, newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
 import { BACKLOG_BYTES } from '../../../src/transport/peers/heartbeat-connection.ts';
 import { decodeOpening, encodeFrames, encodeOpening } from '../../../src/transport/peers/protocol.ts';
 import { until, within } from '../../support/until.ts';

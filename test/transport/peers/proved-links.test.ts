@@ -2,7 +2,7 @@ import { createServer, connect, type Server, type Socket } from 'node:net';
 import { randomBytes } from 'node:crypto';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Address } from '../../../src/config/address.ts';
-import { newSecret, peerKey, type Credentials } from '../../../src/keys/cluster-keys.ts';
+import { newSecret, peerKey, type Credentials } from '../../../src/secrets/cluster-keys.ts';
 import { Endpoint, Stranger } from './link-harness.ts';
 
 const ends: Endpoint[] = [];

@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findFreePorts } from '../../../src/cli/preflight.ts';
+import { findFreePorts } from '../../../src/cli/node/preflight.ts';
 import { startReplica, type RunningReplica } from '../../../src/raft/index.ts';
 import {
   ListenError,

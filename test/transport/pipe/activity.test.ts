@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { RULES } from '../../../src/chat/rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RULES } from '../../../src/chat/rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import { IrcMachine } from '../irc/irc-machine.ts';
 import { PipeHarness } from './pipe-harness.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { RULES, type Rules } from '../../../src/chat/rules.ts';
+import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 /** What nodes of 0.4.x know. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { StrangersSchema } from '../../../src/config/limits-schema.ts';
-import { RULES } from '../../../src/chat/rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness } from './pipe-harness.ts';
 
 const HOME = '192.0.2.7';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { encodeCommand } from '../../../src/chat/command-codec.ts';
 import { connectionNumber, messageId } from '../../../src/chat/ids.ts';
-import { RULES } from '../../../src/chat/rules.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 
 /** A cluster that goes by the coming rules. Its nodes have said what their clocks show. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { RULES } from '../../../src/chat/rules.ts';
-import { exportPage } from '../../../src/transport/http/person-export.ts';
+import { RULES } from '../../../src/chat/versions.ts';
+import { exportPage } from '../../../src/transport/http/admin/person-export.ts';
 import { SmallHistory } from '../../support/history-in-file.ts';
 import { PipeHarness } from './pipe-harness.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Order } from '../../../src/chat/orders/index.ts';
-import { RULES } from '../../../src/chat/rules.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
+import { RULES } from '../../../src/chat/versions.ts';
 import { mayPushTo, newPushKey, publicKeyOf } from '../../../src/transport/push-notices.ts';
 import { PipeHarness } from './pipe-harness.ts';
 

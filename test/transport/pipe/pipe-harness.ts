@@ -1,8 +1,8 @@
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import { encodeGenesis } from '../../../src/chat/command-codec.ts';
-import { RULES, type Rules } from '../../../src/chat/rules.ts';
+import { RULES, type Rules } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
-import { GREETING } from '../../../src/chat/pipe/replies.ts';
+import { GREETING } from '../../../src/chat/protocol/replies.ts';
 import type { ColdStore } from '../../../src/base/cold-store.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 import {

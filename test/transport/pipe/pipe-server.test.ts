@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { GREETING } from '../../../src/chat/pipe/replies.ts';
+import { GREETING } from '../../../src/chat/protocol/replies.ts';
 import { PipeServer } from '../../../src/transport/pipe/pipe-server.ts';
 import { serveChat, type ServedChat } from '../../support/served-chat.ts';
 import { until } from '../../support/until.ts';

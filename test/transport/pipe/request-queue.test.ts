@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { connectionNumber } from '../../../src/chat/ids.ts';
-import { oneLine } from '../../../src/chat/pipe/replies.ts';
+import { oneLine } from '../../../src/chat/protocol/replies.ts';
 import { Connection, PendingRequest, RequestQueue } from '../../../src/transport/pipe/connection.ts';
 import { rulesBy } from '../../../src/transport/pipe/admission.ts';
 import { DEFAULT_PIPE_OPTIONS, socketId } from '../../../src/transport/pipe/pipe-context.ts';

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { textInPlace } from '../../../src/chat/bytes/byte-writer.ts';
 import { accountIndex, conversationIndex, messageId } from '../../../src/chat/ids.ts';
-import { MessageStore } from '../../../src/chat/state/message-store.ts';
+import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import { RecordTable } from '../../../src/chat/state/containers/copy-on-write.ts';
 import { IdList } from '../../../src/chat/state/containers/message-lists.ts';
 import { ConversationViews } from '../../../src/chat/views/conversation-views.ts';

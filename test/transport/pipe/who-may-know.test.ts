@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { StrangersSchema } from '../../../src/config/limits-schema.ts';
 import { PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
-import type { Order } from '../../../src/chat/orders/index.ts';
+import type { Order } from '../../../src/chat/operator/index.ts';
 import { invitationKeyOf } from '../../../src/transport/pipe/client-identity.ts';
 import { PipeHarness, type Person } from './pipe-harness.ts';
 

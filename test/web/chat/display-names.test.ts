@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest';
 import { markup } from '../../../src/chat/text/markup.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
-import { conversationsMatching, roomsMatching } from '../../../src/web/chat/finding/directory.tsx';
-import { queryOf } from '../../../src/web/chat/finding/search-dialog.tsx';
+import { conversationsMatching, roomsMatching } from '../../../src/web/chat/navigation/directory.tsx';
+import { queryOf } from '../../../src/web/chat/navigation/search-dialog.tsx';
 import { emptyState, withCommandApplied, type ChatState } from '../../../src/web/chat/model/chat-state.ts';
 import { newConversation, refusalSentence } from '../../../src/web/chat/model/conversation.ts';
 import { conversationName, roomTitle } from '../../../src/web/chat/model/names.ts';
 import { roomLinker } from '../../../src/web/chat/model/room-links.ts';
 import { readSlashCommand } from '../../../src/web/chat/model/slash-commands.ts';
-import { partialWordAt } from '../../../src/web/chat/view/completion.tsx';
-import { displayNameText } from '../../../src/web/chat/words/room-events.ts';
+import { partialWordAt } from '../../../src/web/chat/composer/completion.tsx';
+import { displayNameText } from '../../../src/web/chat/i18n/room-events.ts';
 import { Team } from '../../transport/pipe/version-6/team.ts';
 
 const ROOMS = { '#buro': 'Büro', '#buro-sud': 'Büro Süd', '#room': '日本語', '#c': 'C++ (alt)', '#den': '' };

@@ -7,7 +7,7 @@ import { findNames } from '../../../src/web/chat/model/names.ts';
 import { withHistory, withLine } from '../../../src/web/chat/model/history.ts';
 import { newConversation } from '../../../src/web/chat/model/conversation.ts';
 import { isLineShown, runsOf, sharesQuote } from '../../../src/web/chat/model/rows.ts';
-import { plainTextWithNames } from '../../../src/web/chat/view/text.tsx';
+import { plainTextWithNames } from '../../../src/web/chat/messages/text.tsx';
 
 describe('a person is found by the names that people read', () => {
   const people = [

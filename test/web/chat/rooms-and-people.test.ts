@@ -3,7 +3,7 @@ import type { ClientReply } from '../../../src/client/client-types.ts';
 import type { ConversationLine } from '../../../src/client/server-line.ts';
 import { readPerson } from '../../../src/client/people.ts';
 import { readRoom } from '../../../src/client/rooms.ts';
-import { bestFirst } from '../../../src/web/chat/finding/directory.tsx';
+import { bestFirst } from '../../../src/web/chat/navigation/directory.tsx';
 import { nextAccount, deriveAccountName } from '../../../src/web/chat/model/names.ts';
 import {
   emptyState,

@@ -5,7 +5,7 @@ import {
   type ClusterView,
   type PageMessage,
 } from '../../../src/web/cluster/model/cluster-view.ts';
-import type { Sample } from '../../../src/transport/http/stream-message.ts';
+import type { Sample } from '../../../src/status/cluster-events.ts';
 
 /** What three nodes told when n1, which led term 4, was killed: recorded from a real cluster, up to the first commit of term 5. */
 export const FAILOVER = readFileSync(new URL('failover.ndjson', import.meta.url), 'utf8')

@@ -1,7 +1,7 @@
 import type { AccountIndex, ConversationIndex, MessageId } from '../../ids.ts';
 import { grown } from '../../../base/memory.ts';
-import { account, message, whole, word, type ValueOf } from '../../declare/field.ts';
-import { group } from '../../declare/group.ts';
+import { account, message, whole, word, type ValueOf } from '../../schema/field.ts';
+import { group } from '../../schema/group.ts';
 
 /** IDs in a chunk. A contiguous list would be copied whenever it outgrows its buffer, and lists of equal length would do so at the same time. */
 const CHUNK = 256;

@@ -1,7 +1,7 @@
 import type { ByteReader } from '../../bytes/byte-reader.ts';
 import type { ByteWriter } from '../../bytes/byte-writer.ts';
-import type { RecordType } from '../../declare/record.ts';
-import type { StateHash } from '../../declare/state-hash.ts';
+import type { RecordType } from '../../schema/record.ts';
+import type { StateHash } from '../../schema/state-hash.ts';
 import { CowMap, type FrozenMap } from './copy-on-write.ts';
 
 type Key = string | number;

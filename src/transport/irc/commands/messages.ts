@@ -1,5 +1,5 @@
 import type { Pause } from '../../../base/cold-store.ts';
-import { isService } from '../../../chat/pipe/names-and-passwords.ts';
+import { isService } from '../../../chat/protocol/names-and-passwords.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import { awayText, cardOf, conversationLines } from '../conversation-lines.ts';
 import { timeTag } from '../irc-context.ts';

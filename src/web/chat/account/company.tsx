@@ -4,7 +4,7 @@ import { newSecretCode } from '../../../client/saved-state.ts';
 import { Button } from '../../shared/controls.tsx';
 import type { ChatSession, SignInOutcome } from '../session/chat-session.ts';
 import { browserStorage } from '../session/device-storage.ts';
-import { say } from '../words/say.ts';
+import { say } from '../i18n/say.ts';
 import { pageSetting, takeSsoTicket } from './arrival.ts';
 
 /** Storage key for a random code that ties a single sign-on to this tab. The ticket that the browser returns with is only valid with this code. */

@@ -4,7 +4,7 @@ import { fileIn, pathOf } from '../../../chat/text/file-address.ts';
 import type { SentFile } from '../../../client/messages.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
 import { connectionCount, webNodes } from '../session/connection.ts';
-import { locale, say } from '../words/say.ts';
+import { locale, say } from '../i18n/say.ts';
 
 /** The maximum size of a picture in a conversation, in pixels. */
 const MAX_HEIGHT = 320;

@@ -5,7 +5,7 @@ import type { Excerpt, Page } from './history.ts';
 import type { ChatState } from './chat-state.ts';
 import { mentions } from '../../../chat/text/links.ts';
 import { reasonText, refusalIn } from '../../../chat/text/refusals.ts';
-import { answerText } from '../words/say.ts';
+import { answerText } from '../i18n/say.ts';
 
 /** A conversation, as far as this tab has loaded it. */
 export interface Conversation {

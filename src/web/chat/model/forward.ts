@@ -3,7 +3,7 @@ import { splitProse } from '../../../chat/text/links.ts';
 import { ME } from '../../../chat/text/markup.ts';
 import { escapeText } from '../../../chat/text/visible-text.ts';
 import type { ConversationLine } from '../../../client/server-line.ts';
-import { locale } from '../words/say.ts';
+import { locale } from '../i18n/say.ts';
 import type { ChatState } from './chat-state.ts';
 import { withMentions } from './mentions.ts';
 import { shownName } from './names.ts';

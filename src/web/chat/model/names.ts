@@ -1,7 +1,7 @@
 import type { Room } from '../../../client/rooms.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf, groupMembersOf } from './conversation.ts';
-import { formatList } from '../words/say.ts';
+import { formatList } from '../i18n/say.ts';
 import { folded } from '../../../chat/text/search-terms.ts';
 import { nameFault } from '../../../chat/text/visible-text.ts';
 

@@ -2,7 +2,7 @@ import { refusalSentence } from './conversation.ts';
 import { escapeText, decodeDeviceText } from '../../../chat/text/visible-text.ts';
 import type { ClientReply } from '../../../client/client-types.ts';
 import type { SavedState } from '../../../client/saved-state.ts';
-import { say } from '../words/say.ts';
+import { say } from '../i18n/say.ts';
 
 /** A text that the cluster has not confirmed yet. */
 export interface Outgoing {

@@ -1,6 +1,6 @@
 import { folded } from '../../../chat/text/search-terms.ts';
 import { nameFault, normalText } from '../../../chat/text/visible-text.ts';
-import { language } from '../words/say.ts';
+import { language } from '../i18n/say.ts';
 import type { ChatState } from './chat-state.ts';
 import { keyOf } from './conversation.ts';
 

@@ -4,7 +4,7 @@ import { parseSavedState, type SavedState } from '../../../client/saved-state.ts
 import { outgoingOf, type Outgoing, type ConversationsById, type Refused } from '../model/outgoing.ts';
 import { keyOf } from '../model/conversation.ts';
 import { Store } from './store.ts';
-import { say } from '../words/say.ts';
+import { say } from '../i18n/say.ts';
 
 /** The part of the browser's storage that is used. */
 export type BrowserStorage = Pick<Storage, 'getItem' | 'setItem' | 'removeItem' | 'key' | 'length'>;

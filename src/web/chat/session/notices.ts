@@ -4,7 +4,7 @@ import type { ConnectionState, QueuePlace } from '../model/chat-state.ts';
 import type { ClientStatus } from '../../../client/client-types.ts';
 import { NOT_REACHED } from './connection.ts';
 import { keyOf, refusalSentence } from '../model/conversation.ts';
-import { say } from '../words/say.ts';
+import { say } from '../i18n/say.ts';
 import { refusalIn, type Reason } from '../../../chat/text/refusals.ts';
 
 /** A parsed notice, which is a line starting with `!` that a node pushes to report a change (docs/protocol.md, "Notices for devices"). */

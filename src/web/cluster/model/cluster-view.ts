@@ -9,7 +9,7 @@ import type {
   StreamMessage,
   StreamTraffic,
   VoteMessage,
-} from '../../../transport/http/stream-message.ts';
+} from '../../../status/cluster-events.ts';
 
 /** The page's state of the cluster. Times are on the page's clock, in milliseconds since 1970. */
 export interface ClusterView {

@@ -1,4 +1,4 @@
-import { assessCopies, lackingText, type Copies } from '../../../transport/http/stream-message.ts';
+import { assessCopies, lackingText, type Copies } from '../../../status/cluster-events.ts';
 import { presenceOf, formatDuration, type ClusterView, type NodeView } from './cluster-view.ts';
 
 /** A one-sentence summary of the cluster's health. */

@@ -8,7 +8,7 @@ import {
   type ClusterView,
   type NodeView,
 } from '../model/cluster-view.ts';
-import type { ControlAction, ControlledNode, ProcessState } from '../../../transport/http/stream-message.ts';
+import type { ControlAction, ControlledNode, ProcessState } from '../../../status/cluster-events.ts';
 
 interface NodeCardProps {
   readonly view: ClusterView;

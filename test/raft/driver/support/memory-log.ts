@@ -4,7 +4,7 @@ import type { HardState } from '../../../../src/raft/core/effect.ts';
 import { withoutContent, type Entry } from '../../../../src/raft/core/entry.ts';
 import { NO_INDEX, NO_TERM, type LogIndex } from '../../../../src/raft/core/ids.ts';
 import type { LogPosition } from '../../../../src/raft/core/snapshot-meta.ts';
-import type { Lack } from '../../../../src/files/disk.ts';
+import type { Lack } from '../../../../src/disk/disk.ts';
 import type { EntriesRead, EntryId } from '../../../../src/raft/storage/log-reader.ts';
 import type { LogBatch, RecoveredLog } from '../../../../src/raft/storage/stores.ts';
 

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 import type { SnapshotMeta } from '../../../../src/raft/core/snapshot-meta.ts';
-import { DiskError } from '../../../../src/files/disk.ts';
+import { DiskError } from '../../../../src/disk/disk.ts';
 import type {
   SnapshotFile,
   SnapshotFileId,

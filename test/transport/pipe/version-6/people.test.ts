@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { runView } from '../../../../src/base/run-view.ts';
 import { messageId } from '../../../../src/chat/ids.ts';
-import type { Order } from '../../../../src/chat/orders/index.ts';
+import type { Order } from '../../../../src/chat/operator/index.ts';
 import { endOfQuietHours } from '../../../../src/chat/text/quiet-hours.ts';
 import { readPerson } from '../../../../src/client/people.ts';
 import { readMember } from '../../../../src/client/rooms.ts';
-import { exportPage } from '../../../../src/transport/http/person-export.ts';
+import { exportPage } from '../../../../src/transport/http/admin/person-export.ts';
 import { n1, nextChat } from '../../../chat/harness.ts';
 import type { Person } from '../pipe-harness.ts';
 import { Team } from './team.ts';

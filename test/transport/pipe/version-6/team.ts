@@ -1,9 +1,9 @@
-import type { Upload } from '../../../../src/file-store/upload.ts';
+import type { Upload } from '../../../../src/uploads/upload.ts';
 import type { ChatLimits } from '../../../../src/chat/state/records.ts';
 import type { FileService } from '../../../../src/transport/pipe/files.ts';
 import { copyOf } from '../../../chat/snapshot/carry.ts';
-import { NEWEST } from '../../../../src/chat/newest-rules.ts';
-import { RULES } from '../../../../src/chat/rules.ts';
+import { NEWEST } from '../../../../src/chat/newest-version.ts';
+import { RULES } from '../../../../src/chat/versions.ts';
 import { PipeHarness, type Person } from '../pipe-harness.ts';
 
 /** ann, ben and cleo in #hall, on plain connections, under a version of the rules. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { ProcessState } from '../../../../src/transport/http/stream-message.ts';
+import type { ProcessState } from '../../../../src/status/cluster-events.ts';
 import {
   guideText,
   summarizeHealth,

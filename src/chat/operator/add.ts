@@ -1,0 +1,35 @@
+import { createAccount } from '../rules/logins.ts';
+import { text, whole } from '../schema/field.ts';
+import { Person } from '../state/people.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
+import { DAY_MS, passwordInstructions, newName, order, passwordDays } from './order.ts';
+
+/** Creates an account with a one-time password. The user has `forMs` to replace it with their own. */
+export const add = order('add', {
+  fields: { name: text, passwordHash: text, forMs: whole },
+  decide(state, { name, passwordHash, forMs }, from) {
+    const decision = createAccount(state, from, { name, passwordHash });
+    if (decision.result.kind !== 'created') return decision;
+    const person = {
+      ...Person.create({ account: state.nextAccount }),
+      createdMs: wallTimeNow(state),
+      chooseUntilMs: state.atMs + forMs,
+    };
+    // The changes of `createAccount` are not used, because the new account must not be logged in anywhere.
+    const changes = [
+      { kind: 'create-account', name, passwordHash },
+      { kind: 'set-person', person },
+    ] as const;
+    return { subject: name, changes };
+  },
+
+  method: 'POST',
+  path: '/people',
+  words: 'add <name>',
+  help: 'create an account with a one-time password',
+  parameters: { name: newName, days: passwordDays },
+  secret: 'password',
+  toFields: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
+  formatReply: ({ subject, secret }, { days }) =>
+    `Created the account ${subject}.\n${passwordInstructions(subject, secret, days)}`,
+});

@@ -1,0 +1,21 @@
+import { endLogins } from '../rules/logins.ts';
+import { text } from '../schema/field.ts';
+import { withAccount, note, order, webhookReminder } from './order.ts';
+
+/** Bans an account and ends its logins. `note` is the reason, which the user sees. */
+export const ban = order('ban', {
+  fields: { name: text, note: text },
+  decide: withAccount((state, account, { note }) => {
+    const person = { ...state.people.personOf(account.index), ban: note };
+    return { changes: [{ kind: 'set-person', person }, ...endLogins(account, 'operator', null)], note };
+  }),
+
+  method: 'POST',
+  path: '/people/:name/ban',
+  words: 'ban <name> [reason]',
+  help: 'log an account out and block its logins',
+  parameters: { reason: note('the reason, which the user sees') },
+  toFields: ({ name, reason }) => ({ name, note: reason }),
+  formatReply: ({ subject, webhooks }) =>
+    `Banned ${subject}, and logged out all of the account's devices.${webhookReminder(subject, webhooks)}`,
+});

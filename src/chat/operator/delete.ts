@@ -1,0 +1,25 @@
+import { leaveSomeRooms } from '../rules/departures.ts';
+import { endLogins } from '../rules/logins.ts';
+import { text } from '../schema/field.ts';
+import { withAccount, order, webhookReminder } from './order.ts';
+
+/** Deletes an account. It is first logged out, its mailbox is emptied, and it starts to leave its rooms. */
+export const deletePerson = order('delete', {
+  fields: { name: text },
+  decide: withAccount((state, account, _order, { at }) => ({
+    changes: [
+      ...endLogins(account, 'deleted', null),
+      { kind: 'empty-mailbox', account: account.index },
+      ...leaveSomeRooms(state, account),
+      { kind: 'delete-account', account: account.index, by: at },
+    ],
+  })),
+
+  method: 'DELETE',
+  path: '/people/:name',
+  words: 'delete <name>',
+  help: 'delete an account; recipients keep its messages',
+  toFields: ({ name }) => ({ name }),
+  formatReply: ({ subject, webhooks }) =>
+    `Deleted the account ${subject}. Recipients keep its messages.${webhookReminder(subject, webhooks)}`,
+});

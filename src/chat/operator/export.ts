@@ -1,0 +1,15 @@
+import { text } from '../schema/field.ts';
+import { withAccount, order } from './order.ts';
+
+/** The order to export a user's data. It only writes the audit entry. `transport/http/admin/people-routes.ts` serves the data. */
+export const exportPerson = order('export', {
+  fields: { name: text },
+  decide: withAccount(() => ({ changes: [] })),
+
+  method: 'POST',
+  path: '/people/:name/export',
+  words: 'export <name>',
+  help: 'print all data stored about a user, one JSON object per line',
+  toFields: ({ name }) => ({ name }),
+  formatReply: ({ subject }) => `All data stored about ${subject}.`,
+});

@@ -1,0 +1,75 @@
+import { refuse, type Decision } from '../rules/command.ts';
+import { added, type ValuesOf } from '../schema/group.ts';
+import { account, digest, text, whole } from '../schema/field.ts';
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { NEWEST, VERSION_WITH_LOGINS } from '../newest-version.ts';
+import { addressesIn } from '../state/login-and-mail.ts';
+import { MAX_INVITATIONS } from '../state/people.ts';
+import { DAY_MS, note, number, order, type OrderResult } from './order.ts';
+
+const fields = { key: digest, uses: whole, forMs: whole, note: text, inviter: added(account) };
+
+/** Creates an invitation, and drops those that are used up or expired. */
+export function createInvitation(
+  state: ChatState,
+  { key, uses, forMs, note, inviter }: ValuesOf<typeof fields>,
+): OrderResult | Decision<never> {
+  const { invitations, invitationsEver } = state.people;
+  const stale = [...invitations.values()].filter(({ uses, untilMs }) => uses === 0 || untilMs < state.atMs);
+  if (invitations.size - stale.length >= MAX_INVITATIONS)
+    return refuse('too-many-invitations', '', MAX_INVITATIONS);
+  const number = invitationsEver + 1;
+  return {
+    subject: `${number}`,
+    note,
+    count: number,
+    changes: [
+      ...stale.map((it): Change => ({ kind: 'drop-invitation', number: it.number })),
+      {
+        kind: 'set-invitation',
+        invitation: { number, key, uses, untilMs: state.atMs + forMs, note, inviter: inviter ?? 0 },
+      },
+    ],
+  };
+}
+
+/** Creates an invitation to sign up, and drops those that are used up or expired. `key` is the digest of its secret code. */
+export const invite = order('invite', {
+  fields,
+  decide: createInvitation,
+
+  method: 'POST',
+  path: '/invitations',
+  words: 'invite',
+  help: 'create an invitation to sign up',
+  parameters: {
+    uses: number(10_000, 1, 'how many accounts it can create'),
+    days: number(3_650, 14, 'how many days it is valid'),
+    note: note('a note for the list of invitations'),
+    ...(NEWEST >= VERSION_WITH_LOGINS && {
+      to: {
+        ...note('email addresses to send it to; each can create one account'),
+        type: 'addresses' as const,
+      },
+    }),
+  },
+  secret: 'code',
+  returnsCount: true,
+  toFields: ({ uses, days, note, to }, key) => ({
+    key,
+    uses: accountsFor(uses, to),
+    forMs: days * DAY_MS,
+    note,
+  }),
+  formatReply: ({ count, secret, page }, { uses, days, to }) => {
+    const accounts = accountsFor(uses, to);
+    return (
+      `Created invitation ${count} for ${accounts === 1 ? 'one account' : `${accounts} accounts`}, valid for ${days} days. With nc: ` +
+      `register|${secret}|NAME|PASSWORD${page === null ? '' : `\nIn a browser: ${page}/#invitation=${secret}`}`
+    );
+  },
+});
+
+/** How many accounts an invitation can create. Each of the email addresses in `to` can create at least one. */
+const accountsFor = (uses: number, to = ''): number => Math.max(uses, addressesIn(to).length);

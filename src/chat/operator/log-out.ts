@@ -1,0 +1,15 @@
+import { endLogins } from '../rules/logins.ts';
+import { text } from '../schema/field.ts';
+import { withAccount, order } from './order.ts';
+
+export const logOut = order('log-out', {
+  fields: { name: text },
+  decide: withAccount((_state, account) => ({ changes: endLogins(account, 'operator', null) })),
+
+  method: 'POST',
+  path: '/people/:name/logout',
+  words: 'logout <name>',
+  help: 'log an account out on all devices',
+  toFields: ({ name }) => ({ name }),
+  formatReply: ({ subject }) => `${subject} is logged out everywhere.`,
+});

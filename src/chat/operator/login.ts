@@ -1,0 +1,159 @@
+import { refuse } from '../rules/command.ts';
+import { refuseHookBot } from '../rules/rooms.ts';
+import { text, whole, word } from '../schema/field.ts';
+import { asciiAddress, switchService, isMailAddress } from '../state/login-and-mail.ts';
+import { withAccount, type Parameter, note, number, oneOfWords, order, secretInFile } from './order.ts';
+import { mailKey } from '../state/people.ts';
+
+const STATES = ['on', 'off'] as const;
+const ISSUER = /^https:\/\/[^\s/?#@]+(?:\/[^\s?#]*)?$/;
+const MAX_DAYS = 365;
+const MAIL = ['verified', 'trusted'] as const;
+
+const issuerParameter: Parameter<string> = {
+  type: 'note',
+  description:
+    "the provider's issuer URL, such as https://login.example.com/realms/staff; or off; or on, to reuse the previous settings",
+};
+
+/** The provider's name on the sign-in button and in refusals. Defaults to the issuer's host. */
+const providerName = ({ issuer, name }: { readonly issuer: string; readonly name: string }): string =>
+  name.trim() || (/^https:\/\/([^/:]+)/.exec(issuer)?.[1] ?? '');
+
+/** Turns single sign-on on or off. The client secret is stored in the replicated state, like the secrets for push notifications. */
+export const login = order('login', {
+  since: 5,
+  fields: {
+    login: word(...STATES),
+    issuer: text,
+    client: text,
+    secret: text,
+    name: text,
+    only: text,
+    mail: word(...MAIL),
+    days: whole,
+  },
+  decide(state, { login, days, ...options }) {
+    const { issuer } = options;
+    if (issuer !== '' && !ISSUER.test(issuer)) return refuse('no-such-provider', issuer);
+    const details = issuer === '' ? null : { ...options, days: `${days}` };
+    const changes = switchService(state, 'login', login, details);
+    return changes === null
+      ? refuse('no-such-provider', '')
+      : { subject: login === 'off' ? login : issuer || login, changes };
+  },
+
+  validate: ({ issuer, client }) =>
+    issuer !== '' && client === '' ? '--client is required: the client ID from the provider' : null,
+
+  method: 'POST',
+  path: '/login',
+  words: 'login <issuer>',
+  help: 'set up single sign-on (OpenID Connect), or turn it off',
+  parameters: {
+    issuer: { ...issuerParameter, displayName: 'issuer-or-off' },
+    client: note('the client ID from the provider'),
+    secret: secretInFile('a file that contains the client secret'),
+    name: note('the provider\'s name on the sign-in button, such as "Example Ltd"'),
+    only: note('a claim that users must have, such as groups=chat or hd=example.com'),
+    mail: {
+      ...oneOfWords(MAIL, 'trusted: accept email addresses that the provider does not mark as verified'),
+      defaultValue: 'verified' as const,
+    },
+    days: number(MAX_DAYS, 30, 'how many days a sign-in is valid'),
+  },
+  toFields: ({ issuer, ...options }) => ({
+    ...options,
+    name: providerName({ issuer, ...options }),
+    login: issuer === 'off' ? ('off' as const) : ('on' as const),
+    issuer: issuer === 'off' || issuer === 'on' ? '' : issuer.replace(/(?<!\/)\/+$/, ''),
+  }),
+  formatReply: ({ pages }, { issuer, name }) =>
+    issuer === 'off'
+      ? 'Single sign-on is off. People who are signed in stay signed in.'
+      : `People can sign in with ${providerName({ issuer, name }) || 'their company'} now.` +
+        (pages.length === 0
+          ? ''
+          : ` At the provider, allow exactly ${pages.length === 1 ? 'this redirect URL' : 'these redirect URLs'}:\n${pages.map((page) => `  ${page}/login/done`).join('\n')}`) +
+        '\nTo test it: npx --no conclave doctor',
+});
+
+const SERVER = /^smtps?:\/\/[^\s/?#@]+$/;
+
+const serverParameter: Parameter<string> = {
+  type: 'note',
+  description:
+    'the SMTP server, such as smtp://mail.example.com:587; or off; or on, to reuse the previous settings',
+};
+
+/** Sets the mail server that nodes use, or turns email off. */
+export const mail = order('mail', {
+  since: 5,
+  fields: { mail: word(...STATES), server: text, from: text, user: text, password: text },
+  decide(state, { mail, ...details }) {
+    const { server, from } = details;
+    if (server !== '' && !SERVER.test(server)) return refuse('no-such-server', server);
+    if (server !== '' && !isMailAddress(from)) return refuse('no-mail-address', from);
+    const changes = switchService(state, 'mail', mail, server === '' ? null : details);
+    return changes === null
+      ? refuse('no-such-server', '')
+      : { subject: mail === 'off' ? mail : server || mail, changes };
+  },
+
+  validate: ({ server, from }) =>
+    server !== '' && from === '' ? "--from is required: the sender's email address" : null,
+
+  method: 'POST',
+  path: '/mail',
+  words: 'mail <server>',
+  help: 'set up the mail server, or turn email off',
+  parameters: {
+    server: { ...serverParameter, displayName: 'server-or-off' },
+    from: note("the sender's email address"),
+    user: note('the SMTP user name, if the server requires one'),
+    password: secretInFile('a file that contains the SMTP password'),
+  },
+  toFields: ({ server, ...options }) => ({
+    ...options,
+    from: asciiAddress(options.from),
+    mail: server === 'off' ? ('off' as const) : ('on' as const),
+    server: server === 'off' || server === 'on' ? '' : server.replace(/(?<!\/)\/+$/, ''),
+  }),
+  formatReply: (_done, { server }) =>
+    server === 'off'
+      ? 'Email is off.'
+      : 'Email is on. To test it: npx --no conclave doctor --mail-to ADDRESS',
+});
+
+/** Assigns an email address to an account. The first single sign-on with this address gets the account. */
+export const address = order('address', {
+  since: 5,
+  fields: { name: text, mail: text },
+  decide: withAccount((state, account, { mail }) => {
+    const { index } = account;
+    const bot = refuseHookBot(state, account);
+    if (bot !== null) return bot;
+    if (mail !== '' && !isMailAddress(mail)) return refuse('no-mail-address', mail);
+    const others = mail === '' ? [] : state.people.byMail.of(mailKey(mail));
+    if (others.some((it) => it.account !== index)) return refuse('mail-taken', mail);
+    const person = {
+      ...state.people.personOf(index),
+      mail,
+      isMailGiven: mail !== '',
+      isMailEnded: false,
+      mailedUpTo: 0 as const,
+    };
+    return { changes: [{ kind: 'set-person', person }], note: mail };
+  }),
+
+  method: 'POST',
+  path: '/people/:name/address',
+  words: 'address <name> [mail]',
+  help: 'set the email address of an account, or remove it',
+  parameters: {
+    mail: note('the address (omit it to remove it); single sign-on with this address opens the account'),
+  },
+  toFields: ({ name, mail }) => ({ name, mail: asciiAddress(mail) }),
+  formatReply: ({ subject }, { mail }) =>
+    mail === '' ? `Removed the email address of ${subject}.` : `Email for ${subject} now goes to ${mail}.`,
+});

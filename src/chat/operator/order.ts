@@ -1,0 +1,207 @@
+import { changeNothing, refuse, type Decision, type CommandSource } from '../rules/command.ts';
+import type { Codecs, ValuesOf } from '../schema/group.ts';
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { findAccount, type AuditKind } from '../state/people.ts';
+import type { PeopleViews } from '../views/people-views.ts';
+import type { Account } from '../state/records.ts';
+
+/** The outcome of a successful order, which is a command from an operator of the cluster. It is recorded in the audit log. */
+export interface OrderResult {
+  /** The account or other thing that the order changed. */
+  readonly subject: string;
+  readonly changes: readonly Change[];
+  /** Details for the audit entry. */
+  readonly note?: string;
+  /** How many items the order affected. */
+  readonly count?: number;
+}
+
+/** A parameter of an order. It is passed in the HTTP body, or as an argument or option of `conclave people`. */
+export interface Parameter<Value> {
+  readonly type: 'new-name' | 'note' | 'addresses' | 'number' | 'word' | 'time' | 'secret';
+  /** The default value. */
+  readonly defaultValue?: Value;
+  /** The highest value of a number. */
+  readonly max?: number;
+  /** The allowed values, if the type is `word`. */
+  readonly words?: readonly Value[];
+  /** The help text in `conclave people`. */
+  readonly description: string;
+  /** The name shown in `conclave people`, if it differs from the key. */
+  readonly displayName?: string;
+}
+
+/** A valid name for a new account. */
+export const newName: Parameter<string> = { type: 'new-name', description: '' };
+/** An optional text. Defaults to the empty text. */
+export const note = (description: string): Parameter<string> => ({
+  type: 'note',
+  defaultValue: '',
+  description,
+});
+/** A required text. */
+export const words = (description: string): Parameter<string> => ({ type: 'note', description });
+/** A secret for another service. `conclave people` reads it from a file, because other users can see command lines. */
+export const secretInFile = (description: string): Parameter<string> => ({
+  type: 'secret',
+  defaultValue: '',
+  description,
+});
+/** A whole number from 1 to `max`. */
+export const number = (max: number, defaultValue: number, description: string): Parameter<number> => ({
+  type: 'number',
+  max,
+  defaultValue,
+  description,
+});
+/** A date or time, in wall-clock milliseconds. Defaults to 0. */
+export const time = (description: string): Parameter<number> => ({
+  type: 'time',
+  defaultValue: 0,
+  description,
+});
+export const oneOfWords = <const Word extends string>(
+  words: readonly Word[],
+  description: string,
+): Parameter<Word> => ({ type: 'word', words, description });
+
+type OrderParameters = Readonly<Record<string, Parameter<never> | Parameter<unknown>>>;
+
+/** The parameter names in a path such as `/people/:name/ban`. */
+type PartsOf<Path extends string> = Path extends `${string}:${infer Part}/${infer Rest}`
+  ? Part | PartsOf<Rest>
+  : Path extends `${string}:${infer Part}`
+    ? Part
+    : never;
+
+/** The values passed to an order, from its path and its declared parameters. */
+type ArgumentsOf<Path extends string, G> = { readonly [Part in PartsOf<Path>]: string } & {
+  readonly [Name in keyof G]: G[Name] extends Parameter<infer Value> ? Value : never;
+};
+
+/** The declaration of an order. It defines the log encoding, the rule, the HTTP route and the command line. */
+interface OrderDeclaration<F extends Codecs, Path extends string, G extends OrderParameters> {
+  /** The fields in the log, in their order there. */
+  readonly fields: F;
+  /** The rule, which every replica runs. `by` is the operator's name. It returns a `Decision` for a refusal, which gets no audit entry. */
+  readonly decide: (
+    state: ChatState,
+    order: ValuesOf<F>,
+    from: CommandSource,
+    by: string,
+  ) => OrderResult | Decision<never>;
+
+  /** The version of the rules that introduced the order. Defaults to `FIRST_SINCE`. Operators are not offered the order before that version is released. */
+  readonly since?: number;
+  /** The HTTP method of the order's route. */
+  readonly method: 'POST' | 'DELETE';
+  /** The HTTP route. */
+  readonly path: Path;
+  /** The usage in `conclave people`. Parameters that are not named here become options. Empty if the order has its own command and route. */
+  readonly words: string;
+  /** The help text in `conclave people`. */
+  readonly help: string;
+  /** The parameters, by name. Those in `path` need no declaration. */
+  readonly parameters?: G;
+  /** The kind of secret that the node generates. It is shown once, and only its hash is stored. */
+  readonly secret?: 'password' | 'code' | 'hook';
+  /** The timeout, for an order that takes longer than a few seconds. */
+  readonly timeoutMs?: number;
+  /** Whether the response includes `count`, for scripts. */
+  readonly returnsCount?: true;
+  /** Checks the order before the node submits it, for input that released rules wrongly accept. Returns the reason as the end of a sentence, or null. */
+  readonly validate?: (order: ValuesOf<F>, views: PeopleViews) => string | null;
+  /** Builds the log fields from the parameters. `secretHash` is the hash of the generated secret. */
+  readonly toFields: (args: ArgumentsOf<Path, G>, secretHash: string) => ValuesOf<F>;
+  /** Builds the message for the operator. `page` is the web page's URL, if there is one. */
+  readonly formatReply: (
+    done: {
+      readonly subject: string;
+      readonly count: number;
+      readonly secret: string;
+      readonly page: string | null;
+      /** The distinct URLs of the page on all nodes. */
+      readonly pages: readonly string[];
+      /** The webhooks that the affected user has created. */
+      readonly webhooks: readonly { readonly room: string; readonly name: string }[];
+    },
+    args: ArgumentsOf<Path, G>,
+  ) => string;
+}
+
+/** The first version of the rules that has orders. */
+const FIRST_SINCE = 3;
+
+/** A declared order. Its argument types are erased, so that different orders fit in one table. */
+export interface OrderKind<Kind extends AuditKind = AuditKind, F extends Codecs = Codecs> extends Omit<
+  OrderDeclaration<F, string, OrderParameters>,
+  'decide' | 'toFields' | 'formatReply' | 'fields' | 'validate' | 'since'
+> {
+  readonly kind: Kind;
+  readonly since: number;
+  readonly fields: F;
+  readonly decide: (
+    state: ChatState,
+    order: never,
+    from: CommandSource,
+    by: string,
+  ) => OrderResult | Decision<never>;
+  readonly validate?: (order: never, views: PeopleViews) => string | null;
+  readonly toFields: (args: never, secretHash: string) => ValuesOf<F>;
+  readonly formatReply: (done: never, args: never) => string;
+}
+
+/** Declares an order. */
+export const order = <
+  const Kind extends AuditKind,
+  F extends Codecs,
+  const Path extends string,
+  G extends OrderParameters,
+>(
+  kind: Kind,
+  declared: OrderDeclaration<F, Path, G>,
+): OrderKind<Kind, F> => ({ kind, since: FIRST_SINCE, ...declared });
+
+/** Wraps the rule of an order that names an account, and refuses the order if the account does not exist. */
+export const withAccount =
+  <Order extends { readonly name: string }>(
+    decide: (
+      state: ChatState,
+      account: Readonly<Account>,
+      order: Order,
+      from: CommandSource,
+    ) => Omit<OrderResult, 'subject'> | Decision<never>,
+  ) =>
+  (state: ChatState, order: Order, from: CommandSource): OrderResult | Decision<never> => {
+    const account = findAccount(state, order.name);
+    if (account === undefined) return refuse('no-person', order.name);
+    return { subject: account.name, ...decide(state, account, order, from) };
+  };
+
+/** Converts a command's decision to the outcome of an order. */
+export const toOrderResult = (
+  { result, changes }: Decision,
+  subject: string,
+  note: string,
+): OrderResult | Decision<never> =>
+  result.kind === 'done' ? { subject, changes, note } : changeNothing(result);
+
+/** A reminder about the webhooks of a person who leaves but still knows their codes. */
+export const webhookReminder = (
+  subject: string,
+  webhooks: readonly { readonly room: string; readonly name: string }[],
+): string =>
+  webhooks.length === 0
+    ? ''
+    : `\n${subject} knows the URLs of webhooks that still work. Change each URL, then update the programs that use it:` +
+      webhooks.map(({ room, name }) => `\n  npx --no conclave people hook ${room.slice(1)} ${name}`).join('');
+
+/** The instructions for using a one-time password. */
+export const passwordInstructions = (name: string, secret: string, days: number): string =>
+  `One-time password for ${name}, valid for ${days} days: ${secret}. With nc: 0|${name}123|${secret}|NEW PASSWORD`;
+
+/** How many days a one-time password is valid. */
+export const passwordDays = number(365, 7, 'how many days the one-time password is valid');
+
+export const DAY_MS = 86_400_000;

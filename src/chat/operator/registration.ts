@@ -1,0 +1,34 @@
+import { word } from '../schema/field.ts';
+import { REGISTRATIONS } from '../state/people.ts';
+import { oneOfWords, order } from './order.ts';
+
+const MESSAGES = {
+  open: 'Anybody can create an account now.',
+  invited: 'Only people with an invitation can create an account now.',
+  closed: 'Only operators can create accounts now.',
+} as const;
+
+/** Sets who may create an account. */
+export const registration = order('registration', {
+  fields: { registration: word(...REGISTRATIONS) },
+  decide: (_state, { registration }) => ({
+    subject: registration,
+    changes: [{ kind: 'set-registration', registration }],
+  }),
+
+  method: 'POST',
+  path: '/registration',
+  words: 'registration [registration]',
+  help: 'show or change who may create an account',
+  parameters: {
+    registration: {
+      ...oneOfWords(
+        REGISTRATIONS,
+        'open: anybody; invited: people with an invitation; closed: only operators',
+      ),
+      displayName: 'who',
+    },
+  },
+  toFields: ({ registration }) => ({ registration }),
+  formatReply: (_done, { registration }) => MESSAGES[registration],
+});

@@ -1,0 +1,24 @@
+import { changeNothing } from '../rules/command.ts';
+import { text } from '../schema/field.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import { withAccount, order } from './order.ts';
+
+/** Removes an account's picture. The user can set another one, unless the account is banned. */
+export const removePicture = order('remove-picture', {
+  since: VERSION_WITH_COMMENTS,
+  fields: { name: text },
+  decide: withAccount((state, { index, name }) =>
+    state.pictures.has(index)
+      ? { changes: [{ kind: 'set-picture', account: index, file: null }], count: 1 }
+      : changeNothing({ kind: 'ordered', subject: name, count: 0 }),
+  ),
+
+  method: 'DELETE',
+  path: '/people/:name/picture',
+  words: 'remove-picture <name>',
+  help: "delete an account's picture",
+  returnsCount: true,
+  toFields: ({ name }) => ({ name }),
+  formatReply: ({ subject, count }) =>
+    count === 0 ? `${subject} has no picture.` : `Deleted the picture of ${subject}.`,
+});

@@ -1,0 +1,34 @@
+import { endLogins } from '../rules/logins.ts';
+import { refuseHookBot } from '../rules/rooms.ts';
+import { text, whole } from '../schema/field.ts';
+import { withAccount, DAY_MS, passwordInstructions, order, passwordDays } from './order.ts';
+
+/** Replaces an account's password with a one-time password that is valid for `forMs`, and ends the account's logins. */
+export const reset = order('reset', {
+  fields: { name: text, passwordHash: text, forMs: whole },
+  decide: withAccount((state, account, { passwordHash, forMs }) => {
+    const bot = refuseHookBot(state, account);
+    if (bot !== null) return bot;
+    const before = state.people.personOf(account.index);
+    // The operator has verified the user, which counts as a fresh single sign-on. `company` is the identity for that, and `companyMs` its time.
+    const companyMs = before.company === '' ? 0 : state.atMs;
+    const person = { ...before, companyMs, chooseUntilMs: state.atMs + forMs };
+    return {
+      changes: [
+        { kind: 'set-password', account: account.index, passwordHash },
+        { kind: 'set-person', person },
+        ...endLogins(account, 'operator', null),
+      ],
+    };
+  }),
+
+  method: 'POST',
+  path: '/people/:name/password',
+  words: 'reset <name>',
+  help: 'replace a forgotten password with a one-time password, and log the account out',
+  parameters: { days: passwordDays },
+  secret: 'password',
+  toFields: ({ name, days }, passwordHash) => ({ name, passwordHash, forMs: days * DAY_MS }),
+  formatReply: ({ subject, secret }, { days }) =>
+    `${subject} is logged out everywhere. ${passwordInstructions(subject, secret, days)}`,
+});

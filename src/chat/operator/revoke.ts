@@ -1,0 +1,19 @@
+import { refuse } from '../rules/command.ts';
+import { whole } from '../schema/field.ts';
+import { order } from './order.ts';
+
+/** Revokes an invitation to sign up, by its number. */
+export const revoke = order('revoke', {
+  fields: { invitation: whole },
+  decide: ({ people }, { invitation }) =>
+    people.invitations.has(invitation)
+      ? { subject: `${invitation}`, changes: [{ kind: 'drop-invitation', number: invitation }] }
+      : refuse('no-invitation', `${invitation}`),
+
+  method: 'DELETE',
+  path: '/invitations/:number',
+  words: 'revoke <number>',
+  help: 'revoke an invitation',
+  toFields: ({ number }) => ({ invitation: Math.trunc(Math.abs(Number(number))) || 0 }),
+  formatReply: ({ subject }) => `Revoked invitation ${subject}.`,
+});

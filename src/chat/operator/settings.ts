@@ -1,0 +1,63 @@
+import { changeNothing } from '../rules/command.ts';
+import { list, optional, text } from '../schema/field.ts';
+import { group } from '../schema/group.ts';
+import { VERSION_WITH_SHARED_SETTINGS } from '../newest-version.ts';
+import type { Change } from '../state/changes/change.ts';
+import {
+  MAX_SHARED,
+  MAX_SHARED_CHARACTERS,
+  MOVED_FROM,
+  SHARED,
+  sharedSettings,
+} from '../state/settings-and-hooks.ts';
+import { order } from './order.ts';
+
+const MAX_NOTE = 500;
+
+export const sharedSettingChange = ({
+  name,
+  value,
+}: {
+  readonly name: string;
+  readonly value: string | null;
+}): Change =>
+  value === null
+    ? { kind: 'drop-setting', name: SHARED + name }
+    : { kind: 'set-setting', setting: { name: SHARED + name, value } };
+
+/**
+ * Stores settings that all nodes share, and deletes those without a value. The rules do not interpret them. `transport/http/admin/settings-routes.ts`
+ * validates them.
+ */
+export const settings = order('settings', {
+  since: VERSION_WITH_SHARED_SETTINGS,
+  fields: { values: list(group('sharedSetting', { name: text, value: optional(text) })) },
+  decide(state, { values }) {
+    const after = new Map(sharedSettings(state));
+    const isInitialCopy = values.some(({ name }) => name === MOVED_FROM);
+    // The initial values are copied from one node's file. A late or repeated copy must not overwrite what an operator has changed since.
+    if (isInitialCopy && after.has(MOVED_FROM))
+      return changeNothing({ kind: 'ordered', subject: '', count: 0 });
+    for (const { name, value } of values)
+      if (value === null) after.delete(name);
+      else after.set(name, value);
+    const isTooLong = values.some(({ name, value }) => (name + (value ?? '')).length > MAX_SHARED_CHARACTERS);
+    if (isTooLong || Math.max(values.length, after.size) > MAX_SHARED)
+      return changeNothing({ kind: 'unreadable' });
+    const note = values.map(({ name, value }) => `${name}=${value ?? ''}`).join(' ');
+    return {
+      subject: 'cluster',
+      count: values.length,
+      note: Array.from(note).slice(0, MAX_NOTE).join(''),
+      changes: values.map(sharedSettingChange),
+    };
+  },
+
+  // This order has its own route and command line, so the fields below are mostly placeholders.
+  method: 'POST',
+  path: '/settings',
+  words: '',
+  help: '',
+  toFields: () => ({ values: [] }),
+  formatReply: () => '',
+});

@@ -1,0 +1,17 @@
+import { text } from '../schema/field.ts';
+import { withAccount, order } from './order.ts';
+
+export const unban = order('unban', {
+  fields: { name: text },
+  decide: withAccount((state, { index }) => {
+    const person = { ...state.people.personOf(index), ban: null };
+    return { changes: [{ kind: 'set-person', person }] };
+  }),
+
+  method: 'POST',
+  path: '/people/:name/unban',
+  words: 'unban <name>',
+  help: 'lift the ban on an account',
+  toFields: ({ name }) => ({ name }),
+  formatReply: ({ subject }) => `${subject} can log in again.`,
+});

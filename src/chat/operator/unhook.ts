@@ -1,0 +1,25 @@
+import { refuse } from '../rules/command.ts';
+import { findRoom, deleteHook } from '../rules/rooms.ts';
+import { text } from '../schema/field.ts';
+import { hookOf } from '../state/settings-and-hooks.ts';
+import { withRoomPrefix } from './hook.ts';
+import { toOrderResult, order } from './order.ts';
+
+/** Deletes a webhook in any room. Its messages stay. */
+export const unhook = order('unhook', {
+  since: 4,
+  fields: { room: text, name: text },
+  decide(state, { room: roomName, name }, _from, by) {
+    const room = findRoom(state, roomName);
+    return room === null
+      ? refuse('no-room', roomName)
+      : toOrderResult(deleteHook(state, room, { index: 0, name: by }, name), room.name, name);
+  },
+
+  method: 'DELETE',
+  path: '/webhooks/:room/:name',
+  words: 'unhook <room> <name>',
+  help: 'delete a webhook; its messages stay',
+  toFields: ({ room, name }) => ({ room: withRoomPrefix(room), name: hookOf(name) }),
+  formatReply: ({ subject }, { name }) => `Deleted the webhook ${hookOf(name)} in ${subject}.`,
+});

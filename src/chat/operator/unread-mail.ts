@@ -1,0 +1,73 @@
+import { otherSide } from '../state/conversation.ts';
+import type { ConversationIndex } from '../ids.ts';
+import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import type { Account } from '../state/records.ts';
+import type { MailboxEntry } from '../state/changes/mailbox.ts';
+
+/** Selects an account's undelivered direct messages: those in its mailbox (`kept`), or those that it sent to others (`sent`). */
+export const UNREAD_MAIL = ['kept', 'sent'] as const;
+export type UnreadMail = (typeof UNREAD_MAIL)[number];
+
+/** The most messages that one command removes. The order is repeated to remove more. */
+export const MAX_CLEARED = 5_000;
+/** Replaces `MAX_CLEARED` from `VERSION_WITH_DEPARTURES` on. */
+const MAX_CLEARED_IN_STEPS = 500;
+/** A command scans no further conversation once it has scanned this many lines. */
+const MAX_SCANNED = 50_000;
+const LINES_AT_A_TIME = 256;
+
+/** Finds undelivered messages to the account (`kept`), or from it (`sent`, oldest conversation first). */
+export function unreadOf(
+  state: ChatState,
+  account: Readonly<Account>,
+  which: UnreadMail,
+): readonly MailboxEntry[] {
+  const max = state.rules < VERSION_WITH_DEPARTURES ? MAX_CLEARED : MAX_CLEARED_IN_STEPS;
+  if (which === 'kept')
+    return account.mailbox.after(0, max).map((message) => ({ account: account.index, message }));
+  const mail: MailboxEntry[] = [];
+  let scanned = 0;
+  // Sorted, so that all replicas agree.
+  for (const index of state.conversations.ascendingOf(account.index)) {
+    scanned += 1 + collectUnreadSent(state, account, index, mail);
+    if (mail.length >= max || scanned >= MAX_SCANNED) break;
+  }
+  return mail.slice(0, max);
+}
+
+/** Adds the account's undelivered messages in this conversation to `into`. Returns how many lines it scanned. */
+function collectUnreadSent(
+  state: ChatState,
+  { index: sender }: Readonly<Account>,
+  conversation: ConversationIndex,
+  into: MailboxEntry[],
+): number {
+  const { conversations, messages, accounts, people } = state;
+  const pair = conversations.isPair(conversation) ? conversations.table.get(conversation) : undefined;
+  if (pair?.kind !== 'pair') return 0;
+  const { account: to } = otherSide(pair, sender);
+  let remaining = people.unreadBySender.messagesTo(sender, to, conversation);
+  const recipient = remaining === 0 ? undefined : accounts.get(to);
+  if (recipient === undefined) return 0;
+  let scanned = 0;
+  // Scan backwards, because undelivered messages are usually at the end.
+  let below = Infinity;
+  while (remaining > 0) {
+    const ids = conversations.lines.of(conversation).before(below, LINES_AT_A_TIME);
+    if (ids.length === 0) break;
+    for (const id of ids) {
+      below = id;
+      scanned += 1;
+      // Older messages are not counted per sender. `remaining` may never reach 0, because counted messages may have been removed since.
+      if (id < people.countedFrom) return scanned;
+      if (!messages.isWaiting(id)) continue;
+      // The recipient's mailbox shows who sent a line without a read of it, unless some of its mail is in flight.
+      const isKept = recipient.mailbox.has(id);
+      if (!isKept && (recipient.outstanding === 0 || messages.lineHead(id)?.sender !== sender)) continue;
+      remaining -= 1;
+      if (isKept) into.push({ account: recipient.index, message: id });
+    }
+  }
+  return scanned;
+}

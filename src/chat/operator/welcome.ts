@@ -1,0 +1,42 @@
+import { refuse } from '../rules/command.ts';
+import { text } from '../schema/field.ts';
+import { MAX_WELCOME_ROOMS, WELCOME } from '../state/settings-and-hooks.ts';
+import { order, type Parameter } from './order.ts';
+
+const ROOM = /^#[A-Za-z0-9_.-]{1,32}$/;
+
+const roomsParameter: Parameter<string> = {
+  type: 'note',
+  description: "up to five, such as '#general #help'; '' for none",
+};
+
+const roomsIn = (text: string): readonly string[] => text.split(/[ ,]+/).filter((it) => it !== '');
+
+/** Sets the rooms that new accounts join. */
+export const welcome = order('welcome', {
+  since: 4,
+  fields: { rooms: text },
+  decide(_state, { rooms }) {
+    const names = roomsIn(rooms);
+    const invalidName = names.find((it) => !ROOM.test(it));
+    if (invalidName !== undefined || names.length > MAX_WELCOME_ROOMS)
+      return refuse('no-such-rooms', rooms, MAX_WELCOME_ROOMS);
+    const value = names.join(' ');
+    const changes = [{ kind: 'set-setting' as const, setting: { name: WELCOME, value } }];
+    return { subject: value, changes, count: names.length };
+  },
+
+  validate({ rooms }, views) {
+    const missing = roomsIn(rooms).filter((it) => ROOM.test(it) && !views.hasRoom(it));
+    return missing.length === 0 ? null : `there is no room ${missing.join(' and no ')}`;
+  },
+
+  method: 'POST',
+  path: '/welcome',
+  words: 'welcome <rooms>',
+  help: 'set the rooms that new accounts join',
+  parameters: { rooms: roomsParameter },
+  toFields: ({ rooms }) => ({ rooms }),
+  formatReply: ({ subject }) =>
+    subject === '' ? 'New accounts join no room.' : `New accounts join ${subject.replaceAll(' ', ', ')}.`,
+});

@@ -1,0 +1,221 @@
+import {
+  COMMANDS,
+  QUESTIONS,
+  PROTOCOL_REQUESTS,
+  type TypedCommand,
+  type TypedQuestion,
+} from '../commands/index.ts';
+import { send } from '../commands/send.ts';
+import { isFault, commandWordOf, type Fault, type LineReader } from '../schema/line.ts';
+import { refusalText } from '../text/refusals.ts';
+import { echo } from '../text/visible-text.ts';
+import type { Reply } from './replies.ts';
+
+/** A question, which is a read-only request, about conversations. */
+export type ConversationQuestion = Exclude<TypedQuestion, { readonly kind: 'list' }>;
+
+/** The request in one line of the pipe protocol (docs/protocol.md). */
+export type Request =
+  | TypedCommand
+  | Extract<TypedQuestion, { readonly kind: 'list' }>
+  /** A read-only request about conversations. It is answered from the node's own copy of the state. */
+  | { readonly kind: 'question'; readonly question: ConversationQuestion }
+  | { readonly kind: 'bye' }
+  /** The greeting of an IRC client. */
+  | { readonly kind: 'irc' }
+  | { readonly kind: 'help' }
+  /** The client opts in to having its password checks queued, and is then sent its position in the queue. */
+  | { readonly kind: 'queue' }
+  /** Flow control. A device accepts this many more lines. With `all`, no lines are skipped, however far behind it is. */
+  | { readonly kind: 'credit'; readonly lines: number; readonly all: boolean }
+  /** Requests that lines include their flags. */
+  | { readonly kind: 'flags' }
+  /** Logs in on a device that the node manages for the account, because IRC clients cannot store a client ID. */
+  | {
+      readonly kind: 'attach';
+      readonly id: string;
+      /** The device to use. Empty selects the first free one. */
+      readonly device: string;
+      readonly password: string | null;
+    }
+  /** A malformed request. `why` is the error for the user. `asked` marks a failed `hello`, whose reply is formatted as a notice. */
+  | {
+      readonly kind: 'invalid';
+      readonly why: string;
+      readonly asked: 'hello' | 'other';
+      readonly newer?: Fault['newer'];
+    };
+
+/** A parsed request line. */
+export interface ParsedLine {
+  readonly tag: string | null;
+  /** The line without its tag. */
+  readonly command: string;
+  readonly request: Request;
+}
+
+interface ParseLimits {
+  /** The longest pattern in `2|pattern`, in characters. */
+  readonly maxPatternLength: number;
+}
+
+type Invalid = Extract<Request, { readonly kind: 'invalid' }>;
+type Parser = (rest: string | null) => Request | Fault;
+
+/** Files saved on Windows may begin with this. */
+const BYTE_ORDER_MARK = '\u{feff}';
+/** The first lines that IRC clients send. Users of this protocol type none of them. */
+const IRC = /^(?:CAP (?:LS|REQ)\b|NICK \S+$|PASS \S+$|USER \S+ \S+ \S+ )/i;
+
+const TAG = /^[A-Za-z0-9_-]{1,64}$/;
+const CREDIT = /^(\d{1,9})(\|all)?$/;
+const WHOLE_NUMBER = /^[1-9][0-9]*$/;
+
+/** The parser for each command word. */
+const PARSERS: ReadonlyMap<string, Parser> = new Map([
+  ...COMMANDS.map(({ kind, spoken }): [string, Parser] => {
+    const read = spoken.read as LineReader<object>;
+    return [
+      commandWordOf(spoken.line),
+      (rest) => {
+        const typed = read(rest);
+        return isFault(typed) ? typed : ({ kind, ...typed } as Request);
+      },
+    ];
+  }),
+  ...QUESTIONS.map(({ kind, spoken }): [string, Parser] => {
+    const read = spoken.read as LineReader<object>;
+    return [
+      commandWordOf(spoken.line),
+      (rest) => {
+        const asked = read(rest);
+        if (isFault(asked)) return asked;
+        const question = { kind, ...asked };
+        return (kind === 'list' ? question : { kind: 'question', question }) as Request;
+      },
+    ];
+  }),
+]);
+
+/** Parses a line into its optional tag and its request. Never throws, but returns an `invalid` request instead. */
+export const parseLine = (read: string, limits: ParseLimits): ParsedLine => {
+  const line = read.startsWith(BYTE_ORDER_MARK) ? read.slice(1) : read;
+  if (!line.startsWith('#')) return { tag: null, command: line, request: parseCommand(line, limits) };
+  const tag = tagOf(line);
+  if (tag === null) {
+    const request = invalid('a tag is # and 1 to 64 of A-Z a-z 0-9 _ - and a |, as in #7|2');
+    return { tag: null, command: line, request };
+  }
+  const command = line.slice(tag.length + 2);
+  return { tag, command, request: parseCommand(command, limits) };
+};
+
+/** The result for a line that could not be decoded. Its first bytes are known, so that the error can carry its tag. */
+export const unreadableLine = (head: string, why: string): ParsedLine => ({
+  tag: tagOf(head),
+  command: '',
+  request: invalid(why),
+});
+
+/** Parses a client's tag as a request number, which is a plain decimal integer from 1. Returns null otherwise. */
+export const commandNumber = (tag: string): number | null => {
+  if (!WHOLE_NUMBER.test(tag)) return null;
+  const number = Number(tag);
+  return Number.isSafeInteger(number) ? number : null;
+};
+
+const tagOf = (line: string): string | null => {
+  const bar = line.indexOf('|');
+  if (bar === -1 || !line.startsWith('#')) return null;
+  const tag = line.slice(1, bar);
+  return TAG.test(tag) ? tag : null;
+};
+
+const parseCommand = (command: string, { maxPatternLength }: ParseLimits): Request => {
+  // Fast path, because nearly every line is a `send`.
+  if (command.startsWith('3|')) {
+    const typed = send.spoken.read(command.slice(2));
+    return isFault(typed) ? invalid(typed.fault) : { kind: 'send', to: typed.to, text: typed.text };
+  }
+  const bar = command.indexOf('|');
+  const word = (bar === -1 ? command : command.slice(0, bar)).trim();
+  const rest = bar === -1 ? null : command.slice(bar + 1);
+  if (word === '')
+    return invalid(rest === null ? 'the line is empty' : 'the command is missing before the first |');
+  const parse = PARSERS.get(word.toLowerCase());
+  // A bare `hello` is a person's greeting, not a client's handshake.
+  if (parse === undefined || (word === 'hello' && rest === null)) return parseConnectionCommand(word, rest);
+  const request = parse(rest);
+  if (isFault(request)) {
+    const { fault: why, newer } = request;
+    return { ...invalid(why, word === 'hello' ? 'hello' : 'other'), ...(newer && { newer }) };
+  }
+  return request.kind === 'list' && (request.pattern?.length ?? 0) > maxPatternLength
+    ? invalid(`the pattern is longer than ${maxPatternLength} characters`)
+    : request;
+};
+
+/** Parses the commands that only concern the connection itself, and rejects unknown ones. */
+const parseConnectionCommand = (word: string, rest: string | null): Request => {
+  const lower = word.toLowerCase();
+  switch (lower) {
+    case 'bye':
+    case 'quit':
+    case 'exit':
+      return rest === null ? { kind: 'bye' } : invalid(`${lower} stands alone`);
+    case 'help':
+    case '/help':
+    case '?':
+      return { kind: 'help' };
+    case 'queue':
+      return rest?.trim() === 'on' ? { kind: 'queue' } : invalid('queue is written queue|on');
+    case 'flags':
+      return rest?.trim() === 'on' ? { kind: 'flags' } : noCommand(word);
+    case 'credit': {
+      const [, lines, all] = CREDIT.exec(rest ?? '') ?? [];
+      return lines === undefined
+        ? invalid('credit takes a number of lines, as in credit|1000 or credit|1000|all')
+        : { kind: 'credit', lines: Number(lines), all: all !== undefined };
+    }
+    default:
+      return rest === null && IRC.test(word) ? { kind: 'irc' } : noCommand(word);
+  }
+};
+
+/** The `invalid` request for an unknown command word. */
+export const noCommand = (word: string): Invalid =>
+  invalid(refusalText('no-command', { subject: echo(word) }));
+
+const invalid = (why: string, asked: 'hello' | 'other' = 'other'): Invalid => ({
+  kind: 'invalid',
+  why,
+  asked,
+});
+
+/** The minimum width of the command column in `help`. */
+const MIN_COLUMN_WIDTH = 20;
+
+/** Caches the `help` reply per version of the rules. */
+const helpCache = new Map<number, Reply>();
+
+/** Returns the `help` reply for a version of the rules. None of its lines looks like a message, which begins with a name and a colon. */
+export function helpFor(version: number): Reply {
+  const reply = helpCache.get(version) ?? buildHelp(version);
+  helpCache.set(version, reply);
+  return reply;
+}
+
+function buildHelp(version: number): Reply {
+  // One row per command of this version, and one per later addition to a command that this version includes.
+  const rows = PROTOCOL_REQUESTS.flatMap(({ since, spoken: { line, help }, ...it }) => [
+    ...(since <= version && typeof help === 'string' ? [{ line, help }] : []),
+    ...('newer' in it ? it.newer.flatMap((newer) => (newer.since <= version ? (newer.row ?? []) : [])) : []),
+  ]);
+  const width = Math.max(MIN_COLUMN_WIDTH, ...rows.map(({ line }) => line.length + 2));
+  return {
+    code: 'ok',
+    before: rows.map(({ line, help }) => `${line.padEnd(width)}${help}`),
+    text: `${'bye'.padEnd(width)}log off`,
+    facts: null,
+  };
+}

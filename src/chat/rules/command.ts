@@ -1,0 +1,295 @@
+import { constant, type Codec } from '../schema/field.ts';
+import { codecOf, type Codecs, type ValuesOf } from '../schema/group.ts';
+import { fieldsIn, lineReader, type LineReader } from '../schema/line.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import type { Account, Client, Connection, ConnectionRef } from '../state/records.ts';
+import type { AccountIndex } from '../ids.ts';
+import type { Change } from '../state/changes/change.ts';
+import { refused, type ChatResult, type Done, type Refusal } from '../state/result.ts';
+import { currentClient, loginOfClient } from '../state/presence.ts';
+
+/*
+ * How commands are declared. One declaration defines a command's encoding in the log, its rule, its protocol line and its help. See
+ * `commands/topic.ts` for an example.
+ */
+/** The kinds of caller of a command, each with the value that the command's rule receives. */
+interface Callers {
+  /** An account that is logged in. Other callers get `not-logged-in`. */
+  readonly account: Readonly<Account>;
+  /** Any connection, logged in or not. */
+  readonly anyone: CommandSource;
+  /** A connection that opens or closes. Such a command is idempotent, so it is not numbered. */
+  readonly connection: CommandSource;
+  /** A node, for itself or for an operator. It names no connection. */
+  readonly node: ConnectionRef;
+}
+
+type Caller = keyof Callers;
+
+/** Computes a command's result and changes. It only reads the state, and returns the same decision on every replica. */
+export type Rule<By extends Caller, Body, Action extends string = string> = (
+  state: ChatState,
+  by: Callers[By],
+  body: Body,
+  from: CommandSource,
+) => Decision<Action>;
+
+/** The part of a command's declaration that the log and the rules use. */
+interface RuleSpec<By extends Caller, Fields extends Codecs, Action extends string> {
+  /** The command's code in the log. Never reused. */
+  readonly code: number;
+  /** The fields in the log, in their order there. */
+  readonly fields: Fields;
+  /** Who may submit the command. */
+  readonly by: By;
+  /** The first version of the rules that uses `decide`. */
+  readonly since: number;
+  readonly decide: Rule<By, ValuesOf<Fields>, Action>;
+  /** Earlier rules, keyed by the first version that used each. */
+  readonly earlier?: Readonly<Record<number, Rule<By, ValuesOf<Fields>>>>;
+  /** `line`: it adds a line to a conversation, and is refused while there is no space for one. */
+  readonly needs?: 'line';
+  /** The options or fields that later versions of the rules added to the command. */
+  readonly newer?: CommandExtension<ValuesOf<Fields>> | readonly CommandExtension<ValuesOf<Fields>>[];
+}
+
+/** Options or fields that were added to an existing command. */
+export interface CommandExtension<Body> {
+  /** The version of the rules that introduced them. Before it, a command with them is unreadable. */
+  readonly since: number;
+  /** Whether a command uses them, in the log or as it was typed. */
+  readonly isIn: (body: Body) => boolean;
+  /** How a node handles such a command before that version, matching older nodes. It either refuses with this text, or strips the additions. */
+  readonly until: string | ((typed: Body) => Body | string);
+  /** A row of `help` that describes the addition. */
+  readonly row?: { readonly line: string; readonly help: string };
+}
+
+/** A command's text in `help`. `besides` names the line of another command whose help covers this one too. Null hides a command that only clients use. */
+export type Help = string | { readonly besides: string } | null;
+
+/** The part of a command's declaration that describes its protocol line, help and replies. */
+interface ProtocolSpec<Typed, Action extends string> {
+  /** The line's template, such as `invite|#room|name`. `declare/line.ts` defines the placeholders. */
+  readonly line: string;
+  /** A custom parser, for a line that the placeholders cannot describe, or from which a node still has to compute the fields. */
+  readonly read?: LineReader<Typed>;
+  readonly help: Help;
+  /** Its slash command in `conclave chat`. Null for new commands, because that set is frozen, and for those that the client sends itself. */
+  readonly terminal: Terminal;
+  /** The reply templates, by action. They may contain `{subject}`, `{name}` and `{id}`. */
+  readonly says?: Readonly<Record<Action, string>>;
+  /** Set to `account` if the command concerns the account or the connection, and not conversations. */
+  readonly about?: 'account';
+  /** The command waits until all earlier commands of its connection are answered, either always or only if the connection may be logged in. */
+  readonly alone?: 'always' | 'if-logged-in';
+  /**
+   * If set, the command creates state for the connection, so the node must report the connection's end to the cluster. With `login`, the command also
+   * ends an earlier login.
+   */
+  readonly binds?: 'login' | 'mail';
+  /** `false`: clients do not number the command, because it is idempotent. */
+  readonly numbered?: false;
+}
+
+/** The body of a command in the log. */
+type BodyOf<Kind extends string, Fields extends Codecs> = { readonly kind: Kind } & ValuesOf<Fields>;
+
+/** A command as the log and the rules see it, without a protocol line. */
+export interface Command<Body = unknown> {
+  readonly kind: string;
+  readonly code: number;
+  readonly codec: Codec<Body>;
+  readonly by: Caller;
+  readonly needs: 'line' | null;
+  /** The first version of the rules that supports it. */
+  readonly since: number;
+  /** Its rules, keyed by the first version that used each. */
+  readonly rules: ReadonlyMap<number, Rule<Caller, Body>>;
+  readonly newer: readonly CommandExtension<Body>[];
+}
+
+/** A command that clients can send as a protocol line. `Request` is the parsed line. */
+export interface ProtocolCommand<Body = unknown, Request = unknown> extends Command<Body> {
+  /** The command's `ProtocolSpec`, with defaults filled in. */
+  readonly spoken: {
+    readonly line: string;
+    /** Parses the line into the request, without its kind. */
+    readonly read: LineReader<Request>;
+    readonly help: Help;
+    readonly terminal: Terminal;
+    readonly says: Readonly<Record<string, string>>;
+    readonly about: 'account' | 'conversations';
+    readonly alone: 'always' | 'if-logged-in' | 'never';
+    readonly binds: 'login' | 'mail' | 'nothing';
+    readonly isNumbered: boolean;
+    /** The field for the text that ends the line. In that text, devices use backslash escapes for characters that a line cannot hold. */
+    readonly textField: string | null;
+  };
+}
+
+/** Declares a command that only nodes submit, or that a node derives from another command's line. */
+export function internalCommand<const Kind extends string, By extends Caller, Fields extends Codecs>(
+  kind: Kind,
+  { code, fields, by, since, decide, earlier = {}, needs, newer = [] }: RuleSpec<By, Fields, never>,
+): Command<BodyOf<Kind, Fields>> {
+  const rules = new Map<number, unknown>(
+    Object.entries(earlier).map(([version, rule]) => [Number(version), rule]),
+  );
+  rules.set(since, decide);
+  return {
+    kind,
+    code,
+    codec: codecOf(kind, { kind: constant(kind), ...fields }) as Codec<BodyOf<Kind, Fields>>,
+    by,
+    needs: needs ?? null,
+    since: Math.min(...rules.keys()),
+    rules: rules as ReadonlyMap<number, Rule<Caller, BodyOf<Kind, Fields>>>,
+    newer: [newer].flat() as unknown as readonly CommandExtension<BodyOf<Kind, Fields>>[],
+  };
+}
+
+/** Declares a command that clients can send as a protocol line. */
+export function command<
+  const Kind extends string,
+  By extends Caller,
+  Fields extends Codecs,
+  Action extends string = never,
+  Typed extends object = ValuesOf<Fields>,
+>(
+  kind: Kind,
+  declared: RuleSpec<By, Fields, NoInfer<Action>> & ProtocolSpec<Typed, Action>,
+): ProtocolCommand<BodyOf<Kind, Fields>, { readonly kind: Kind } & Typed> {
+  const { line, read, help, terminal, about, alone, binds, numbered } = declared;
+  const says: Readonly<Record<string, string>> = declared.says ?? {};
+  return {
+    ...internalCommand(kind, declared as unknown as RuleSpec<By, Fields, never>),
+    spoken: {
+      line,
+      read: (read ?? readerFor(kind, line, declared.fields)) as LineReader<{ readonly kind: Kind } & Typed>,
+      help,
+      terminal,
+      says,
+      about: about ?? 'conversations',
+      alone: alone ?? 'never',
+      binds: binds ?? 'nothing',
+      isNumbered: numbered ?? true,
+      textField: line.endsWith('|text') ? (Object.keys(declared.fields).at(-1) ?? null) : null,
+    },
+  };
+}
+
+/** The default parser, for a line with one part per field of the command. */
+function readerFor(kind: string, line: string, fields: Codecs): LineReader<object> {
+  const missing = Object.keys(fields).filter((field) => !fieldsIn(line).includes(field));
+  if (missing.length > 0)
+    throw new Error(`The line ${line} of the command ${kind} has no part for ${missing.join(', ')}.`);
+  return lineReader(line);
+}
+
+/** The outcome of a command: its result, and its changes in the order in which they are applied. `Action` lists the possible actions of a `done` result. */
+export interface Decision<Action extends string = string> {
+  readonly result: ResultOf<Action>;
+  readonly changes: readonly Change[];
+}
+
+type ResultOf<Action extends string> = Exclude<ChatResult, Done> | Done<Action>;
+
+/** A client's number for a command (protocol part 2), which makes the command take effect exactly once. */
+export interface ClientRequest {
+  readonly number: number;
+  /** HMAC-SHA256 of the command's line under the clientId, as 32 hex digits. It detects a number that is reused for another command. */
+  readonly fingerprint: string;
+}
+
+/** The connection, client and login that a command comes from. */
+export interface CommandSource {
+  /** The node and number of the connection. The number is 0 for a node's own command. */
+  readonly at: ConnectionRef;
+  /** Undefined until the connection has logged in, collected mail or sent `hello`. */
+  readonly connection: Readonly<Connection> | undefined;
+  /** The connection's client, unless the client has moved or was forgotten. */
+  readonly client: Readonly<Client> | undefined;
+  /** The account that it, or its client, is logged in as. */
+  readonly login: AccountIndex | null;
+  /** The client's number for this command; null if the command is not numbered. */
+  readonly request: ClientRequest | null;
+}
+
+const NOTHING: readonly Change[] = [];
+
+/** The result of a command that changes nothing. */
+export const changeNothing = <Action extends string = never>(result: ResultOf<Action>): Decision<Action> => ({
+  result,
+  changes: NOTHING,
+});
+
+/** Refuses the command for one of the reasons in `state/result.ts`. */
+export const refuse = (reason: Refusal, subject: string, limit = 0): Decision<never> =>
+  changeNothing(refused(reason, subject, limit));
+
+/** Builds a successful decision. The first argument selects the command's reply template, which may use `subject`, `name` and `id`. */
+export const done = <const Action extends string>(
+  action: Action,
+  { subject, name = '', id = 0, wallTimeMs = 0 }: Omit<Partial<Done>, 'kind' | 'deed'> & { subject: string },
+  changes: readonly Change[],
+): Decision<Action> => ({
+  result: { kind: 'done', deed: action, subject, name, id, wallTimeMs },
+  changes,
+});
+
+/** Looks up the connection, client and login that a command comes from. */
+export function sourceOf(state: ChatState, ref: ConnectionRef, request: ClientRequest | null): CommandSource {
+  const connection = state.connection(ref);
+  const client = currentClient(state, connection);
+  const login = loginOfClient(client, connection);
+  return { at: connection?.ref ?? ref, connection, client, login, request };
+}
+
+/** Whether this connection may read the account's mailbox and delete the account. It must be logged in as the account, unless that has no password. */
+export const mayUse = (
+  from: CommandSource,
+  account: { readonly index: AccountIndex; readonly passwordHash: string | null },
+): boolean => account.passwordHash === null || from.login === account.index;
+
+/** What a person types for a command in `conclave chat`. */
+export interface TerminalForm<Does = TerminalAction> {
+  /** Such as `/invite NAME`. Capitals are placeholders, and brackets mark optional parts. */
+  readonly typed: string;
+  /** The line that is sent, such as `invite|ROOM|NAME`. Capitals are the placeholders of `client/terminal/typed-line.ts`. */
+  readonly line: string;
+  /** What the terminal client does with the line. Missing: it sends it, and shows the reply. */
+  readonly does?: Does;
+  readonly help: string;
+  /** The page of `/help` that explains it. */
+  readonly page: HelpPage;
+  /** The version of the rules that introduced this form, if its command is older. */
+  readonly since?: number;
+}
+
+/** What the terminal client does besides sending a line and showing the reply. `client/terminal/typed-chat.ts` carries it out. */
+export type TerminalAction =
+  /** Prompt for a password without showing it. */
+  | 'create'
+  | 'login'
+  /** Prompt for confirmation. */
+  | 'delete'
+  /** Switch to this person or room, and send the text, if there is one. */
+  | 'talk'
+  /** Send the line, and switch to the room. */
+  | 'enter'
+  /** Continue where the last page ended. */
+  | 'history'
+  /** Change the last message that was typed here. */
+  | 'rewrite'
+  /** Upload the file first. */
+  | 'file';
+
+export const HELP_PAGES = ['talk', 'messages', 'rooms', 'people'] as const;
+export type HelpPage = (typeof HELP_PAGES)[number];
+
+/** A command's slash commands in `conclave chat`: one, several, or none. */
+export type Terminal = TerminalForm | readonly TerminalForm[] | null;
+
+export const formsOf = (terminal: Terminal): readonly TerminalForm[] =>
+  terminal === null ? [] : [terminal].flat();

@@ -1,0 +1,41 @@
+/* Removes a deleted account from its rooms, in bounded steps. */
+
+import { VERSION_WITH_DEPARTURES } from '../newest-version.ts';
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { memberOf } from '../state/conversation.ts';
+import type { Account } from '../state/records.ts';
+import { leaveChanges } from './rooms.ts';
+
+type DeletedAccount = Pick<Account, 'index' | 'name'>;
+
+/** One command removes the account from a fifth of the rooms that it may join, and from at most this many. */
+const MAX_ROOMS_PER_STEP = 100;
+const STEPS_FOR_ALL_ROOMS = 5;
+/** A step also ends once its rooms have this many membership records (`places`), because choosing a new owner or ending a room visits all of them. */
+const MAX_MEMBERSHIPS_PER_STEP = 10_000;
+
+/** Removes the account from its first rooms, and records whether any remain. Before version 6 of the rules, one command removes it from all. */
+export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): readonly Change[] {
+  const { conversations } = state;
+  const share = Math.max(1, Math.ceil(conversations.limits.roomsOfAccount / STEPS_FOR_ALL_ROOMS));
+  const maxRooms = Math.min(MAX_ROOMS_PER_STEP, share);
+  const isInSteps = state.rules >= VERSION_WITH_DEPARTURES;
+  let [rooms, memberships] = [0, 0];
+  const changes: Change[] = [];
+  // Sorted, because each departure adds a line and all replicas must agree on their order.
+  for (const index of conversations.ascendingOf(deleted.index)) {
+    const room = conversations.isPair(index) ? undefined : conversations.table.get(index);
+    if (room?.kind !== 'room') continue;
+    if (isInSteps && (rooms >= maxRooms || memberships >= MAX_MEMBERSHIPS_PER_STEP))
+      return [...changes, { kind: 'begin-departure', account: deleted.index, name: deleted.name }];
+    rooms += 1;
+    memberships += room.places.size;
+    if (memberOf(room, deleted.index) !== null)
+      changes.push(...leaveChanges(state, room, deleted, null, null));
+    else changes.push({ kind: 'set-place', room: index, account: deleted.index, place: null });
+  }
+  if (state.people.departures.has(deleted.index))
+    changes.push({ kind: 'end-departure', account: deleted.index });
+  return changes;
+}

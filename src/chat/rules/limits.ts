@@ -1,0 +1,145 @@
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import type { ChatResult } from '../state/result.ts';
+import { changeNothing, refuse, type Decision } from './command.ts';
+import type { AccountIndex } from '../ids.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import type { Account } from '../state/records.ts';
+import { needsTrimming } from '../state/retention.ts';
+
+/** The fraction by which the state may exceed its limit, so that commands that free space can still store their connections, logins and results. */
+const RESERVE = 1 / 8;
+
+/** The fraction by which the state may exceed a limit while it has history, because storing something new then removes old history. */
+const HISTORY_OVERSHOOT = 1 / 16;
+
+/** The refusal if the state has reached its byte limit; null if there is space. */
+export function refuseIfFull(state: ChatState): Decision<never> | null {
+  return isBelow(state, state.limitedBytes, state.limits.stateBytes) ? null : byteLimitRefusal(state);
+}
+
+/** The refusal if no further line can be stored; null if one can. */
+export function refuseIfNoSpaceForLine(state: ChatState): Decision<never> | null {
+  const limit = state.limits.storedMessages;
+  if (!isBelow(state, state.messages.live, limit))
+    return changeNothing({ kind: 'full', what: 'messages', limit });
+  return refuseIfFull(state);
+}
+
+/** Whether there is space below this limit, or will be once history has been removed. */
+function isBelow({ conversations }: ChatState, count: number, limit: number): boolean {
+  const { history } = conversations;
+  return count < limit || (history.messages > 0 && count < limit * (1 + HISTORY_OVERSHOOT));
+}
+
+/** The refusal if the reserve is used up too, so that not even a result can be remembered; null if there is space. */
+export function refuseIfReserveFull(state: ChatState): Decision<never> | null {
+  return state.limitedBytes < state.limits.stateBytes * (1 + RESERVE) ? null : byteLimitRefusal(state);
+}
+
+/** Whether these changes free more space than storing their result takes. */
+export const freesSpace = (changes: readonly Change[]): boolean =>
+  changes.some(({ kind }) => kind === 'deliver' || kind === 'delete-account' || kind === 'receive');
+
+/** Whether the result reports that the byte limit is reached. Such a result is not stored, so the client can retry with the same request number. */
+export const isFullOfBytes = (result: ChatResult): boolean =>
+  result.kind === 'full' && result.what === 'bytes';
+
+const byteLimitRefusal = ({ limits }: ChatState): Decision<never> =>
+  changeNothing({ kind: 'full', what: 'bytes', limit: limits.stateBytes });
+
+/**
+ * Factors for the quota that one account may take of a shared resource (see `quota`). The quota falls with the square of what is left, so something
+ * always remains for others. After a hundred accounts have taken all they can, about one hundredth is left. One account alone may fill half of a
+ * mailbox and a sixth of the message store, and own a sixth of all rooms.
+ */
+const MAILBOX_FACTOR = 2;
+const STORE_FACTOR = 1 / 4;
+const ROOMS_FACTOR = 1 / 4;
+
+/** Returns the decision, or a refusal if its direct messages or new rooms would exceed the account's quota. */
+export function enforceQuotas<Action extends string>(
+  state: ChatState,
+  { index: login }: Readonly<Account>,
+  decision: Decision<Action>,
+): Decision<Action> {
+  for (const change of decision.changes) {
+    let refusal: Decision<never> | null = null;
+    // `tell` sends a direct message, and `found-room` creates a room.
+    if (change.kind === 'tell') refusal = checkMailQuota(state, login, change.to);
+    else if (change.kind === 'found-room') refusal = checkRoomQuota(state, login, change.room.name);
+    if (refusal !== null) return refusal;
+  }
+  return decision;
+}
+
+/** Checks the sender's quotas for undelivered messages, first in the recipient's mailbox and then in the whole message store. */
+function checkMailQuota(state: ChatState, sender: AccountIndex, to: AccountIndex): Decision<never> | null {
+  const { limits, people, conversations, messages } = state;
+  const recipient = state.accounts.get(to);
+  const pair = conversations.pairOf(sender, to);
+  if (recipient === undefined) return null;
+  const unread = pair === undefined ? 0 : people.unreadBySender.messagesTo(sender, to, pair);
+  const leftInMailbox = limits.mailboxMessages - recipient.mailbox.size - recipient.outstanding;
+  if (isOver(unread, quota(leftInMailbox, limits.mailboxMessages, MAILBOX_FACTOR)))
+    return refuse('unread-by', recipient.name, unread);
+  const { history } = conversations;
+  const count = people.unreadBySender.messagesOf(sender);
+  const leftMessages = limits.storedMessages - (messages.live - history.messages);
+  const leftBytes = limits.stateBytes - (state.bytes - history.bytes);
+  return isOver(count, quota(leftMessages, limits.storedMessages, STORE_FACTOR)) ||
+    isOver(people.unreadBySender.bytesOf(sender), quota(leftBytes, limits.stateBytes, STORE_FACTOR))
+    ? refuse('unread-in-all', '', count)
+    : null;
+}
+
+/** Returns a refusal if the account may not own another room, or null. `pendingRooms` is the number of rooms that the same command already creates. */
+export function checkRoomQuota(
+  state: ChatState,
+  by: AccountIndex,
+  name: string,
+  pendingRooms = 0,
+): Decision<never> | null {
+  const { conversations } = state;
+  const owned = pendingRooms + conversations.countOwnedBy(by);
+  const { rooms: limit } = conversations.limits;
+  return isOver(owned, quota(limit - conversations.rooms - pendingRooms, limit, ROOMS_FACTOR))
+    ? refuse('rooms-owned', name, owned)
+    : null;
+}
+
+/** Group conversations ("talks") have their own limits, which are this multiple of the limits for rooms. */
+export const GROUPS_PER_ROOM = 10;
+
+/**
+ * The refusal if the account may not create another group conversation; null if it may. Only those that it created count, not those that others added
+ * it to. They still count after it has left them, or it could use up the cluster's limit.
+ */
+export function checkGroupQuota(
+  { conversations, rules }: ChatState,
+  by: AccountIndex,
+): Decision<never> | null {
+  const limit = GROUPS_PER_ROOM * conversations.limits.rooms;
+  if (conversations.talks >= limit) return refuse('too-many-talks', '', limit);
+  const createdCount = conversations.talksBegunBy(by);
+  const isAtLimit =
+    rules >= VERSION_WITH_COMMENTS && createdCount >= GROUPS_PER_ROOM * conversations.limits.roomsOfAccount;
+  return isAtLimit || isOver(createdCount, quota(limit - conversations.talks, limit, ROOMS_FACTOR))
+    ? refuse('too-many-talks-begun', '', createdCount)
+    : null;
+}
+
+/** One account's quota of a resource, of which `left` out of `limit` is still free. */
+const quota = (left: number, limit: number, factor: number): number => (factor * left * left) / limit;
+
+/** Whether an account has used up its quota. Its first message or room is always allowed. */
+const isOver = (taken: number, quota: number): boolean => taken > 0 && taken >= quota;
+
+/** Adds a step that removes a bounded amount of old history to the decision, if any is due. */
+export const withTrim = <Action extends string>(
+  state: ChatState,
+  decision: Decision<Action>,
+): Decision<Action> =>
+  needsTrimming(state)
+    ? { result: decision.result, changes: [...decision.changes, { kind: 'trim' }] }
+    : decision;

@@ -1,0 +1,296 @@
+import { accountIndex, type AccountIndex, type ClientKey } from '../ids.ts';
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { sameConnection, type Account, type LoggedOutBecause, type Session } from '../state/records.ts';
+import { wallTimeNow } from '../state/conversation-tables.ts';
+import { changeNothing, refuse, type Decision, type CommandSource } from './command.ts';
+import { UnreadableBytesError } from '../bytes/byte-reader.ts';
+import type { Codec } from '../schema/field.ts';
+import { Person, findAccount, accountWithId, isTaken, nameKey } from '../state/people.ts';
+import { isSsoExpired, providerOf } from '../state/login-and-mail.ts';
+import { refuseIfFull } from './limits.ts';
+import { oldestClients } from '../state/presence.ts';
+
+/*
+ * Rules for logins and new accounts. An account has at most one session, which is the login of a plain connection or client, and any number of device
+ * logins.
+ */
+/** The changes that log the connection, or its client, in as this account, which may be about to be created. */
+export function loginChanges(
+  state: ChatState,
+  from: CommandSource,
+  account: AccountIndex,
+): readonly Change[] {
+  if (from.login === account) return [];
+  // Only devices have `receivedUpTo`.
+  if (from.client !== undefined && from.client.receivedUpTo !== null)
+    return deviceLoginChanges(state, from, from.client.key, account);
+  const changes: Change[] = [];
+  if (from.login !== null) changes.push({ kind: 'end-session', account: from.login, because: null });
+  if ((state.accounts.get(account)?.session ?? null) !== null) {
+    changes.push({ kind: 'end-session', account, because: 'elsewhere' });
+  }
+  changes.push(...evictAccountClients(state, from, account));
+  changes.push({ kind: 'begin-session', account, at: from.at });
+  return changes;
+}
+
+/** The changes that log a device in. Unlike a session, a device login does not end other logins. */
+function deviceLoginChanges(
+  state: ChatState,
+  from: CommandSource,
+  client: ClientKey,
+  account: AccountIndex,
+): readonly Change[] {
+  const changes: Change[] = [];
+  if (from.login !== null) changes.push({ kind: 'end-device-login', client, because: null });
+  changes.push(...evictAccountClients(state, from, account), { kind: 'begin-device-login', client, account });
+  return changes;
+}
+
+/**
+ * Decides a login whose password or code was correct. It is refused if the account is a webhook or banned, must choose a password first, or has an
+ * expired single sign-on. `app` names the app password, if one was used.
+ */
+export function logIn(
+  state: ChatState,
+  from: CommandSource,
+  { index, name }: Readonly<Account>,
+  app = '',
+): Decision<never> {
+  if (state.hooks.has(index)) return refuse('only-posts', name);
+  const person = state.people.personOf(index);
+  if (person.ban !== null) return refuse('banned', person.ban);
+  if (person.chooseUntilMs !== null)
+    return refuse(person.chooseUntilMs < state.atMs ? 'password-lapsed' : 'choose-password', name);
+  if (isSsoExpired(state, person)) return refuse('rests', providerOf(state)?.name ?? '');
+  return {
+    result: { kind: 'logged-in', name },
+    changes: [
+      ...loginChanges(state, from, index),
+      ...recordAppPassword(from, index, app),
+      { kind: 'set-person', person: { ...person, mailedUpTo: 0, loginMs: wallTimeNow(state), pass: null } },
+    ],
+  };
+}
+
+const appOf = ({ client, connection }: CommandSource): string => (client ?? connection)?.app ?? '';
+
+/**
+ * Records which app password, if any, a login used. The latest credential determines the login's rights, even if the account stays the same. A new
+ * login starts without an app password.
+ */
+export const recordAppPassword = (
+  from: CommandSource,
+  account: AccountIndex,
+  app: string,
+): readonly Change[] =>
+  app === (from.login === account ? appOf(from) : '') ? [] : [{ kind: 'set-app', at: from.at, app }];
+
+/** Refuses a change to an account's credentials if the caller logged in with an app password; otherwise returns null. */
+export const refuseIfAppPassword = (from: CommandSource): Decision<never> | null =>
+  appOf(from) === '' ? null : refuse('only-logs-in', appOf(from));
+
+/** Revokes an app password, and ends the logins that used it. */
+export function revokeAppPassword(
+  state: ChatState,
+  { index, session, devices }: Readonly<Account>,
+  name: string,
+): readonly Change[] {
+  const changes: Change[] = [{ kind: 'drop-app', account: index, name }];
+  const holder =
+    session?.kind === 'client' ? state.clients.get(session.client) : session && state.connection(session.at);
+  if (usesAppPassword(holder, name))
+    changes.push({ kind: 'end-session', account: index, because: 'password' });
+  const appDevices = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
+  return [
+    ...changes,
+    ...appDevices.map((client): Change => ({ kind: 'end-device-login', client, because: 'password' })),
+  ];
+}
+
+const usesAppPassword = (holder: { readonly app: string } | null | undefined, name: string): boolean =>
+  nameKey(holder?.app ?? '') === nameKey(name);
+
+/** The result of a node's password check. The node checks against its own replica before it submits the command, so the password stays out of the log. */
+export type LoginProof =
+  /** There was no such account, or it had no password, so nothing was checked. */
+  | { readonly kind: 'none' }
+  /** The result of the check, for exactly this account and this credential. */
+  | {
+      readonly kind: 'checked';
+      readonly account: AccountIndex;
+      readonly credentialVersion: number;
+      readonly passwordMatches: boolean;
+    };
+
+const NONE = 0;
+const FAILED = 1;
+const MATCHES = 2;
+
+export const loginProof: Codec<LoginProof> = {
+  write(writer, proof) {
+    if (proof.kind === 'none') {
+      writer.byte(NONE);
+      return;
+    }
+    writer.byte(proof.passwordMatches ? MATCHES : FAILED);
+    writer.whole(proof.account);
+    writer.whole(proof.credentialVersion);
+  },
+  read(reader) {
+    const found = reader.byte();
+    if (found === NONE) return { kind: 'none' };
+    if (found > MATCHES) throw new UnreadableBytesError(`A login's proof is of the unknown kind ${found}.`);
+    return {
+      kind: 'checked',
+      account: accountIndex(reader.whole()),
+      credentialVersion: reader.whole(),
+      passwordMatches: found === MATCHES,
+    };
+  },
+};
+
+/** Evaluates the password check that a node made against its own replica. The check counts only if the credential has not changed since. */
+export function checkProof(
+  account: Readonly<Account>,
+  proof: LoginProof,
+): 'proven' | 'refused' | 'not-checked' {
+  if (account.passwordHash === null) return 'proven';
+  if (proof.kind === 'none') return 'not-checked';
+  const isCurrent = proof.account === account.index && proof.credentialVersion === account.credentialVersion;
+  if (!isCurrent) return 'not-checked';
+  return proof.passwordMatches ? 'proven' : 'refused';
+}
+
+export interface NewAccount {
+  readonly name: string;
+  /** A self-describing scrypt string with its salt and parameters, or null for an account without a password. */
+  readonly passwordHash: string | null;
+}
+
+/** Creates an account together with its `Person` record. */
+export function createPerson(state: ChatState, from: CommandSource, account: NewAccount): Decision<never> {
+  const { result, changes } = createAccount(state, from, account);
+  if (result.kind !== 'created') return { result, changes };
+  const now = wallTimeNow(state);
+  const person = { ...Person.create({ account: state.nextAccount }), createdMs: now, loginMs: now };
+  return { result, changes: [...changes, { kind: 'set-person', person }] };
+}
+
+/** Returns the display name that an import or a provider supplied for a new account. Returns '' if it is the name or ID of an existing account. */
+export const displayNameFor = (state: ChatState, wanted: string): string =>
+  findAccount(state, wanted) === undefined ? wanted : '';
+
+/** `@all` mentions everyone, so no new account can have this name from version 4 of the rules on. */
+export const isMentionAllName = (name: string): boolean => nameKey(name) === 'all';
+
+/** Turns the creation of an account called `all` into a refusal. */
+export const refuseNameAll = (decision: Decision<never>): Decision<never> =>
+  decision.result.kind === 'created' && isMentionAllName(decision.result.name)
+    ? changeNothing({ kind: 'name-taken', name: decision.result.name })
+    : decision;
+
+export function createAccount(
+  state: ChatState,
+  from: CommandSource,
+  { name, passwordHash }: NewAccount,
+): Decision<never> {
+  if (isTaken(state, name)) return changeNothing({ kind: 'name-taken', name });
+  const limit = state.limits.accounts;
+  if (state.accounts.size >= limit) return changeNothing({ kind: 'full', what: 'accounts', limit });
+  const full = refuseIfFull(state);
+  if (full !== null) return full;
+  return {
+    result: { kind: 'created', name },
+    changes: [
+      { kind: 'create-account', name, passwordHash },
+      ...loginChanges(state, from, state.nextAccount),
+    ],
+  };
+}
+
+/** The changes that end an account's logins, except the one that sent the command. They also revoke its login code, app passwords and push subscriptions. */
+export function endLogins(
+  { index, session, devices }: Readonly<Account>,
+  because: LoggedOutBecause,
+  except: CommandSource | null,
+): readonly Change[] {
+  const changes: Change[] = [
+    { kind: 'drop-pass', account: index },
+    { kind: 'drop-apps', account: index },
+    { kind: 'drop-subscriptions', account: index },
+  ];
+  if (session !== null && !(except !== null && belongsTo(session, except)))
+    changes.push({ kind: 'end-session', account: index, because });
+  for (const client of devices)
+    if (client !== except?.client?.key) changes.push({ kind: 'end-device-login', client, because });
+  return changes;
+}
+
+/** The changes that end the account's logins and push subscriptions, but keep its credentials. Empty if there is nothing to end. */
+export function logOut(
+  { subscriptionsOf }: ChatState,
+  { index, session, devices }: Readonly<Account>,
+  because: LoggedOutBecause,
+): readonly Change[] {
+  const changes: Change[] = devices.map((client) => ({ kind: 'end-device-login', client, because }));
+  if (session !== null) changes.push({ kind: 'end-session', account: index, because });
+  if (subscriptionsOf.count(index) > 0) changes.push({ kind: 'drop-subscriptions', account: index });
+  return changes;
+}
+
+const belongsTo = (session: Session, { client, at }: CommandSource): boolean =>
+  session.kind === 'client' ? session.client === client?.key : sameConnection(session.at, at);
+
+type ByAccountId = (state: ChatState, from: CommandSource, body: { readonly id: string }) => Decision<never>;
+
+/**
+ * Wraps a rule so that it refuses banned accounts without a password. Such an account needs no login, which is where a ban is otherwise enforced. Up
+ * to version 3 of the rules, the nodes make this check themselves.
+ */
+export const unlessBanned =
+  (rule: ByAccountId): ByAccountId =>
+  (state, from, body) => {
+    const account = accountWithId(state, body.id);
+    const ban =
+      account === undefined || account.passwordHash !== null
+        ? null
+        : state.people.personOf(account.index).ban;
+    return ban === null ? rule(state, from, body) : refuse('banned', ban);
+  };
+
+/* The number of clients is limited, both per account and for clients without an account. The oldest are evicted to make space for a new one. */
+
+/**
+ * The changes that evict an account's oldest clients when another one logs in. An evicted client may come back and resend commands that were already
+ * executed. It is therefore kept as expired, for as long as there is space among the clients without an account.
+ */
+function evictAccountClients(
+  state: ChatState,
+  from: CommandSource,
+  account: AccountIndex,
+): readonly Change[] {
+  const { client } = from;
+  if (client === undefined || client.boundTo === account) return [];
+  const bound = state.accounts.get(account)?.clients ?? [];
+  const excess = bound.length + 1 - state.limits.clientsPerAccount;
+  const evicted = oldestClients(state, bound, excess);
+  if (evicted.length === 0) return [];
+  const expired = evicted.map((key): Change => ({ kind: 'expire-client', client: key }));
+  return [...evictUnboundClients(state, evicted.length, client.key), ...expired];
+}
+
+/** The changes that make space for this many clients without an account. `loggingIn` is a client that is about to log in, and so no longer counts. */
+export function evictUnboundClients(
+  state: ChatState,
+  count: number,
+  loggingIn: ClientKey | null,
+): readonly Change[] {
+  const { unboundClients, limits } = state;
+  const isLeaving = loggingIn !== null && unboundClients.has(loggingIn);
+  const excess = unboundClients.size - (isLeaving ? 1 : 0) + count - limits.clientsWithoutAccount;
+  if (excess <= 0) return [];
+  const others = isLeaving ? [...unboundClients].filter((key) => key !== loggingIn) : unboundClients;
+  return oldestClients(state, others, excess).map((client) => ({ kind: 'forget-client', client }));
+}

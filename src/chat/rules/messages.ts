@@ -1,0 +1,168 @@
+import { indexAbove } from '../state/containers/message-lists.ts';
+import { blocksOf, isBlocked, memberOf, otherSide, type Block } from '../state/conversation.ts';
+import { timeOfLine, type NewLine } from '../state/changes/lines.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { findAccount } from '../state/people.ts';
+import type { Account } from '../state/records.ts';
+import { done, refuse, type Decision } from './command.ts';
+import { refuseIfFull } from './limits.ts';
+import { latestLineMs, refuseHookBot, roomLine, roomToWriteIn, refusePosting } from './rooms.ts';
+import { messageId, type MessageId } from '../ids.ts';
+import type { Change } from '../state/changes/change.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import { mayReadBeforeVersion4 } from './earlier.ts';
+
+/**
+ * Adds a line to a room, or to a direct conversation, where only devices receive it. `to` is `#room`, or the name or ID of an account. Every client
+ * shows a line of the kind `room` as the sender's name followed by the text.
+ */
+export function addLineTo<const Action extends string>(
+  state: ChatState,
+  by: Readonly<Account>,
+  to: string,
+  { kind, text }: Pick<NewLine, 'kind' | 'text'>,
+  action: Action,
+): Decision<Action> {
+  const { nextMessage: id, conversations } = state;
+  if (to.startsWith('#')) {
+    const room = roomToWriteIn(state, by, to);
+    if ('result' in room) return room;
+    const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
+    return done(action, { subject: room.name, id, wallTimeMs }, [roomLine(room.index, by, kind, text)]);
+  }
+  const person = findAccount(state, to);
+  if (person === undefined) return refuse('no-person', to);
+  const bot = refuseHookBot(state, person);
+  if (bot !== null) return bot;
+  if (isBlocked(state, person.index, by.index)) return refuse('blocked-by', person.name);
+  const pair = conversations.pairOf(by.index, person.index);
+  const wallTimeMs = timeOfLine(state, pair === undefined ? 0 : conversations.lines.latestMs(pair));
+  return done(action, { subject: person.name, id, wallTimeMs }, [
+    {
+      kind: 'tell-devices',
+      to: person.index,
+      line: { kind, sender: by.index, from: by.name, about: 0, text },
+    },
+  ]);
+}
+
+/** Whether the account can see a message of another account. */
+type VisibilityCheck = (state: ChatState, account: Readonly<Account>, id: MessageId) => boolean;
+
+const seesByEarlierRules: VisibilityCheck = (state, { index }, id) => mayReadBeforeVersion4(state, index, id);
+
+/** An edit or a deletion of a message. */
+interface Rewrite<Action extends string> {
+  /** Selects the reply text. */
+  readonly action: Action;
+  /** The kind that the message has afterwards. */
+  readonly newKind: 'edited' | 'deleted';
+  /** The kind of the new line that announces the change. */
+  readonly announcement: 'edit' | 'deletion';
+  readonly text: string;
+}
+
+/** Edits or deletes the text of one of the caller's own messages. */
+export function rewrite<const Action extends string>(
+  state: ChatState,
+  by: Readonly<Account>,
+  id: MessageId,
+  { action, newKind, announcement, text }: Rewrite<Action>,
+  canSee = seesByEarlierRules,
+): Decision<Action> {
+  const noMessage = refuse('no-message', `${id}`);
+  const old = state.messages.line(id);
+  const conversation = old === undefined ? undefined : state.conversations.table.get(old.conversation);
+  const hasEnded = conversation?.kind === 'room' && conversation.members === 0;
+  if (old === undefined || conversation === undefined || hasEnded) return noMessage;
+  // To an account that may not read it, the message does not exist.
+  if (old.sender !== by.index) return canSee(state, by, id) ? refuse('not-your-message', `${id}`) : noMessage;
+  const isNotice = old.kind === 'notice';
+  if (old.kind !== 'text' && old.kind !== 'edited' && !isNotice) return noMessage;
+  const line = { kind: announcement, sender: by.index, from: by.name, about: id, text: '' };
+  const changes: Change[] = [
+    { kind: 'rewrite', message: id, as: isNotice && newKind === 'edited' ? 'notice' : newKind, text },
+  ];
+  if (conversation.kind === 'pair') {
+    const other = otherSide(conversation, by.index);
+    if (newKind === 'edited' && isBlocked(state, other.account, by.index))
+      return refuse('blocked-by', other.name);
+    changes.push({ kind: 'tell-devices', to: other.account, line });
+    if (newKind === 'deleted') changes.push({ kind: 'take-back', from: other.account, message: id });
+  } else {
+    if (memberOf(conversation, by.index) === null) return refuse('not-a-member', conversation.name);
+    const refusal = newKind === 'edited' ? refusePosting(conversation, by) : null;
+    if (refusal !== null) return refusal;
+    changes.push({ kind: 'say', room: conversation.index, line });
+  }
+  const wallTimeMs = timeOfLine(state, state.conversations.lines.latestMs(conversation.index));
+  return done(action, { subject: `${id}`, id: messageId(state.nextMessage), wallTimeMs }, changes);
+}
+
+/** Blocks or unblocks a person. A block covers the message IDs above `after` and up to `upTo`, which is null while it is active. */
+export function setBlock<const Action extends 'blocked' | 'unblocked'>(
+  state: ChatState,
+  by: Readonly<Account>,
+  name: string,
+  action: Action,
+): Decision<Action> {
+  const person = findAccount(state, name);
+  if (person === undefined) return refuse('no-person', name);
+  if (person.index === by.index) return refuse('not-yourself', person.name);
+  const lastMessage = state.messages.length;
+  const limit = state.conversations.limits.blocked;
+  const before = blocksOf(state, by.index).map((it): Block => {
+    // A deleted account has no name by which it could be unblocked.
+    const isOfDeletedAccount = it.upTo === null && state.accounts.get(it.whom) === undefined;
+    return isOfDeletedAccount ? { ...it, upTo: lastMessage } : it;
+  });
+  const active = before.filter(({ upTo }) => upTo === null);
+  const isAlreadyBlocked = active.some(({ whom }) => whom === person.index);
+  if (action === 'blocked' && !isAlreadyBlocked && active.length >= limit)
+    return refuse('too-many-blocked', person.name, limit);
+  let after: readonly Block[] = before;
+  if (action === 'unblocked')
+    after = before.map((it) =>
+      it.whom === person.index && it.upTo === null ? { ...it, upTo: lastMessage } : it,
+    );
+  else if (!isAlreadyBlocked) after = [...before, { whom: person.index, after: lastMessage, upTo: null }];
+  // From version 6 on, ended blocks are not dropped to stay within the limit. A new block is refused instead.
+  const keepsAll = state.rules >= VERSION_WITH_COMMENTS;
+  const blocks = pruneBlocks(state, after, keepsAll ? Infinity : limit);
+  if (keepsAll && after.length > before.length && blocks.length > limit) {
+    const max = TOTAL_BLOCKS_FACTOR * limit;
+    const refusal = blocks.length > max ? refuse('too-many-blocks', '', max) : refuseIfFull(state);
+    if (refusal !== null) return refusal;
+  }
+  return done(action, { subject: person.name }, [{ kind: 'set-blocks', account: by.index, blocks }]);
+}
+
+/**
+ * From version 6 of the rules on, a block is kept while it hides a message. Active and ended blocks together are limited to this multiple of the
+ * limit for active ones.
+ */
+const TOTAL_BLOCKS_FACTOR = 10;
+
+/** Drops blocks that no longer matter. Keeps the active ones, and the newest ended ones that still hide stored messages. */
+function pruneBlocks(state: ChatState, blocks: readonly Block[], limit: number): readonly Block[] {
+  const { forgottenTo } = state.conversations;
+  let pinned: readonly MessageId[] | undefined;
+  const needed = blocks.filter(({ after, upTo }) => {
+    if (upTo === null) return true;
+    if (upTo <= after) return false;
+    if (upTo > forgottenTo) return true;
+    pinned ??= pinsBeforeHistory(state);
+    return (pinned[indexAbove(pinned, 0, pinned.length, after)] ?? Infinity) <= upTo;
+  });
+  if (needed.length <= limit) return needed;
+  const kept = new Set(needed.filter(({ upTo }) => upTo !== null).slice(-limit));
+  return needed.filter((it) => it.upTo === null || kept.has(it));
+}
+
+/** Returns the pinned messages that are older than the remaining history, in ascending order. */
+function pinsBeforeHistory({ pins, conversations }: ChatState): readonly MessageId[] {
+  const ids: MessageId[] = [];
+  for (const { messages } of pins.values())
+    ids.push(...messages.filter((id) => id <= conversations.forgottenTo));
+  return ids.sort((a, b) => a - b);
+}

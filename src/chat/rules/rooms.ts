@@ -1,0 +1,405 @@
+import { messageId, type AccountIndex, type MessageId } from '../ids.ts';
+import { VERSION_WITH_COMMENTS } from '../newest-version.ts';
+import { timeOfLine } from '../state/changes/lines.ts';
+import type { Change } from '../state/changes/change.ts';
+import type { ChatState } from '../state/chat-state.ts';
+import { isOperatorOf, memberOf, type Member, type Rank, type Room } from '../state/conversation.ts';
+import type { LineKind } from '../state/messages/message-codec.ts';
+import { Person, findAccount, isTaken } from '../state/people.ts';
+import type { Account } from '../state/records.ts';
+import { changeNothing, done, refuse, type Decision, type CommandSource } from './command.ts';
+import { isRoomVisible, wallTimeNow } from '../state/conversation-tables.ts';
+import { Hook, NO_PASSWORD, botOf, isHookName } from '../state/settings-and-hooks.ts';
+import { GROUPS_PER_ROOM, refuseIfFull } from './limits.ts';
+
+/*
+ * Helpers that the rules of several room commands share. A room's `places` map holds each account's membership: member, invited, removed (`barred`)
+ * or banned. A room with `talk` set is a group conversation. A helper that returns a value or a `Decision` returns the latter as a refusal.
+ */
+
+type ReadonlyAccount = Readonly<Account>;
+
+/** The time of the room's latest line. */
+export const latestLineMs = ({ conversations }: ChatState, { index }: Readonly<Room>): number =>
+  conversations.lines.latestMs(index);
+
+type NewText = Extract<Change, { readonly kind: 'say' }>['line']['text'];
+
+/** The change that adds a line to a room. */
+export const roomLine = (
+  room: Room['index'],
+  by: Pick<Account, 'index' | 'name'>,
+  kind: LineKind,
+  text: NewText,
+): Change => ({
+  kind: 'say',
+  room,
+  line: { kind, sender: by.index, from: by.name, about: 0, text },
+});
+
+/**
+ * The change that makes an account a member, as of the line that records the join. `linesBefore` is the number of lines that the same command adds
+ * before that one.
+ */
+export const addMember = (
+  state: ChatState,
+  room: Room['index'],
+  account: AccountIndex,
+  linesBefore = 0,
+): Change => {
+  const since = messageId(state.nextMessage + linesBefore);
+  const it = state.conversations.table.get(room);
+  const before = it?.kind === 'room' ? it.places.get(account) : undefined;
+  return {
+    kind: 'set-place',
+    room,
+    account,
+    place: {
+      kind: 'member',
+      since,
+      readUpTo: since,
+      rank: 'member',
+      readsFrom: 0,
+      speaks: false,
+      unreadFrom: 0,
+      invitedBy: before?.kind === 'invited' ? before.by : undefined,
+    },
+  };
+};
+
+/**
+ * The changes for a member who leaves. That member also receives the line about it. If the owner leaves, the room passes to its longest-standing
+ * operator, or else to its longest-standing member. If only webhook bots remain, they are deleted, and so is the room.
+ * @param membership the account's record afterwards, such as a ban; null for none.
+ * @param by the name of whoever removed the member; null if they left by themselves.
+ */
+export function leaveChanges(
+  state: ChatState,
+  room: Readonly<Room>,
+  who: Pick<Account, 'index' | 'name'>,
+  membership: Extract<Change, { readonly kind: 'set-place' }>['place'],
+  by: string | null,
+): readonly Change[] {
+  const changes: Change[] = [
+    roomLine(room.index, who, 'left', by ?? ''),
+    { kind: 'set-place', room: room.index, account: who.index, place: membership },
+  ];
+  const nextOwner = room.owner === who.index ? nextOwnerOf(state, room) : null;
+  if (nextOwner !== null) changes.push({ kind: 'set-owner', room: room.index, owner: nextOwner });
+  const bots = state.hooksIn.of(room.index).filter(({ account }) => account !== who.index);
+  if (bots.length === room.members - 1)
+    changes.push(...bots.map(({ account }) => ({ kind: 'end-hook' as const, bot: account })));
+  return changes;
+}
+
+/** The changes that delete a webhook. `by` is the name of whoever deleted it. */
+const deleteHookChanges = (
+  room: Readonly<Room>,
+  bot: Pick<Account, 'index' | 'name'>,
+  by: string,
+): readonly Change[] => [roomLine(room.index, bot, 'left', by), { kind: 'end-hook', bot: bot.index }];
+
+/** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
+export const removeMember = (
+  state: ChatState,
+  room: Readonly<Room>,
+  by: ReadonlyAccount,
+  person: ReadonlyAccount,
+  membership: { readonly kind: 'barred' | 'banned' },
+): readonly Change[] =>
+  state.hooks.has(person.index)
+    ? deleteHookChanges(room, person, by.name)
+    : [
+        ...leaveChanges(state, room, person, membership, by.name),
+        // The user no longer receives the room's lines, so their devices are notified directly.
+        {
+          kind: 'tell-devices',
+          to: person.index,
+          line: { kind: 'removal', sender: by.index, from: by.name, about: 0, text: room.name },
+        },
+      ];
+
+/** Returns a refusal for a webhook's bot, which cannot receive messages, invitations or ownership. Returns null for all other accounts. */
+export const refuseHookBot = (state: ChatState, { index, name }: ReadonlyAccount): Decision<never> | null =>
+  state.hooks.has(index) ? refuse('only-posts', name) : null;
+
+/**
+ * Chooses the next owner of the room. A deleted account that has not left yet is the last resort. It can then pass the room on to a user who joins
+ * meanwhile.
+ */
+function nextOwnerOf(state: ChatState, room: Readonly<Room>): AccountIndex | null {
+  const isDeleted = (account: AccountIndex): boolean => state.people.departures.has(account);
+  return (
+    longestMember(state, room, (account, rank) => rank === 'operator' && !isDeleted(account)) ??
+    longestMember(state, room, (account) => !isDeleted(account)) ??
+    longestMember(state, room, isDeleted)
+  );
+}
+
+/** The longest-standing member that qualifies, excluding the owner and webhook bots. */
+function longestMember(
+  state: ChatState,
+  room: Readonly<Room>,
+  qualifies: (account: AccountIndex, rank: Rank) => boolean,
+): AccountIndex | null {
+  let found: { readonly account: AccountIndex; readonly since: MessageId } | null = null;
+  for (const [account, membership] of room.places) {
+    if (membership.kind !== 'member' || account === room.owner || state.hooks.has(account)) continue;
+    if (!qualifies(account, membership.rank)) continue;
+    if (found === null || membership.since < found.since) found = { account, since: membership.since };
+  }
+  return found?.account ?? null;
+}
+
+export function findRoom(state: ChatState, name: string): Readonly<Room> | null {
+  const index = state.conversations.findRoom(name);
+  const room = index === undefined ? undefined : state.conversations.table.get(index);
+  return room?.kind === 'room' ? room : null;
+}
+
+/** Returns the room if the account is a member, and otherwise a refusal. */
+export function roomOfMember(
+  state: ChatState,
+  by: ReadonlyAccount,
+  name: string,
+): Readonly<Room> | Decision<never> {
+  const room = findRoom(state, name);
+  if (room === null) return refuse('no-room', name);
+  return memberOf(room, by.index) === null ? refuse('not-a-member', room.name) : room;
+}
+
+/** Returns the room if the account may post in it, and otherwise a refusal. */
+export function roomToWriteIn(
+  state: ChatState,
+  by: ReadonlyAccount,
+  name: string,
+): Readonly<Room> | Decision<never> {
+  const room = roomOfMember(state, by, name);
+  return 'result' in room ? room : (refusePosting(room, by) ?? room);
+}
+
+/** The refusal if a member may not write in the room; null if they may. */
+export function refusePosting(
+  room: Readonly<Room>,
+  { index }: Pick<Account, 'index'>,
+): Decision<never> | null {
+  if (room.writes === 'all') return null;
+  if (room.writes === 'nobody') return refuse('nobody-writes', room.name);
+  return isOperatorOf(room, index) || memberOf(room, index)?.speaks === true
+    ? null
+    : refuse('operators-write', room.name);
+}
+
+/** Looks up a room that the caller owns, and one of its members. Returns a refusal if either lookup fails. */
+export function memberForOwner(
+  state: ChatState,
+  by: ReadonlyAccount,
+  { room: roomName, name }: { readonly room: string; readonly name: string },
+): { readonly room: Readonly<Room>; readonly person: ReadonlyAccount } | Decision<never> {
+  const room = roomOfMember(state, by, roomName);
+  if ('result' in room) return room;
+  if (room.owner !== by.index) return refuseUnprivileged(room, 'not-the-owner');
+  const person = findAccount(state, name);
+  if (person === undefined) return refuse('no-person', name);
+  if (memberOf(room, person.index) === null) return refuse('no-member', person.name);
+  return refuseHookBot(state, person) ?? { room, person };
+}
+
+/** The refusal if the account cannot be in another room, or in another group conversation; null if it can. */
+export function refuseIfTooManyRooms(
+  state: ChatState,
+  by: ReadonlyAccount,
+  room: string,
+  of: 'rooms' | 'talks' = 'rooms',
+): Decision<never> | null {
+  // From version 6 on, only the group conversations that the account created count. Otherwise others could use up its limit.
+  if (of === 'talks' && state.rules >= VERSION_WITH_COMMENTS) return null;
+  const { roomsOfAccount } = state.conversations.limits;
+  const limit = of === 'rooms' ? roomsOfAccount : GROUPS_PER_ROOM * roomsOfAccount;
+  if (state.conversations.membershipsOf(by.index, of) < limit) return null;
+  return refuse(of === 'rooms' ? 'too-many-rooms-of-yours' : 'too-many-talks-of-yours', room, limit);
+}
+
+/**
+ * A successful decision of a room command. Its result holds the ID and time of the line that the changes add, if they add one. `latestMs` is the time
+ * of the conversation's previous line. `subject` and `name` fill the reply template, and are usually the room and a user.
+ */
+export function doneInRoom<const Action extends string>(
+  state: ChatState,
+  latestMs: number,
+  action: Action,
+  subject: string,
+  name: string,
+  changes: readonly Change[],
+): Decision<Action> {
+  const addsLine = changes.some((it) => it.kind === 'say' || it.kind === 'tell-devices');
+  const [id, wallTimeMs] = addsLine ? [state.nextMessage, timeOfLine(state, latestMs)] : [0 as const, 0];
+  return done(action, { subject, name, id, wallTimeMs }, changes);
+}
+
+/*
+ * Who may do what in a room, from version 4 of the rules on. Its operators may do everything that its owner may, except appoint or dismiss operators and owners.
+ */
+
+/** Returns the room if the account is one of its operators, and otherwise a refusal. */
+export function roomOfOperator(
+  state: ChatState,
+  by: ReadonlyAccount,
+  name: string,
+): Readonly<Room> | Decision<never> {
+  const room = roomOfMember(state, by, name);
+  return 'result' in room || isOperatorOf(room, by.index)
+    ? room
+    : refuseUnprivileged(room, 'not-an-operator');
+}
+
+/** Refuses an action that needs a room operator or the owner. In a group conversation, nobody has these rights. */
+export const refuseUnprivileged = (
+  { talk, name }: Readonly<Room>,
+  reason: 'not-an-operator' | 'not-the-owner',
+): Decision<never> => refuse(talk === null ? reason : 'talk-stays', name);
+
+/** The refusal if the account may not remove this person from the room; null if it may. */
+export function refuseRemoval(
+  room: Readonly<Room>,
+  by: ReadonlyAccount,
+  person: ReadonlyAccount,
+): Decision<never> | null {
+  if (!isOperatorOf(room, by.index)) return refuseUnprivileged(room, 'not-an-operator');
+  if (room.owner === person.index) return refuse('owns-the-room', person.name);
+  return isOperatorOf(room, person.index) && room.owner !== by.index
+    ? refuse('not-the-owner', room.name)
+    : null;
+}
+
+/** Looks up a member whom the caller may remove from the room, or returns a refusal. */
+export function memberToRemove(
+  state: ChatState,
+  by: ReadonlyAccount,
+  { room: roomName, name }: { readonly room: string; readonly name: string },
+):
+  | { readonly room: Readonly<Room>; readonly person: ReadonlyAccount; readonly place: Member }
+  | Decision<never> {
+  const room = roomOfOperator(state, by, roomName);
+  if ('result' in room) return room;
+  const person = findAccount(state, name);
+  if (person === undefined) return refuse('no-person', name);
+  const membership = memberOf(room, person.index);
+  return membership === null
+    ? refuse('no-member', person.name)
+    : (refuseRemoval(room, by, person) ?? { room, person, place: membership });
+}
+
+/**
+ * From version 4 of the rules on, replaces a refusal that would reveal an invitation-only room with `no-room`. Callers with a membership record in
+ * the room get the real refusal. Under earlier rules, the nodes hide the room themselves.
+ */
+export function hideRoomInRefusal(
+  state: ChatState,
+  { login }: CommandSource,
+  body: unknown,
+  decision: Decision,
+): Decision {
+  const { result } = decision;
+  if (login === null || result.kind !== 'refused') return decision;
+  if (result.why !== 'not-a-member' && result.why !== 'not-invited') return decision;
+  const roomName = roomIn(body as RoomFields);
+  return roomName === null || isRoomVisible(state, login, roomName) ? decision : refuse('no-room', roomName);
+}
+
+/** The fields in which commands name a room. */
+interface RoomFields {
+  readonly room?: string;
+  readonly to?: string;
+  readonly conversation?: string;
+  readonly target?: RoomFields;
+}
+
+/** The room's name as it was typed, because its stored spelling would reveal that it exists. */
+const roomIn = ({ room, to, conversation, target }: RoomFields): string | null =>
+  room ?? to ?? conversation ?? target?.to ?? null;
+
+const MAX_HOOKS = 10;
+
+/** The account that creates or deletes a webhook. The index 0 stands for an operator of the cluster. */
+interface HookActor {
+  readonly index: AccountIndex | 0;
+  readonly name: string;
+}
+
+/** Creates a webhook, or gives an existing one a new code, which invalidates the old one. */
+export function makeHook(
+  state: ChatState,
+  room: Readonly<Room>,
+  by: HookActor,
+  { name, key }: { readonly name: string; readonly key: string },
+): Decision<'hook-made' | 'hook-replaced'> {
+  if (!isHookName(name)) return refuse('hook-name', name);
+  if (room.talk !== null) return refuse('talk-stays', room.name);
+  const known = findHook(state, room, name);
+  const [other] = state.hooksByKey.of(key);
+  if (other !== undefined && other !== known?.hook) return refuse('code-taken', '');
+  const made = { key, maker: by.index, by: by.name, createdMs: wallTimeNow(state) };
+  if (known !== null) {
+    // A command that is repeated changes nothing.
+    const changes: readonly Change[] =
+      known.hook.key === key ? [] : [{ kind: 'set-hook', hook: { ...known.hook, ...made } }];
+    const action = changes.length === 0 ? 'hook-made' : 'hook-replaced';
+    return doneInRoom(state, 0, action, room.name, known.bot.name, changes);
+  }
+  const bot = { index: state.nextAccount, name: botOf(name) };
+  return (
+    refuseNewBot(state, room, bot.name) ??
+    doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
+      { kind: 'create-account', name: bot.name, passwordHash: NO_PASSWORD },
+      {
+        kind: 'set-person',
+        person: { ...Person.create({ account: bot.index }), createdMs: made.createdMs, isBot: true },
+      },
+      addMember(state, room.index, bot.index),
+      roomLine(room.index, bot, 'joined', ''),
+      { kind: 'set-hook', hook: Hook.create({ ...made, account: bot.index, room: room.index }) },
+    ])
+  );
+}
+
+function refuseNewBot(state: ChatState, room: Readonly<Room>, bot: string): Decision<never> | null {
+  if (isTaken(state, bot)) return refuse('bot-taken', bot);
+  if (state.hooksIn.count(room.index) >= MAX_HOOKS) return refuse('too-many-hooks', room.name, MAX_HOOKS);
+  const { roomMembers } = state.conversations.limits;
+  if (room.members >= roomMembers) return refuse('room-full', room.name, roomMembers);
+  const { accounts: limit } = state.limits;
+  return state.accounts.size >= limit
+    ? changeNothing({ kind: 'full', what: 'accounts', limit })
+    : refuseIfFull(state);
+}
+
+/** Deletes a webhook. */
+export function deleteHook(
+  state: ChatState,
+  room: Readonly<Room>,
+  by: HookActor,
+  name: string,
+): Decision<'hook-ended'> {
+  const known = findHook(state, room, name);
+  return known === null
+    ? refuse('no-hook', name)
+    : doneInRoom(
+        state,
+        latestLineMs(state, room),
+        'hook-ended',
+        room.name,
+        known.bot.name,
+        deleteHookChanges(room, known.bot, by.name),
+      );
+}
+
+function findHook(
+  state: ChatState,
+  { index }: Readonly<Room>,
+  name: string,
+): { readonly hook: Hook; readonly bot: Readonly<Account> } | null {
+  const bot = findAccount(state, botOf(name));
+  const hook = bot === undefined ? undefined : state.hooks.get(bot.index);
+  return bot === undefined || hook?.room !== index ? null : { hook, bot };
+}

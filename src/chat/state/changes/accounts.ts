@@ -1,0 +1,398 @@
+import {
+  Account,
+  Client,
+  Connection,
+  EXPIRED_FLOOR,
+  deviceFact,
+  ordinalFact,
+  resultFact,
+  sameConnection,
+  type ConnectionRef,
+  type LoggedOutBecause,
+  type StoredResult,
+} from '../records.ts';
+import { connectionNumber, messageId, type AccountIndex, type ClientKey, type MessageId } from '../../ids.ts';
+import { leavePairs, setBlocks, setRelation } from './conversations.ts';
+import {
+  deliverAllOf,
+  deliverHeld,
+  flushMailbox,
+  receiveMailboxUpTo,
+  returnAll,
+  returnHeld,
+  returnPushes,
+} from './mailbox.ts';
+import type { ChatState } from '../chat-state.ts';
+import { currentClient, loginOf, unreceivedBy } from '../presence.ts';
+import { appKey, nameKey, type AppPassword } from '../people.ts';
+import { setPicture } from '../personal.ts';
+import { nodeId } from '../../../base/ordered-log.ts';
+
+export function createAccount(state: ChatState, name: string, passwordHash: string | null): void {
+  const account = Account.create({ index: state.nextAccount, name, passwordHash });
+  state.accounts.add(account.index, account);
+  state.accountByNameKey.set(nameKey(name), account.index);
+  state.nameList.append(name);
+  state.hash.add(Account.fact(account));
+}
+
+/** Deletes the account and the records that belong to it. `by` is the requesting connection, which gets no logout notice. */
+export function deleteAccount(state: ChatState, index: AccountIndex, by: ConnectionRef): void {
+  deliverAllOf(state, index, by);
+  endSession(state, index, loginOf(state, state.connection(by)) === index ? null : 'deleted');
+  const requester = currentClient(state, state.connection(by))?.key;
+  for (const device of state.accounts.get(index)?.devices ?? [])
+    endDeviceLogin(state, device, device === requester ? null : 'deleted');
+  const account = state.accounts.get(index);
+  if (account === undefined) return;
+  for (const client of account.clients) bindClient(state, client, null);
+  const current = state.accounts.get(index) ?? account;
+  state.hash.remove(Account.fact(current));
+  state.accounts.remove(index);
+  state.accountByNameKey.delete(nameKey(current.name));
+  state.nameList.clear(index - 1);
+  setBlocks(state, index, []);
+  leavePairs(state, index);
+  state.people.persons.delete(index);
+  state.hooks.delete(index);
+  dropSubscriptions(state, index);
+  dropAppPasswords(state, index);
+  for (const { number } of state.people.invitationsBy.of(index)) state.people.invitations.delete(number);
+  state.activityMarks.delete(index);
+  setPicture(state, index, null);
+}
+
+/** A placeholder for deletions that no connection requested. */
+const NOBODY = { node: nodeId('-'), number: connectionNumber(0) };
+
+/** Deletes the webhook and the account of its bot. */
+export function deleteHookBot(state: ChatState, bot: AccountIndex): void {
+  if (!state.hooks.has(bot)) return;
+  for (const index of state.conversations.of(bot).slice())
+    if (state.conversations.table.get(index)?.kind === 'room') setRelation(state, index, bot, null);
+  deleteAccount(state, bot, NOBODY);
+}
+
+/** Logs the account in at this connection. If the connection has a client, the client holds the login, and is sent the mailbox. */
+export function beginSession(state: ChatState, account: AccountIndex, at: ConnectionRef): void {
+  const client = currentClient(state, state.connection(at));
+  if (client === undefined) {
+    state.alterConnection(at, (it) => {
+      it.account = account;
+      it.loggedOutBecause = null;
+    });
+    state.alterAccount(account, (it) => {
+      it.session = { kind: 'connection', at };
+    });
+    return;
+  }
+  bindClient(state, client.key, account);
+  state.alterClient(client.key, (it) => {
+    it.account = account;
+    it.loggedOutBecause = null;
+  });
+  state.alterAccount(account, (it) => {
+    it.session = { kind: 'client', client: client.key };
+  });
+  state.markConnectionDirty(at);
+  flushMailbox(state, account, at, 'push');
+}
+
+/** Records the name of the app password with which this connection, or its client, logged in. */
+export function setApp(state: ChatState, at: ConnectionRef, app: string): void {
+  const client = currentClient(state, state.connection(at));
+  if (client === undefined) state.alterConnection(at, (it) => void (it.app = app));
+  else state.alterClient(client.key, (it) => void (it.app = app));
+}
+
+/** Ends the account's session, which is its one login that is not a device. Undelivered pushed messages return to the mailbox. */
+export function endSession(state: ChatState, account: AccountIndex, because: LoggedOutBecause): void {
+  const session = state.accounts.get(account)?.session ?? null;
+  if (session === null) return;
+  // Log out first, so that messages which go back to the mailbox stay there.
+  state.alterAccount(account, (it) => {
+    it.session = null;
+  });
+  if (session.kind === 'connection') {
+    state.alterConnection(session.at, (it) => {
+      it.account = null;
+      it.app = '';
+      it.loggedOutBecause = because;
+    });
+    returnPushes(state, session.at);
+    return;
+  }
+  state.alterClient(session.client, (it) => {
+    it.account = null;
+    it.app = '';
+    it.loggedOutBecause = because;
+  });
+  const at = state.clients.get(session.client)?.connection ?? null;
+  if (at === null) return;
+  state.markConnectionDirty(at);
+  returnPushes(state, at);
+}
+
+/** Removes a connection that has ended. Its client stays logged in. */
+export function endConnection(state: ChatState, at: ConnectionRef): void {
+  const connection = state.connection(at);
+  if (connection === undefined) return;
+  const client = currentClient(state, connection);
+  if (client !== undefined) detachClient(state, client.key);
+  if (connection.account !== null) endSession(state, connection.account, null);
+  returnAll(state, at);
+  removeConnection(state, at);
+}
+
+/** Marks the client as idle after its connection has ended. */
+function detachClient(state: ChatState, key: ClientKey): void {
+  state.clientUses += 1;
+  state.alterClient(key, (it) => {
+    it.connection = null;
+    it.lastUse = state.clientUses;
+  });
+}
+
+function removeConnection(state: ChatState, at: ConnectionRef): void {
+  const node = state.nodes.get(at.node);
+  const connection = node?.connections.get(at.number);
+  if (node === undefined || connection === undefined) return;
+  state.hash.remove(Connection.fact(connection));
+  state.hash.remove(ordinalFact(connection));
+  node.connections.remove(at.number);
+  node.dirtyConnections.delete(at.number);
+}
+
+/** Binds the client to this account, or to none. A client is bound to the account that it last logged in to, and counts against its limit. */
+function bindClient(state: ChatState, key: ClientKey, to: AccountIndex | null): void {
+  const from = state.clients.get(key)?.boundTo ?? null;
+  if (from === to) return;
+  unbindFromAccount(state, key, from);
+  state.alterClient(key, (it) => {
+    it.boundTo = to;
+  });
+  if (to === null) {
+    state.unboundClients.add(key);
+    return;
+  }
+  state.unboundClients.delete(key);
+  const account = state.accounts.write(to);
+  if (account !== undefined) account.clients = [...account.clients, key];
+}
+
+/** Removes the client from the account's list of bound clients. */
+function unbindFromAccount(state: ChatState, key: ClientKey, from: AccountIndex | null): void {
+  const account = from === null ? undefined : state.accounts.write(from);
+  if (account !== undefined) account.clients = account.clients.filter((it) => it !== key);
+}
+
+export function createClient(state: ChatState, key: ClientKey): void {
+  if (state.clients.get(key) !== undefined) return;
+  const client = Client.create({ key });
+  state.clients.add(key, client);
+  state.unboundClients.add(key);
+  state.hash.add(Client.fact(client));
+}
+
+/** Moves the client, its login and its unacknowledged messages to this connection. */
+export function moveClient(state: ChatState, key: ClientKey, to: ConnectionRef): void {
+  const from = state.clients.get(key)?.connection ?? null;
+  state.clientUses += 1;
+  if (sameConnection(from, to)) {
+    state.alterClient(key, (it) => {
+      it.lastUse = state.clientUses;
+    });
+    return;
+  }
+  // The account is offline in between, so that messages which come back from the old connection wait for the new one.
+  state.alterClient(key, (it) => {
+    it.connection = null;
+    it.lastUse = state.clientUses;
+  });
+  if (from !== null) detachConnection(state, from, 'replaced');
+  state.alterConnection(to, (it) => {
+    it.standing = { kind: 'current', client: key };
+    it.loggedOutBecause = null;
+  });
+  state.alterClient(key, (it) => {
+    it.connection = to;
+  });
+  const client = state.clients.get(key);
+  // A device needs no push of the mailbox, because it reads the missed lines from its own position.
+  if (client === undefined || client.account === null || client.receivedUpTo !== null) return;
+  flushMailbox(state, client.account, to, 'push');
+}
+
+/** Removes everything about the client. Its connection stays, and is marked as `forgotten`. */
+export function forgetClient(state: ChatState, key: ClientKey): void {
+  const client = state.clients.get(key);
+  if (client === undefined) return;
+  const isDevice = client.receivedUpTo !== null;
+  if (client.account !== null && !isDevice) endSession(state, client.account, null);
+  for (const number of [...client.held.keys()].sort((a, b) => a - b)) returnHeld(state, key, number);
+  // The device is logged out last, so that the messages which it has received do not return to the mailbox.
+  if (isDevice) forgetDevice(state, key);
+  const current = state.clients.get(key) ?? client;
+  if (current.connection !== null) detachConnection(state, current.connection, 'forgotten');
+  for (const [number, remembered] of current.results) state.hash.remove(resultFact(key, number, remembered));
+  state.hash.remove(Client.fact(current));
+  unbindFromAccount(state, key, current.boundTo);
+  state.unboundClients.delete(key);
+  state.clients.remove(key);
+}
+
+/**
+ * Forgets the client, but leaves a tombstone in which all request numbers are used up. Its connection stays. This counts as a use, so that the newest
+ * tombstone is evicted last.
+ */
+export function expireClient(state: ChatState, key: ClientKey): void {
+  forgetClient(state, key);
+  createClient(state, key);
+  state.clientUses += 1;
+  state.alterClient(key, (it) => {
+    it.floor = EXPIRED_FLOOR;
+    it.lastUse = state.clientUses;
+  });
+}
+
+/** Raises the lowest request number whose reply the client may still lack. Results below it are dropped, and their messages count as delivered. */
+export function raiseFloor(state: ChatState, key: ClientKey, floor: number): void {
+  const before = state.clients.get(key)?.floor;
+  if (before === undefined || floor <= before) return;
+  state.alterClient(key, (it) => {
+    it.floor = floor;
+  });
+  const client = state.clients.write(key);
+  if (client === undefined) return;
+  for (const [number, remembered] of client.results) {
+    if (number >= floor) continue;
+    client.results.delete(number);
+    state.hash.remove(resultFact(key, number, remembered));
+  }
+  for (const number of client.held.keys()) {
+    if (number < floor) deliverHeld(state, key, number);
+  }
+}
+
+/** Stores the result of a client's numbered request, so that a retry gets the same reply. */
+export function storeResult(
+  state: ChatState,
+  key: ClientKey,
+  number: number,
+  remembered: StoredResult,
+): void {
+  const client = state.clients.write(key);
+  if (client === undefined) return;
+  client.results.set(number, remembered);
+  state.hash.add(resultFact(key, number, remembered));
+}
+
+/** Marks the connection as belonging to an unknown client. */
+export function markExpired(state: ChatState, at: ConnectionRef): void {
+  state.alterConnection(at, (it) => {
+    it.standing = { kind: 'expired' };
+  });
+}
+
+/** Marks a connection as having lost its client, and returns its undelivered pushed messages to the mailbox. */
+function detachConnection(state: ChatState, at: ConnectionRef, status: 'replaced' | 'forgotten'): void {
+  state.alterConnection(at, (it) => {
+    it.standing = { kind: status };
+  });
+  returnPushes(state, at);
+}
+
+/** Turns a client into a device by giving it a position, which is the ID up to which it has received all of its account's lines. */
+export function makeDevice(state: ChatState, key: ClientKey): void {
+  setReceived(state, key, messageId(0));
+}
+
+/**
+ * Logs a device in, without ending any other login. The device starts before the account's oldest unreceived message, or resumes from its position if
+ * it was last logged in to the same account.
+ * @param after for a new device, how far another device of the same client has read; 0 if there is none.
+ */
+export function beginDeviceLogin(
+  state: ChatState,
+  key: ClientKey,
+  index: AccountIndex,
+  after: MessageId | 0 = 0,
+): void {
+  const isReturning = state.clients.get(key)?.boundTo === index;
+  bindClient(state, key, index);
+  state.alterClient(key, (it) => {
+    it.account = index;
+    it.loggedOutBecause = null;
+  });
+  const account = state.accounts.write(index);
+  if (account === undefined) return;
+  state.presence.markDirty(index);
+  account.devices = [...account.devices, key];
+  state.deviceLogins += 1;
+  if (!isReturning) {
+    const [oldest = state.nextMessage] = unreceivedBy(state, index);
+    setReceived(state, key, after === 0 ? messageId(oldest - 1) : messageId(Math.min(after, oldest - 1)));
+  }
+  markDeviceDirty(state, key);
+}
+
+export function endDeviceLogin(state: ChatState, key: ClientKey, because: LoggedOutBecause): void {
+  const index = state.clients.get(key)?.account ?? null;
+  const account = index === null ? undefined : state.accounts.write(index);
+  if (account === undefined) return;
+  account.devices = account.devices.filter((it) => it !== key);
+  state.deviceLogins -= 1;
+  state.alterClient(key, (it) => {
+    it.account = null;
+    it.app = '';
+    it.loggedOutBecause = because;
+  });
+  markDeviceDirty(state, key);
+}
+
+/** Advances a device's position, which never goes back. The received messages also leave the mailbox. */
+export function receive(state: ChatState, key: ClientKey, upTo: MessageId): void {
+  const client = state.clients.get(key);
+  const account = client?.account ?? null;
+  if (account === null || upTo <= (client?.receivedUpTo ?? 0)) return;
+  setReceived(state, key, upTo);
+  receiveMailboxUpTo(state, account, upTo);
+}
+
+/** Logs the device out, and drops its position. */
+function forgetDevice(state: ChatState, key: ClientKey): void {
+  endDeviceLogin(state, key, null);
+  setReceived(state, key, null);
+}
+
+function setReceived(state: ChatState, key: ClientKey, upTo: MessageId | null): void {
+  const client = state.clients.write(key);
+  if (client === undefined) return;
+  if (client.receivedUpTo !== null) state.hash.remove(deviceFact(key, client.receivedUpTo));
+  client.receivedUpTo = upTo;
+  if (upTo !== null) state.hash.add(deviceFact(key, upTo));
+}
+
+function markDeviceDirty(state: ChatState, key: ClientKey): void {
+  const at = state.clients.get(key)?.connection ?? null;
+  if (at !== null) state.markConnectionDirty(at);
+}
+
+/** Deletes all push subscriptions of the account. */
+export function dropSubscriptions(
+  { subscriptions, subscriptionsOf }: ChatState,
+  account: AccountIndex,
+): void {
+  for (const { address } of subscriptionsOf.of(account)) subscriptions.delete(address);
+}
+
+/** Adds an app password. Raising the credential version makes earlier password checks run again, so that a lagging node refuses no valid login. */
+export function addAppPassword(state: ChatState, app: AppPassword): void {
+  state.apps.set(app);
+  state.alterAccount(app.account, (it) => void (it.credentialVersion += 1));
+}
+
+/** Revokes all app passwords of the account. */
+export function dropAppPasswords({ apps, appsOf }: ChatState, account: AccountIndex): void {
+  for (const app of appsOf.of(account)) apps.delete(appKey(app));
+}

@@ -1,0 +1,298 @@
+import {
+  Pair,
+  Room,
+  blockFact,
+  blocksOf,
+  conversationFact,
+  dropLevel,
+  firstReadable,
+  isBeingImported,
+  marksIn,
+  otherSide,
+  relationFact,
+  type Block,
+  type Marks,
+  type NewRoom,
+  type RoomRelation,
+  type RoomSettings,
+  type Side,
+} from '../conversation.ts';
+import {
+  accountIndex,
+  messageId,
+  type AccountIndex,
+  type ConversationIndex,
+  type MessageId,
+} from '../../ids.ts';
+import { deliverNew } from './mailbox.ts';
+import type { ChatState } from '../chat-state.ts';
+import { addLine, alterConversation, endConversation, countLatestAsUnread, type NewLine } from './lines.ts';
+import type { ConnectionRef } from '../records.ts';
+import { markDevicesDirty, markReaderDirty } from '../presence.ts';
+
+/** Adds a direct message to the conversation, and sends it to the recipient. */
+export function sendDirect(
+  state: ChatState,
+  to: AccountIndex,
+  line: NewLine,
+  pushTo: ConnectionRef | null,
+): void {
+  const id = addPairLine(state, to, line, 'waiting');
+  if (id === null) return;
+  const pair = state.conversations.pairOf(line.sender, to);
+  if (pair !== undefined) countLatestAsUnread(state, line.sender, to, pair);
+  deliverNew(state, to, id, pushTo);
+}
+
+/** Adds a line to a direct conversation without putting it in a mailbox, so that only devices receive it. */
+export function sendToDevices(state: ChatState, to: AccountIndex, line: NewLine): void {
+  addPairLine(state, to, line, 'received');
+}
+
+/** Adds a line to the direct conversation of sender and recipient, which is created if needed. */
+function addPairLine(
+  state: ChatState,
+  to: AccountIndex,
+  line: NewLine,
+  status: 'waiting' | 'received',
+): MessageId | null {
+  const { sender } = line;
+  const index = state.conversations.pairOf(sender, to) ?? openPair(state, sender, to);
+  const id = addLine(state, index, line, status);
+  if (state.deviceLogins > 0) {
+    markDevicesDirty(state, to);
+    if (sender !== to) markDevicesDirty(state, sender);
+  }
+  return id;
+}
+
+/** Creates the direct conversation of two accounts. `origin` identifies it in the export, if it is imported. */
+export function openPair(state: ChatState, a: AccountIndex, b: AccountIndex, origin = ''): ConversationIndex {
+  const { conversations } = state;
+  const [low, high] = a < b ? [a, b] : [b, a];
+  const sides = { first: newSide(state, low), second: newSide(state, high) };
+  const pair = Object.assign(Pair.create({ index: conversations.next, ...sides }), { origin });
+  conversations.ever += 1;
+  conversations.table.add(pair.index, pair);
+  conversations.lines.open(pair.index);
+  conversations.index(pair);
+  state.hash.add(conversationFact(pair));
+  return pair.index;
+}
+
+const newSide = (state: ChatState, account: AccountIndex): Side => ({
+  account,
+  name: state.accounts.get(account)?.name ?? '',
+  readUpTo: messageId(0),
+});
+
+/** Advances the read mark, which never goes back. If it moves, or the account has `seen` the conversation, a manual unread mark is cleared. */
+export function markRead(
+  state: ChatState,
+  account: AccountIndex,
+  index: ConversationIndex,
+  upTo: MessageId,
+  seen: boolean,
+): void {
+  const before = marksIn(state.conversations.table.get(index), account);
+  if (before === null) return;
+  const isAdvancing = before.readUpTo < upTo;
+  const unreadFrom = isAdvancing || seen ? 0 : before.unreadFrom;
+  if (isAdvancing || unreadFrom !== before.unreadFrom)
+    setMarks(state, index, account, { readUpTo: isAdvancing ? upTo : before.readUpTo, unreadFrom });
+  if (unreadFrom !== before.unreadFrom) state.pendingChanges.listChanged(account);
+  if (isAdvancing || state.conversations.table.get(index)?.kind === 'pair')
+    state.pendingChanges.marks(account, index);
+}
+
+/** Marks other users' messages as unread again, from this message on. */
+export function markUnread(
+  state: ChatState,
+  account: AccountIndex,
+  index: ConversationIndex,
+  from: MessageId,
+): void {
+  const before = marksIn(state.conversations.table.get(index), account);
+  if (before === null || before.unreadFrom === from) return;
+  setMarks(state, index, account, { ...before, unreadFrom: from });
+  // Prompts a reload, because clients that do not support unread marks would rely on the read mark alone.
+  state.pendingChanges.listChanged(account);
+}
+
+function setMarks(state: ChatState, index: ConversationIndex, account: AccountIndex, marks: Marks): void {
+  const conversation = state.conversations.table.write(index);
+  if (conversation?.kind === 'pair') {
+    const { readUpTo, unreadFrom } = marks;
+    alterConversation(state, index, (it) => {
+      if (it.kind !== 'pair') return;
+      if (it.first.account === account) {
+        it.first = { ...it.first, readUpTo };
+        it.firstUnreadFrom = unreadFrom;
+      }
+      if (it.second.account === account) {
+        it.second = { ...it.second, readUpTo };
+        it.secondUnreadFrom = unreadFrom;
+      }
+    });
+    return;
+  }
+  const place = conversation?.places.get(account);
+  if (place?.kind !== 'member') return;
+  const marked = { ...place, ...marks };
+  state.hash.remove(relationFact(index, account, place));
+  conversation?.places.set(account, marked);
+  state.hash.add(relationFact(index, account, marked));
+}
+
+/** Replaces the account's list of blocks against other accounts. */
+export function setBlocks(state: ChatState, account: AccountIndex, blocks: readonly Block[]): void {
+  const { conversations, hash } = state;
+  // An account can have thousands of blocks, so those that stay are not hashed again. Both lists are in the order in which the blocks began.
+  let at = 0;
+  for (const old of blocksOf(state, account)) {
+    const next = blocks[at];
+    if (next !== old) hash.remove(blockFact(account, old));
+    if (next?.whom !== old.whom || next.after !== old.after) continue;
+    if (next !== old) hash.add(blockFact(account, next));
+    at += 1;
+  }
+  for (const block of blocks.slice(at)) hash.add(blockFact(account, block));
+  if (blocks.length === 0) conversations.blocks.delete(account);
+  else conversations.blocks.set(account, { account, blocks });
+}
+
+/** Ends the deleted account's direct conversations where the other account is deleted, too. */
+export function leavePairs(state: ChatState, account: AccountIndex): void {
+  for (const index of state.conversations.of(account).filter((it) => state.conversations.isPair(it))) {
+    const conversation = state.conversations.table.get(index);
+    if (conversation?.kind !== 'pair') continue;
+    dropLevel(state, index, account);
+    const other = otherSide(conversation, account).account;
+    if (other === account || state.accounts.get(other) === undefined) endConversation(state, index);
+    else state.pendingChanges.listChanged(other);
+  }
+}
+
+/** Creates the room with the next index. It has no members yet. */
+export function addRoom(state: ChatState, newRoom: NewRoom): void {
+  const { conversations, hash } = state;
+  const room = Object.assign(Room.create({ ...newRoom, index: conversations.next }), newRoom);
+  conversations.ever += 1;
+  conversations.table.add(room.index, room);
+  conversations.lines.open(room.index);
+  conversations.index(room);
+  hash.add(conversationFact(room));
+}
+
+/** Adds a line for all members. */
+export function addRoomLine(state: ChatState, room: ConversationIndex, line: NewLine): void {
+  addLine(state, room, line);
+  state.roomsWithNewLines.add(room);
+}
+
+/** The sender name shown on lines from operators of the cluster. */
+const OPERATOR = 'an operator';
+
+/** Adds a line without a sending account, and prompts the participants' devices to reload their unread counts. */
+export function addClearingLine(state: ChatState, index: ConversationIndex, text: string): void {
+  const { conversations, presence, pendingChanges } = state;
+  const conversation = conversations.table.get(index);
+  // Nobody reads a room that is still being imported, and the import resumes after its last line.
+  if (
+    conversation === undefined ||
+    conversations.ended.includes(index) ||
+    (conversation.kind === 'room' && isBeingImported(conversation))
+  )
+    return;
+  const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR, about: 0, text } as const;
+  if (conversation.kind === 'room') addRoomLine(state, index, line);
+  else {
+    addLine(state, index, line);
+    for (const { account } of [conversation.first, conversation.second]) markDevicesDirty(state, account);
+  }
+  const accounts =
+    conversation.kind === 'room'
+      ? presence.inRoom(state, index)
+      : [conversation.first.account, conversation.second.account];
+  for (const account of accounts) pendingChanges.listChanged(account);
+}
+
+/** Sets or removes an account's entry in the room, which is a membership, an invitation or a ban. The room ends with its last member. */
+export function setRelation(
+  state: ChatState,
+  index: ConversationIndex,
+  account: AccountIndex,
+  place: RoomRelation | null,
+): void {
+  const room = state.conversations.table.write(index);
+  if (room?.kind !== 'room') return;
+  const before = room.places.get(account);
+  if (before !== undefined) state.hash.remove(relationFact(room.index, account, before));
+  if (place === null) room.places.delete(account);
+  else {
+    room.places.set(account, place);
+    state.hash.add(relationFact(room.index, account, place));
+  }
+  const isMember = place?.kind === 'member';
+  if (isMember !== (before?.kind === 'member'))
+    state.conversations.countMember(room, account, isMember ? 1 : -1);
+  if (before === undefined && place !== null) state.conversations.addForAccount(account, index);
+  if (before !== undefined && place === null) state.conversations.removeForAccount(account, index);
+  if (place?.kind !== 'member') dropLevel(state, index, account);
+  if (!isMember && before?.kind === 'member' && state.presence.online.has(account))
+    markReaderDirty(state, account);
+  state.presence.roomChanged(state, index, account);
+  state.pendingChanges.marks(account, index);
+  if (room.members === 0) closeRoom(state, index);
+}
+
+export function setOwner(state: ChatState, index: ConversationIndex, owner: AccountIndex): void {
+  alterConversation(state, index, (it) => {
+    if (it.kind === 'room') it.owner = owner;
+  });
+}
+
+export function setTopic(state: ChatState, index: ConversationIndex, topic: string): void {
+  alterConversation(state, index, (it) => {
+    if (it.kind === 'room') it.topic = topic;
+  });
+}
+
+/** Changes a room's settings. Its members' devices are prompted to reload, because older ones do not understand the line about the change. */
+export function setRoom(state: ChatState, index: ConversationIndex, to: RoomSettings): void {
+  const { conversations, presence, pendingChanges } = state;
+  const before = conversations.table.get(index);
+  if (before?.kind !== 'room') return;
+  conversations.unindex(before);
+  alterConversation(state, index, (it) => Object.assign(it, to));
+  conversations.index(conversations.table.get(index) ?? before);
+  for (const account of presence.inRoom(state, index)) pendingChanges.listChanged(account);
+}
+
+/** Stores in each membership how far back the member can read now, so that a change of the room's history visibility does not reduce that. */
+export function preserveReadAccess(state: ChatState, index: ConversationIndex): void {
+  const room = state.conversations.table.write(index);
+  if (room?.kind !== 'room') return;
+  for (const [account, place] of room.places) {
+    if (place.kind !== 'member') continue;
+    // Use 1 for "everything", because a `readsFrom` of 0 would mean that nothing from before joining may be read.
+    const readsFrom = messageId(firstReadable(room, place) || 1);
+    if (readsFrom >= place.since || readsFrom === place.readsFrom) continue;
+    const kept = { ...place, readsFrom };
+    state.hash.remove(relationFact(index, account, place));
+    room.places.set(account, kept);
+    state.hash.add(relationFact(index, account, kept));
+  }
+}
+
+/** Ends a room that has no members, together with its invitations and bans. */
+function closeRoom(state: ChatState, index: ConversationIndex): void {
+  const room = state.conversations.table.write(index);
+  if (room?.kind !== 'room') return;
+  for (const [account, place] of room.places) {
+    state.hash.remove(relationFact(room.index, account, place));
+    state.conversations.removeForAccount(account, index);
+  }
+  room.places.clear();
+  endConversation(state, index);
+}

@@ -1,0 +1,213 @@
+import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
+import { messageId, type AccountIndex, type ConversationIndex, type MessageId } from '../../ids.ts';
+import type { ChatState } from '../chat-state.ts';
+import {
+  addLine,
+  alterConversation,
+  dropLine,
+  endConversation,
+  recordHour,
+  trimToLineLimit,
+} from './lines.ts';
+import { setRelation } from './conversations.ts';
+import { countAsHistory } from '../conversation-tables.ts';
+import { memberOf, relationFact, type Side } from '../conversation.ts';
+import {
+  MAX_PINS,
+  MessageMetadata,
+  pinsOf,
+  setMetadata,
+  setPins,
+  type Reaction,
+  type StoredFile,
+} from '../message-metadata.ts';
+import { FLAG, type LineKind } from '../messages/message-codec.ts';
+import { markDevicesDirty } from '../presence.ts';
+import { unpin } from '../retention.ts';
+
+/** A line from an export, with its reactions, file and pin. */
+export interface ImportedLine {
+  readonly kind: Extract<LineKind, 'text' | 'edited' | 'notice'>;
+  /** 0: the author has no account here. */
+  readonly sender: AccountIndex;
+  readonly from: string;
+  /** Must be later than the time of the previous line. */
+  readonly wallTimeMs: number;
+  /** The time of the line that this one replies to; 0: it is not a reply. */
+  readonly answersMs: number;
+  readonly text: string | TextInPlace;
+  readonly reactions: readonly Reaction[];
+  readonly file: StoredFile | null;
+  readonly isPinned: boolean;
+  readonly isComment: boolean;
+}
+
+/** Only a reply in a room can stay in its thread. */
+const flagsOf = (state: ChatState, index: ConversationIndex, about: number, isComment: boolean): number =>
+  isComment && about !== 0 && state.conversations.table.get(index)?.kind === 'room' ? FLAG.thread : 0;
+
+/** Appends imported lines with their original times. Nobody is notified, and a read mark at the end of the conversation stays at the end. */
+export function importLines(
+  state: ChatState,
+  index: ConversationIndex,
+  imported: readonly ImportedLine[],
+): void {
+  const { conversations, messages, hash } = state;
+  const { lines, limits } = conversations;
+  if (!lines.isOpen(index) || imported.length === 0) return;
+  const first = state.nextMessage;
+  const lastBeforeImport = lines.lastId(index);
+  /** Lines of this command, by their times. */
+  const idsByTime = new Map<number, MessageId>();
+  const pinned = [...pinsOf(state, index)];
+  for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...others } of imported) {
+    const id = state.nextMessage;
+    const about = answersMs === 0 ? 0 : (idsByTime.get(answersMs) ?? lineAt(state, index, answersMs));
+    const head = {
+      kind,
+      conversation: index,
+      sender,
+      about,
+      flags: flagsOf(state, index, about, others.isComment),
+    };
+    hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
+    countAsHistory(state, index, id);
+    lines.add(index, id, wallTimeMs);
+    idsByTime.set(wallTimeMs, id);
+    const reactions = others.reactions.filter(({ by }) => by.length > 0);
+    if (reactions.length > 0 || file !== null)
+      setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions, file });
+    if (isPinned) pinned.push(id);
+  }
+  recordHour(state, first);
+  if (pinned.length > 0) setPins(state, index, pinned);
+  // Each pin adds a cost to every later line, and pins never expire.
+  for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, index, id);
+  trimToLineLimit(state, index, limits.historyLines, 2 * imported.length);
+  skipImportedLines(state, index, lastBeforeImport, messageId(state.messages.length));
+}
+
+/**
+ * Appends imported lines after those that users wrote in this chat, as new unread lines with the current time. The conversation's `lateMs` records
+ * the original time of the last one.
+ */
+export function appendLateLines(
+  state: ChatState,
+  index: ConversationIndex,
+  late: readonly ImportedLine[],
+): void {
+  const { importedMs } = importedEnd(state, index);
+  /** Lines of this command, by their original times. */
+  const added = new Map<number, MessageId>();
+  for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file, isComment } of late) {
+    const isImported = answersMs > 0 && answersMs <= importedMs;
+    const about = isImported ? lineAt(state, index, answersMs) : (added.get(answersMs) ?? 0);
+    const flags = flagsOf(state, index, about, isComment);
+    const id = addLine(state, index, { kind, sender, from, about, text, flags });
+    if (id === null) return;
+    added.set(wallTimeMs, id);
+    const nonEmptyReactions = reactions.filter(({ by }) => by.length > 0);
+    if (nonEmptyReactions.length > 0 || file !== null)
+      setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions: nonEmptyReactions, file });
+  }
+  alterConversation(state, index, (it) => {
+    it.lateMs = late.at(-1)?.wallTimeMs ?? it.lateMs;
+  });
+  const conversation = state.conversations.table.get(index);
+  if (conversation?.kind === 'room') state.roomsWithNewLines.add(index);
+  else if (conversation !== undefined)
+    for (const { account } of [conversation.first, conversation.second]) markDevicesDirty(state, account);
+}
+
+/** Removes the account from the room, and prompts its devices to reload their rooms. */
+export function revokeRelation(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
+  setRelation(state, room, account, null);
+  state.pendingChanges.listChanged(account);
+}
+
+/** The kinds of line that record events, as opposed to messages. */
+const EVENT_KINDS: ReadonlySet<LineKind> = new Set(['joined', 'left', 'topic', 'owner', 'room']);
+const MAX_EVENTS = 256;
+
+/** The point at which an import resumes in a conversation that it created. */
+export interface ImportedEnd {
+  /** The time of the last imported line; 0: none is stored any more. */
+  readonly importedMs: number;
+  /** The time of the last line. It equals `importedMs` unless a user has written in this chat since. Events such as joins do not count. */
+  readonly lastMs: number;
+  /** The event lines that were ignored for `lastMs`. */
+  readonly eventLines: readonly MessageId[];
+}
+
+export function importedEnd({ conversations, messages }: ChatState, index: ConversationIndex): ImportedEnd {
+  const { shownFrom = 0 } = conversations.table.get(index) ?? {};
+  const lines = conversations.lines.of(index);
+  const [last] = lines.before(shownFrom, 1);
+  const importedMs = last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
+  const linesAfter = lines.after(shownFrom - 1, MAX_EVENTS + 1);
+  const hasOnlyEvents =
+    linesAfter.length <= MAX_EVENTS &&
+    linesAfter.every((id) => EVENT_KINDS.has(messages.lineHead(id)?.kind ?? 'text'));
+  return hasOnlyEvents
+    ? { importedMs, lastMs: importedMs, eventLines: linesAfter }
+    : { importedMs, lastMs: conversations.lines.latestMs(index), eventLines: [] };
+}
+
+/** Removes an imported conversation. A room ends at once. A direct conversation loses up to `max` lines per call, and ends with its last line. */
+export function removeImported(state: ChatState, index: ConversationIndex, max: number): void {
+  const conversation = state.conversations.table.get(index);
+  if (conversation?.kind === 'pair') {
+    for (const id of state.conversations.lines.of(index).after(0, max)) dropLine(state, id);
+    for (const { account } of [conversation.first, conversation.second])
+      state.pendingChanges.listChanged(account);
+    return;
+  }
+  const accounts = [...(conversation?.places.keys() ?? [])];
+  for (const account of accounts) revokeRelation(state, index, account);
+  if (accounts.length === 0) endConversation(state, index);
+}
+
+/** The line that was written at this time; 0: there is none. */
+function lineAt(state: ChatState, index: ConversationIndex, wallTimeMs: number): MessageId | 0 {
+  const id = firstLineSince(state, index, wallTimeMs);
+  return state.messages.line(messageId(id))?.wallTimeMs === wallTimeMs ? messageId(id) : 0;
+}
+
+/** Finds the first line written at this time or later, by binary search. Returns an ID above all others if there is none. */
+export function firstLineSince(state: ChatState, index: ConversationIndex, wallTimeMs: number): number {
+  let high = state.messages.length + 1;
+  const lines = state.conversations.lines.of(index);
+  for (let low = lines.first ?? high; low < high;) {
+    const id = lines.after(Math.floor((low + high) / 2) - 1, 1)[0];
+    if (id !== undefined && id < high && (state.messages.line(id)?.wallTimeMs ?? 0) < wallTimeMs)
+      low = id + 1;
+    else high = Math.floor((low + high) / 2);
+  }
+  return lines.after(high - 1, 1)[0] ?? state.messages.length + 1;
+}
+
+/** Makes devices start after the imported lines. Read marks that were at the old end move to the new end. */
+function skipImportedLines(
+  state: ChatState,
+  index: ConversationIndex,
+  before: number,
+  last: MessageId,
+): void {
+  const moved = (side: Side): Side => (side.readUpTo >= before ? { ...side, readUpTo: last } : side);
+  alterConversation(state, index, (it) => {
+    it.shownFrom = messageId(last + 1);
+    if (it.kind !== 'pair') return;
+    it.first = moved(it.first);
+    it.second = moved(it.second);
+  });
+  const room = state.conversations.table.write(index);
+  if (room?.kind !== 'room') return;
+  for (const account of room.places.keys()) {
+    const place = memberOf(room, account);
+    if (place === null || place.readUpTo < before) continue;
+    const marked = { ...place, readUpTo: last };
+    state.hash.remove(relationFact(index, account, place));
+    room.places.set(account, marked);
+    state.hash.add(relationFact(index, account, marked));
+  }
+}

@@ -1,0 +1,240 @@
+import { Hour, countAsHistory, uncountAsHistory } from '../conversation-tables.ts';
+import { conversationFact, dropLevel, otherSide, type Conversation } from '../conversation.ts';
+import { textInPlace, type TextInPlace } from '../../bytes/byte-writer.ts';
+import { dropMetadata, dropPin, pinsOf } from '../message-metadata.ts';
+import {
+  accountIndex,
+  conversationIndex,
+  messageId,
+  type AccountIndex,
+  type ConversationIndex,
+  type MessageId,
+} from '../../ids.ts';
+import { indexAbove } from '../containers/message-lists.ts';
+import type { ChatState } from '../chat-state.ts';
+import type { LineHead, LineKind } from '../messages/message-codec.ts';
+
+const HOUR_MS = 3_600_000;
+
+/** One object is reused for all lines, because it is written out immediately. */
+const head: { -readonly [Key in keyof LineHead]: LineHead[Key] } = {
+  kind: 'text',
+  conversation: conversationIndex(0),
+  sender: accountIndex(0),
+  about: 0,
+  flags: 0,
+};
+
+/** A line as it is about to be added to a conversation. */
+export interface NewLine {
+  readonly kind: LineKind;
+  readonly sender: AccountIndex;
+  /** The sender's name. */
+  readonly from: string;
+  readonly about: MessageId | 0;
+  readonly text: string | TextInPlace;
+  /** Bits of `FLAG`. */
+  readonly flags?: number;
+}
+
+/** The time of a new line. It is cluster time converted to wall-clock time, and always later than the previous line. */
+export const timeOfLine = (
+  { conversations, atMs }: ChatState,
+  latestMs: number,
+  offsetMs = conversations.offsetMs,
+): number => Math.max(atMs + offsetMs, latestMs + 1, 0);
+
+/** Adds a line, and returns its ID, or null if there is no such conversation. A `waiting` line has not reached its recipient yet. */
+export function addLine(
+  state: ChatState,
+  index: ConversationIndex,
+  { kind, sender, from, about, text, flags = 0 }: NewLine,
+  status: 'waiting' | 'received' = 'received',
+): MessageId | null {
+  const { conversations, messages } = state;
+  const { lines } = conversations;
+  if (!lines.isOpen(index)) return null;
+  const id = state.nextMessage;
+  const wallTimeMs = timeOfLine(state, lines.latestMs(index));
+  head.kind = kind;
+  head.conversation = index;
+  head.sender = sender;
+  head.about = about;
+  head.flags = flags;
+  state.hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), status));
+  if (status === 'received') countAsHistory(state, index, id);
+  lines.add(index, id, wallTimeMs);
+  recordHour(state, id);
+  const { historyLines } = conversations.limits;
+  if (lines.size(index) > historyLines) trimToLineLimit(state, index, historyLines, 2);
+  return id;
+}
+
+/**
+ * Removes at most `max` of the oldest lines above `limit`, and stops at one that is still undelivered. Pinned lines stay, and do not count. Returns
+ * `longer` if there are more lines to remove.
+ */
+export function trimToLineLimit(
+  state: ChatState,
+  index: ConversationIndex,
+  limit: number,
+  max: number,
+): 'longer' | 'short-enough' {
+  const { lines } = state.conversations;
+  const pinned = pinsOf(state, index);
+  for (let dropped = 0; lines.size(index) > limit + pinned.length; dropped++) {
+    const ids = lines.of(index);
+    const first =
+      pinned.length === 0 ? ids.first : ids.after(0, pinned.length + 1).find((id) => !pinned.includes(id));
+    if (first === undefined || state.messages.isWaiting(first)) return 'short-enough';
+    if (dropped === max) return 'longer';
+    dropLine(state, first);
+  }
+  return 'short-enough';
+}
+
+/** The kind of a message after an edit. A notice stays a notice, so that no bot replies to it. */
+export type Rewritten = 'edited' | 'deleted' | 'notice';
+
+/** Replaces the text of a stored line after an edit or a deletion. */
+export function rewrite(state: ChatState, id: MessageId, newKind: Rewritten, text: string): void {
+  const line = state.messages.line(id);
+  const before = state.messages.factOf(id);
+  if (line === undefined || before === undefined) return;
+  const isHistory = !state.messages.isWaiting(id);
+  if (isHistory) uncountAsHistory(state, line.conversation, id);
+  else uncountAsUnread(state, id);
+  state.hash.remove(before);
+  state.hash.add(state.messages.rewrite({ ...line, kind: newKind }, textInPlace(text)));
+  if (isHistory) countAsHistory(state, line.conversation, id);
+  else countAsUnread(state, id);
+  if (newKind === 'deleted') dropMetadata(state, id);
+  const { rewrites } = state.conversations;
+  rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
+}
+
+/** Removes a line. A conversation is removed with its last line, except for a room that still has members. */
+export function dropLine(state: ChatState, id: MessageId): void {
+  const index = state.messages.lineHead(id)?.conversation;
+  if (index !== undefined && !state.messages.isWaiting(id)) uncountAsHistory(state, index, id);
+  if (index !== undefined) {
+    dropMetadata(state, id);
+    dropPin(state, index, id);
+  }
+  const fact = state.messages.remove(id);
+  if (fact !== undefined) state.hash.remove(fact);
+  const { lines, table } = state.conversations;
+  const conversation = index === undefined ? undefined : table.get(index);
+  if (conversation === undefined) return;
+  const wasLast = lines.of(conversation.index).last === id;
+  lines.remove(conversation.index, id);
+  if (wasLast) lines.setLatest(conversation.index, latestOf(state, conversation.index));
+  if (lines.size(conversation.index) > 0) return;
+  if (conversation.kind === 'pair' || conversation.members === 0) removeConversation(state, conversation);
+}
+
+/** The time of a conversation's last line; 0 if it has none. */
+function latestOf({ conversations, messages }: ChatState, index: ConversationIndex): number {
+  const { last } = conversations.lines.of(index);
+  return last === undefined ? 0 : (messages.line(last)?.wallTimeMs ?? 0);
+}
+
+/** Removes the conversation's record and its index entries. */
+function removeConversation(state: ChatState, conversation: Readonly<Conversation>): void {
+  const { conversations, hash } = state;
+  const position = conversations.ended.indexOf(conversation.index);
+  if (position === -1) conversations.unindex(conversation);
+  else conversations.ended = conversations.ended.toSpliced(position, 1);
+  hash.remove(conversationFact(conversation));
+  if (conversation.kind === 'pair')
+    for (const { account } of [conversation.first, conversation.second])
+      dropLevel(state, conversation.index, account);
+  conversations.table.remove(conversation.index);
+  conversations.rewrites.delete(conversation.index);
+  conversations.lines.close(conversation.index);
+}
+
+/** Ends a conversation that nobody can read any more. Its lines are removed step by step (`retention.ts`), and then the conversation itself. */
+export function endConversation(state: ChatState, index: ConversationIndex): void {
+  const { conversations } = state;
+  const conversation = conversations.table.get(index);
+  if (conversation === undefined || conversations.ended.includes(index)) return;
+  if (conversations.lines.size(index) === 0) {
+    removeConversation(state, conversation);
+    return;
+  }
+  conversations.unindex(conversation);
+  const { ended } = conversations;
+  conversations.ended = ended.toSpliced(indexAbove(ended, 0, ended.length, index), 0, index);
+  // Clears the origin, or a restore would mistake the room for one that is still being imported.
+  if (conversation.origin !== '')
+    alterConversation(state, index, (it) => {
+      it.origin = '';
+    });
+}
+
+/** Runs `alter` on a writable copy of the conversation, and updates the state's hash. */
+export function alterConversation(
+  state: ChatState,
+  index: ConversationIndex,
+  alter: (conversation: Conversation) => void,
+): void {
+  const conversation = state.conversations.table.write(index);
+  if (conversation === undefined) return;
+  state.hash.remove(conversationFact(conversation));
+  alter(conversation);
+  state.conversations.indexOwner(conversation);
+  state.hash.add(conversationFact(conversation));
+}
+
+/** Records the first message of the current hour, so that retention can convert days to message IDs. */
+export function recordHour({ conversations, hash, atMs }: ChatState, first: MessageId): void {
+  const hour = Math.floor(atMs / HOUR_MS);
+  const last = conversations.hours.at(-1);
+  if (last !== undefined && last.hour >= hour) return;
+  const entry = { hour, first: messageId(first) };
+  conversations.hours = [...conversations.hours, entry];
+  hash.add(Hour.fact(entry));
+}
+
+/** Counts an unread message against its sender's quota. */
+export const countAsUnread = (state: ChatState, id: MessageId): void => updateUnreadCount(state, id, 'begin');
+
+/** Like `countAsUnread`, for the message that was just stored, whose fields the caller already has. */
+export function countLatestAsUnread(
+  { people, messages }: ChatState,
+  sender: AccountIndex,
+  recipient: AccountIndex,
+  conversation: ConversationIndex,
+): void {
+  if (people.countedFrom === 0) return;
+  people.unreadBySender.begin(sender, recipient, conversation, messages.latestBytes);
+}
+
+/** Stops counting a message against its sender's quota, because this recipient is receiving it. */
+export function uncountOnReceipt(
+  { people }: ChatState,
+  recipient: AccountIndex,
+  id: MessageId,
+  { sender, conversation }: LineHead,
+  bytes: number,
+): void {
+  if (people.countedFrom === 0 || id < people.countedFrom) return;
+  people.unreadBySender.end(sender, recipient, conversation, bytes);
+}
+
+/** Stops counting a message against its sender's quota. Call this before the message is changed or removed. */
+export const uncountAsUnread = (state: ChatState, id: MessageId): void => updateUnreadCount(state, id, 'end');
+
+function updateUnreadCount(
+  { people, messages, conversations }: ChatState,
+  id: MessageId,
+  what: 'begin' | 'end',
+): void {
+  if (people.countedFrom === 0 || id < people.countedFrom) return;
+  const head = messages.lineHead(id);
+  const pair = head === undefined ? undefined : conversations.table.get(head.conversation);
+  if (head === undefined || pair?.kind !== 'pair') return;
+  const { account: recipient } = otherSide(pair, head.sender);
+  people.unreadBySender[what](head.sender, recipient, head.conversation, messages.factOf(id)?.bytes ?? 0);
+}

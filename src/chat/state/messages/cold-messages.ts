@@ -1,0 +1,183 @@
+import { PendingReads, type ColdStore, type Pause } from '../../../base/cold-store.ts';
+import type { MessageId } from '../../ids.ts';
+import { CacheMiss, withoutBlocking } from './cold-reads.ts';
+import type { MayRead, TextOrigin } from './message-codec.ts';
+import type { MessageHeap } from './message-heap.ts';
+import { offsetOf, slabOf, type MessageIndex } from './message-index.ts';
+import type { MessageSlab } from './message-slab.ts';
+import { messagesWith } from './search-texts.ts';
+
+/** Reading this many messages of a slab one by one costs about as much as reading its search texts. */
+const READS_PER_SEARCH_TEXTS = 16;
+/** One shortlist covers at most this many lines, and reads about this many pages. Each takes a millisecond or two. */
+const SHORTLIST_LINES = 8_000;
+const SHORTLIST_PAGES = 128;
+
+/** `read` runs its view again for each uncached page. It blocks instead after this many attempts, or after `MAX_HITS` cached reads in one. */
+const MAX_ATTEMPTS = 256;
+const MAX_HITS = 10_000;
+
+/** The lines of a range that may match a search. */
+export interface Shortlist {
+  /** Descending. */
+  readonly ids: readonly MessageId[];
+  /** The lowest ID of the range; 0 if there are no lines below it. */
+  readonly downTo: number;
+}
+
+/** Computes `searchTextsOf` for the bytes of a slab, usually in another thread. Calls back with null if that fails. */
+export type PrepareSearch = (slab: Uint8Array, done: (searchTexts: Uint8Array | null) => void) => void;
+
+/** The lines of a shortlist that are in one cold slab. */
+interface SlabLines {
+  count: number;
+  /** The messages that contain the word, by their offsets; null if they are not known. */
+  matches: ReadonlyMap<number, TextOrigin> | null;
+}
+
+const isUnprepared = (slab: MessageSlab | undefined): slab is MessageSlab =>
+  slab !== undefined && slab.cold !== null && slab.searchTexts === undefined;
+
+/**
+ * Reads messages from disk without blocking, and maintains cold slabs. A slab is a block of stored messages, and is cold once it has moved to the
+ * history file. Nothing here changes the state.
+ */
+export class ColdMessages {
+  readonly #index: MessageIndex;
+  readonly #heap: MessageHeap;
+  readonly #store: ColdStore | null;
+
+  constructor(index: MessageIndex, heap: MessageHeap, store: ColdStore | null) {
+    this.#index = index;
+    this.#heap = heap;
+    this.#store = store;
+  }
+
+  /** Whether all messages are in memory. */
+  get isEmpty(): boolean {
+    return !this.#heap.hasColdSlabs;
+  }
+
+  /** The bytes of the cold slabs whose search texts are still to be prepared. */
+  get unpreparedBytes(): number {
+    return this.#heap.slabs.reduce((sum, it) => sum + (isUnprepared(it) ? it.usedBytes : 0), 0);
+  }
+
+  /** Loads up to a few hundred messages into the cache. Does not yield if they are in memory. Returns whether it yielded. */
+  *load(ids: readonly MessageId[]): Generator<Pause, boolean> {
+    if (this.isEmpty) return false;
+    for (let round = 0; round < 2; round++) {
+      const pending = new PendingReads();
+      for (const id of ids) {
+        const location = this.#index.find(id);
+        this.#heap.at(slabOf(location))?.prefetch(offsetOf(location), pending);
+      }
+      if (pending.isDone) return round > 0;
+      yield pending;
+    }
+    return true;
+  }
+
+  /**
+   * Runs `view` and returns its result in the same event loop turn. On a cache miss, it yields until the read is done and then runs `view` again, so
+   * `view` must have no side effects.
+   * @param likely the messages that `view` probably reads. They are loaded together, which saves attempts.
+   */
+  *read<Result>(view: () => Result, likely?: () => readonly MessageId[]): Generator<Pause, Result> {
+    for (let attempt = 0, hits = -1; !this.isEmpty && attempt < MAX_ATTEMPTS; attempt++) {
+      const result = withoutBlocking(view);
+      if (!(result instanceof CacheMiss)) return result;
+      // If the view got no further than last time, the cache has evicted what it read before.
+      if (result.hits <= hits || result.hits > MAX_HITS) break;
+      ({ hits } = result);
+      yield result.reads;
+      if (!result.reads.isDone) break;
+      if (attempt === 0 && likely !== undefined) yield* this.load(likely());
+    }
+    return view();
+  }
+
+  /**
+   * Takes the next lines from `descending`, drops those that certainly lack the word, and loads the others.
+   * Whether a line stays never depends on a text that fails `mayRead`.
+   * @param word in the form of `folded`; empty to keep all lines.
+   */
+  *shortlist(descending: Iterable<MessageId>, word: string, mayRead: MayRead): Generator<Pause, Shortlist> {
+    const taken: MessageId[] = [];
+    const slabs = new Map<MessageSlab, SlabLines>();
+    let pages = 0;
+    let downTo = 0;
+    // Take lines until the budget of lines or pages is used up, and count them per cold slab.
+    for (const id of descending) {
+      taken.push(id);
+      const slab = this.#heap.at(slabOf(this.#index.find(id)));
+      if (slab !== undefined && slab.cold !== null) {
+        let lines = slabs.get(slab);
+        if (lines === undefined) slabs.set(slab, (lines = { count: 0, matches: null }));
+        lines.count += 1;
+        if (lines.count <= READS_PER_SEARCH_TEXTS) pages += 1;
+      }
+      if (taken.length < SHORTLIST_LINES && pages <= SHORTLIST_PAGES) continue;
+      downTo = id;
+      break;
+    }
+    const pending = new PendingReads();
+    // Where a slab has many of these lines, scan its search texts instead of reading each line.
+    for (const [{ searchTexts }, lines] of slabs) {
+      if (word === '' || lines.count < READS_PER_SEARCH_TEXTS || !searchTexts) continue;
+      const finish = pending.add();
+      searchTexts.readAll((bytes) => {
+        lines.matches = messagesWith(word, bytes);
+        finish();
+      });
+    }
+    yield pending;
+    // A line that was edited or moved meanwhile is in another slab now, and stays on the list.
+    const ids = taken.filter((id) => {
+      const location = this.#index.find(id);
+      const slab = this.#heap.at(slabOf(location));
+      const matches = slab && slabs.get(slab)?.matches;
+      if (!matches) return slab !== undefined;
+      const origin = matches.get(offsetOf(location));
+      return origin !== undefined && mayRead(id, origin);
+    });
+    yield* this.load(ids);
+    return { ids, downTo };
+  }
+
+  /** Prepares the search texts (`search-texts.ts`) of the newest cold slab that lacks them. Returns false, and does not call back, if there is none. */
+  prepareSearch(prepare: PrepareSearch, done: () => void): boolean {
+    const slab = this.#heap.slabs.findLast(isUnprepared);
+    if (slab === undefined) return false;
+    slab.cold?.readAll((bytes) =>
+      prepare(bytes, (texts) => {
+        slab.searchTexts = texts === null ? null : this.#store?.put(texts);
+        done();
+      }),
+    );
+    return true;
+  }
+
+  /**
+   * Erases deleted text from the first cold slab above this number that still holds any, by rewriting the slab. Calls back with its number. Returns
+   * false, and does not call back, if there is none.
+   */
+  eraseAfter(after: number, done: (number: number) => void): boolean {
+    const number = this.#heap.slabs.findIndex((it, at) => at > after && it?.cold && it.hasWaste);
+    const slab = this.#heap.at(number);
+    if (slab === undefined) return false;
+    slab.load((loaded) => {
+      if (this.#heap.at(number) === slab) this.#heap.store(number, loaded);
+      done(number);
+    });
+    return true;
+  }
+
+  /** Marks all bytes that this state has in the cold store as in use. */
+  retain(): void {
+    for (const slab of this.#heap.slabs) {
+      slab?.cold?.retain();
+      slab?.searchTexts?.retain();
+    }
+  }
+}

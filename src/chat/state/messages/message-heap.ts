@@ -1,0 +1,151 @@
+import type { ColdStore } from '../../../base/cold-store.ts';
+import { SLAB_BYTES } from '../../../base/memory.ts';
+import type { MessageIndex } from './message-index.ts';
+import { MessageSlab, recordBytes } from './message-slab.ts';
+
+/** Slabs are compacted when their waste (removed messages) exceeds both their live data and this size. */
+const WASTE_BYTES = 8 * 1_024 * 1_024;
+
+/** The most unused slab buffers that are kept for reuse. */
+const MAX_SPARE = 16;
+
+/** The slabs at one moment. The bytes that they held then never change. */
+export type FrozenSlabs = readonly (MessageSlab | undefined)[];
+
+/**
+ * Manages the slabs, the blocks of memory that hold messages. They are numbered from 1, and only the newest is written to. Old slabs move to the cold
+ * store on disk, if there is one.
+ */
+export class MessageHeap {
+  readonly #slabs: (MessageSlab | undefined)[] = [undefined];
+  readonly #freeNumbers: number[] = [];
+  #newest = 0;
+  #slab = MessageSlab.empty(0);
+  /** The bytes of the records in all slabs but the newest, and how many of them are still in use. */
+  #sealedBytes = 0;
+  #sealedLiveBytes = 0;
+  readonly #index: MessageIndex;
+  readonly #cold: ColdStore | null;
+  /** The numbers of the full slabs that are still in memory, the oldest first, and their bytes. */
+  readonly #warm = new Set<number>();
+  #warmBytes = 0;
+  #coldSlabs = 0;
+  /** The memory of slabs that have moved to disk. Reusing it saves about as much time as the write cost. */
+  readonly #spare: Uint8Array[] = [];
+  readonly #keepSpare = (memory: Uint8Array): void => {
+    if (memory.length === this.#cold?.slabBytes && this.#spare.length < MAX_SPARE) this.#spare.push(memory);
+  };
+
+  constructor(index: MessageIndex, cold: ColdStore | null) {
+    this.#index = index;
+    this.#cold = cold;
+  }
+
+  get hasColdSlabs(): boolean {
+    return this.#coldSlabs > 0;
+  }
+
+  /** All slabs by their numbers. Use the array immediately. */
+  get slabs(): FrozenSlabs {
+    return this.#slabs;
+  }
+
+  /** Bytes of all records, waste included. */
+  get bytes(): number {
+    return this.#sealedBytes + this.#slab.usedBytes;
+  }
+
+  /** The number of the slab that is written to. */
+  get newest(): number {
+    return this.#newest;
+  }
+
+  /** The slab for the next message, with room for `length` bytes. */
+  slabFor(length: number): MessageSlab {
+    const record = recordBytes(length);
+    if (!this.#slab.hasSpaceFor(record)) this.#open(Math.max(this.#cold?.slabBytes ?? SLAB_BYTES, record));
+    return this.#slab;
+  }
+
+  at(number: number): MessageSlab | undefined {
+    return this.#slabs[number];
+  }
+
+  /** Frees the message at this offset of a slab. A slab is freed with its last message. */
+  discard(number: number, at: number): void {
+    const slab = this.#slabs[number];
+    if (slab === undefined) return;
+    const before = slab.liveBytes;
+    slab.discard(at);
+    if (number === this.#newest) return;
+    this.#sealedLiveBytes -= before - slab.liveBytes;
+    if (slab.liveBytes === 0) this.#free(number, slab);
+  }
+
+  /** The slab to compact, which is the one with the least data; 0: there is not enough waste. */
+  get mostWasteful(): number {
+    const waste = this.#sealedBytes - this.#sealedLiveBytes;
+    if (waste <= WASTE_BYTES || waste <= this.#sealedLiveBytes) return 0;
+    let found = 0;
+    let lowestLiveShare = 1;
+    for (const [number, slab] of this.#slabs.entries()) {
+      if (slab === undefined || number === this.#newest) continue;
+      const liveShare = slab.liveBytes / slab.usedBytes;
+      if (liveShare >= lowestLiveShare) continue;
+      found = number;
+      lowestLiveShare = liveShare;
+    }
+    return found;
+  }
+
+  freeze(): FrozenSlabs {
+    return this.#slabs.slice();
+  }
+
+  /**
+   * Puts a slab into the cold store, without the contents of its removed messages. The others keep their offsets, so the index does not change.
+   * Frozen versions keep the old slab.
+   * @param loaded the slab with this number, in memory.
+   */
+  store(number: number, loaded: MessageSlab): void {
+    if (this.#cold === null) return;
+    const slab = loaded.hasWaste ? loaded.erased((id, at) => this.#index.isStoredAt(id, number, at)) : loaded;
+    slab.moveTo(this.#cold, this.#keepSpare);
+    this.#slabs[number] = slab;
+  }
+
+  /** Seals the current slab, and starts a new one of this size. */
+  #open(bytes: number): void {
+    const [before, number] = [this.#slab, this.#newest];
+    this.#sealedBytes += before.usedBytes;
+    this.#sealedLiveBytes += before.liveBytes;
+    this.#newest = this.#freeNumbers.pop() ?? this.#slabs.length;
+    this.#slab = MessageSlab.empty(bytes, bytes === this.#cold?.slabBytes ? this.#spare.pop() : undefined);
+    this.#slabs[this.#newest] = this.#slab;
+    if (number === 0) return;
+    this.#warm.add(number);
+    this.#warmBytes += before.usedBytes;
+    if (before.liveBytes === 0) this.#free(number, before);
+    if (this.#cold !== null) this.#moveToColdStore(this.#cold.warmBytes);
+  }
+
+  /** Moves the oldest full slabs to the cold store, until those in memory take at most `warmBytes`. */
+  #moveToColdStore(warmBytes: number): void {
+    for (const number of this.#warm) {
+      const slab = this.#slabs[number];
+      if (this.#warmBytes <= warmBytes || slab === undefined) return;
+      this.#warm.delete(number);
+      this.#warmBytes -= slab.usedBytes;
+      this.#coldSlabs += 1;
+      this.store(number, slab);
+    }
+  }
+
+  #free(number: number, slab: MessageSlab): void {
+    this.#sealedBytes -= slab.usedBytes;
+    if (this.#warm.delete(number)) this.#warmBytes -= slab.usedBytes;
+    else this.#coldSlabs -= 1;
+    this.#slabs[number] = undefined;
+    this.#freeNumbers.push(number);
+  }
+}

@@ -1,0 +1,365 @@
+import type { Message } from '../result.ts';
+import type { BytesInPlace, TextInPlace } from '../../bytes/byte-writer.ts';
+import {
+  MAX_LINE_HEAD_BYTES,
+  decodeLine,
+  decodeLineHead,
+  decodeMessage,
+  type LineHead,
+  type StoredLine,
+} from './message-codec.ts';
+import { messageId, type MessageId } from '../../ids.ts';
+import type { ColdStore } from '../../../base/cold-store.ts';
+import { ColdMessages } from './cold-messages.ts';
+import { MessageHeap, type FrozenSlabs } from './message-heap.ts';
+import { MessageIndex, isWaiting, offsetOf, slabOf, type FrozenIndex } from './message-index.ts';
+import { newSlabRecord, readRecord, type MessageSlab, type SlabRecord } from './message-slab.ts';
+import type { Fact } from '../../schema/state-hash.ts';
+
+/** The approximate maximum size of a run of records that are read together. */
+const RUN_BYTES = 8 * 1_024;
+/** How many cold slabs a snapshot reads ahead. */
+const SLABS_AHEAD = 8;
+/** The maximum memory of an index page, besides its messages. Decisions depend on it, so only new rules may change it. */
+const PAGE_BYTES = 1_500;
+/** The maximum overhead of a message, besides its text and three bytes per character of its sender's name. */
+const MAX_BYTES = 64;
+
+/**
+ * All stored messages, by their sequential IDs. They are stored as bytes in large slabs outside the JavaScript heap, with an index on top, so a
+ * million messages do not burden the garbage collector. Freezing takes the same short time for any number of messages. After a freeze, an index page
+ * is copied before its first change, and messages are never copied.
+ */
+export class MessageStore {
+  readonly #index = new MessageIndex();
+  readonly #heap: MessageHeap;
+  /** Reads and maintains the messages that are not in memory. */
+  readonly cold: ColdMessages;
+  #length = 0;
+  #live = 0;
+  #latestBytes = 0;
+
+  /**
+   * @param store the disk storage for old messages; with null, all stay in memory. No result depends on it, but any read of a message may block on
+   * it, or throw.
+   */
+  constructor(store: ColdStore | null = null) {
+    this.#heap = new MessageHeap(this.#index, store);
+    this.cold = new ColdMessages(this.#index, this.#heap, store);
+  }
+
+  /** How many messages were ever stored, which is also the ID of the last one. */
+  get length(): number {
+    return this.#length;
+  }
+
+  /** How many messages are still stored. */
+  get live(): number {
+    return this.#live;
+  }
+
+  /** The memory of the index. It is equal for any two stores with the same messages. */
+  get chunkBytes(): number {
+    return this.#index.pages * PAGE_BYTES;
+  }
+
+  /** The size of the messages in memory and in the cold store on this replica, including removed ones that have not been freed yet. */
+  get heapBytes(): number {
+    return this.#heap.bytes;
+  }
+
+  get(id: MessageId): Message | undefined {
+    const bytes = this.bytesOf(id);
+    return bytes === undefined ? undefined : decodeMessage(id, bytes);
+  }
+
+  /** The bytes of a stored message in the format of `encodeMessage`, not copied. Use them immediately. */
+  bytesOf(id: MessageId): BytesInPlace | undefined {
+    const location = this.#index.find(id);
+    return this.#heap.at(slabOf(location))?.bytesAt(offsetOf(location));
+  }
+
+  /** Like `bytesOf`, but the bytes stay valid even if the message is changed or removed. */
+  bytesToKeep(id: MessageId): BytesInPlace | undefined {
+    const location = this.#index.find(id);
+    return this.#heap.at(slabOf(location))?.bytesToKeep(offsetOf(location));
+  }
+
+  has(id: MessageId): boolean {
+    return this.#index.find(id) !== 0;
+  }
+
+  /** The message with this ID as a line of its conversation; undefined if it is not stored, or belongs to none. */
+  line(id: MessageId): StoredLine | undefined {
+    const bytes = this.bytesOf(id);
+    return bytes === undefined ? undefined : (decodeLine(id, bytes) ?? undefined);
+  }
+
+  /** Like `line`, but decodes only the head. */
+  lineHead(id: MessageId): LineHead | undefined {
+    const location = this.#index.find(id);
+    const bytes = this.#heap.at(slabOf(location))?.firstBytesAt(offsetOf(location), MAX_LINE_HEAD_BYTES);
+    return bytes === undefined ? undefined : (decodeLineHead(bytes) ?? undefined);
+  }
+
+  /** Whether this is a message of a conversation that was not received yet. */
+  isWaiting(id: MessageId): boolean {
+    return isWaiting(this.#index.find(id));
+  }
+
+  /** Marks a stored line as waiting or as received. */
+  mark(id: MessageId, state: 'waiting' | 'received'): void {
+    this.#index.mark(id, state);
+  }
+
+  /** Marks a line as not received. Returns false if it is not stored, or is marked already. */
+  tryMarkWaiting(id: MessageId): boolean {
+    return this.#index.tryMarkWaiting(id) !== 0;
+  }
+
+  /** Skips a gap of removed messages. Returns this ID, or a higher one if no message from this ID up to that one is stored. */
+  skipGap(id: MessageId): MessageId {
+    return this.#index.skipGap(id);
+  }
+
+  /** Stores a message under the next ID. Returns its fact (its hash and size), which must be used immediately. */
+  append(from: string, wallTimeMs: number, text: TextInPlace): Fact {
+    return this.#append(null, from, wallTimeMs, text, 'received');
+  }
+
+  /** Like `append`, for a message that belongs to a conversation. */
+  appendLine(
+    head: LineHead,
+    from: string,
+    wallTimeMs: number,
+    text: TextInPlace,
+    state: 'waiting' | 'received',
+  ): Fact {
+    return this.#append(head, from, wallTimeMs, text, state);
+  }
+
+  /** The memory estimate of the message that was stored last. */
+  get latestBytes(): number {
+    return this.#latestBytes;
+  }
+
+  /** The fact of a stored message. Use it immediately. */
+  factOf(id: MessageId): Fact | undefined {
+    const location = this.#index.find(id);
+    return this.#heap.at(slabOf(location))?.fact(offsetOf(location));
+  }
+
+  /** Replaces a stored message, keeping its ID. Returns its new fact, which must be used immediately. */
+  rewrite({ id, from, wallTimeMs, ...head }: Omit<StoredLine, 'text'>, text: TextInPlace): Fact {
+    const location = this.#index.find(id);
+    const slab = this.#slabFor(from, text);
+    this.#index.move(id, this.#heap.newest, slab.usedBytes);
+    const fact = slab.write(id, head, from, wallTimeMs, text);
+    this.#heap.discard(slabOf(location), offsetOf(location));
+    return fact;
+  }
+
+  /** Prepares an empty store for a restore. `length` is the number of messages ever stored; `restoreRun` then adds those that still exist. */
+  extendTo(length: number): void {
+    this.#length = length;
+    this.#index.extendTo(length);
+  }
+
+  /** How many messages are stored from `from` to `below` (exclusive). */
+  countBetween(from: number, below: number): number {
+    return this.#index.countBetween(from, below);
+  }
+
+  /** The highest ID that is stored; 0 if there is none. */
+  get newest(): MessageId | 0 {
+    return this.#index.newest;
+  }
+
+  /** Skips this many IDs. */
+  skip(count: number): void {
+    this.#index.skip(this.#length, this.#length + count);
+    this.#length += count;
+  }
+
+  /**
+   * Stores consecutive records, as `FrozenMessages.runs` returns them. Calls `accept` with each record and its fact before storing it; both must be
+   * used immediately. An error from `accept`, or an `UnreadableBytesError` for malformed records, leaves the store unusable.
+   */
+  restoreRun(records: BytesInPlace, accept: (record: Readonly<SlabRecord>, fact: Fact) => void): void {
+    const slab = this.#heap.slabFor(records.end - records.start);
+    const record = newSlabRecord();
+    let at = slab.usedBytes;
+    slab.append(records);
+    for (let next = at; at < slab.usedBytes; at = next) {
+      next = slab.read(at, record);
+      accept(record, slab.fact(at));
+      this.#addToIndex(record.id, at);
+    }
+  }
+
+  /** Removes a message. Returns its fact, which must be used immediately. */
+  remove(id: MessageId): Fact | undefined {
+    const location = this.#index.find(id);
+    const [number, at] = [slabOf(location), offsetOf(location)];
+    const slab = this.#heap.at(number);
+    if (slab === undefined) return undefined;
+    this.#index.remove(id, this.#length);
+    this.#heap.discard(number, at);
+    this.#live -= 1;
+    this.#compact(this.#heap.mostWasteful);
+    return slab.fact(at);
+  }
+
+  /** An immutable view of the present messages. */
+  freeze(): FrozenMessages {
+    return new FrozenMessages(this.#index.freeze(), this.#heap.freeze(), this.#length);
+  }
+
+  #append(
+    head: LineHead | null,
+    from: string,
+    wallTimeMs: number,
+    text: TextInPlace,
+    state: 'waiting' | 'received',
+  ): Fact {
+    this.#length += 1;
+    this.#live += 1;
+    const id = messageId(this.#length);
+    const slab = this.#slabFor(from, text);
+    this.#index.add(id, this.#heap.newest, slab.usedBytes, state);
+    const fact = slab.write(id, head, from, wallTimeMs, text);
+    this.#latestBytes = fact.bytes;
+    return fact;
+  }
+
+  #slabFor(from: string, text: TextInPlace): MessageSlab {
+    return this.#heap.slabFor(MAX_BYTES + 3 * from.length + text.end - text.start);
+  }
+
+  #addToIndex(id: MessageId, at: number): void {
+    this.#index.add(id, this.#heap.newest, at);
+    this.#live += 1;
+  }
+
+  /** Moves a slab's remaining messages elsewhere. The slab is freed with the last one. */
+  #compact(number: number): void {
+    const slab = this.#heap.at(number)?.loadSync();
+    if (slab === undefined) return;
+    const record = newSlabRecord();
+    for (let at = 0, next = 0; at < slab.usedBytes; at = next) {
+      next = slab.read(at, record);
+      const { id, start, end } = record;
+      if (!this.#index.isStoredAt(id, number, at)) continue;
+      const to = this.#heap.slabFor(end - start);
+      this.#index.move(id, this.#heap.newest, to.usedBytes);
+      // The record is copied with its digest, because the state's hash includes that digest.
+      to.append(slab.part(at, next));
+      this.#heap.discard(number, at);
+    }
+  }
+}
+
+/** A version of a `MessageStore` that no longer changes. */
+export class FrozenMessages {
+  readonly length: number;
+  readonly #index: FrozenIndex;
+  readonly #slabs: FrozenSlabs;
+
+  constructor(index: FrozenIndex, slabs: FrozenSlabs, length: number) {
+    this.#index = index;
+    this.#slabs = slabs;
+    this.length = length;
+  }
+
+  get chunkBytes(): number {
+    return this.#index.pages * PAGE_BYTES;
+  }
+
+  /**
+   * The records of all messages in storage order, in runs and without copying. Any other order would touch a different page for each message. A run
+   * is valid until the next is requested.
+   */
+  *runs(): Generator<BytesInPlace> {
+    const reader = new RunReader(this.#index, this.#slabs, this.length);
+    for (let run = reader.next(); run !== null; run = reader.next()) yield run;
+  }
+
+  /** Whether this is a message of a conversation that was not received yet. */
+  isWaiting(id: MessageId): boolean {
+    return isWaiting(this.#index.find(id));
+  }
+
+  /** In no particular order. */
+  *values(): Generator<Message> {
+    for (const record of this.records()) yield decodeMessage(record.id, record);
+  }
+
+  /** The raw records of all messages, in storage order. One object is reused for all of them. */
+  *records(): Generator<Readonly<SlabRecord>> {
+    const record = newSlabRecord();
+    for (const { view, start, end } of this.runs())
+      for (let at = start; at < end;) {
+        at = readRecord(view, at, end, record);
+        yield record;
+      }
+  }
+}
+
+/** Finds runs of consecutive records whose messages are still stored. */
+class RunReader {
+  readonly #index: FrozenIndex;
+  readonly #slabs: FrozenSlabs;
+  readonly #length: number;
+  readonly #record = newSlabRecord();
+  /** Cold slabs that were read ahead, by their numbers; null while the read is running. */
+  readonly #ahead = new Map<number, MessageSlab | null>();
+  #slab: MessageSlab | undefined;
+  #number = 0;
+  #at = 0;
+
+  constructor(index: FrozenIndex, slabs: FrozenSlabs, length: number) {
+    this.#index = index;
+    this.#slabs = slabs;
+    this.#length = length;
+  }
+
+  /** The next run of at least one record; null after the last. */
+  next(): BytesInPlace | null {
+    for (; this.#number < this.#slabs.length; this.#advance()) {
+      const slab = this.#slab;
+      if (slab === undefined) continue;
+      this.#skip(slab, 'removed', Infinity);
+      const start = this.#at;
+      this.#skip(slab, 'stored', start + RUN_BYTES);
+      if (this.#at > start) return slab.part(start, this.#at);
+    }
+    return null;
+  }
+
+  /** Advances to the next slab. Blocks on the disk only if the read-ahead has not finished. */
+  #advance(): void {
+    const number = (this.#number += 1);
+    const loaded = this.#ahead.get(number);
+    if (loaded !== null) this.#ahead.delete(number);
+    this.#slab = loaded ?? this.#slabs[number]?.loadSync();
+    this.#at = 0;
+    const aheadNumber = number + SLABS_AHEAD;
+    const slab = this.#slabs[aheadNumber];
+    if (slab === undefined || slab.cold === null || this.#ahead.size >= SLABS_AHEAD) return;
+    this.#ahead.set(aheadNumber, null);
+    slab.load((it) =>
+      aheadNumber > this.#number ? this.#ahead.set(aheadNumber, it) : this.#ahead.delete(aheadNumber),
+    );
+  }
+
+  /** Skips records of the given kind, and stops at the first that begins at or after `end`. */
+  #skip(slab: MessageSlab, which: 'stored' | 'removed', end: number): void {
+    const record = this.#record;
+    while (this.#at < Math.min(end, slab.usedBytes)) {
+      const next = slab.read(this.#at, record);
+      const isStored = record.id <= this.#length && this.#index.isStoredAt(record.id, this.#number, this.#at);
+      if (isStored !== (which === 'stored')) return;
+      this.#at = next;
+    }
+  }
+}

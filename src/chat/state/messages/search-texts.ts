@@ -1,0 +1,60 @@
+/*
+ * The search texts of a slab (a block of stored messages) are its texts, normalized for searching and concatenated. One `indexOf` then replaces
+ * decoding and normalizing 2,000 messages.
+ * Layout: the number of texts, four u32 for each (its end, and its message's offset in the slab, conversation
+ * and sender), then the texts in UTF-8.
+ */
+
+import { accountIndex, conversationIndex } from '../../ids.ts';
+import { fileIn, withFileGone } from '../../text/file-address.ts';
+import { searchableText } from '../../text/search-terms.ts';
+import { decodeLineHead, decodeText, isText, type TextOrigin } from './message-codec.ts';
+import { newSlabRecord, readRecord } from './message-slab.ts';
+
+const U32 = 4;
+const FIELDS = 4;
+
+/** Builds the search texts from the records of a slab. */
+export function searchTextsOf(slab: Uint8Array): Uint8Array {
+  const view = new DataView(slab.buffer, slab.byteOffset, slab.length);
+  const record = newSlabRecord();
+  const texts: string[] = [];
+  const fields: number[] = [];
+  let end = 0;
+  for (let at = 0, next = 0; at < slab.length; at = next) {
+    next = readRecord(view, at, slab.length, record);
+    // Erased records have the ID 0.
+    const head = record.id === 0 ? null : decodeLineHead(record);
+    if (head === null || !isText(head.kind)) continue;
+    const text = searchTextOf(decodeText(record));
+    end += Buffer.byteLength(text);
+    texts.push(text);
+    fields.push(end, at, head.conversation, head.sender);
+  }
+  const table = [texts.length, ...fields];
+  const bytes = Buffer.alloc(U32 * table.length + end);
+  for (const [at, value] of table.entries()) bytes.writeUInt32LE(value, U32 * at);
+  bytes.write(texts.join(''), U32 * table.length);
+  return bytes;
+}
+
+/** A text with a file reads differently once the file is removed, so both forms are included. No word contains a line break. */
+function searchTextOf(text: string): string {
+  const found = fileIn(text);
+  return `${searchableText(text)}\n${found === null ? '' : `${searchableText(withFileGone(text, found.file))}\n`}`;
+}
+
+/** The messages whose texts contain the word, by their offsets in the slab. The word must not be empty. */
+export function messagesWith(word: string, searchTexts: Uint8Array): ReadonlyMap<number, TextOrigin> {
+  const bytes = Buffer.from(searchTexts.buffer, searchTexts.byteOffset, searchTexts.length);
+  const texts = bytes.subarray(U32 * (1 + FIELDS * bytes.readUInt32LE(0)));
+  const needle = Buffer.from(word);
+  const found = new Map<number, TextOrigin>();
+  let text = 0;
+  const field = (at: number): number => bytes.readUInt32LE(U32 * (1 + FIELDS * text + at));
+  for (let hit = texts.indexOf(needle); hit !== -1; hit = texts.indexOf(needle, field(0))) {
+    while (field(0) <= hit) text += 1;
+    found.set(field(1), { conversation: conversationIndex(field(2)), sender: accountIndex(field(3)) });
+  }
+  return found;
+}

@@ -1,0 +1,493 @@
+/*
+ * Reads the text, blocks and attachments of a Slack message as lines of text. Webhooks and imports share it.
+ */
+
+import { HERE } from './links.ts';
+import { breakAfterFencesExceptLanguages } from './slack-fences.ts';
+import {
+  colorMark,
+  headlineOf,
+  isObject,
+  mayPost,
+  withoutTerminalCodes,
+  type Fields,
+} from '../../transport/http/webhook-fields.ts';
+
+export { isObject };
+
+/** The most parts read from one body, even if they contain no text. Slack allows a few hundred. */
+const MAX_PARTS = 2_000;
+/** More fields than any Slack block has. */
+const MAX_KEYS = 50;
+/** Deeper than any Slack block. */
+const MAX_LEVELS = 12;
+
+/** The fields that hold visible text, in any type of block. */
+const TEXT_FIELDS = new Set([
+  'text',
+  'title',
+  'subtitle',
+  'description',
+  'body',
+  'details',
+  'output',
+  'label',
+  'hint',
+  'alt_text',
+  'author_name',
+  'provider_name',
+  'value',
+]);
+const URL_FIELDS = new Set(['url', 'title_url', 'image_url', 'external_url']);
+/** Fields of interactive controls, which are skipped. */
+const SKIPPED_FIELDS = new Set(['confirm', 'placeholder', 'options', 'option_groups', 'initial_option']);
+/** The fields that hold the text of a Slack message. */
+const MESSAGE_FIELDS = new Set(['text', 'blocks', 'attachments']);
+
+/** Slack's own fallback for a message that has only blocks. */
+const PLACEHOLDER = /^This (?:content|message) (?:can.t be displayed|contains interactive elements)\.?$/;
+/** Markup and repetition make the input longer than the result, but rarely by more than this factor. */
+const INPUT_FACTOR = 5;
+
+/** Context that only an import has. Webhooks have none. */
+export interface SlackContext {
+  /** Converts a text with Slack's markup, mentions and emoji names. */
+  convert(text: string): string;
+}
+
+/**
+ * The text of a Slack message. Empty if it has none.
+ * @param maxCharacters the number of characters after which the text may be cut.
+ */
+export function slackText(message: Fields, maxCharacters: number, context?: SlackContext): string {
+  return new SlackReader(maxCharacters, context, false).textOf([message]);
+}
+
+/** The text of the messages in a webhook's body, which share one budget. They may be in another format than Slack's. */
+export const webhookText = (messages: readonly unknown[], maxCharacters: number): string =>
+  new SlackReader(maxCharacters, undefined, true).textOf(messages);
+
+/** Converts Slack messages to lines of text. Budgets for parts and characters bound its work, whatever the shape of the message. */
+class SlackReader {
+  readonly #maxCharacters: number;
+  readonly #context: SlackContext | undefined;
+  readonly #isWebhook: boolean;
+  #partsLeft = MAX_PARTS;
+  #charactersLeft: number;
+
+  constructor(maxCharacters: number, context: SlackContext | undefined, isWebhook: boolean) {
+    this.#isWebhook = isWebhook;
+    this.#maxCharacters = maxCharacters;
+    this.#context = context;
+    this.#charactersLeft = INPUT_FACTOR * maxCharacters;
+  }
+
+  textOf(messages: readonly unknown[]): string {
+    return this.takeWithinLimit(this.#messages(messages)).join('\n');
+  }
+
+  *#messages(messages: readonly unknown[]): Lines {
+    for (const message of this.#objects(messages)) {
+      const lines = this.takeWithinLimit(this.#message(message));
+      yield* lines.length > 0 ? lines : this.#fallbackLines(message);
+    }
+  }
+
+  /** Collects lines until their total length exceeds the character limit. */
+  takeWithinLimit(lines: Iterable<string>): readonly string[] {
+    const taken: string[] = [];
+    let characters = 0;
+    for (const line of lines) {
+      taken.push(line);
+      characters += line.length + 1;
+      if (characters > this.#maxCharacters) break;
+    }
+    return taken;
+  }
+
+  *#message(message: Fields): Lines {
+    const { attachments, username } = message;
+    const body = this.#body(message);
+    yield* body;
+    // Many senders repeat the message's text at the start of the first attachment.
+    const repeated = new Set(body);
+    for (const attachment of this.#objects(attachments)) {
+      // The mark ends the first line, because bots and the page match the beginning of an alert.
+      let mark = this.#isWebhook ? colorMark(asText(attachment['color'])) : '';
+      for (const line of this.#attachment(attachment, asText(username))) {
+        if (repeated.has(line)) continue;
+        repeated.clear();
+        if (mark === '') yield line;
+        else yield* line.includes('```') ? [mark, line] : [`${line} ${mark}`];
+        mark = '';
+      }
+      if (mark !== '' && body.length > 0) yield mark;
+    }
+  }
+
+  /** Returns the lines of a message's `text` and `blocks`. With blocks, Slack shows `text` only in notifications, so it is kept only if it adds something. */
+  #body({ text, blocks, bot_id: bot }: Fields): readonly string[] {
+    const textLines = this.takeWithinLimit(this.#textLines(text));
+    // An export stores a plain message twice: as `text`, and as `rich_text` blocks.
+    const isStoredTwice =
+      this.#context !== undefined && Array.isArray(blocks) && blocks.every((it) => it?.type === 'rich_text');
+    if (isStoredTwice && asText(bot) === '' && textLines.length > 0) return textLines;
+    const blockLines = this.takeWithinLimit(this.#blocks(blocks, 0));
+    if (blockLines.length === 0) return textLines;
+    // If a bot sends only one of the two, Slack generates the other.
+    if (this.#context !== undefined && containsAllWords(textLines, blockLines)) {
+      if (isStoredTwice) return textLines;
+      if (containsAllWords(blockLines, textLines)) return blockLines;
+    }
+    const known = new Set(blockLines.map(withoutMarks));
+    const addsNothing = textLines.every((line) => known.has(withoutMarks(line)) || PLACEHOLDER.test(line));
+    return addsNothing ? blockLines : [...textLines, ...blockLines];
+  }
+
+  /** The fallback for a message without text in the usual fields. It can include unknown fields, because an odd-looking alert is better than a lost one. */
+  *#fallbackLines(message: Fields): Lines {
+    yield* this.#controls(message['blocks'], 0);
+    for (const attachment of this.#objects(message['attachments'])) {
+      yield* this.#controls(attachment['blocks'], 0);
+      yield* this.#controls(attachment['actions'], 0);
+    }
+    // The other fields of an exported message are IDs and times.
+    if (!this.#isWebhook) return;
+    const others = this.#keys(message).filter((name) => !MESSAGE_FIELDS.has(name) && mayPost(name));
+    const texts = others.filter((name) => asText(message[name]) !== '');
+    for (const name of texts)
+      yield* this.#field({ title: texts.length === 1 ? '' : name, value: message[name] });
+    yield* new Set(this.#headlines(message, others, 0));
+  }
+
+  /** Yields a line for each object in these fields that has a title, or else for the objects inside it. */
+  *#headlines(parent: Fields, names: readonly string[], level: number): Lines {
+    for (const item of level > MAX_LEVELS ? [] : names.map((name) => parent[name]).filter(isObject)) {
+      const headline = headlineOf(item);
+      if (headline !== '') yield lineOf(this.#textLines(headline));
+      else yield* this.#headlines(item, this.#keys(item).filter(mayPost), level + 1);
+    }
+  }
+
+  *#attachment(attachment: Fields, username: string): Lines {
+    const quote = attachment['is_share'] === true || attachment['is_msg_unfurl'] === true ? '> ' : '';
+    let isEmpty = true;
+    for (const line of this.#attachmentLines(attachment, username)) {
+      isEmpty = false;
+      yield `${quote}${line}`;
+    }
+    if (isEmpty) yield* this.#textLines(attachment['fallback']);
+  }
+
+  *#attachmentLines(attachment: Fields, username: string): Lines {
+    const { pretext, title, title_link: link, text, footer } = attachment;
+    yield* this.#textLines(pretext);
+    yield* this.#textLines(attachment['author_name']);
+    yield* urlIn(attachment['author_link']);
+    if (![link, pretext].includes(title)) yield* this.#textLines(title);
+    const links = new Set<string>();
+    if (text !== title) yield* this.#textLines(text, links);
+    for (const field of this.#objects(attachment['fields'])) yield* this.#field(field);
+    yield* this.#blocks(attachment['blocks'], 0);
+    if (!links.has(asText(link)) && !isPrefixOfAnother(asText(link), links)) yield* urlIn(link);
+    yield* this.#blocks(attachment['actions'], 0);
+    yield* urlIn(attachment['image_url']);
+    // Senders put their name and version in the footer. Skip it, because the bot already has a name.
+    if (username === '' || !asText(footer).startsWith(username)) yield* this.#textLines(footer);
+  }
+
+  /** Yields the lines of a list of blocks, or of a block's elements. */
+  *#blocks(parts: unknown, level: number): Lines {
+    if (level <= MAX_LEVELS) for (const part of this.#objects(parts)) yield* this.#block(part, level);
+  }
+
+  /** Reads one block. Unknown types are read by their field names. */
+  *#block(block: Fields, level: number): Lines {
+    switch (block['type']) {
+      case 'rich_text':
+        for (const part of this.#objects(block['elements'])) yield* this.#rich(part, 0);
+        return;
+      case 'markdown':
+        yield* linesIn(this.#read(block['text']));
+        return;
+      case 'table':
+      case 'data_table':
+        for (const row of this.#objects(block['rows'])) {
+          const cells = Array.from(this.#objects(row), (cell) => lineOf(this.#block(cell, level + 1)));
+          yield cells.join(' | ');
+        }
+        return;
+      case 'context': {
+        const shown = Array.from(this.#objects(block['elements'])).filter(({ type }) => type !== 'image');
+        yield* [lineOf(this.#blocks(shown, level + 1))].filter((line) => line !== '');
+        return;
+      }
+      case 'button':
+        // A button cannot be pressed here, but its URL can be opened.
+        if (asText(block['url']) !== '') yield `${this.#label(block['text'])} ${asText(block['url'])}`.trim();
+        return;
+      default:
+        yield* this.#blockByFieldNames(block, level);
+    }
+  }
+
+  /** Reads a block of any type by its field names. */
+  *#blockByFieldNames(block: Fields, level: number): Lines {
+    for (const name of Object.keys(block).slice(0, MAX_KEYS)) {
+      const value = block[name];
+      if (SKIPPED_FIELDS.has(name)) continue;
+      if (name === 'fields')
+        for (const field of this.#objects(value)) yield lineOf(this.#blocks([field], level + 1));
+      else if (URL_FIELDS.has(name)) yield* urlIn(value);
+      else if (TEXT_FIELDS.has(name) && !isObject(value)) yield* this.#textLines(value);
+      // An image beside a text is only decoration.
+      else if (isObject(value) && !(name === 'accessory' && value['type'] === 'image'))
+        yield* this.#blocks(Array.isArray(value) ? value : [value], level + 1);
+    }
+  }
+
+  /** Reads one part of rich text, which is a paragraph, a list, a quote or code. */
+  *#rich(part: Fields, level: number): Lines {
+    if (level > MAX_LEVELS) return;
+    const { type, style, elements } = part;
+    if (type === 'rich_text_list') {
+      const indent = '  '.repeat(Math.min(MAX_LEVELS, countIn(part['indent'])));
+      let itemNumber = countIn(part['offset']);
+      for (const item of this.#objects(elements)) {
+        itemNumber += 1;
+        const [words = '', ...others] = this.#rich(item, level + 1);
+        yield `${indent}${style === 'ordered' ? `${itemNumber}.` : '-'} ${words}`;
+        for (const line of others) yield `${indent}  ${line}`;
+      }
+      return;
+    }
+    const lines = linesIn(Array.from(this.#objects(elements), (it) => this.#richWords(it)).join(''));
+    if (type === 'rich_text_preformatted') yield* ['```', ...lines, '```'];
+    else for (const line of lines) yield type === 'rich_text_quote' ? `> ${line}` : line;
+  }
+
+  /** Yields the labels of interactive controls, and the alternative texts of images. */
+  *#controls(parts: unknown, level: number): Lines {
+    if (level > MAX_LEVELS) return;
+    for (const part of this.#objects(parts)) {
+      yield* this.#textLines(this.#label(part['text']));
+      yield* this.#textLines(part['alt_text']);
+      yield* this.#controls(part['elements'], level + 1);
+      yield* this.#controls([part['accessory']], level + 1);
+    }
+  }
+
+  *#field({ title, value }: Fields): Lines {
+    const name = lineOf(this.#textLines(title));
+    const [first = '', ...others] = this.#textLines(value);
+    if (name !== '' && first !== '') yield `${name}${name.endsWith(':') ? '' : ':'} ${first}`;
+    else if (name !== first) yield `${name}${first}`;
+    yield* others;
+  }
+
+  /** The text of a string, or of an object with a `text`, in one line. */
+  #label(text: unknown): string {
+    return lineOf(this.#textLines(isObject(text) ? text['text'] : text));
+  }
+
+  /** The lines of a text with Slack's markup. @param links collects the URLs shown in them. */
+  *#textLines(value: unknown, links?: Set<string>): Lines {
+    const text = this.#read(value);
+    if (this.#context !== undefined) yield* linesIn(this.#context.convert(text));
+    else
+      for (const line of linesIn(withBold(this.#isWebhook ? cleaned(text) : text)))
+        yield plainLine(line, links);
+  }
+
+  #richWords(element: Fields): string {
+    const words = this.#read(richWords(element));
+    const { type } = element;
+    if (this.#context === undefined)
+      return type === 'broadcast' && element['range'] === 'here' ? HERE : words;
+    if (type === 'user' || type === 'channel') return this.#context.convert(`<${words}>`);
+    return type === 'emoji' ? this.#context.convert(words) : words;
+  }
+
+  /** Reads a string or number, truncated to the remaining budget. */
+  #read(value: unknown): string {
+    const text = (typeof value === 'string' ? value : asText(value)).slice(0, this.#charactersLeft);
+    this.#charactersLeft -= text.length;
+    return text;
+  }
+
+  #keys(object: Fields): readonly string[] {
+    const keys = Object.keys(object).slice(0, Math.max(0, this.#partsLeft));
+    this.#partsLeft -= keys.length;
+    return keys;
+  }
+
+  /** Yields the objects in an array, and charges each element to the budget of parts. */
+  *#objects(value: unknown): Generator<Fields, void> {
+    if (!Array.isArray(value)) return;
+    for (const one of value as readonly unknown[]) {
+      this.#partsLeft -= 1;
+      if (this.#partsLeft < 0) return;
+      if (isObject(one)) yield one;
+    }
+  }
+}
+
+const lineOf = (lines: Lines): string => [...lines].join(' ');
+
+/** Removes formatting characters and white space, for comparing lines. */
+const withoutMarks = (line: string): string => line.replace(/[*_~`\s]/g, '');
+
+/** Whether `first` contains all words of `second`, apart from list numbers and the names that Slack gives to controls. */
+function containsAllWords(first: readonly string[], second: readonly string[]): boolean {
+  const wordsIn = (lines: readonly string[]): readonly string[] =>
+    lines
+      .join('\n')
+      .replace(GENERATED, '')
+      .match(/[\p{L}\p{N}]+/gu) ?? [];
+  const known = new Set(wordsIn(first));
+  return first.length > 0 && wordsIn(second).every((word) => known.has(word));
+}
+
+/** Matches what Slack adds when it generates a text from blocks: list numbers and the names of controls. */
+const GENERATED = /^ {0,24}\w{1,4}\. |\bbutton\b|\bwith interactive elements\b/gm;
+
+const countIn = (value: unknown): number => Math.max(0, Math.floor(Number(value)) || 0);
+
+/* Slack's inline markup: `<https://…|words>`, `<!channel>`, `&lt;`. */
+
+type Lines = Generator<string, void>;
+
+/** Slack cuts longer texts. */
+const MAX_CHARACTERS = 40_000;
+/** Further links of one line are left out. */
+const MAX_LINKS = 20;
+/** `<` starts a link or mention only if the rest looks like one, because many senders do not escape their text. */
+const MARKUP =
+  /<((?:[@#](?=\w)|!(?=(?:all|here|channel|everyone|group|subteam|date)\b)|[a-z][a-z0-9+.-]{0,20}:\/\/|mailto:|tel:)[^<>\n]*)>|&(?:lt|gt|amp);/gi;
+const ENTITIES: Readonly<Record<string, string>> = { '&lt;': '<', '&gt;': '>', '&amp;': '&' };
+
+/** Matches Slack's `*bold*`, which Conclave would show as italic. */
+export const BOLD = /(?<![\w*])\*(?=[^\s*])([^*\n]{1,2000})(?<=\S)\*(?![\w*])/g;
+const VERBATIM = /```[^]*?```|`[^`\n]*`|https?:\/\/[^\s|>]*/;
+const BOLD_OR_VERBATIM = new RegExp(`${VERBATIM.source}|${BOLD.source}`, 'g');
+
+/** Converts `*bold*` to `**bold**`, except in code and URLs. */
+const withBold = (text: string): string =>
+  text.replace(BOLD_OR_VERBATIM, (all, bold?: string) => (bold === undefined ? all : `**${bold}**`));
+
+/** Prepares a webhook's text, which may hold the output of a command. */
+const cleaned = (text: string): string =>
+  breakAfterFencesExceptLanguages(withoutTerminalCodes(text).replaceAll(/\r\n?/g, '\n'));
+
+/** Strips Slack's markup from a line, and appends the URLs of its links. @param shownLinks collects up to `MAX_LINKS` of these URLs. */
+function plainLine(line: string, shownLinks: Set<string> | undefined): string {
+  if (!/[<&]/.test(line)) return line;
+  const links = new Set<string>();
+  const words = line.replace(
+    MARKUP,
+    (sign, inside: string | undefined) => ENTITIES[sign] ?? referenceText(inside ?? sign, links),
+  );
+  const shown = [...links].filter((link) => !isPrefixOfAnother(link, links));
+  for (const link of shown) if (shownLinks !== undefined && shownLinks.size < MAX_LINKS) shownLinks.add(link);
+  return [words, ...shown].join(' ');
+}
+
+/** Whether a link is a prefix of another, in whole path segments. Senders often link to both an item and its project. */
+const isPrefixOfAnother = (link: string, links: ReadonlySet<string>): boolean =>
+  [...links].some(
+    (other) =>
+      other !== link &&
+      other.startsWith(link) &&
+      (link.endsWith('/') || '/?#'.includes(other.charAt(link.length))),
+  );
+
+/** Converts a reference to text. `https://…|words` becomes the words, and `!channel` mentions everyone. */
+function referenceText(inside: string, links: Set<string>): string {
+  const { kind, target, words } = referenceIn(inside);
+  if (kind === 'person') return `@${words}`;
+  if (/^!here\b/.test(inside)) return HERE;
+  if (kind === 'link' && links.size < MAX_LINKS) links.add(target);
+  return words;
+}
+
+/** The parsed text between `<` and `>`. `target` is an ID or URL, and `words` is what Slack shows. */
+interface Reference {
+  readonly kind: 'person' | 'room' | 'link' | 'text';
+  readonly target: string;
+  readonly words: string;
+}
+
+export function referenceIn(inside: string): Reference {
+  const bar = inside.indexOf('|');
+  const whole = unescaped(bar === -1 ? inside : inside.slice(0, bar)).trim();
+  const words = unescaped(bar === -1 ? '' : inside.slice(bar + 1)).trim();
+  const target = whole.replace(/^(?:[!@#]|mailto:|tel:)/i, '');
+  if (whole.startsWith('@')) return { kind: 'person', target, words: words.replace(/^@/, '') || target };
+  if (whole.startsWith('#')) return { kind: 'room', target, words: words || target };
+  // A user group, a date, or everybody.
+  if (whole.startsWith('!'))
+    return {
+      kind: 'text',
+      target,
+      words: isForAll(target) ? '@all' : words || target.replace(/^subteam\^/, '@'),
+    };
+  const isBare = ['', target, whole].includes(words);
+  return isBare ? { kind: 'text', target, words: target } : { kind: 'link', target, words };
+}
+
+/** The text of one rich text element. */
+function richWords(element: Fields): string {
+  const { type, text, url } = element;
+  switch (type) {
+    case 'link':
+      return asText(text) === '' || asText(text) === asText(url)
+        ? asText(url)
+        : `${asText(text)} (${asText(url)})`;
+    case 'emoji':
+      return emojiOf(asText(element['unicode'])) ?? `:${asText(element['name'])}:`;
+    case 'broadcast':
+      return isForAll(asText(element['range'])) ? '@all' : `@${asText(element['range'])}`;
+    case 'user':
+      return `@${asText(element['user_id'])}`;
+    case 'usergroup':
+      return `@${asText(element['usergroup_id'])}`;
+    case 'channel':
+      return `#${asText(element['channel_id'])}`;
+    case 'color':
+      return asText(element['value']);
+    case 'date':
+      return asText(element['fallback']) || dateOf(Number(element['timestamp']));
+    default:
+      return asText(text);
+  }
+}
+
+/** Decodes Slack's code point notation, such as `1f44b-1f3fd`; undefined if it is invalid. */
+function emojiOf(unicode: string): string | undefined {
+  const codes = unicode.split('-', 20).map((code) => Number.parseInt(code, 16));
+  return codes.every((code) => code > 0 && code <= 0x10ffff) ? String.fromCodePoint(...codes) : undefined;
+}
+
+function dateOf(seconds: number): string {
+  const date = new Date(seconds * 1_000);
+  return Number.isNaN(date.getTime()) ? '' : date.toISOString();
+}
+
+export const unescaped = (text: string): string =>
+  text.replace(/&(?:lt|gt|amp);/g, (it) => ENTITIES[it] ?? it);
+
+const isForAll = (range: string): boolean => /^(?:all|channel|here|everyone|group)\b/.test(range);
+
+function* urlIn(value: unknown): Lines {
+  if (/^https?:/i.test(asText(value))) yield asText(value);
+}
+
+function linesIn(text: string): readonly string[] {
+  const trimmed = text.trim();
+  return trimmed === '' ? [] : trimmed.split(/\r\n?|\n/);
+}
+
+export const asText = (value: unknown): string => {
+  if (typeof value === 'string') return value.slice(0, MAX_CHARACTERS);
+  return typeof value === 'number' ? `${value}` : '';
+};

@@ -1,0 +1,207 @@
+import { LOGGED, type ChatCommand, type CommandBody } from './commands/index.ts';
+import {
+  changeNothing,
+  sourceOf,
+  type Command,
+  type Rule,
+  type ClientRequest,
+  type Decision,
+  type CommandSource,
+} from './rules/command.ts';
+import {
+  refuseIfNoSpaceForLine,
+  withTrim,
+  freesSpace,
+  isFullOfBytes,
+  refuseIfReserveFull,
+} from './rules/limits.ts';
+import { hideRoomInRefusal } from './rules/rooms.ts';
+import type { ChatState } from './state/chat-state.ts';
+import type { ConnectionRef, Client, StoredResult } from './state/records.ts';
+import { NEWEST } from './newest-version.ts';
+import { NO_MAIL, type ChatResult } from './state/result.ts';
+import { heldMail } from './state/messages/message-codec.ts';
+
+/** Decides commands under one version of the rules. It only reads the state, and must behave the same on every replica for ever. */
+export type Rules = (state: ChatState, from: ConnectionRef, command: ChatCommand) => Decision;
+
+type Decide = (
+  state: ChatState,
+  ref: ConnectionRef,
+  request: ClientRequest | null,
+  body: CommandBody,
+) => Decision;
+
+/** The decision for a command that a release with only these rules could not read. */
+const UNREADABLE = changeNothing({ kind: 'unreadable' });
+
+/** Builds the rules of one version from the declarations of all commands. Exported for tests, which also build the version after `NEWEST`. */
+export function rulesOfVersion(version: number): Rules {
+  const deciders = new Map<string, Decide>();
+  for (const command of LOGGED as readonly unknown[] as readonly Command[]) {
+    // Use the command's newest rule that this version includes.
+    const ruleVersion = Math.max(...[...command.rules.keys()].filter((it) => it <= version));
+    const rule = command.rules.get(ruleVersion);
+    if (rule === undefined) continue;
+    const decide = decideWith(command, version < VERSION_WITH_METADATA ? rule : hidePrivateRooms(rule));
+    deciders.set(command.kind, rejectNewerFields(command, version, decide));
+  }
+  return (state, ref, { request, body }) =>
+    deciders.get(body.kind)?.(state, ref, request, body) ?? UNREADABLE;
+}
+
+/** Treats commands that use newer fields as unreadable, and stores no result for them, exactly as a release with only this version would. */
+function rejectNewerFields({ newer }: Command, version: number, decide: Decide): Decide {
+  const newerFields = newer.filter(({ since }) => since > version);
+  return newerFields.length === 0
+    ? decide
+    : (state, ref, request, body) =>
+        newerFields.some(({ isIn }) => isIn(body)) ? UNREADABLE : decide(state, ref, request, body);
+}
+
+type AnyRule = Rule<'account' & 'anyone' & 'connection' & 'node', unknown>;
+
+/** Wraps a rule so that its refusals do not reveal hidden rooms. */
+const hidePrivateRooms =
+  (rule: AnyRule): AnyRule =>
+  (state, by, body, from) => {
+    const decision = rule(state, by, body, from);
+    return decision.result.kind === 'refused' ? hideRoomInRefusal(state, from, body, decision) : decision;
+  };
+
+/** Wraps a rule in the checks that all commands with its kind of caller share. */
+function decideWith({ by, needs }: Command, rule: AnyRule): Decide {
+  switch (by) {
+    case 'node':
+      return (state, ref, _, body) =>
+        ref.number === 0 ? rule(state, ref as never, body, sourceOf(state, ref, null)) : UNREADABLE;
+    case 'connection':
+      return (state, ref, request, body) => {
+        const from = sourceOf(state, ref, request);
+        return rule(state, from as never, body, from);
+      };
+    case 'anyone':
+      return (state, ref, request, body) => {
+        const from = sourceOf(state, ref, request);
+        return withTrim(
+          state,
+          decideRequest(state, from, () => rule(state, from as never, body, from)),
+        );
+      };
+    case 'account':
+      return (state, ref, request, body) => {
+        const from = sourceOf(state, ref, request);
+        return withTrim(
+          state,
+          decideRequest(state, from, () => {
+            const account = from.login === null ? undefined : state.accounts.get(from.login);
+            if (account === undefined) return changeNothing({ kind: 'not-logged-in' });
+            const full = needs === 'line' ? refuseIfNoSpaceForLine(state) : null;
+            return full ?? rule(state, account as never, body, from);
+          }),
+        );
+      };
+    default:
+      return by satisfies never;
+  }
+}
+
+/** The version that introduced rooms, history and devices. */
+export const VERSION_WITH_CONVERSATIONS = 2;
+/** The version that introduced registration, password changes, operators' orders, and a quota of unread messages per sender. */
+export const VERSION_WITH_PEOPLE = 3;
+/** The version that introduced display names, reactions, replies, pins, ranks, notification levels, files, webhooks and push notifications. */
+export const VERSION_WITH_METADATA = 4;
+
+/**
+ * Every version of the rules, oldest first. A replica applies an old entry by the version that was in force at that entry. Any change to the outcome
+ * of a command needs a new version at the end. Earlier versions never change.
+ */
+export const RULES: readonly Rules[] = Array.from({ length: NEWEST }, (_, i) => rulesOfVersion(i + 1));
+
+/** The cluster uses a version of the rules that this release lacks. The node must stop, or its state would diverge from the other replicas. */
+export class UnknownRulesError extends Error {
+  override readonly name = 'UnknownRulesError';
+  readonly code = 'CHAT_UNKNOWN_RULES';
+
+  constructor(version: number, newest: number) {
+    super(
+      `the cluster applies commands by version ${version} of the chat's rules, and this program knows versions 1 to ${newest}: ` +
+        'start this node with a newer program',
+    );
+  }
+}
+
+/** Decides a command, if its connection may send one. A client (a connection that sent `hello`) numbers its commands, and each is decided once. */
+export function decideRequest(state: ChatState, from: CommandSource, decide: () => Decision): Decision {
+  const status = from.connection?.standing.kind ?? 'none';
+  switch (status) {
+    case 'none':
+      return from.request === null ? decide() : changeNothing({ kind: 'not-a-client' });
+    case 'replaced':
+      return changeNothing({ kind: 'replaced' });
+    case 'forgotten':
+    case 'expired':
+      return changeNothing({ kind: 'expired' });
+    case 'current':
+      // Without a number it could be executed twice, and clients are promised that this never happens.
+      if (from.client === undefined || from.request === null) return changeNothing({ kind: 'unreadable' });
+      return decideOnce(state, from.client, from.request, decide);
+    default:
+      return status satisfies never;
+  }
+}
+
+/**
+ * Deduplicates a client's numbered command. A new number is decided, and a repeated one returns the stored result. The result is stored until the
+ * client's floor, the lowest number whose reply it may still lack, passes that number.
+ */
+function decideOnce(
+  state: ChatState,
+  client: Readonly<Client>,
+  request: ClientRequest,
+  decide: () => Decision,
+): Decision {
+  const { number, fingerprint } = request;
+  if (number < client.floor) return changeNothing({ kind: 'below-floor', floor: client.floor });
+  const before = client.results.get(number);
+  if (before !== undefined) {
+    return changeNothing(
+      before.fingerprint === fingerprint ? replayResult(state, client, number, before) : { kind: 'conflict' },
+    );
+  }
+  const limit = state.limits.outstandingPerClient;
+  if (number >= client.floor + limit) return changeNothing({ kind: 'too-many-outstanding', limit });
+  const { result, changes } = decide();
+  // Nothing was decided yet, so the client may use the number again: after another check of the password, or when there is space.
+  if (result.kind === 'check-again' || isFullOfBytes(result)) return changeNothing(result);
+  const full = freesSpace(changes) ? null : refuseIfReserveFull(state);
+  if (full !== null) return full;
+  return {
+    result,
+    changes: [
+      ...changes,
+      {
+        kind: 'remember',
+        client: client.key,
+        number,
+        remembered: { fingerprint, result: withoutMessages(result) },
+      },
+    ],
+  };
+}
+
+/** Strips the messages from a result before it is stored. The client's record holds them in `held`, under the request number. */
+const withoutMessages = (result: ChatResult): ChatResult =>
+  result.kind === 'collected' ? { ...result, messages: NO_MAIL } : result;
+
+/** Rebuilds a stored result as it was first returned. */
+export function replayResult(
+  state: ChatState,
+  client: Readonly<Client>,
+  number: number,
+  { result }: StoredResult,
+): ChatResult {
+  if (result.kind !== 'collected') return result;
+  return { ...result, messages: heldMail(state.messages, client.held.get(number)) };
+}

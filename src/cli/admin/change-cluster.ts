@@ -1,0 +1,258 @@
+/* The subcommands that change a running cluster: `members`, `transfer`, `upgrade` and `snapshot`. */
+/*
+ * To add a subcommand, follow `snapshotCommand`:
+ * 1. Declare it in `buildProgram` (`commands.ts`) with `CONFIG_OPTION` and `ASK_OPTION`, and import its code lazily, so that others start quickly.
+ * 2. Use `queryCluster` for the nodes' status and `runRequest` for a route. Print with `printLines`, return an `EXIT` code, and throw a `CliError` with the fix.
+ * 3. Build its text in a pure function such as `renderStatus`, and document it in docs/running.md.
+ */
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatAddress } from '../../config/address.ts';
+import type { NodeConfig } from '../../config/cluster-config.ts';
+import { configFilePath, loadConfig } from '../../config/load-config.ts';
+import { isShared } from '../../config/shared-settings.ts';
+import {
+  differentSettings,
+  movedSettings,
+  settingsOfNodes,
+  type SettingsReport,
+} from '../diagnose/compare-settings.ts';
+import {
+  CliError,
+  EXIT,
+  alignTable,
+  coloursFor,
+  commandToRestart,
+  commandToStart,
+  printLines,
+  type Colours,
+} from '../output.ts';
+import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
+import { operatorCredentials } from '../api/credentials.ts';
+import { sendAdminRequest, runRequest, noNodeReason } from '../api/admin-request.ts';
+import { historyReport } from '../diagnose/history.ts';
+import { checkedNodeId, howToStop, stillRunning } from '../node/preflight.ts';
+import type { MemberStatus } from '../../status/node-status.ts';
+import type { NodeAnswer } from '../api/query-node.ts';
+
+/** The addresses of a new node, each as `host:port`. Omitted ones come from the configuration, if it lists the node. */
+interface NewNodeOptions extends ClusterOptions {
+  readonly peer?: string;
+  readonly client?: string;
+  readonly http?: string;
+}
+
+/** `conclave members`: lists the members. @returns the exit code: 0 if a node could list them. */
+export async function listMembers(options: ClusterOptions & { readonly json?: boolean }): Promise<number> {
+  const { answers, members } = await queryCluster(options);
+  if (members.length === 0) {
+    const why = answers.map(
+      (answer) => `${answer.node}: ${answer.kind === 'down' ? answer.why : 'is not in a cluster yet'}`,
+    );
+    throw new CliError(`no node could list the members (${why.join('; ')}).`);
+  }
+  const text =
+    options.json === true
+      ? JSON.stringify(members, null, 2)
+      : renderMembers(members, answers, coloursFor(process.stdout));
+  printLines(text);
+  return EXIT.ok;
+}
+
+/** `conclave members add ID`: adds a node, which may be started before or afterwards. */
+export function addMember(id: string, options: NewNodeOptions): Promise<number> {
+  return runRequest(options, { method: 'POST', path: '/members', body: bodyOf(checkedNodeId(id), options) });
+}
+
+/** `conclave members remove ID`. */
+export function removeMember(id: string, options: ClusterOptions): Promise<number> {
+  return runRequest(options, { method: 'DELETE', path: `/members/${checkedNodeId(id)}` });
+}
+
+/** `conclave members replace OLD NEW`: adds the new node, and removes the old one once the new one is a voter. */
+export function replaceMember(old: string, id: string, options: NewNodeOptions): Promise<number> {
+  const path = `/members/${checkedNodeId(old)}/replace`;
+  return runRequest(options, { method: 'POST', path, body: bodyOf(checkedNodeId(id), options) });
+}
+
+/** @throws {CliError} if an address is neither given nor configured. */
+function bodyOf(id: string, options: NewNodeOptions): Readonly<Record<string, string>> {
+  const given = [options.peer, options.client, options.http];
+  const configured = given.includes(undefined) ? configuredNode(id, options) : undefined;
+  const addressOf = (kind: 'peer' | 'client' | 'http'): string => {
+    const address = options[kind] ?? (configured === undefined ? undefined : formatAddress(configured[kind]));
+    if (address !== undefined) return address;
+    throw new CliError(
+      `${id} needs addresses. Pass --peer, --client and --http (host:port), or add ${id} to the configuration.`,
+    );
+  };
+  return { id, peer: addressOf('peer'), client: addressOf('client'), http: addressOf('http') };
+}
+
+function configuredNode(id: string, { config }: ClusterOptions): NodeConfig | undefined {
+  const file = configFilePath(config, process.cwd());
+  return existsSync(file) ? loadConfig(file).nodes.find((node) => node.id === id) : undefined;
+}
+
+const HEADINGS = ['ID', 'ROLE', 'STANDING', 'MATCH', 'FOLDER', 'PEER', 'CLIENT', 'HTTP', 'NOTE'];
+const NUMBERS = new Set(['MATCH']);
+const FOLDER_LETTERS = 8;
+
+/** Renders a table of the members in the log, with the status that each one reports. Pure. */
+export function renderMembers(
+  members: readonly MemberStatus[],
+  answers: readonly NodeAnswer[],
+  paint: Colours,
+): string {
+  const [head = '', ...body] = alignTable(
+    HEADINGS,
+    members.map((member) => cellsOf(member, answers)),
+    NUMBERS,
+  );
+  const isDown = (index: number): boolean => statusIfUp(members[index]?.id, answers) === undefined;
+  return [paint('bold', head), ...body.map((line, index) => paint(isDown(index) ? 'red' : 'dim', line))].join(
+    '\n',
+  );
+}
+
+function cellsOf(member: MemberStatus, answers: readonly NodeAnswer[]): readonly string[] {
+  const orDash = (text: string): string => (text === '' ? '-' : text);
+  return [
+    member.id,
+    member.role,
+    statusIfUp(member.id, answers)?.standing ?? 'down',
+    matchOf(member.id, answers),
+    orDash(member.folderId.slice(0, FOLDER_LETTERS)),
+    orDash(member.peer),
+    orDash(member.client),
+    orDash(member.http),
+    notesOf(member, answers).join('; '),
+  ];
+}
+
+/** Returns a member's match index according to the leader. For the leader itself, returns its durable index. */
+function matchOf(id: string, answers: readonly NodeAnswer[]): string {
+  const leader = leaderOf(answers);
+  if (leader === undefined) return '-';
+  const match =
+    leader.node === id ? leader.durableIndex : leader.peers.find((peer) => peer.id === id)?.matchIndex;
+  return match === null || match === undefined ? '-' : String(match);
+}
+
+function notesOf(member: MemberStatus, answers: readonly NodeAnswer[]): readonly string[] {
+  const answer = answers.find(({ node }) => node === member.id);
+  return [
+    ...(leaderOf(answers)?.node === member.id ? ['leads'] : []),
+    ...(member.role === 'learner' && member.promote ? ['becomes a voter once it has caught up'] : []),
+    ...(member.replaces === null ? [] : [`replaces ${member.replaces}`]),
+    ...(answer?.kind === 'down' ? [answer.why] : []),
+  ];
+}
+
+function leaderOf(answers: readonly NodeAnswer[]) {
+  return answers.flatMap((answer) =>
+    answer.kind === 'up' && answer.status.role === 'leader' ? [answer.status] : [],
+  )[0];
+}
+
+function statusIfUp(id: string | undefined, answers: readonly NodeAnswer[]) {
+  return answers.flatMap((answer) => (answer.kind === 'up' && answer.node === id ? [answer.status] : []))[0];
+}
+
+/** `conclave transfer [ID]`: transfers leadership to that node, or to the first one that is up to date. */
+export function transferCommand(id: string | undefined, options: ClusterOptions): Promise<number> {
+  return runRequest(options, { method: 'POST', path: '/transfer', body: { to: id ?? null } });
+}
+
+/** `conclave upgrade`: switches the cluster to the newest version that all its nodes can read. This cannot be undone. */
+export async function upgradeCommand(options: ClusterOptions): Promise<number> {
+  const before = await settingsOfNodes(await queryCluster(options), null);
+  refuseDifferentFiles(before);
+  const exitCode = await runRequest(options, { method: 'POST', path: '/upgrade' }, stepsBeforeUpgrade);
+  if (exitCode !== EXIT.ok) return exitCode;
+  const cluster = await queryCluster(options);
+  await untilSettingsShared(cluster);
+  for (const line of movedSettings(before, await settingsOfNodes(cluster, null))) printLines(line);
+  for (const line of historyReport(cluster.answers, 'deletions')) printLines(line);
+  return exitCode;
+}
+
+const SHARE_POLL_MS = 100;
+const SHARE_WITHIN_MS = 5_000;
+
+/** Waits until the leader has copied its shared settings into the log, so that `conclave settings` works as the next command. */
+async function untilSettingsShared(cluster: ClusterAnswers): Promise<void> {
+  const hasShared = ({ settings }: SettingsReport): boolean => Object.hasOwn(Object(settings), 'shared');
+  const endMs = performance.now() + SHARE_WITHIN_MS;
+  while (performance.now() < endMs && !(await settingsOfNodes(cluster, null)).every(hasShared))
+    await sleep(SHARE_POLL_MS);
+}
+
+/** Throws if the nodes' shared settings differ. The upgrade copies the leader's values into the log, which must not change another node's behaviour. */
+function refuseDifferentFiles(reports: readonly SettingsReport[]): void {
+  const different = differentSettings(reports, [], isShared);
+  if (different.length > 0)
+    throw new CliError(
+      `nothing was done, because the cluster stores these settings after the upgrade, and the files disagree.\n${different.join('\n')}`,
+    );
+}
+
+/** Returns the steps needed before an upgrade: start or remove nodes that are down, and update nodes with older versions. Pure. */
+export function stepsBeforeUpgrade(answers: readonly NodeAnswer[]): readonly string[] {
+  const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  const readable = Math.max(...up.map(({ versions }) => versions.highestReadable));
+  return answers.flatMap((answer) => {
+    const { node } = answer;
+    if (answer.kind === 'up')
+      return answer.status.versions.highestReadable < readable
+        ? [
+            `Install the new version on the machine of ${node}, then restart the node: ${commandToRestart(node, up)}`,
+          ]
+        : [];
+    // The node is running, and `why` explains the authentication failure.
+    if (answer.isUnproved === true) return [`${node}: ${answer.why}`];
+    return [
+      `To keep ${node}, start it on its machine: ${commandToStart(node, up)}`,
+      `If it is permanently lost, remove it: npx --no conclave members remove ${node}`,
+    ];
+  });
+}
+
+/**
+ * `conclave snapshot [ID…]`: takes a snapshot on each of these nodes in turn, by default on all that respond.
+ * @returns the exit code: 0 if all succeeded.
+ */
+export async function snapshotCommand(ids: readonly string[], options: ClusterOptions): Promise<number> {
+  const credentials = operatorCredentials(options);
+  const { answers, members } = await queryCluster(options, credentials);
+  if (members.length === 0) throw new CliError(`nothing was done: ${noNodeReason(answers)}.`);
+  const unknown = ids.find((id) => members.every((member) => member.id !== id));
+  if (unknown !== undefined)
+    throw new CliError(`unknown node ${unknown} (nodes: ${members.map(({ id }) => id).join(', ')}).`);
+  const up = answers.filter(({ kind }) => kind === 'up').map(({ node }): string => node);
+  let exitCode: number = EXIT.ok;
+  for (const { id, http } of members.filter(({ id }) => (ids.length === 0 ? up : ids).includes(id))) {
+    const { code, message } = await sendAdminRequest(
+      http,
+      { method: 'POST', path: '/snapshot' },
+      credentials,
+    );
+    (code === 'done' ? process.stdout : process.stderr).write(`${id}: ${message}\n`);
+    if (code !== 'done') exitCode = EXIT.failed;
+  }
+  return exitCode;
+}
+
+/**
+ * `conclave stop` exists because people try it. Nodes must be stopped where they were started.
+ * @throws {CliError} always, with instructions.
+ */
+export async function stopCommand(options: { readonly config?: string }): Promise<never> {
+  const { nodes } = loadConfig(configFilePath(options.config, process.cwd()));
+  const running = await stillRunning(nodes);
+  throw new CliError(
+    running.length === 0
+      ? 'no node of this configuration is running on this machine.'
+      : `nothing was stopped: ${howToStop(running)}`,
+  );
+}

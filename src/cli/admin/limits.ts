@@ -1,0 +1,118 @@
+import { createInterface } from 'node:readline';
+import { isShared, settingsArguments } from '../../config/shared-settings.ts';
+import { noNodeReason, pickNodeAddress, runRequest, sendAdminRequest } from '../api/admin-request.ts';
+import { operatorCredentials } from '../api/credentials.ts';
+import { keepChanges } from '../diagnose/history.ts';
+import { CliError, EXIT, printError, printLines } from '../output.ts';
+import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
+import { requestHttp } from '../api/query-node.ts';
+
+export interface LimitsOptions extends ClusterOptions {
+  readonly yes?: boolean;
+}
+
+type Limits = Readonly<Record<string, number>>;
+
+const CHANGE = /^([A-Za-z]+)=(-?[0-9]{1,9})$/;
+const KEEP = 'history=keep';
+const TIMEOUT_MS = 10_000;
+
+/** The limits that delete data. Each describes what it deletes, given the node's count. */
+const DELETES: Readonly<Record<string, (count: (noun: string) => string) => string>> = {
+  historyDays: (count) =>
+    `${count('message')} now, and others as they reach that age. Pinned and undelivered messages stay. The age of imported messages counts from the import`,
+  historyLines: (count) =>
+    `${count('message')} now. Each conversation keeps its newest, pinned and undelivered ones`,
+  storedMessages: (count) => `${count('message')} now, and the oldest whenever history exceeds half of it`,
+  memoryMB: (count) => `${count('message')} now, and the oldest whenever history outgrows it`,
+  filesMB: (count) => `${count('file')} now, and the oldest whenever files outgrow it`,
+  filesOfSenderMB: (count) =>
+    `an account's oldest files at its next upload (now above the limit: ${count('account')})`,
+};
+
+/** `conclave limits`: prints the limits, or changes them for the whole cluster. */
+export async function limitsCommand(changes: readonly string[], options: LimitsOptions): Promise<number> {
+  if (changes.length === 0) return showLimits(options);
+  const given = Object.fromEntries(changes.filter((text) => text !== KEEP).map(parseChange));
+  const cluster = await queryCluster(options, operatorCredentials(options));
+  const http = pickNodeAddress(cluster.answers, cluster.members);
+  if (http === null) throw new CliError(`nothing was done: ${noNodeReason(cluster.answers)}.`);
+  const before = await limitsInForce(http, cluster);
+  if (typeof before === 'string' && changes.includes(KEEP)) throw new CliError(before);
+  if (typeof before === 'string') return fail(before);
+  const body = { ...(changes.includes(KEEP) && keepChanges(before)), ...given };
+  const request = { method: 'POST', path: '/limits', body } as const;
+  const lowered = Object.entries(DELETES).filter(([name]) => Number(body[name]) < Number(before[name]));
+  if (lowered.length === 0) return runRequest(options, request);
+
+  const dryRun = { ...request, body: { ...body, dryRun: true } };
+  const reply = await sendAdminRequest(http, dryRun, cluster.credentials);
+  // Nodes before 0.6.1 reject the unknown key, and change nothing.
+  if (reply.code !== 'done' && !reply.message.includes('"dryRun"')) return fail(reply.message);
+  const { deletes = {} } = reply as { readonly deletes?: Limits };
+  for (const [name, what] of lowered)
+    printLines(
+      `Lowering ${name} from ${before[name]} to ${body[name]} deletes ${what((noun) => countText(deletes[name], noun))}.`,
+    );
+  if (options.yes !== true && !(await isConfirmed())) return fail('nothing was changed.');
+  const exitCode = await runRequest(options, request);
+  const undo = Object.keys(body).map((name) => `${name}=${before[name]}`);
+  if (exitCode === EXIT.ok)
+    printLines(`To undo (what is deleted by then stays deleted): npx --no conclave limits ${undo.join(' ')}`);
+  return exitCode;
+}
+
+function countText(count: number | undefined, noun: string): string {
+  if (count === undefined) return `an unknown number of ${noun}s`;
+  return count === 0 ? `no ${noun}s` : `about ${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** Asks on a terminal. Without one, the answer is yes, so that scripts keep working. */
+async function isConfirmed(): Promise<boolean> {
+  if (!process.stdin.isTTY || !process.stdout.isTTY) return true;
+  process.stdout.write('Deleted data cannot be brought back. Continue? [y/N] ');
+  const lines = createInterface({ input: process.stdin });
+  const { value = '' } = await lines[Symbol.asyncIterator]().next();
+  lines.close();
+  return /^y(es)?$/i.test(String(value).trim());
+}
+
+function fail(message: string): number {
+  printError(`conclave: ${message}`);
+  return EXIT.failed;
+}
+
+function parseChange(text: string): readonly [string, number] {
+  const [, name, value] = CHANGE.exec(text) ?? [];
+  if (name === undefined) throw new CliError(`${text}: ${problemOf(text)}`);
+  return [name, Number(value)];
+}
+
+function problemOf(change: string): string {
+  const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(change) ?? [];
+  if (name === undefined || name === 'history')
+    return `expected NAME=VALUE, such as historyDays=30 or ${KEEP}.`;
+  if (isShared(name))
+    return `this is a setting. To change it: npx --no conclave ${settingsArguments([[name, value]])}`;
+  return CHANGE.test(`${name}=0`)
+    ? 'the value must be a whole number of at most 9 digits, without a unit.'
+    : 'unknown limit. To list the limits: npx --no conclave limits';
+}
+
+async function showLimits(options: ClusterOptions): Promise<number> {
+  const cluster = await queryCluster(options);
+  const http = pickNodeAddress(cluster.answers, cluster.members);
+  if (http === null)
+    throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
+  const limits = await limitsInForce(http, cluster);
+  if (typeof limits === 'string') throw new CliError(limits);
+  for (const [name, value] of Object.entries(limits)) process.stdout.write(`${name}=${value}\n`);
+  return EXIT.ok;
+}
+
+/** Returns the limits, or the node's reason for refusing. */
+async function limitsInForce(http: string, { credentials }: ClusterAnswers): Promise<Limits | string> {
+  const reply = await requestHttp(http, '/limits', { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
+  const limits = reply.json() as Limits;
+  return reply.status === 200 ? limits : String(limits['message']);
+}

@@ -1,0 +1,96 @@
+import type { Command } from 'commander';
+import { Argument } from 'commander';
+import { NEWEST } from '../../chat/newest-version.ts';
+import type { OrderKind } from '../../chat/operator/order.ts';
+import type { ClusterOptions } from '../api/query-cluster.ts';
+import type { CommandArguments } from './people.ts';
+
+/** Awaits the command that was run, and records its exit code. */
+export type Finish = (command: Promise<number>) => Promise<void>;
+
+const loadPeopleModule = () => import('./people.ts');
+
+/**
+ * Adds `conclave people` and its subcommands. `orders` are the operator commands, which are loaded only for this group. `withCluster` adds the
+ * options for finding the cluster.
+ */
+export function addPeople(
+  program: Command,
+  finish: Finish,
+  withCluster: (command: Command) => Command,
+  orders: readonly OrderKind[],
+): void {
+  const group = program
+    .command('people')
+    .description('manage accounts: list, reset passwords, ban, delete, and control sign-up');
+  const add = (name: string, description: string): Command =>
+    withCluster(group.command(name)).description(description);
+
+  add('list', 'list accounts')
+    .argument('[text]', 'list only names that contain this text', '')
+    .option('--json', 'print one JSON object per line')
+    .action(async (text: string, options) => finish((await loadPeopleModule()).listPeople(text, options)));
+  add('show', 'show the details of an account')
+    .argument('<name>')
+    .action(async (name: string, options) => finish((await loadPeopleModule()).showPerson(name, options)));
+  for (const order of orders) if (order.since <= NEWEST && order.words !== '') addOrder(order, add, finish);
+  add('invitations', 'list valid invitations').action(async (options) =>
+    finish((await loadPeopleModule()).showInvitations(options)),
+  );
+  add('hooks', 'list webhooks, or turn them all on or off')
+    .addArgument(
+      new Argument('[on-or-off]', 'off: webhooks reject posts but keep their URLs').choices(['on', 'off']),
+    )
+    .option('--json', 'print one JSON object per line')
+    .action(async (state: 'on' | 'off' | undefined, options) =>
+      finish(
+        state === undefined
+          ? (await loadPeopleModule()).showHooks(options)
+          : (await import('./people.ts')).turnHooks(state, options),
+      ),
+    );
+  add('journal', 'show the audit log of operator actions')
+    .option('--json', 'print one JSON object per line')
+    .action(async (options) => finish((await loadPeopleModule()).showJournal(options)));
+}
+
+/** Adds the subcommand for an order. Placeholders such as `<name>` or `[reason]` become arguments, and its other fields become options. */
+function addOrder(
+  order: OrderKind,
+  add: (name: string, description: string) => Command,
+  finish: Finish,
+): void {
+  const [name = '', ...placeholders] = order.words.split(' ');
+  const { parameters = {} } = order;
+  const command = add(name, order.help);
+  const names = placeholders.map((placeholder) => placeholder.slice(1, -1));
+  for (const [i, placeholder] of placeholders.entries()) {
+    const name = names[i] ?? '';
+    const parameter = parameters[name];
+    command.argument(
+      placeholder.replace(name, parameter?.displayName ?? name),
+      parameter?.description ?? '',
+      parameter?.defaultValue,
+    );
+  }
+  for (const [option, { type, description }] of Object.entries(parameters)) {
+    const suffix = type === 'secret' ? '-file <file>' : type === 'number' ? ' <n>' : ' <text>';
+    if (!names.includes(option)) command.option(`--${option}${suffix}`, description);
+  }
+  // A trailing reason needs no quotes, as in `ban spammer too loud`.
+  const endsWithFreeText =
+    placeholders.at(-1)?.startsWith('[') === true && parameters[names.at(-1) ?? '']?.type === 'note';
+  command.allowExcessArguments(endsWithFreeText).action(async (...actionArguments: readonly unknown[]) => {
+    // Commander passes the positional arguments, then the options, then the command.
+    const options = actionArguments.at(-2) as ClusterOptions & CommandArguments;
+    const values = {
+      ...options,
+      ...Object.fromEntries(names.map((it, i) => [it, actionArguments[i] as string | undefined])),
+      ...(endsWithFreeText &&
+        command.args.length > names.length && {
+          [names.at(-1) ?? '']: command.args.slice(names.length - 1).join(' '),
+        }),
+    };
+    await finish((await import('./people.ts')).runOrder(order, values, options));
+  });
+}

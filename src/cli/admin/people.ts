@@ -1,0 +1,333 @@
+import { readFileSync } from 'node:fs';
+import { CliError, EXIT, alignTable, printError, jsonLine, printLines } from '../output.ts';
+import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
+import { operatorCredentials } from '../api/credentials.ts';
+import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../api/admin-request.ts';
+import { visibleText } from '../../chat/text/visible-text.ts';
+import type { WebhookSummary } from '../../chat/views/people-views.ts';
+import type { AuditEntry } from '../../chat/state/people.ts';
+import type { ExportPage, toApiUser } from '../../transport/http/admin/person-export.ts';
+import { RESTORED, WEBHOOKS_OFF, botOf } from '../../chat/state/settings-and-hooks.ts';
+import type { OrderKind } from '../../chat/operator/order.ts';
+import type { AdminReply } from '../../transport/http/admin/admin-answers.ts';
+import type { Credentials } from '../../secrets/cluster-keys.ts';
+import { requestHttp } from '../api/query-node.ts';
+
+/** Returns the HTTP path of an account. */
+const pathOf = (name: string): string => `/people/${encodeURIComponent(name)}`;
+
+type ShownPerson = ReturnType<typeof toApiUser>;
+
+interface ListOptions extends ClusterOptions {
+  readonly json?: boolean;
+}
+
+/** JSON output has the stored text unchanged. Other output is sanitized for a terminal. */
+const textsFor = ({ json }: ListOptions): 'for a terminal' | 'exact' =>
+  json === true ? 'exact' : 'for a terminal';
+
+const PAGE = 1_000;
+const NUMBERS = new Set(['LOGINS', 'KEPT', 'UNREAD', 'LEFT', 'NO']);
+
+/** `conclave people list`: prints all accounts, or those whose names contain a text. Each page is printed as it arrives. */
+export async function listPeople(name: string, options: ListOptions): Promise<number> {
+  let after: number | null = 0;
+  let isFirst = true;
+  while (after !== null) {
+    const query = new URLSearchParams({ after: `${after}`, max: `${PAGE}`, name });
+    const page: { readonly people: readonly ShownPerson[]; readonly next: number | null } =
+      await readAsOperator(options, `/people?${query.toString()}`, textsFor(options));
+    after = page.next;
+    if (options.json === true) print(page.people.map((person) => jsonLine(person)));
+    else if (page.people.length > 0 || isFirst) print(tableOf(page.people).slice(isFirst ? 0 : 1));
+    isFirst = false;
+  }
+  return EXIT.ok;
+}
+
+/** `conclave people show`: prints the details of one account. */
+export async function showPerson(name: string, options: ClusterOptions): Promise<number> {
+  const person: ShownPerson = await readAsOperator(options, pathOf(name));
+  print(
+    Object.entries(person).map(
+      ([key, value]) => `${key}=${value === null ? '-' : visibleText(String(value))}`,
+    ),
+  );
+  return EXIT.ok;
+}
+
+/** `conclave people journal`: prints the audit log of operator actions, newest last. */
+export async function showJournal(options: ListOptions): Promise<number> {
+  const { journal } = await readAsOperator<{ readonly journal: readonly AuditEntry[] }>(
+    options,
+    '/journal',
+    textsFor(options),
+  );
+  if (options.json === true) {
+    print(journal.map((entry) => jsonLine(entry)));
+    return EXIT.ok;
+  }
+  const rows = journal.map(({ atMs, by, what, subject, note }) => [
+    new Date(atMs).toISOString().slice(0, 19).replace('T', ' '),
+    visibleText(by),
+    what,
+    visibleText(subject),
+    visibleText(note),
+  ]);
+  print(alignTable(['TIME (UTC)', 'OPERATOR', 'DID', 'TO', 'NOTE'], rows, NUMBERS));
+  return EXIT.ok;
+}
+
+const CREATOR_NOTES: Readonly<Record<WebhookSummary['madeBy'], string>> = {
+  operator: '',
+  member: '',
+  'nobody-there': 'no owner',
+};
+
+/** `conclave people hooks`: all webhooks, and when each was last used. */
+export async function showHooks(options: ListOptions): Promise<number> {
+  const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
+    options,
+    '/webhooks',
+    textsFor(options),
+  );
+  if (options.json === true) {
+    print(webhooks.map((webhook) => jsonLine(webhook)));
+    return EXIT.ok;
+  }
+  const day = (ms: number): string => (ms === 0 ? 'never' : new Date(ms).toISOString().slice(0, 10));
+  const rows = webhooks.map(({ room, name, by, createdMs, usedMs, madeBy, ban }) => [
+    room,
+    name,
+    visibleText(by),
+    day(createdMs),
+    day(usedMs),
+    [...(ban === undefined ? [] : [`disabled: ${visibleText(ban)}`]), CREATOR_NOTES[madeBy]]
+      .filter((note) => note !== '')
+      .join('; '),
+  ]);
+  print(alignTable(['ROOM', 'NAME', 'MADE BY', 'MADE', 'LAST USED', 'NOTE'], rows, NUMBERS));
+  return EXIT.ok;
+}
+
+/** `conclave people invitations`: lists the valid invitations. */
+export async function showInvitations(options: ClusterOptions): Promise<number> {
+  const { invitations } = await readAsOperator<{
+    readonly invitations: readonly {
+      readonly number: number;
+      readonly uses: number;
+      readonly note: string;
+    }[];
+  }>(options, '/invitations');
+  const rows = invitations.map(({ number, uses, note }) => [`${number}`, `${uses}`, visibleText(note)]);
+  print(alignTable(['NO', 'LEFT', 'NOTE'], rows, NUMBERS));
+  return EXIT.ok;
+}
+
+function tableOf(people: readonly ShownPerson[]): readonly string[] {
+  const rows = people.map((person) => [
+    person.name,
+    person.online ? 'online' : '',
+    `${person.logins}`,
+    person.lastLogin?.slice(0, 10) ?? '-',
+    person.password,
+    `${person.kept}`,
+    `${person.unreadByOthers}`,
+    person.banned === null ? '' : `banned ${visibleText(person.banned)}`.trim(),
+  ]);
+  return alignTable(
+    ['NAME', 'NOW', 'LOGINS', 'LAST LOGIN', 'PASSWORD', 'KEPT', 'UNREAD', 'NOTE'],
+    rows,
+    NUMBERS,
+  );
+}
+
+function print(lines: readonly string[]): void {
+  if (lines.length > 0) process.stdout.write(`${lines.join('\n')}\n`);
+}
+
+/** Whether a webhook is off because all were turned off, by an operator or a restore, and not by an individual ban. */
+const isTurnedOffWithAll = ({ ban }: WebhookSummary): boolean => ban === RESTORED || ban === WEBHOOKS_OFF;
+
+/** `conclave people hooks on` and `off`. A webhook is turned off by banning its bot. @returns the exit code. */
+export async function turnHooks(state: 'on' | 'off', options: ClusterOptions): Promise<number> {
+  const { webhooks } = await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(
+    options,
+    '/webhooks',
+  );
+  const toChange =
+    state === 'on'
+      ? webhooks.filter(isTurnedOffWithAll)
+      : webhooks.filter(({ ban }) => ban === undefined || ban === RESTORED);
+  for (const { name } of toChange) {
+    const path = `${pathOf(botOf(name))}/${state === 'on' ? 'unban' : 'ban'}`;
+    const answer = await sendOrder(options, {
+      method: 'POST',
+      path,
+      ...(state === 'off' && { body: { reason: WEBHOOKS_OFF } }),
+    });
+    if (answer.code !== 'done') return printReply(answer);
+  }
+  const banned = webhooks.filter((webhook) => webhook.ban !== undefined && !isTurnedOffWithAll(webhook));
+  const enabledCount = webhooks.length - banned.length;
+  if (state === 'off')
+    printLines(
+      'All webhooks are off. They keep their URLs. To turn them on: npx --no conclave people hooks on',
+    );
+  else
+    printLines(
+      enabledCount === 1 ? '1 webhook is on.' : `${enabledCount} webhooks are on.`,
+      ...banned.map(({ name }) => {
+        const bot = botOf(name);
+        return `${bot} is still banned. To lift the ban: npx --no conclave people unban ${bot}`;
+      }),
+    );
+  return EXIT.ok;
+}
+
+/** The values of a command's arguments and options, by name. */
+export type CommandArguments = Readonly<Record<string, string | undefined>>;
+
+/** Sends an order (an operator's command) to the cluster, and prints the result. @returns the exit code. */
+export async function runOrder(
+  order: OrderKind,
+  values: CommandArguments,
+  options: ClusterOptions,
+): Promise<number> {
+  if (order.kind === 'export') return saveExport(values['name'] ?? '', options);
+  if (order.kind === 'registration' && values['registration'] === undefined) return showRegistration(options);
+  const request = requestOf(order, values);
+  return order.kind === 'clear'
+    ? clearMailbox(request, values, options)
+    : printReply(await sendOrder(options, request));
+}
+
+/** Reads an external service's secret from a file. */
+function secretIn(file: string): string {
+  try {
+    return readFileSync(file, 'utf8').trim();
+  } catch (error) {
+    throw new CliError(`${file} cannot be read: ${(error as Error).message}`);
+  }
+}
+
+/** Builds an order's HTTP request. The typed values fill the path's parameters and the body. */
+function requestOf({ method, path, parameters = {} }: OrderKind, values: CommandArguments): AdminRequest {
+  const body = Object.entries(parameters).map(([name, { type }]) => {
+    const value = values[type === 'secret' ? `${name}File` : name];
+    if (value === undefined) return [name, value];
+    return [name, type === 'number' ? Number(value) : type === 'secret' ? secretIn(value) : value];
+  });
+  return {
+    method,
+    path: path.replaceAll(/:(\w+)/g, (_, part: string) => encodeURIComponent(values[part] ?? '')),
+    ...(body.length > 0 && { body: Object.fromEntries(body) as Record<string, unknown> }),
+  };
+}
+
+/** Repeats the order until no messages are left, because each one removes only a limited number. */
+async function clearMailbox(
+  request: AdminRequest,
+  { name, mail }: CommandArguments,
+  options: ClusterOptions,
+): Promise<number> {
+  let removed = 0;
+  for (;;) {
+    const answer = await sendOrder(options, request);
+    if (answer.code !== 'done') return printReply(answer);
+    const { count = 0 } = answer;
+    removed += count;
+    if (count === 0) break;
+  }
+  process.stdout.write(`Deleted ${removed} unread messages ${mail === 'sent' ? 'from' : 'for'} ${name}.\n`);
+  return EXIT.ok;
+}
+
+async function showRegistration(options: ClusterOptions): Promise<number> {
+  const answer = await readAsOperator<{ readonly registration: string }>(options, '/registration');
+  process.stdout.write(`registration=${answer.registration}\n`);
+  return EXIT.ok;
+}
+
+/** Prints all of one user's data, one JSON object per line. It is fetched in pages, because it may not fit into memory. */
+async function saveExport(name: string, options: ClusterOptions): Promise<number> {
+  let after: number | null = 0;
+  while (after !== null) {
+    const page = await sendOrder(options, {
+      method: 'POST',
+      path: `${pathOf(name)}/export`,
+      body: { after },
+    });
+    if (page.records === undefined) return printReply(page);
+    for (const record of page.records)
+      if (!process.stdout.write(`${jsonLine(record)}\n`))
+        await new Promise<void>((resolve) => process.stdout.once('drain', resolve));
+    after = page.next ?? null;
+  }
+  return EXIT.ok;
+}
+
+const TIMEOUT_MS = 10_000;
+
+/** Returns the HTTP addresses of all nodes that respond, the leader's first. */
+export async function reachableNodes(
+  options: ClusterOptions,
+  credentials: readonly Credentials[],
+): Promise<readonly string[]> {
+  const { answers, members } = await queryCluster(options, credentials);
+  const first = pickNodeAddress(answers, members);
+  const others = answers.flatMap(({ kind, node }) => {
+    const http = members.find(({ id }) => id === node)?.http;
+    return kind === 'up' && http !== undefined && http !== '' ? [http] : [];
+  });
+  const nodes = [...new Set(first === null ? others : [first, ...others])];
+  if (nodes.length === 0)
+    throw new CliError('no member of a cluster responds. Check the nodes: npx --no conclave status');
+  return nodes;
+}
+
+/** A node's reply to a request about accounts. */
+type PeopleAnswer = AdminReply & { readonly count?: number } & Partial<ExportPage>;
+
+/** Sends an order, which any node can run. Tries the nodes in turn, because a node may not trust this machine, or may run an older version. */
+export async function sendOrder(options: ClusterOptions, request: AdminRequest): Promise<PeopleAnswer> {
+  const credentials = operatorCredentials(options);
+  const [first = '', ...others] = await reachableNodes(options, credentials);
+  let answer = await sendAdminRequest(first, request, credentials);
+  for (const http of others) {
+    if (answer.code !== 'not-allowed' && !isRouteMissing(answer)) break;
+    answer = await sendAdminRequest(http, request, credentials);
+  }
+  return isRouteMissing(answer) ? { code: 'refused', message: OLDER_VERSION } : answer;
+}
+
+const OLDER_VERSION =
+  'The nodes run an older version that does not support this. Install this version on all machines, then run npx --no conclave upgrade.';
+
+/** Whether the route is missing, which means that the node runs an older version. */
+const isRouteMissing = ({ code }: { readonly code: string }): boolean => code === 'not-found';
+
+/** Prints a reply's message. @returns the exit code: 0 on success, else 1. */
+export function printReply({ code, message }: PeopleAnswer): number {
+  if (code === 'done') printLines(message);
+  else printError(`conclave: ${message}`);
+  return code === 'done' ? EXIT.ok : EXIT.failed;
+}
+
+/** Sends a GET request with operator credentials, trying the nodes in turn. Throws a `CliError` with the last refusal if none serves it. */
+export async function readAsOperator<Answer>(
+  options: ClusterOptions,
+  path: string,
+  texts: 'for a terminal' | 'exact' = 'for a terminal',
+): Promise<Answer> {
+  const credentials = operatorCredentials(options);
+  let refusal = '';
+  for (const http of await reachableNodes(options, credentials)) {
+    const reply = await requestHttp(http, path, { method: 'GET', timeoutMs: TIMEOUT_MS, credentials });
+    if (reply.status === 200) return (texts === 'exact' ? reply.exactJson() : reply.json()) as Answer;
+    const { code = '', message } = reply.json() as { readonly code?: string; readonly message?: unknown };
+    refusal = isRouteMissing({ code }) ? OLDER_VERSION : String(message);
+    if (reply.status !== 403 && !isRouteMissing({ code })) break;
+  }
+  throw new CliError(refusal);
+}

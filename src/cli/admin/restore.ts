@@ -1,0 +1,414 @@
+import { dirname, resolve } from 'node:path';
+import { existsSync, renameSync } from 'node:fs';
+import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
+import {
+  restoreFiles,
+  endOfFolder,
+  createClusterFrom,
+  readBackup,
+  readNodeFolder,
+  type FolderChat,
+  type FolderEnd,
+} from '../../node/backups.ts';
+import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
+import type { ChatMachine } from '../../chat/chat-machine.ts';
+import {
+  nodeIn,
+  overridesOf,
+  replacedBy,
+  settingsArguments,
+  valueText,
+} from '../../config/shared-settings.ts';
+import { valuesOfStored } from '../../node/settings/shared-settings.ts';
+import { readIdentity } from '../../raft/storage/folder-identity.ts';
+import { NodeDisk } from '../../disk/node-disk.ts';
+import {
+  CliError,
+  EXIT,
+  printError,
+  configArgument,
+  describeChat,
+  printLines,
+  shellPath,
+  formatTime,
+} from '../output.ts';
+import { queryFromSeeds, type NodeAddress } from '../api/query-cluster.ts';
+import { readerCredentials } from '../api/credentials.ts';
+import { isThisMachine, configToStart, type StartOptions } from '../node/preflight.ts';
+import { backupFilesFolder, describeFiles } from './backup.ts';
+import { adoptTree, syncFolder } from '../../disk/durable-files.ts';
+import { filesFolder } from '../../node/node-files.ts';
+import { parseAddress, type Address } from '../../config/address.ts';
+import type { ClusterMember } from '../../raft/driver/payloads.ts';
+import type { NodeAnswer } from '../api/query-node.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
+import { DiskError } from '../../disk/disk.ts';
+import { lockFolder } from '../../disk/folder-lock.ts';
+import { joinWithAnd } from '../../base/in-words.ts';
+
+interface RestoreOptions extends StartOptions {
+  readonly node?: string;
+}
+
+/**
+ * `conclave restore FILE`: creates a new cluster from a backup.
+ * @throws {CliError} if a data folder on this machine belongs to a cluster.
+ */
+export async function restoreCommand(file: string, options: RestoreOptions): Promise<number> {
+  const folder = process.cwd();
+  const config = configToStart(options, folder);
+  const founder = founderIn(config, options.node);
+  const localFolders = foldersHere(config);
+  assertUnused(localFolders);
+  const taken = localFolders.filter(belongsToCluster);
+  if (taken.length > 0) {
+    const paths = taken.map(({ path }) => shellPath(path, folder)).join(' ');
+    throw new CliError(
+      `this machine already has cluster data (${paths}). Move it away first, or restore to another folder with --data.`,
+    );
+  }
+  const chat = await readBackup(file);
+  const summary = describeChat(chat);
+  chat.machine.suspendIntegrations();
+  const settings = mergeSharedSettings(chat.machine, config, options);
+  const outside = chat.machine.outside();
+  const undecided = outside === null ? null : suspendedWarning(outside.undecided);
+  for (const { path } of localFolders) renameToOld(path);
+  await createClusterFrom(chat, config, founder);
+  const saved = backupFilesFolder(resolve(file));
+  const files = await restoreFiles(chat, saved, nodeDataDir(config, founder), 'copied');
+  printLines(
+    `A new cluster is ready to start. It has ${summary}.`,
+    ...describeFiles(files),
+    ...(undecided === null ? [] : [`It ${undecided}.`]),
+    ...settings,
+    ...ACCESS_RIGHTS_REMINDER,
+    nextSteps(config, founder),
+  );
+  const { answers } = await queryFromSeeds(
+    config.nodes,
+    readerCredentials(options.config === undefined ? {} : { config: options.config }),
+  );
+  const running = answers.filter((answer) => answer.kind === 'up' && answer.status.clusterId !== null);
+  if (running.length > 0)
+    printError(
+      `warning: the old cluster is still running (${joinWithAnd(running.map(({ node }) => node))}). Stop all its nodes and move their data folders away before you start the new one.`,
+    );
+  return EXIT.ok;
+}
+
+/** Lets the file's shared settings win, as in any new cluster. Returns the report for the operator. */
+function mergeSharedSettings(
+  machine: ChatMachine,
+  config: ClusterConfig,
+  options: StartOptions,
+): readonly string[] {
+  const stored = valuesOfStored(machine.people()?.sharedSettings ?? null);
+  if (stored === null) return [];
+  const overrides = overridesOf(config, stored);
+  machine.overrideSharedSettings(
+    new Map(
+      Object.entries(overrides).map(([name, value]) => [name, value === null ? null : JSON.stringify(value)]),
+    ),
+  );
+  const kept = Object.entries(stored).flatMap(([name, value]) =>
+    name in overrides ? [] : `${name}=${valueText(value)}`,
+  );
+  return [
+    ...(kept.length === 0
+      ? []
+      : [
+          `It keeps these settings of the backup: ${kept.join(' ')}. To change them, use npx --no conclave settings.`,
+        ]),
+    ...describeReplaced(replacedBy(overrides, stored), config, options),
+  ];
+}
+
+/** Lists the backup's values that the file has replaced, with the command that brings them back. */
+export function describeReplaced(
+  replaced: ReturnType<typeof replacedBy>,
+  config: ClusterConfig,
+  options: StartOptions,
+): readonly string[] {
+  // `conclave settings` refuses a URL for a node that the new cluster lacks.
+  const undo = replaced.flatMap(({ name, before }) =>
+    [null, ...config.nodes.map(({ id }): string => id)].includes(nodeIn(name))
+      ? [[name, before] as const]
+      : [],
+  );
+  if (undo.length === 0) return [];
+  return [
+    `${config.file} has replaced these settings of the backup:`,
+    ...replaced.map(
+      ({ name, before, after }) => `  ${name} is now ${after || 'not set'} (backup: ${before || 'not set'})`,
+    ),
+    "To get the backup's values back, run this once all nodes have started:",
+    `  npx --no conclave ${settingsArguments(undo)}${locationArguments(config, options)}`,
+  ];
+}
+
+/** Returns the `--config` and `--data` arguments that a later command needs to find this cluster. */
+const locationArguments = (config: ClusterConfig, { data }: StartOptions): string =>
+  configArgument(config, process.cwd()) +
+  (data === undefined ? '' : ` --data ${shellPath(config.dataDir, process.cwd())}`);
+
+/** The reminder that is printed after a restore. It omits operator keys and node settings, which are in separate files that a restore does not touch. */
+const ACCESS_RIGHTS_REMINDER = [
+  'Access rights are as of the backup. Before users connect, repeat any later changes:',
+  '  bans, deleted accounts, password changes, sign-outs, removals from rooms, revoked invitations and webhooks, closed registration.',
+];
+
+/** Whether a folder has ever been part of a cluster. A node that only waited for its peers has a folder, but no cluster. */
+function belongsToCluster({ path }: NodeFolder): boolean {
+  const identity = readIdentity(new NodeDisk(path));
+  return identity !== null && (identity.clusterId !== null || identity.forgotCluster);
+}
+
+export interface RecoverOptions extends StartOptions {
+  readonly yes?: boolean;
+  /** The comma-separated nodes to abandon. */
+  readonly without?: string;
+}
+
+/**
+ * `conclave recover [ID]`: creates a new cluster from one node's data. Without `--yes`, it only reports what that data holds and what may be missing.
+ * @throws {CliError} if the old cluster still works, or this machine has no data.
+ */
+export async function recoverCommand(id: string | undefined, options: RecoverOptions): Promise<number> {
+  const folder = process.cwd();
+  const config = configToStart(options, folder);
+  if (id !== undefined) founderIn(config, id);
+  const configured = await queryLeaderlessNodes(config.nodes, options.config);
+  const localFolders = foldersHere(config);
+  assertUnused(localFolders);
+  const found = await readLogEnds(localFolders);
+  const { node, path } = chooseFolder(found, id, config);
+  const chat = await readNodeFolder(path);
+  if (chat === null) throw new CliError(`${shellPath(path, folder)} contains no messages.`);
+  const summary = describeChat(chat);
+  printLines(`${node} has ${summary}.`, ...describeLoss(chat, config));
+  for (const other of found) {
+    if (other.node !== node)
+      printLines(
+        `The data of ${other.node}, also on this machine, is ${isBefore(other.end, chat.applier.lastApplied) ? 'older' : 'just as recent'}.`,
+      );
+  }
+  const rivals = rivalsOf(
+    chat.members,
+    [
+      ...configured,
+      ...(await queryLeaderlessNodes(unqueriedMembers(configured, chat.members), options.config)),
+    ],
+    localFolders.map((other) => other.node),
+  );
+  for (const rival of rivals) printLines(`${rival.node} ${rival.what}.`);
+  if (options.yes !== true || !areAllAbandoned(rivals, options.without)) {
+    printLines(
+      '',
+      `Nothing was changed. If a majority of the nodes has permanently lost its data, create a new cluster from the data of ${node}:`,
+      `  ${commandFor(node, rivals, config, options)}`,
+      ...withoutFlagWarning(rivals),
+      'The old data folders are renamed, not deleted. On other machines, move the old data folders away before you start the nodes.',
+    );
+    return EXIT.failed;
+  }
+  const renamed = localFolders.map((old) => ({ path: old.path, now: renameToOld(old.path) }));
+  await createClusterFrom(chat, config, node);
+  const old = renamed.find((it) => it.path === path)?.now ?? path;
+  const files = await restoreFiles(chat, filesFolder(old), path, 'linked');
+  if (old !== path) adoptTree(path, old);
+  printLines(
+    '',
+    `A new cluster is ready to start with the data of ${node}. The old data is in ${renamed.map(({ now }) => shellPath(now, folder)).join(', ')}.`,
+    ...describeFiles(files),
+    nextSteps(config, node),
+  );
+  return EXIT.ok;
+}
+
+type FoundFolder = NodeFolder & { readonly end: FolderEnd };
+
+async function readLogEnds(folders: readonly NodeFolder[]): Promise<readonly FoundFolder[]> {
+  const found: FoundFolder[] = [];
+  for (const folder of folders) {
+    const end = await endOfFolder(folder.path);
+    if (end !== null) found.push({ ...folder, end });
+  }
+  return found;
+}
+
+/** Returns the named node's folder, or else the most up-to-date one, comparing logs as Raft does (§5.4.1). */
+function chooseFolder(
+  found: readonly FoundFolder[],
+  id: string | undefined,
+  config: ClusterConfig,
+): FoundFolder {
+  const [newest] = found.toSorted((a, b) => (isBefore(a.end, b.end) ? 1 : -1));
+  const folder = id === undefined ? newest : found.find(({ node }) => node === id);
+  if (folder !== undefined) return folder;
+  throw new CliError(
+    `found no data of ${id ?? 'any node'} in ${config.dataDir}. Run this on a machine that still has data, or restore a backup: npx --no conclave restore FILE`,
+  );
+}
+
+const isBefore = (a: FolderEnd, b: FolderEnd): boolean =>
+  a.term === b.term ? a.index < b.index : a.term < b.term;
+
+/**
+ * Reports up to what time the data is complete. Everything that was acknowledged before the last entry was written precedes that entry in the log.
+ * The reported time is earlier than that entry's, because a partitioned leader may have kept writing for an election timeout after another took over.
+ */
+function describeLoss({ atMs, problem }: FolderChat, { timings }: ClusterConfig): readonly string[] {
+  const lost = problem === null ? [] : [`Anything later is lost from its disk: ${problem}`];
+  if (atMs === null) return lost;
+  const completeUntil = formatTime(atMs - 2 * timings.electionTimeoutMs);
+  return [`All messages sent before ${completeUntil} are there. Later ones may be missing.`, ...lost];
+}
+
+/** Whether `--without` names every node that could continue the old cluster. */
+const areAllAbandoned = (rivals: readonly Rival[], without = ''): boolean => {
+  const given = without.split(',').map((name) => name.trim());
+  return rivals.every(({ node }) => given.includes(node));
+};
+
+function commandFor(
+  node: string,
+  rivals: readonly Rival[],
+  config: ClusterConfig,
+  options: RecoverOptions,
+): string {
+  const without = rivals.length === 0 ? '' : ` --without ${rivals.map((rival) => rival.node).join(',')}`;
+  return `npx --no conclave recover ${node} --yes${without}${locationArguments(config, options)}`;
+}
+
+function withoutFlagWarning(rivals: readonly Rival[]): readonly string[] {
+  if (rivals.length === 0) return [];
+  const names = joinWithAnd(rivals.map(({ node }) => node));
+  return [
+    `--without confirms that ${names} will never return with the old data. Check those machines first. If they are only unreachable, the old cluster ` +
+      'keeps running next to the new one, and users are split between the two.',
+  ];
+}
+
+/** Returns the addresses of members that were not queried yet, because they joined later and are not in the local configuration. */
+const unqueriedMembers = (
+  asked: readonly NodeAnswer[],
+  members: readonly ClusterMember[],
+): readonly NodeAddress[] =>
+  members
+    .filter(({ id }) => asked.every(({ node }) => node !== id))
+    .flatMap(({ id, http }) => {
+      const address = parseAddress(http);
+      return address === undefined ? [] : [{ id, http: address }];
+    });
+
+/** Fetches the nodes' status, and throws if there is a leader. Such a cluster needs no recovery, because it readmits emptied nodes by itself. */
+async function queryLeaderlessNodes(
+  addresses: readonly NodeAddress[],
+  file: string | undefined,
+): Promise<readonly NodeAnswer[]> {
+  const { answers } = await queryFromSeeds(
+    addresses,
+    readerCredentials(file === undefined ? {} : { config: file }),
+  );
+  const leader = answers.find((answer) => answer.kind === 'up' && answer.status.role === 'leader');
+  if (leader === undefined) return answers;
+  throw new CliError(
+    `no recovery is needed: the cluster works, and ${leader.node} is its leader. Start any node that has lost its data, and it will copy everything from the others.`,
+  );
+}
+
+/** A voter of the old cluster that may still have its data, and so could keep the old cluster running next to the new one. */
+interface Rival {
+  readonly node: NodeId;
+  /** The node's state, as the end of a sentence that begins with its name. */
+  readonly what: string;
+}
+
+/**
+ * Returns the voters that might continue the old cluster. Nodes that do not respond count too, because they may only be cut off from this machine and
+ * still serve users. `localNodes` lists the nodes whose folders are on this machine and not in use. Pure.
+ */
+export function rivalsOf(
+  members: readonly ClusterMember[],
+  answers: readonly NodeAnswer[],
+  localNodes: readonly NodeId[],
+): readonly Rival[] {
+  return members
+    .filter(({ id, role }) => role === 'voter' && !localNodes.includes(id))
+    .flatMap(({ id, http }): readonly Rival[] => {
+      const answer = answers.find(({ node }) => node === id);
+      if (answer?.kind === 'up') {
+        const { standing, lastIndex } = answer.status;
+        const isEmpty = standing !== 'voting' || lastIndex === 0;
+        return isEmpty
+          ? []
+          : [{ node: id, what: `is still running, and its log ends at entry ${lastIndex}` }];
+      }
+      if (isHere(parseAddress(http))) return [];
+      return [{ node: id, what: `does not answer (${answer?.why ?? 'its address is not known'})` }];
+    });
+}
+
+/** Whether an address belongs to this machine. A local node that neither responds nor has a data folder is gone for good. */
+const isHere = (http: Address | undefined): boolean => http !== undefined && isThisMachine(http.host);
+
+/** A node's data folder on this machine. */
+interface NodeFolder {
+  readonly node: NodeId;
+  readonly path: string;
+}
+
+/** Returns the configured nodes' data folders that exist on this machine. */
+function foldersHere(config: ClusterConfig): readonly NodeFolder[] {
+  return config.nodes
+    .map(({ id }) => ({ node: id, path: nodeDataDir(config, id) }))
+    .filter(({ path }) => existsSync(path));
+}
+
+/** @throws {CliError} if a running node holds the lock on one of the folders. */
+function assertUnused(folders: readonly NodeFolder[]): void {
+  for (const { node, path } of folders) {
+    try {
+      lockFolder(path).release();
+    } catch (error) {
+      if (!(error instanceof DiskError) || error.code !== 'locked') throw error;
+      const what = `${node} is still running (its data is in ${path}). Stop all nodes first.`;
+      throw new CliError(what, { cause: error });
+    }
+  }
+}
+
+/** Durably renames a folder to `PATH.old-N`, and returns the new path. Nothing is deleted. */
+function renameToOld(path: string): string {
+  for (let number = 1; ; number += 1) {
+    const renamed = `${path}.old-${number}`;
+    if (existsSync(renamed)) continue;
+    renameSync(path, renamed);
+    syncFolder(dirname(path));
+    return renamed;
+  }
+}
+
+/** Returns the first node of the new cluster: the named one, or else the first configured node on this machine. */
+function founderIn(config: ClusterConfig, named: string | undefined): NodeId {
+  const nodes = config.nodes.map(({ id }) => id).join(', ');
+  const node =
+    named === undefined
+      ? config.nodes.find(({ peer }) => isThisMachine(peer.host))
+      : config.nodes.find(({ id }) => id === named);
+  if (node !== undefined) return node.id;
+  const why =
+    named === undefined
+      ? `no node in ${config.file} is on this machine. Choose one of ${nodes} with --node`
+      : `unknown node ${named} in ${config.file} (nodes: ${nodes})`;
+  throw new CliError(`${why}.`);
+}
+
+/** Returns the instructions for starting the new cluster. */
+function nextSteps(config: ClusterConfig, founder: NodeId): string {
+  const others = config.nodes.filter(({ id }) => id !== founder);
+  if (others.every(({ peer }) => isThisMachine(peer.host))) return 'Now start the nodes as usual.';
+  const names = joinWithAnd(others.map(({ id }) => id));
+  return `Now start ${founder} here. Then start ${names} with empty data folders, and they will copy everything from ${founder}. Until then, this is the only copy.`;
+}

@@ -1,0 +1,147 @@
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { hostname, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { loadLeniently } from '../../config/last-valid.ts';
+import { configFilePath } from '../../config/load-config.ts';
+import { CliError, printError } from '../output.ts';
+import {
+  FOLDER_HOST,
+  PLAIN,
+  folderKeyFile,
+  holderKey,
+  readFolderKey,
+  credentialsFor,
+  type SharedKey,
+  type Credentials,
+} from '../../secrets/cluster-keys.ts';
+import { ConfigError } from '../../config/config-error.ts';
+import { permissionWarning, readSecretFile } from '../../secrets/secret-file.ts';
+import { configToRun, type StartOptions } from '../node/preflight.ts';
+
+/** The operator key file that `conclave keys add` writes. */
+const KeyFile = z.object({
+  about: z.string().optional(),
+  identity: z.string().min(1).max(120),
+  key: z.string().regex(/^[A-Za-z0-9_-]{43}$/),
+  /** HTTP addresses of the nodes, so that nothing else is needed to find them. */
+  nodes: z.array(z.string()).max(20).default([]),
+});
+
+interface OperatorKeyFile extends z.output<typeof KeyFile> {
+  /** The path as given in `CONCLAVE_KEY`. */
+  readonly file: string;
+}
+
+/** Reads the operator key file that `CONCLAVE_KEY` points to; null if the variable is not set. */
+export function keyFromEnvironment(): OperatorKeyFile | null {
+  const file = process.env['CONCLAVE_KEY'] ?? '';
+  if (file === '') return null;
+  let written: unknown;
+  try {
+    written = JSON.parse(readFileSync(file, 'utf8'));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    const why = code === undefined ? 'is not valid JSON' : `cannot be read (${code})`;
+    throw new CliError(
+      `CONCLAVE_KEY: ${file} ${why}. Set it to a file created by "npx --no conclave keys add".`,
+    );
+  }
+  const checked = KeyFile.safeParse(written);
+  if (!checked.success)
+    throw new CliError(
+      `CONCLAVE_KEY: ${file} is not an operator key. Set it to a file created by "npx --no conclave keys add".`,
+    );
+  warnOfPermissions(file);
+  return { ...checked.data, file };
+}
+
+/**
+ * Returns the credentials for requests that change the cluster. It uses the key in `CONCLAVE_KEY`, or else the secret file named in the
+ * configuration. A cluster without a secret uses the keys in the local nodes' data folders.
+ * @throws {CliError} or {ConfigError} if a named file cannot be used.
+ */
+export function operatorCredentials(options: StartOptions): readonly Credentials[] {
+  const named = keyFromEnvironment();
+  return named === null
+    ? credentialsForSecret(secretFileOf(options.config), options)
+    : credentialsForKey(named, 'refused');
+}
+
+/**
+ * Returns the credentials for status requests. They are an operator's if possible, so that responses are authenticated. A user who cannot read the
+ * secret gets unauthenticated responses and a warning.
+ * @param ask a node's address, if the cluster is not found through the configuration.
+ * @throws {CliError} if `CONCLAVE_KEY` names a file that cannot be used.
+ */
+export function readerCredentials({
+  ask,
+  ...options
+}: StartOptions & { readonly ask?: string }): readonly Credentials[] {
+  const { config } = options;
+  const named = keyFromEnvironment();
+  try {
+    // A configuration given together with a key may belong to another cluster that has no secret.
+    if (named !== null)
+      return credentialsForKey(
+        named,
+        config !== undefined && secretFileOf(config) === null ? 'taken' : 'refused',
+      );
+    return credentialsForSecret(secretFileOf(config), options);
+  } catch (error) {
+    // Without `ask` the configuration is needed to find the nodes.
+    const isNeeded =
+      ask === undefined && (error as ConfigError).file === configFilePath(config, process.cwd());
+    if (!(error instanceof ConfigError) || isNeeded) throw error;
+    printError(`warning: the responses are not authenticated, because no key is available: ${error.message}`);
+    return PLAIN;
+  }
+}
+
+/** `plain` is `taken` if the command may fall back to an unauthenticated connection. */
+const credentialsForKey = (
+  { identity, key }: OperatorKeyFile,
+  plain: 'taken' | 'refused',
+): readonly Credentials[] => credentialsFor([{ identity, key: Buffer.from(key, 'base64url') }], plain);
+
+function secretFileOf(config: string | undefined): string | null {
+  const file = configFilePath(config, process.cwd());
+  return existsSync(file) ? (loadLeniently(file, () => undefined).secretFile ?? null) : null;
+}
+
+function credentialsForSecret(secretFile: string | null, options: StartOptions): readonly Credentials[] {
+  if (secretFile === null) return credentialsFor(folderKeys(options), 'taken');
+  const { secrets, plainPeers } = readSecretFile(secretFile);
+  warnOfPermissions(secretFile);
+  const keys = secrets.map((secret) => holderKey(secret, userName(), hostname()));
+  // Nodes that have not loaded the secret yet still need their folder keys.
+  return credentialsFor(plainPeers === 'taken' ? [...keys, ...folderKeys(options)] : keys, plainPeers);
+}
+
+/** Returns the keys that local nodes store in their data folders while the cluster has no secret. Skips folders that this user cannot read. */
+function folderKeys(options: StartOptions): readonly SharedKey[] {
+  try {
+    const { dataDir } = configToRun(options, process.cwd());
+    return readdirSync(dataDir).flatMap((node) => {
+      const secret = readFolderKey(folderKeyFile(join(dataDir, node)));
+      return secret === null ? [] : [holderKey(secret, node, FOLDER_HOST)];
+    });
+  } catch {
+    // The data folder is missing or unreadable, so there are no keys.
+    return [];
+  }
+}
+
+function warnOfPermissions(file: string): void {
+  const sentence = permissionWarning(file);
+  if (sentence !== null) printError(`warning: ${sentence}`);
+}
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // The user has no passwd entry, which is common in containers.
+    return String(process.getuid?.() ?? 'user');
+  }
+}

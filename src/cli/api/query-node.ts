@@ -1,0 +1,346 @@
+import { Agent, request, type RequestOptions } from 'node:http';
+import { connect } from 'node:net';
+import { pipeline, type Writable } from 'node:stream';
+import { dialAddress, formatAddress, type Address } from '../../config/address.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
+import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
+import {
+  PLAIN,
+  connectPsk,
+  credentialName,
+  credentialsTo,
+  type SharedKey,
+  type Credentials,
+} from '../../secrets/cluster-keys.ts';
+import { visibleText } from '../../chat/text/visible-text.ts';
+
+/** The result of a status request to a node. */
+export type NodeAnswer =
+  | { readonly kind: 'up'; readonly node: NodeId; readonly status: NodeStatus }
+  | ({ readonly kind: 'down'; readonly node: NodeId } & NoAnswer);
+
+/** Why a request got no response. */
+export interface NoAnswer {
+  /** The reason, worded to follow the node's name in a sentence. */
+  readonly why: string;
+  /** The server failed to prove that it belongs to the cluster, so the request was not sent. */
+  readonly isUnproved?: true;
+}
+
+const TIMEOUT_MS = 1_000;
+const TIMEOUT_REASON = 'does not answer';
+const OK = 200;
+
+/** Defaults for the status fields that version 0.1.0 lacks. Such nodes are still queried during a rolling upgrade. */
+const STATUS_DEFAULTS: Partial<NodeStatus> = { time: '', wrongClocks: [], unreached: [], folderGone: false };
+
+/**
+ * Fetches one node's status. Never fails, and reports a node that does not respond as down.
+ * @param credentials the credentials to connect with; see `readerCredentials`.
+ */
+export async function queryNode(
+  node: NodeId,
+  http: Address,
+  credentials: readonly Credentials[] = PLAIN,
+): Promise<NodeAnswer> {
+  const down = (why: string): NodeAnswer => ({ kind: 'down', node, why });
+  if (http.port === 0) return down('its HTTP port is unknown, because the configuration sets it to 0');
+  const answer = await queryAddress(http, credentialsTo(node, credentials));
+  if (answer.kind === 'down') return { ...answer, node };
+  if (answer.status?.node !== node) return down(`${hostAndPort(http)} is not node ${node}`);
+  return { kind: 'up', node, status: answer.status };
+}
+
+/** Whether the request timed out. Unlike a node whose port is closed, such a node may be running. */
+export const isTimedOut = (answer: NodeAnswer): boolean =>
+  answer.kind === 'down' && answer.why.endsWith(TIMEOUT_REASON);
+
+/** The result of a status request to an address. `status` is null if the server is not a Conclave node. */
+type AddressAnswer =
+  { readonly kind: 'answered'; readonly status: NodeStatus | null } | ({ readonly kind: 'down' } & NoAnswer);
+
+/** Fetches the status from this address. Never fails. */
+export async function queryAddress(
+  http: Address,
+  credentials: readonly Credentials[] = PLAIN,
+): Promise<AddressAnswer> {
+  const at = hostAndPort(http);
+  try {
+    const reply = await requestHttp(at, '/status', { timeoutMs: TIMEOUT_MS, credentials });
+    if (reply.status !== OK) return { kind: 'down', why: `${at} answers with status ${reply.status}` };
+    const status = reply.json() as Partial<NodeStatus> | null;
+    return {
+      kind: 'answered',
+      status: typeof status?.node === 'string' ? ({ ...STATUS_DEFAULTS, ...status } as NodeStatus) : null,
+    };
+  } catch (error) {
+    const why = `${at} ${reasonOf(error)}`;
+    return error instanceof NodeAuthError ? { kind: 'down', why, isUnproved: true } : { kind: 'down', why };
+  }
+}
+
+/** Whether the node at this address reports that it is ready. */
+export async function checkReady(http: Address): Promise<boolean> {
+  try {
+    const { status } = await requestHttp(hostAndPort(http), '/readyz', { timeoutMs: TIMEOUT_MS });
+    return status === OK;
+  } catch {
+    return false;
+  }
+}
+
+function hostAndPort(http: Address): string {
+  return formatAddress(dialAddress(http));
+}
+
+/** Returns why a request failed, as the end of a sentence that begins with the address. */
+export function reasonOf(error: unknown): string {
+  return error instanceof RequestError ? error.message : 'cannot be queried';
+}
+
+/** Returns the members as listed by the most up-to-date node: the leader, or else the one that is furthest ahead. Empty if no node lists any. Pure. */
+export function membersOf(answers: readonly NodeAnswer[]): readonly MemberStatus[] {
+  const best = answers
+    .flatMap((answer) => (answer.kind === 'up' && answer.status.members.length > 0 ? [answer.status] : []))
+    .reduce<NodeStatus | null>(
+      (best, status) => (best === null || isMoreUpToDate(status, best) ? status : best),
+      null,
+    );
+  return best?.members ?? [];
+}
+
+function isMoreUpToDate(one: NodeStatus, other: NodeStatus): boolean {
+  if (one.term !== other.term) return one.term > other.term;
+  if ((one.role === 'leader') !== (other.role === 'leader')) return one.role === 'leader';
+  return one.commitIndex > other.commitIndex;
+}
+
+interface HttpRequest {
+  readonly method?: 'GET' | 'POST' | 'DELETE';
+  readonly body?: Readonly<Record<string, unknown>>;
+  readonly timeoutMs: number;
+  /** A longer response is aborted. */
+  readonly maxBytes?: number;
+  /**
+   * Opens the stream that receives the body of a reply with status 200. Only a silence of `timeoutMs` ends that transfer.
+   * It is called when the reply arrives, because `pipeline` throws from Node 24 on if its destination has already failed.
+   */
+  readonly into?: () => Writable;
+  /** The credentials to try, in order; none by default. The next is tried only if the node fails to authenticate with the current one. */
+  readonly credentials?: readonly Credentials[];
+  /** A pool for reusing connections. By default, each request opens its own. */
+  readonly pool?: ConnectionPool;
+}
+
+/** A pool of keep-alive connections. It saves the authentication handshake, which costs both ends some milliseconds. */
+export class ConnectionPool {
+  /** One agent per credential. */
+  readonly #agents = new Map<string, Agent>();
+
+  agentFor(credential: Credentials, timeoutMs: number): Agent {
+    const known = this.#agents.get(credentialName(credential));
+    if (known !== undefined) return known;
+    const agent = new Agent({ keepAlive: true });
+    if (credential.kind === 'proved')
+      Object.assign(agent, { createConnection: connectWithKey(credential.key, timeoutMs) });
+    this.#agents.set(credentialName(credential), agent);
+    return agent;
+  }
+
+  close(): void {
+    for (const agent of this.#agents.values()) agent.destroy();
+  }
+}
+
+export interface HttpReply {
+  readonly status: number;
+  /** Parses the body, and makes terminal control characters in its strings harmless. @throws {RequestError} if it is not JSON. */
+  json(): unknown;
+  /** Parses the body with its strings unchanged, for data that is stored and not printed. */
+  exactJson(): unknown;
+}
+
+/** The key that last worked for each address. It is tried first. */
+const lastWorkingKey = new Map<string, string>();
+
+/** The size limit for a response that is buffered in memory. The largest one is the list of all files. */
+const MAX_BYTES = 64 * 2 ** 20;
+
+/** The number of timer ticks that make up a request's timeout. */
+const TIMEOUT_TICKS = 10;
+
+/** A failed HTTP request to a node. */
+export class RequestError extends Error {
+  readonly code = 'REQUEST';
+  /** The node's `host:port`. */
+  at = '';
+  /** Whether the server may have read it. */
+  readonly wasSent: boolean;
+
+  /** `why` is worded to follow the node's address in a sentence. */
+  constructor(why: string, wasSent: boolean, options?: ErrorOptions) {
+    super(why, options);
+    this.name = 'RequestError';
+    this.wasSent = wasSent;
+  }
+}
+
+/** The node failed to prove that it holds the key, so the request was not sent. */
+class NodeAuthError extends RequestError {}
+
+/**
+ * Sends an HTTP request to the node at `host:port`. It avoids `fetch`, which refuses the ports that browsers block (such as 6669), and does not
+ * report whether a failed request was sent.
+ * @throws {RequestError}
+ */
+export async function requestHttp(at: string, path: string, requestOptions: HttpRequest): Promise<HttpReply> {
+  const credentials = requestOptions.credentials ?? PLAIN;
+  const credential = credentials.find((one) => credentialName(one) === lastWorkingKey.get(at)) ??
+    credentials[0] ?? { kind: 'plain' };
+  const others = credentials.filter((one) => one !== credential);
+  try {
+    const reply = await sendOnce(at, path, requestOptions, credential);
+    if (credential.kind === 'proved') lastWorkingKey.set(at, credentialName(credential));
+    return reply;
+  } catch (error) {
+    if (error instanceof RequestError) error.at = at;
+    if (!(error instanceof NodeAuthError) || others.length === 0) throw error;
+    return requestHttp(at, path, { ...requestOptions, credentials: others });
+  }
+}
+
+/** Sends one request with one credential. On failure, the `RequestError` records whether the request may have reached the node. */
+function sendOnce(
+  at: string,
+  path: string,
+  requestOptions: HttpRequest,
+  credential: Credentials,
+): Promise<HttpReply> {
+  const { method = 'GET', body, timeoutMs, maxBytes = MAX_BYTES } = requestOptions;
+  return new Promise((resolve, reject) => {
+    let wasSent = false;
+    let ticks = 0;
+    const connecting =
+      requestOptions.pool !== undefined
+        ? { agent: requestOptions.pool.agentFor(credential, timeoutMs) }
+        : credential.kind === 'plain'
+          ? { agent: false }
+          : { createConnection: connectWithKey(credential.key, timeoutMs) };
+    // The path is passed separately, because a URL would resolve `..`, which can be an account's name here.
+    const outgoing = request(`http://${at}`, { path, method, ...connecting }, (reply) => {
+      if (requestOptions.into !== undefined && reply.statusCode === 200) {
+        clearInterval(timer);
+        reply.setTimeout(timeoutMs, () => reply.destroy(new Error('timed out')));
+        pipeline(reply, requestOptions.into(), (error) => (error ? fail(error) : resolve(replyOf(200, ''))));
+        return;
+      }
+      const parts: Buffer[] = [];
+      let bytes = 0;
+      reply
+        .on('data', (part: Buffer) => {
+          parts.push(part);
+          bytes += part.byteLength;
+          if (bytes > maxBytes) reply.destroy(new RequestError('sent a response that is too large', true));
+        })
+        .on('error', fail)
+        .on('end', () => {
+          clearInterval(timer);
+          resolve(replyOf(reply.statusCode ?? 0, Buffer.concat(parts).toString()));
+        });
+    });
+    // Count ticks instead of using one timer, so that a pause of this process does not count against the node.
+    const timer = setInterval(() => {
+      ticks += 1;
+      if (ticks === TIMEOUT_TICKS) outgoing.destroy(new Error('timed out'));
+    }, timeoutMs / TIMEOUT_TICKS);
+    // A 1xx response means that the node is still working.
+    outgoing.on('information', () => (ticks = 0));
+    outgoing.on('error', fail).on('socket', (socket) => {
+      // An authenticated socket is already connected.
+      if (socket.connecting) socket.once('connect', () => (wasSent = true));
+      else wasSent = true;
+    });
+    const text = body === undefined ? '' : JSON.stringify(body);
+    if (body !== undefined) outgoing.setHeader('content-type', 'application/json');
+    // Set the length explicitly, because Node.js assumes that a DELETE has no body.
+    outgoing.setHeader('content-length', Buffer.byteLength(text)).end(text);
+
+    function fail(error: Error): void {
+      clearInterval(timer);
+      if (error instanceof RequestError) return reject(error);
+      const why = ticks === TIMEOUT_TICKS ? TIMEOUT_REASON : errorText(error);
+      reject(new RequestError(why, wasSent, { cause: error }));
+    }
+  });
+}
+
+/** Returns a connection factory that makes the node prove that it holds the key before any request is sent. */
+function connectWithKey(key: SharedKey, timeoutMs: number): NonNullable<RequestOptions['createConnection']> {
+  return ({ host, port }, done) => {
+    const socket = connect({ host: host ?? '', port: Number(port) });
+    const fail = (error: Error): void => {
+      clearTimeout(timer);
+      done(error, socket);
+      socket.destroy();
+    };
+    const timer = setTimeout(() => fail(new RequestError(TIMEOUT_REASON, false)), timeoutMs);
+    const refuse = (cause?: Error): void =>
+      fail(
+        new NodeAuthError(
+          "rejected this command's key. The key was revoked, or the node has a different cluster.secret.json, or none",
+          false,
+          { cause },
+        ),
+      );
+    socket.on('error', fail).once('connect', () => {
+      const tlsSocket = connectPsk(socket, key);
+      tlsSocket
+        .on('error', refuse)
+        .on('close', refuse)
+        .once('secureConnect', () => {
+          if (tlsSocket.destroyed) return;
+          clearTimeout(timer);
+          tlsSocket.off('error', refuse).off('close', refuse);
+          done(null, tlsSocket);
+        });
+    });
+    return undefined;
+  };
+}
+
+function replyOf(status: number, text: string): HttpReply {
+  const exactJson = (): unknown => {
+    try {
+      return JSON.parse(text);
+    } catch (error) {
+      throw new RequestError('does not answer with JSON', true, { cause: error });
+    }
+  };
+  const json = (): unknown => {
+    const value = exactJson();
+    try {
+      return sanitized(value);
+    } catch (error) {
+      // Only malicious JSON is nested deeply enough to overflow the stack.
+      throw new RequestError('sent JSON that is not a Conclave response', true, { cause: error });
+    }
+  };
+  return { status, exactJson, json };
+}
+
+/** Makes control characters in all strings visible, because the server may not be a node at all. Newlines are kept for multi-line messages. */
+function sanitized(value: unknown): unknown {
+  if (typeof value === 'string') return value.split('\n').map(visibleText).join('\n');
+  if (Array.isArray(value)) return value.map(sanitized);
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, inner]) => [visibleText(key), sanitized(inner)]),
+  );
+}
+
+function errorText(error: NodeJS.ErrnoException): string {
+  const code = error.code ?? error.message;
+  if (code === 'ECONNREFUSED') return 'refuses connections';
+  if (code === 'ECONNRESET') return 'closed the connection';
+  return code.startsWith('HPE_') ? 'does not speak HTTP' : `cannot be reached (${code})`;
+}

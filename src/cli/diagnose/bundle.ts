@@ -1,0 +1,211 @@
+/*
+ * `conclave doctor --bundle` writes a diagnostic file for support requests. It reads only sources that hold no messages, and `redacted` removes any
+ * secrets and personal data that remain.
+ */
+
+import { execFileSync } from 'node:child_process';
+import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { release, totalmem } from 'node:os';
+import { join } from 'node:path';
+import { ENDPOINTS } from '../../config/check-cluster.ts';
+import { formatAddress } from '../../config/address.ts';
+import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
+import { settingsOf } from '../../config/load-config.ts';
+import { RECENT_LINES, isAboutNode, savedLog } from '../../node/monitoring/recent-log.ts';
+import { THIS_RELEASE } from '../../node/release.ts';
+import type { NodeAnswer } from '../api/query-node.ts';
+import { fetchJson } from './compare-settings.ts';
+import { diagnose, report, type Diagnosis, type DoctorOptions } from './doctor.ts';
+import { formatLogLine } from '../node/node-log.ts';
+import {
+  CliError,
+  EXIT,
+  explainError,
+  printLines,
+  shellQuote,
+  systemdTemplate,
+  withoutColours,
+} from '../output.ts';
+import { replay } from '../replay/replay.ts';
+import { fetchRecordings, recordingsElement, recordingsIn, type Recordings } from '../replay/recordings.ts';
+import { judgeCluster, renderStatus } from './status.ts';
+
+const JOURNAL_TIMEOUT_MS = 10_000;
+
+/** @returns the exit code: 0 once the file is written, even if the cluster is unhealthy. */
+export async function bundleCommand(file: string, options: DoctorOptions): Promise<number> {
+  const versions = `Conclave ${THIS_RELEASE.version}, Node.js ${process.version}, ${process.platform} ${release()} ${process.arch}, ${Math.round(totalmem() / 2 ** 20)} MB of memory`;
+  const { sections, attachment } = await collect({ ...options, onFault: () => undefined }).catch(
+    (error: unknown): Contents => ({ sections: [['doctor', explainError(error).sentence]], attachment: '' }),
+  );
+  const text = [['this machine', `${new Date().toISOString()}\n${versions}`], ...sections]
+    .map(([title, body]) => `== ${title} ==\n${body}\n\n`)
+    .join('');
+  try {
+    // `mode` applies only to a new file.
+    if (statSync(file, { throwIfNoEntry: false })?.isFile() === true) chmodSync(file, 0o600);
+    writeFileSync(file, redacted(text) + attachment, { mode: 0o600 });
+  } catch (cause) {
+    throw new CliError(`cannot write ${file} (${(cause as NodeJS.ErrnoException).code}).`);
+  }
+  printLines(
+    `Wrote ${shellQuote(file)}, with ${sections.length + 1} sections of plain text.`,
+    'It has no messages, passwords or secrets. It does name hosts, addresses, paths and operators, so read it before you share it.',
+  );
+  return EXIT.ok;
+}
+
+interface Contents {
+  readonly sections: readonly (readonly [title: string, body: string])[];
+  /** The recordings (recent inputs of each node's Raft core), in the form that `conclave replay --from` reads. */
+  readonly attachment: string;
+}
+
+const json = (value: unknown): string => JSON.stringify(value, null, 2);
+
+async function collect(options: DoctorOptions): Promise<Contents> {
+  const diagnosis = await diagnose(options, 'nodes-only');
+  const { config, findings, cluster } = diagnosis;
+  const { answers } = cluster;
+  const nodeSections = await Promise.all(answers.map((answer) => sectionsOf(answer, diagnosis)));
+  const recordings = await recordingsOf(options, diagnosis);
+  return {
+    sections: [
+      ['status', renderStatus(answers, judgeCluster(answers), withoutColours)],
+      ['doctor', report(findings, answers, withoutColours)],
+      ...(config === null ? [] : [[`settings in ${config.file}`, json(localSettings(config))] as const]),
+      ...nodeSections.flat(),
+      ['replay', replayText(recordings)],
+    ],
+    attachment: recordings.recordings.length === 0 ? '' : `${recordingsElement(recordings.recordings)}\n`,
+  };
+}
+
+/** Returns the parsed settings. The file's text is not used, because a comment or a misspelled key in it could hold anything. */
+function localSettings(config: ClusterConfig): object {
+  const { dataDir, secretFile, tls } = config;
+  const nodes = config.nodes.map((node) => ({
+    id: node.id,
+    publicUrl: node.publicUrl,
+    ...Object.fromEntries(ENDPOINTS.map((key) => [key, node[key] && formatAddress(node[key])])),
+  }));
+  return { nodes, dataDir, secretFile, tls, ...settingsOf(config) };
+}
+
+async function sectionsOf(answer: NodeAnswer, diagnosis: Diagnosis): Promise<Contents['sections']> {
+  const { node } = answer;
+  const fetchPath = (path: string): Promise<unknown> =>
+    fetchJson(answer, path, diagnosis.cluster, diagnosis.config);
+  const { lines } = ((await fetchPath('/log')) ?? {}) as { readonly lines?: readonly string[] };
+  const log = lines === undefined ? localLog(answer, diagnosis) : { from: 'the running node', lines };
+  const logSection = [`${node}: log, from ${log.from}`, log.lines.map(logLine).join('\n')] as const;
+  if (answer.kind === 'down') return [logSection];
+  const settings = diagnosis.settings.find(({ of }) => of === node)?.settings;
+  return [
+    [`${node}: status`, json(answer.status)],
+    [`${node}: settings`, json({ settings, limits: await fetchPath('/limits') })],
+    logSection,
+  ];
+}
+
+/** Reads a node's log on this machine. Used if the node is down, runs an older version, or rejects this command's key. */
+function localLog(
+  { node }: NodeAnswer,
+  { config, cluster }: Diagnosis,
+): { readonly from: string; readonly lines: readonly string[] } {
+  const unit = systemdTemplate(cluster.answers.flatMap((it) => (it.kind === 'up' ? it.status : [])));
+  const journal = unit === null ? [] : orEmpty(() => journalOf(`${unit}${node}`));
+  if (journal.length > 0) return { from: 'the journal', lines: journal };
+  const saved = config === null ? [] : orEmpty(() => savedLog(nodeDataDir(config, node)));
+  return saved.length > 0
+    ? { from: 'its last exit that was not a kill', lines: saved }
+    : { from: 'nowhere', lines: [`Not available here. Also create a bundle on the machine of ${node}.`] };
+}
+
+/** Matches the journal's other useful lines: startup errors, fatal V8 errors, and systemd's own messages. */
+const EXIT_LINE = /^(?:conclave: |FATAL ERROR: |\S+\.service: )/;
+
+function journalOf(unit: string): readonly string[] {
+  const args = ['--unit', unit, '--output=cat', '--no-pager', `--lines=${10 * RECENT_LINES}`];
+  return execFileSync('journalctl', args, { timeout: JOURNAL_TIMEOUT_MS, maxBuffer: 2 ** 26, stdio: 'pipe' })
+    .toString()
+    .split('\n')
+    .filter((line) => isAboutNode(line) || EXIT_LINE.test(line))
+    .slice(-RECENT_LINES);
+}
+
+function orEmpty<T>(read: () => readonly T[]): readonly T[] {
+  try {
+    return read();
+  } catch {
+    return [];
+  }
+}
+
+/** Formats a log line with its date in UTC. An error contributes only its stack, because its message may quote user input. */
+function logLine(line: string): string {
+  try {
+    const { time, err, ...rest } = JSON.parse(line) as {
+      time: number;
+      err?: { stack?: string; code?: string };
+      level: number;
+    };
+    const stack = (err?.stack ?? '').split('\n');
+    // The message is kept for errors with a code, which come from Conclave or the system.
+    const shown = stack.filter(
+      (it, at) => (at === 0 && err?.code !== undefined) || /^ {4}at .*:\d+\)?$/.test(it),
+    );
+    const text = formatLogLine(JSON.stringify(rest), withoutColours).replace(
+      /^\S+/,
+      new Date(time).toISOString(),
+    );
+    return [text, ...shown.map((it) => `  ${formatLogLine(it, withoutColours)}`)].join('\n');
+  } catch {
+    return formatLogLine(line, withoutColours);
+  }
+}
+
+/** Fetches the recordings of running nodes. For other nodes, reads the newest one that an invariant error left in a local data folder. */
+async function recordingsOf(options: DoctorOptions, { config, cluster }: Diagnosis): Promise<Recordings> {
+  const { recordings, missing } = await fetchRecordings(options).catch((error: unknown): Recordings => ({
+    recordings: [],
+    missing: [explainError(error).sentence],
+  }));
+  const saved = cluster.answers.flatMap(({ node }) => {
+    if (config === null || recordings.some(({ server }) => server === node)) return [];
+    const file = [3, 2, 1]
+      .map((it) => join(nodeDataDir(config, node), `recording-${it}.json`))
+      .find(existsSync);
+    return file === undefined ? [] : orEmpty(() => recordingsIn(readFileSync(file, 'utf8'), file));
+  });
+  return { recordings: [...recordings, ...saved], missing };
+}
+
+function replayText(recordings: Recordings): string {
+  try {
+    const { title, warnings, violations } = replay(recordings);
+    return [title, ...warnings, ...violations, 'To see every step: conclave replay --from THIS-FILE'].join(
+      '\n',
+    );
+  } catch (error) {
+    return explainError(error).sentence;
+  }
+}
+
+const REDACTIONS: readonly (readonly [RegExp, string])[] = [
+  // Configuration values that error messages quote.
+  [/(?<=, not )\\?["[{].*?(?=\. The last valid|$)/gm, '[removed]'],
+  [/(?<=, column \d{1,9}: ).{1,200}?(?= is not valid here)/g, '[removed]'],
+  // A user and password in a URL, and its query.
+  [/(?<=:\/\/)[^\s/"]{1,500}@/g, '[removed]@'],
+  [/(?<=[\w/]\?)\w{1,50}=[^\s"]+/g, '[removed]'],
+  // A cluster's secret or an operator's key, such as one that was pasted in place of a path.
+  [/[\w-]{43,}/g, '[removed]'],
+  // Accounts, rooms and webhook codes in the paths of requests.
+  [/(?<=\/(?:people|hooks|webhooks)\/)[^\s"]+/g, '[removed]'],
+  [/(?<![\w.+-])[\w.+-]{1,64}@(?![\w-]+\.service\b)[\w-]{1,63}\.[\w.-]+/g, '[email]'],
+];
+
+/** Removes secrets and personal data from a text. Pure. */
+export const redacted = (text: string): string =>
+  REDACTIONS.reduce((rest, [pattern, mark]) => rest.replace(pattern, mark), text);

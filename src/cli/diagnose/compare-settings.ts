@@ -1,0 +1,153 @@
+import { dialAddress, formatAddress, parseAddress } from '../../config/address.ts';
+import type { ClusterConfig } from '../../config/cluster-config.ts';
+import { KEEP_HISTORY } from '../../config/limits-schema.ts';
+import { ADVERTISED } from '../../config/load-config.ts';
+import { valueText, type IgnoredSetting, type SharedValues } from '../../config/shared-settings.ts';
+import { joinWithAnd } from '../../base/in-words.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
+import type { ClusterAnswers } from '../api/query-cluster.ts';
+import { requestHttp, type NodeAnswer } from '../api/query-node.ts';
+
+export interface SettingsReport {
+  /** A node's ID, or the path of a configuration file. */
+  readonly of: string;
+  readonly settings: unknown;
+}
+
+/** Keys that are not compared. Logging may differ between nodes, and the other two describe the settings stored in the log. */
+const NOT_COMPARED = new Set(['log', 'shared', 'ignored']);
+/** Limits that are not compared. Their defaults differ between versions, and they have no effect once the cluster exists. */
+const CHANGED_DEFAULTS = new Set(Object.keys(KEEP_HISTORY).map((name) => `limits.${name}`));
+const NOT_SET = 'not set';
+
+/**
+ * Lists each setting that differs between nodes, with each node's value. A node is skipped for settings that its version lacks. Settings that wait
+ * for a restart are skipped too, because they are reported elsewhere. Pure.
+ */
+export function differentSettings(
+  all: readonly SettingsReport[],
+  up: readonly NodeStatus[],
+  isCompared: (key: string) => boolean = () => true,
+): readonly string[] {
+  const waiting = new Set(up.flatMap(({ waitingSettings = [] }) => waitingSettings.map(({ key }) => key)));
+  const reports = all.map(({ of, settings }) => ({ of, values: new Map(flatten(settings, '')) }));
+  return [...new Set(reports.flatMap(({ values }) => [...values.keys()]))].flatMap((path) => {
+    const byValue = new Map<string, string[]>();
+    for (const { of, values } of reports) {
+      const value = values.get(path) ?? (wouldReport(values, path) ? NOT_SET : null);
+      if (value !== null) byValue.set(value, [...(byValue.get(value) ?? []), of]);
+    }
+    const [group = '', node] = path.split('.');
+    const key = isAdvertised(group) ? `${node}.${group}` : path;
+    if (byValue.size < 2 || waiting.has(key) || CHANGED_DEFAULTS.has(key) || !isCompared(key)) return [];
+    const who = [...byValue].map(([value, names]) => `${value} (${names.join(', ')})`);
+    return `${key} differs between nodes: ${who.join(', ')}. Set the same value in all files`;
+  });
+}
+
+const ignoredOf = ({ settings }: SettingsReport): readonly IgnoredSetting[] =>
+  (settings as { readonly ignored?: readonly IgnoredSetting[] }).ignored ?? [];
+
+/** Returns a phrase such as "publicUrl from the files of n1 and n2"; empty if no key matches. */
+function keysInFiles(all: readonly SettingsReport[], matches: (name: string) => boolean): readonly string[] {
+  const found = all.flatMap((report) =>
+    ignoredOf(report).flatMap(({ name }) => (matches(name) ? { of: report.of, name } : [])),
+  );
+  if (found.length === 0) return [];
+  const names = [...new Set(found.map(({ name }) => name))];
+  const nodes = [...new Set(found.map(({ of }) => of))];
+  return [`${joinWithAnd(names)} from the ${nodes.length === 1 ? 'file' : 'files'} of ${joinWithAnd(nodes)}`];
+}
+
+/** Whether any file contradicts the setting. One is enough, because the other nodes may lag. */
+const isOutdated = (name: string, all: readonly SettingsReport[]): boolean =>
+  all.flatMap(ignoredOf).some((it) => it.name === name && it.inFile !== it.inForce);
+
+/** Names the shared settings for which files have other values than the cluster. Pure. */
+export const outdatedSettings = (all: readonly SettingsReport[]): readonly string[] =>
+  keysInFiles(all, (name) => isOutdated(name, all)).map(
+    (keys) =>
+      `Remove ${keys}. The cluster uses other values, and a restore would bring back those in the files`,
+  );
+
+/** Names all shared settings that files still have. Pure. */
+export const redundantSettings = (all: readonly SettingsReport[]): readonly string[] => [
+  ...outdatedSettings(all),
+  ...keysInFiles(all, (name) => !isOutdated(name, all)).map(
+    (keys) =>
+      `You can remove ${keys}. The cluster stores these settings, and npx --no conclave settings changes them`,
+  ),
+];
+
+const sharedOf = ({ settings }: SettingsReport): SharedValues | undefined =>
+  (settings as { readonly shared?: SharedValues }).shared;
+
+/** Lists the settings that an upgrade has moved from the files into the cluster. Pure. */
+export function movedSettings(
+  before: readonly SettingsReport[],
+  after: readonly SettingsReport[],
+): readonly string[] {
+  const moved = Object.entries(after.map(sharedOf).find(Boolean) ?? {});
+  if (before.some(sharedOf) || moved.length === 0) return [];
+  return [
+    'The cluster now stores these settings, and npx --no conclave settings changes them:',
+    ...moved.map(([name, value]) => `  ${name}=${valueText(value)}`),
+    'Remove them from the configuration file on every machine. Otherwise, a restore would undo later changes.',
+  ];
+}
+
+const TIMEOUT_MS = 5_000;
+
+/** Fetches `/settings` from each node that is up. */
+export async function settingsOfNodes(
+  cluster: ClusterAnswers,
+  config: ClusterConfig | null,
+): Promise<readonly SettingsReport[]> {
+  const requests = cluster.answers.map(async (answer) => ({
+    of: answer.node,
+    settings: await fetchJson(answer, '/settings', cluster, config),
+  }));
+  return (await Promise.all(requests)).filter(({ settings }) => settings !== undefined);
+}
+
+/** Sends a GET request to a node, and returns the JSON; undefined if the node is down or refuses. */
+export async function fetchJson(
+  { kind, node }: NodeAnswer,
+  path: string,
+  { members, credentials }: ClusterAnswers,
+  config: ClusterConfig | null,
+): Promise<unknown> {
+  const member = members.find(({ id }) => id === node)?.http ?? '';
+  const http = parseAddress(member) ?? config?.nodes.find(({ id }) => id === node)?.http;
+  if (kind === 'down' || http === undefined) return undefined;
+  try {
+    const reply = await requestHttp(formatAddress(dialAddress(http)), path, {
+      timeoutMs: TIMEOUT_MS,
+      credentials,
+    });
+    return reply.status === 200 ? reply.json() : undefined;
+  } catch {
+    // The node responded a moment ago. Other checks report what is wrong with it.
+    return undefined;
+  }
+}
+
+const isAdvertised = (group: string): boolean => (ADVERTISED as readonly string[]).includes(group);
+
+/** Whether a node's version would report the setting if it were set. `httpProxies` has been reported for as long as `publicUrl`. */
+function wouldReport(values: ReadonlyMap<string, string>, path: string): boolean {
+  const [group = ''] = path === 'strangers.httpProxies' ? ['publicUrl'] : path.split('.');
+  return isAdvertised(group) && [...values.keys()].some((it) => it.startsWith(`${group}.`));
+}
+
+/** Flattens settings into pairs of a dotted path and a printable value. */
+function flatten(value: unknown, key: string): readonly (readonly [string, string])[] {
+  if (value === null) return [[key, NOT_SET]];
+  // The order of proxies has no effect.
+  if (Array.isArray(value))
+    return [[key, value.length === 0 ? NOT_SET : JSON.stringify(value.map(String).toSorted())]];
+  if (typeof value !== 'object') return [[key, JSON.stringify(value)]];
+  return Object.entries(value)
+    .filter(([name]) => !NOT_COMPARED.has(name))
+    .flatMap(([name, inner]) => flatten(inner, key === '' ? name : `${key}.${name}`));
+}

@@ -1,0 +1,471 @@
+import type { WebhookSummary } from '../../chat/views/people-views.ts';
+import type { ClusterConfig } from '../../config/cluster-config.ts';
+import type { ConfigError } from '../../config/config-error.ts';
+import { loadLeniently } from '../../config/last-valid.ts';
+import { comparedSettings, configFilePath } from '../../config/load-config.ts';
+import { EXIT, coloursFor, commandToStart, printLines, formatSize, type Colours } from '../output.ts';
+import { queryCluster, type ClusterAnswers, type ClusterOptions } from '../api/query-cluster.ts';
+import { nodeJsAdvice } from './node-js-support.ts';
+import {
+  differentSettings,
+  redundantSettings,
+  settingsOfNodes,
+  type SettingsReport,
+} from './compare-settings.ts';
+import { historyFull, historyRetention, historySize } from './history.ts';
+import { readAsOperator } from '../admin/people.ts';
+import { requestHttp, type NodeAnswer } from '../api/query-node.ts';
+import type { DiskStatus, MemberStatus, NodeStatus } from '../../status/node-status.ts';
+import { durationText } from '../../node/clocks.ts';
+import { connectionBounds } from '../../node/monitoring/process-and-disk.ts';
+import {
+  judgeCluster,
+  compareSecrets,
+  restartHints,
+  groupByMessage,
+  splitClusterAdvice,
+  unreported,
+  upgradeHints,
+  type Verdict,
+} from './status.ts';
+import { secretHints } from './status-hints.ts';
+import { filesText, lackingText } from '../../status/cluster-events.ts';
+import { joinWithAnd } from '../../base/in-words.ts';
+
+/** Long, because the node itself waits for external services. */
+const EXTERNAL_TIMEOUT_MS = 30_000;
+
+/**
+ * `conclave doctor`: checks the local configuration and all nodes, and prints each problem with its fix.
+ * @returns the exit code: 0 if there is nothing to do, else 1.
+ */
+export async function doctorCommand(options: DoctorOptions): Promise<number> {
+  const { findings, cluster } = await diagnose(options, 'all');
+  printLines(report(findings, cluster.answers, coloursFor(process.stdout)));
+  return findings.toDo.length === 0 ? EXIT.ok : EXIT.failed;
+}
+
+export interface Diagnosis {
+  readonly config: ClusterConfig | null;
+  readonly cluster: ClusterAnswers;
+  readonly settings: readonly SettingsReport[];
+  readonly findings: Findings;
+}
+
+/**
+ * Collects the configuration and the status of all nodes, and runs the checks.
+ * @param scope `nodes-only` skips webhooks, sign-on and email, whose findings name users.
+ */
+export async function diagnose(options: DoctorOptions, scope: 'all' | 'nodes-only'): Promise<Diagnosis> {
+  const faults: string[] = [];
+  const config = configHere(options, (fault) => faults.push(fault.message));
+  const quietly = { ...options, onFault: () => undefined };
+  const cluster = await queryCluster(quietly);
+  const localSettings =
+    config === null || faults.length > 0 ? [] : [{ of: config.file, settings: comparedSettings(config) }];
+  const settings = [...localSettings, ...(await settingsOfNodes(cluster, config))];
+  const webhooks = scope === 'all' ? await webhooksOf(quietly) : [];
+  const { wrong: externalProblems, notes } =
+    scope === 'all' ? await checkExternalServices(cluster, options.mailTo ?? '') : { wrong: [], notes: [] };
+  const found = examine({
+    ...cluster,
+    config: faults.length > 0 ? null : config,
+    settings,
+    webhooks,
+    externalProblems,
+    nowMs: Date.now(),
+  });
+  const findings = {
+    ...found,
+    toDo: [...unreported(faults, cluster.answers), ...found.toDo],
+    known: [
+      ...(found.known ?? []),
+      ...notes,
+      ...(externalProblems.length === 0 ? testEmailNote(options.mailTo) : []),
+    ],
+  };
+  return { config, cluster, settings, findings };
+}
+
+/** Returns a note about the test emails. Only their recipient can confirm that they arrived. */
+const testEmailNote = (address = ''): readonly string[] =>
+  address === '' ? [] : [`Asked each node to send a test email to ${address}. The subject names the node`];
+
+export interface DoctorOptions extends ClusterOptions {
+  /** The address to which each node sends a test email. */
+  readonly mailTo?: string;
+}
+
+/** Has each node check its single sign-on provider and its email setup. Older versions support neither. */
+async function checkExternalServices(
+  { answers, members, credentials }: ClusterAnswers,
+  mailTo: string,
+): Promise<Checks> {
+  const requests = answers.map(async ({ kind, node }) => {
+    const http = members.find(({ id }) => id === node)?.http ?? '';
+    if (kind === 'down' || http === '') return [];
+    try {
+      const path = `/checks?mailTo=${encodeURIComponent(mailTo)}`;
+      const reply = await requestHttp(http, path, { timeoutMs: EXTERNAL_TIMEOUT_MS, credentials });
+      const { wrong = [], notes = [] } = reply.json() as Partial<Checks>;
+      const ofNode = (what: string): string => `${node}: ${what}`;
+      return [{ wrong: wrong.map(ofNode), notes: notes.map(ofNode) }];
+    } catch {
+      return [];
+    }
+  });
+  const all = (await Promise.all(requests)).flat();
+  return { wrong: all.flatMap((it) => it.wrong), notes: all.flatMap((it) => it.notes) };
+}
+
+type Checks = Readonly<Record<'wrong' | 'notes', readonly string[]>>;
+
+/** Loads the local configuration; null if the cluster is found through an address or an operator key. */
+function configHere(
+  { ask, config }: ClusterOptions,
+  onFault: (fault: ConfigError) => void,
+): ClusterConfig | null {
+  const hasKey = (process.env['CONCLAVE_KEY'] ?? '') !== '';
+  if (ask !== undefined || (config === undefined && hasKey)) return null;
+  return loadLeniently(configFilePath(config, process.cwd()), onFault);
+}
+
+/** Fetches all webhooks. Empty if the cluster's version has none, or if it rejects this command's credentials. */
+async function webhooksOf(options: ClusterOptions): Promise<readonly WebhookSummary[]> {
+  try {
+    return (await readAsOperator<{ readonly webhooks: readonly WebhookSummary[] }>(options, '/webhooks'))
+      .webhooks;
+  } catch {
+    return [];
+  }
+}
+
+/** The data that `conclave doctor` collects for its checks. */
+export interface Examination {
+  readonly answers: readonly NodeAnswer[];
+  readonly members: readonly MemberStatus[];
+  /** The local configuration; null if the command uses none. */
+  readonly config: ClusterConfig | null;
+  /** Each node's response to `/settings`. */
+  readonly settings: readonly SettingsReport[];
+  /** All webhooks; missing if the command is not allowed to list them. */
+  readonly webhooks?: readonly WebhookSummary[];
+  /** Problems with the external services that nodes call, one sentence each. */
+  readonly externalProblems?: readonly string[];
+  readonly nowMs: number;
+}
+
+/** The results of the checks, one sentence each. `toDo` has the problems to fix, `unknown` what cannot be checked yet, and `known` plain information. */
+export interface Findings {
+  readonly toDo: readonly string[];
+  readonly unknown: readonly string[];
+  readonly known?: readonly string[];
+}
+
+const runningNodes = ({ answers }: Examination): readonly NodeStatus[] =>
+  answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+
+const DAY_MS = 24 * 3_600_000;
+/** Days before expiry at which warnings start. From `alarm` on, the node warns by itself. */
+const CERTIFICATE_DAYS = { alarm: 7, doctor: 21 } as const;
+const SLOW_SYNC_MS = 250;
+const FEW_CLIENTS = 1_000;
+const PUSH_UNDECIDED =
+  'Phones and closed pages get no notifications until you run: npx --no conclave people push on --contact you@example.com ("push off" hides this line)';
+
+/** Runs all checks on the collected status and configuration. Pure. */
+export function examine(examination: Examination): Findings {
+  const { answers, settings } = examination;
+  const up = runningNodes(examination);
+  const verdict = judgeCluster(answers);
+  const parts = [checkDisks(up), checkFiles(up, verdict), checkBackups(up, examination.nowMs)];
+  const known = [
+    ...parts.flatMap((part) => part.known ?? []),
+    ...redundantSettings(settings),
+    ...historySize(up),
+    // Retention is information and not a problem, because some companies must delete messages.
+    ...historyRetention(up),
+    // All nodes must report it, because a lagging node may not have applied the operator's decision yet.
+    ...(up.length > 0 && up.every(({ pushUndecided }) => pushUndecided) ? [PUSH_UNDECIDED] : []),
+    // This is only information, because the exit code must not change with the date.
+    ...groupByMessage(up, ({ nodeJs = '' }) => nodeJsAdvice(nodeJs, examination.nowMs)),
+  ];
+  return {
+    toDo: [
+      ...unreachableNodes(examination),
+      ...(verdict.healthy || answers.some(isUnproved)
+        ? []
+        : [
+            splitClusterAdvice(up) === null
+              ? `The cluster does not accept messages: ${verdict.line}`
+              : `Users are split across clusters: ${verdict.line}`,
+          ]),
+      ...secretHints(answers),
+      ...verdict.warnings,
+      ...compareSecrets(up).hints,
+      ...restartHints(up),
+      ...upgradeHints(answers),
+      ...differentVersions(examination),
+      ...outdatedFile(examination),
+      ...differentSettings(settings, up),
+      ...evenVoters(examination),
+      ...missingIrcPorts(examination.config),
+      ...groupByMessage(up, ({ certificateEndsAt = null }) =>
+        certificateEndsAt === null ? [] : checkCertificate(Date.parse(certificateEndsAt) - examination.nowMs),
+      ),
+      ...groupByMessage(up, ({ slowSyncMs = null }) => (slowSyncMs === null ? [] : slowSyncs(slowSyncMs))),
+      ...groupByMessage(up, ({ openFiles }) => (openFiles === undefined ? [] : lowOpenFileLimit(openFiles))),
+      ...parts.flatMap(({ toDo }) => toDo),
+      ...historyFull(up),
+      ...abandonedWebhooks(examination.webhooks ?? []),
+      ...(examination.externalProblems ?? []),
+    ],
+    unknown: [
+      ...parts.flatMap(({ unknown }) => unknown),
+      ...groupByMessage(up, ({ certificateDoubt = null }) =>
+        certificateDoubt === null ? [] : [certificateDoubt],
+      ).map((doubt) => `whether all clients accept the certificate. ${doubt}`),
+    ],
+    ...(known.length === 0 ? {} : { known }),
+  };
+}
+
+/** Whether the node failed to authenticate, so that its status is unknown. */
+const isUnproved = (answer: NodeAnswer): boolean => answer.kind === 'down' && answer.isUnproved === true;
+
+function unreachableNodes(examination: Examination): readonly string[] {
+  const { answers } = examination;
+  const up = runningNodes(examination);
+  return answers.flatMap((answer) => {
+    if (answer.kind === 'up') return [];
+    return answer.isUnproved === true
+      ? [`${answer.node}: ${answer.why}`]
+      : [
+          `${answer.node}: does not answer (${answer.why}). Start it on its machine: ${commandToStart(answer.node, up)}`,
+        ];
+  });
+}
+
+function differentVersions(examination: Examination): readonly string[] {
+  const versions = groupByMessage(runningNodes(examination), ({ version }) => [version]);
+  return versions.length < 2
+    ? []
+    : [`The nodes run different versions (${versions.join('; ')}). Install the newest one on all machines`];
+}
+
+/** Compares the local configuration file with the cluster's members. Nodes check their own files. */
+function outdatedFile(examination: Examination): readonly string[] {
+  const { config, members } = examination;
+  if (config === null || members.length === 0) return [];
+  if (runningNodes(examination).some(({ disagreement }) => disagreement?.includes(config.file) === true))
+    return [];
+  const named = new Set<string>(config.nodes.map(({ id }) => id));
+  const missing = members.filter(({ id }) => !named.has(id)).map(({ id }) => id);
+  const gone = [...named].filter((id) => members.every((member) => member.id !== id));
+  const fixes = [
+    ...(missing.length === 0 ? [] : [`add ${joinWithAnd(missing)}`]),
+    ...(gone.length === 0 ? [] : [`remove ${joinWithAnd(gone)}`]),
+  ];
+  return fixes.length === 0 ? [] : [`${config.file} is out of date: ${fixes.join(', ')}`];
+}
+
+function evenVoters({ members }: Examination): readonly string[] {
+  const voters = members.filter(({ role }) => role === 'voter').length;
+  if (voters === 0 || voters % 2 !== 0) return [];
+  return [
+    `${voters} voting nodes tolerate no more failures than ${voters - 1}. Add or remove a node: npx --no conclave members --help`,
+  ];
+}
+
+function checkCertificate(leftMs: number): readonly string[] {
+  const days = leftMs / DAY_MS;
+  return days > CERTIFICATE_DAYS.alarm && days <= CERTIFICATE_DAYS.doctor
+    ? [`the TLS certificate expires in ${durationText(leftMs)}. Renew it`]
+    : [];
+}
+
+function slowSyncs(slowSyncMs: number): readonly string[] {
+  return slowSyncMs <= SLOW_SYNC_MS
+    ? []
+    : [
+        `1% of disk writes take longer than ${SLOW_SYNC_MS} ms, which delays messages. Check what else uses the disk, or use a faster one`,
+      ];
+}
+
+function lowOpenFileLimit({
+  limit,
+  clients,
+}: {
+  readonly limit: number | null;
+  readonly clients: number;
+}): readonly string[] {
+  // The configuration allows fewer clients than the limit on open files would.
+  const isConfiguredLower = limit !== null && clients < connectionBounds(Infinity, limit).clients;
+  return limit === null || clients >= FEW_CLIENTS || isConfiguredLower
+    ? []
+    : [
+        `the limit of ${limit} open files allows only ${clients} clients. Raise it (ulimit -n, or LimitNOFILE in a systemd unit) and restart the node`,
+      ];
+}
+
+const HOUR_MS = 3_600_000;
+/** The minimum period for a disk usage trend. Shorter ones are distorted by snapshots and log compaction. */
+const MIN_TREND_MS = HOUR_MS;
+const SOON_MS = 28 * 24 * HOUR_MS;
+/** The free space needed for the log and whatever else is on that disk. */
+const MIN_FREE_BYTES = 1e9;
+
+/** Checks each node's free disk space, and estimates when it will run out. Pure. */
+function checkDisks(up: readonly NodeStatus[]): Findings {
+  const withoutTrend = up
+    .filter(({ disk }) => disk && disk.shrunk.inMs < MIN_TREND_MS)
+    .map(({ node }) => node);
+  return {
+    toDo: groupByMessage(up, (status) => (status.disk ? lowDiskSpace(status.disk, status) : [])),
+    unknown:
+      withoutTrend.length === 0
+        ? []
+        : [`when the disks of ${joinWithAnd(withoutTrend)} will be full (needs an hour of data)`],
+  };
+}
+
+function lowDiskSpace(
+  { freeBytes, shrunk }: DiskStatus,
+  { snapshot, diskFull, history }: NodeStatus,
+): readonly string[] {
+  // The node already warns about this.
+  if (diskFull) return [];
+  const leftMs = fullInMs(freeBytes, shrunk);
+  const free = `the disk has ${formatSize(freeBytes)} free`;
+  if (leftMs !== null && leftMs < SOON_MS)
+    return [
+      `${free}, ${formatSize(shrunk.bytes)} less than ${durationText(shrunk.inMs)} ago. It will be full in about ${durationText(leftMs)}. Free up space, or use a larger disk`,
+    ];
+  // The previous snapshot is kept while a new one is written, and the old history while a snapshot is loaded.
+  const needed = MIN_FREE_BYTES + 2 * (snapshot?.bytes ?? 0) + (history?.fileBytes ?? 0);
+  return freeBytes < needed ? [`${free}, but needs ${formatSize(needed)}. Free up space`] : [];
+}
+
+/** Estimates the time until the disk is full; null if it is not filling, or if there is too little data. */
+function fullInMs(freeBytes: number, { bytes, inMs }: DiskStatus['shrunk']): number | null {
+  return bytes <= 0 || inMs < MIN_TREND_MS ? null : (freeBytes / bytes) * inMs;
+}
+
+/** The fraction by which uploaded files may exceed their limit until older ones are deleted. */
+const OVERSHOOT = 1 / 8;
+const MEGABYTE = 2 ** 20;
+
+/** Checks that all nodes have all uploaded files, and reports their size and the remaining allowance. Pure. */
+function checkFiles(up: readonly NodeStatus[], { copies, spare, healthy }: Verdict): Findings {
+  const fileStatuses = up.flatMap(({ files: fileStatus }) => (fileStatus === undefined ? [] : [fileStatus]));
+  const [first] = fileStatuses;
+  if (first === undefined || fileStatuses.every(({ count }) => count === 0)) return { toDo: [], unknown: [] };
+  const most = fileStatuses.reduce((one, other) => (other.count > one.count ? other : one), first);
+  const left = (most.mostBytes ?? most.bytes) - most.bytes;
+  const allowanceText =
+    left <= 0
+      ? 'The limit is reached, so new files replace the oldest'
+      : `The limit allows ${formatSize(left)} more`;
+  return {
+    toDo: [
+      ...(copies.lacking.length === 0
+        ? []
+        : [
+            `${spare === 0 ? 'Do not stop another node' : 'Do not replace another disk or machine'} yet: ${lackingText(copies)}. Missing files are copied from the other nodes. If the number does not fall, check the log and start any nodes that are down`,
+          ]),
+      // The fix is to change a limit, which only a healthy cluster can do.
+      ...(healthy ? groupByMessage(up, diskTooSmall) : []),
+    ],
+    unknown: [],
+    known: [`Each node stores ${filesText(most.count)} (${formatSize(most.bytes)}). ${allowanceText}`],
+  };
+}
+
+/** Warns if the disk will be full before the limit for files is reached. */
+function diskTooSmall({ files: fileStatus, disk }: NodeStatus): readonly string[] {
+  if (fileStatus?.mostBytes === undefined || !disk) return [];
+  const remainingBytes = fileStatus.mostBytes * (1 + OVERSHOOT) - fileStatus.bytes;
+  if (disk.freeBytes >= remainingBytes) return [];
+  // The largest file limit that fits this disk, rounded down to 100 MB.
+  const fitsMB =
+    100 * Math.floor((fileStatus.bytes + disk.freeBytes - MIN_FREE_BYTES) / (1 + OVERSHOOT) / MEGABYTE / 100);
+  const fix =
+    fitsMB * MEGABYTE > fileStatus.bytes
+      ? `, or lower the limit: npx --no conclave limits filesMB=${fitsMB}`
+      : ' or free up space. A limit that fits this disk would delete the oldest files';
+  return [
+    `the disk has ${formatSize(disk.freeBytes)} free, but the file limit allows ${formatSize(remainingBytes)} more. Use a larger disk${fix}`,
+  ];
+}
+
+/** The maximum age of a backup. It matches the alert `ConclaveNoBackup`, which assumes nightly backups. */
+const RECENT_MS = 2 * 24 * 3_600_000;
+const BACKUP_FIX = 'Create one, and store it on another machine: npx --no conclave backup FILE';
+
+/** Checks for a recent backup. Each node records when it last served one. Pure. */
+function checkBackups(up: readonly NodeStatus[], nowMs: number): Findings {
+  // Older versions do not report backups.
+  const reporting = up.filter(({ backupAt }) => backupAt !== undefined);
+  if (reporting.length === 0) return { toDo: [], unknown: [] };
+  const times = reporting.flatMap(({ backupAt }) => (backupAt ? [Date.parse(backupAt)] : []));
+  const ageMs = nowMs - Math.max(...times);
+  if (ageMs < RECENT_MS) return { toDo: [], unknown: [] };
+  // A node that is new or has lost its data has no record of the backups that its predecessor served.
+  const since = reporting.map(({ backupsKnownSince, startedAt }) =>
+    Date.parse(backupsKnownSince ?? startedAt),
+  );
+  const rememberedMs = nowMs - Math.max(...since);
+  if (rememberedMs < RECENT_MS)
+    return {
+      toDo: [],
+      unknown: [
+        'whether there is a recent backup (a node started with an empty data folder in the last two days)',
+      ],
+    };
+  const sinceMs = Math.min(ageMs, rememberedMs);
+  return {
+    toDo: [`There has been no backup for at least ${durationText(sinceMs)}. ${BACKUP_FIX}`],
+    unknown: [],
+  };
+}
+
+const CLIENTS = { irc: 'local clients', ircTls: 'TLS clients' } as const;
+
+/** Lists nodes that lack an IRC port although others have one. IRC clients cannot fail over to them. Pure. */
+function missingIrcPorts(config: ClusterConfig | null): readonly string[] {
+  if (config === null) return [];
+  return (['irc', 'ircTls'] as const).flatMap((key) => {
+    const without = config.nodes.filter((node) => node[key] === undefined).map(({ id }) => id);
+    if (without.length === 0 || without.length === config.nodes.length) return [];
+    return [
+      `${joinWithAnd(without)}: no IRC port for ${CLIENTS[key]}, although other nodes have one. Add ${key} to the configuration and restart the node`,
+    ];
+  });
+}
+
+/** Lists webhooks whose creator is deleted, locked out, or no longer in the room, and still knows the URL. Pure. */
+const abandonedWebhooks = (webhooks: readonly WebhookSummary[]): readonly string[] =>
+  webhooks
+    .filter(({ madeBy }) => madeBy === 'nobody-there')
+    .map(({ room, name, by }) => {
+      const hookArguments = `${room.slice(1)} ${name}`;
+      return (
+        `The webhook ${name} in ${room} has no owner: ${by} created it, knows its URL, and has left the room. ` +
+        `To change its URL: npx --no conclave people hook ${hookArguments}. To delete it: npx --no conclave people unhook ${hookArguments}`
+      );
+    });
+
+/** Formats the findings, one per line. Pure. */
+export function report(
+  { toDo, unknown, known = [] }: Findings,
+  answers: readonly NodeAnswer[],
+  paint: Colours,
+): string {
+  const healthyText = `Nothing to do: ${answers.length === 1 ? 'the node is' : `all ${answers.length} nodes are`} healthy (${judgeCluster(answers).line}).`;
+  return [
+    ...toDo.map((sentence) => paint('yellow', sentence)),
+    ...(toDo.length === 0 ? [paint('green', healthyText)] : []),
+    ...unknown.map((what) => paint('dim', `Not known yet: ${what}.`)),
+    ...known.map((sentence) => paint('dim', `${sentence}.`)),
+  ].join('\n');
+}

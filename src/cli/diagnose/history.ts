@@ -1,0 +1,98 @@
+/* What `status`, `doctor` and `upgrade` report about history. All functions are pure. */
+
+import { KEEP_HISTORY } from '../../config/limits-schema.ts';
+import type { HistoryStatus, NodeStatus } from '../../status/node-status.ts';
+import type { NodeAnswer } from '../api/query-node.ts';
+import { formatSize } from '../output.ts';
+
+/** `doctor` warns this many days before the oldest lines are deleted for lack of space. */
+const WARN_DAYS = 56;
+const KEEP = 'npx --no conclave limits history=keep';
+
+const formatCount = (value: number): string => value.toLocaleString('en');
+const approximate = (value: number): string => formatCount(Number(value.toPrecision(2)));
+
+/** Returns the status with the highest applied index. Undefined if all nodes run a release that does not report history. */
+function newest(up: readonly NodeStatus[]): (NodeStatus & { readonly history: HistoryStatus }) | undefined {
+  return up
+    .flatMap((status) => (status.history ? [{ ...status, history: status.history }] : []))
+    .sort((a, b) => b.appliedIndex - a.appliedIndex)[0];
+}
+
+/** The size of history in lines, memory and disk space. */
+export function historySize(up: readonly NodeStatus[]): readonly string[] {
+  const status = newest(up);
+  if (status === undefined || status.history.lines === 0) return [];
+  const { history, room } = status;
+  const fileBytes = Math.max(...up.map((it) => it.history?.fileBytes ?? 0));
+  return [
+    [
+      `History: ${formatCount(history.lines)} ${history.lines === 1 ? 'line' : 'lines'}, space for ${history.linesLeft === 0 ? 'no' : `about ${approximate(history.linesLeft)}`} more`,
+      `memory limit ${Math.floor((100 * room.usedBytes) / room.limitBytes)} % used`,
+      ...(fileBytes === 0 ? [] : [`history file ${formatSize(fileBytes)} (not shown by du)`]),
+    ].join('; '),
+  ];
+}
+
+/** What `historyDays` and `historyLines` delete, and the command that stops it. Empty if they keep everything. */
+export function historyRetention(up: readonly NodeStatus[]): readonly string[] {
+  const history = newest(up)?.history;
+  if (history === undefined) return [];
+  const { historyDays, historyLines, fullConversations, deletedPerDay } = history;
+  const reached = fullConversations === 0 ? '' : ` (reached by ${formatCount(fullConversations)})`;
+  const limitsLines = historyLines < KEEP_HISTORY.historyLines;
+  const rules = [
+    ...(historyDays < KEEP_HISTORY.historyDays
+      ? [`after ${formatCount(historyDays)} ${historyDays === 1 ? 'day' : 'days'}`]
+      : []),
+    ...(limitsLines || fullConversations > 0
+      ? [`beyond ${formatCount(historyLines)} lines in a conversation${reached}`]
+      : []),
+  ];
+  if (rules.length === 0) return [];
+  const rate = deletedPerDay === 0 ? 'none at present' : `about ${approximate(deletedPerDay)} a day`;
+  const fix =
+    limitsLines || historyDays < KEEP_HISTORY.historyDays
+      ? KEEP
+      : `npx --no conclave limits historyLines=${Math.min(2 * historyLines, KEEP_HISTORY.storedMessages)}`;
+  return [`Messages are deleted ${rules.join(' and ')}: ${rate}. To keep them: ${fix}`];
+}
+
+/** A warning if the oldest lines are deleted for lack of space, or will be within `days`. */
+export function historyFull(up: readonly NodeStatus[], days = WARN_DAYS): readonly string[] {
+  const status = newest(up);
+  if (status === undefined || status.history.lines === 0) return [];
+  const { linesLeft, limitedBy, addedPerDay, deletedPerDay } = status.history;
+  const fix =
+    limitedBy === 'storedMessages'
+      ? `Raise the limit: ${KEEP}`
+      : `Give the nodes more heap, and raise the limit: npx --no conclave limits memoryMB=${Math.ceil((2 * status.room.limitBytes) / 2 ** 20)}`;
+  if (linesLeft === 0)
+    return [
+      `History has reached ${limitedBy}, so the oldest messages are deleted: about ${approximate(deletedPerDay)} a day. ${fix}`,
+    ];
+  const daysLeft = linesLeft / Math.max(0, (addedPerDay ?? 0) - deletedPerDay);
+  if (daysLeft >= days) return [];
+  return [
+    `History will reach ${limitedBy} in about ${formatCount(Math.ceil(daysLeft))} ${daysLeft <= 1 ? 'day' : 'days'}, and the oldest messages will then be deleted. ${fix}`,
+  ];
+}
+
+/** Returns the lines about history that `status` prints. `upgrade` passes `deletions`, which omits the size. */
+export function historyReport(
+  answers: readonly NodeAnswer[],
+  size: 'with-size' | 'deletions' = 'with-size',
+): readonly string[] {
+  const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  return [...(size === 'with-size' ? historySize(up) : []), ...historyRetention(up), ...historyFull(up, 0)];
+}
+
+/** Expands `limits history=keep` into changes to the current limits. It never lowers a limit, and omits those that the cluster cannot change yet. */
+export function keepChanges(inForce: Readonly<Record<string, unknown>>): Readonly<Record<string, number>> {
+  return Object.fromEntries(
+    Object.entries(KEEP_HISTORY).flatMap(([name, limit]) => {
+      const now = inForce[name];
+      return typeof now === 'number' ? [[name, Math.max(now, limit)]] : [];
+    }),
+  );
+}

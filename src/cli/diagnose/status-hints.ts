@@ -1,0 +1,147 @@
+/* Hints about the next step of a change in progress: a new secret, a setting that needs a restart, an upgrade. */
+
+import { parseAddress } from '../../config/address.ts';
+import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
+import { DO_NOT_RESTART } from '../../node/settings/start-check.ts';
+import { joinWithAnd } from '../../base/in-words.ts';
+import type { KeysStatus, NodeStatus, WaitingSetting } from '../../status/node-status.ts';
+import { membersOf, type NodeAnswer } from '../api/query-node.ts';
+import { commandToRestart } from '../output.ts';
+
+/** The result of comparing the nodes' secret files. A rotation that can be finished is a hint, and differing files are a warning. */
+interface KeysVerdict {
+  readonly hints: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+const NOTHING: KeysVerdict = { hints: [], warnings: [] };
+const NO_SECRET =
+  'the cluster has no secret, so traffic between nodes is not encrypted. To create one: npx --no conclave secret new';
+
+/**
+ * Whether a node has remote peers and no secret, but reports no warning about that. Version 0.3.0 behaves this way. Earlier versions do not support
+ * secrets, and warn once they are upgraded.
+ */
+const lacksSecretWarning = ({ keys, members, alarms }: NodeStatus): boolean =>
+  keys === null &&
+  !alarms.some((alarm) => alarm.includes('conclave secret new')) &&
+  members.some(({ peer }) => {
+    const { host = '' } = parseAddress(peer) ?? {};
+    return host !== '' && host !== 'localhost' && !isLoopback(host);
+  });
+
+/** Compares the secret files of the running nodes. */
+export function compareSecrets(up: readonly NodeStatus[]): KeysVerdict {
+  const files = new Map<string, string[]>();
+  for (const { node, keys } of up) {
+    const file = keys?.file ?? '';
+    files.set(file, [...(files.get(file) ?? []), node]);
+  }
+  if (files.size > 1) return { hints: [], warnings: [secretMismatchText(files)] };
+  const [keys] = up.map((status) => status.keys ?? null);
+  if (keys === null || keys === undefined)
+    return up.some(lacksSecretWarning) ? { hints: [NO_SECRET], warnings: [] } : NOTHING;
+  if (!isChanging(keys)) return NOTHING;
+  return {
+    hints: [
+      'all running nodes have the new secret. To complete the change, run npx --no conclave secret finish',
+    ],
+    warnings: [],
+  };
+}
+
+/** Whether the cluster is introducing or rotating its secret. */
+const isChanging = ({ secrets, plainPeers }: KeysStatus): boolean => secrets > 1 || plainPeers === 'taken';
+
+function secretMismatchText(files: ReadonlyMap<string, readonly string[]>): string {
+  const without = files.get('') ?? [];
+  const others = [...files].filter(([file]) => file !== '').map(([, nodes]) => joinWithAnd(nodes));
+  if (without.length > 0 && others.length === 1)
+    return `${joinWithAnd(without)} ${without.length === 1 ? 'has' : 'have'} no secret yet, but ${others.join()} ${others[0]?.includes(' and ') === true ? 'have' : 'has'} one. Copy cluster.config.json and cluster.secret.json there, and restart the node`;
+  return `cluster.secret.json differs between machines (${[...files.values()].map((nodes) => joinWithAnd(nodes)).join('; ')}). Copy the newest to the others; running nodes reload it`;
+}
+
+/** Suggests which way to copy the secret if nodes reject this command's key: from the majority to the others. Pure. */
+export function secretHints(answers: readonly NodeAnswer[]): readonly string[] {
+  const rejecting = answers
+    .filter((it) => it.kind === 'down' && it.isUnproved === true)
+    .map(({ node }) => node);
+  if (rejecting.length === 0) return [];
+  const accepting = answers.filter(({ kind }) => kind === 'up').map(({ node }) => node);
+  return rejecting.length > accepting.length
+    ? [
+        `this command's key is probably the wrong one. On a machine of the cluster, copy cluster.secret.json here from the machine of ${rejecting[0]}. Elsewhere, ask for a new operator key`,
+      ]
+    : [`copy cluster.secret.json from the machine of ${accepting[0]} to that of ${joinWithAnd(rejecting)}`];
+}
+
+/** How many settings are listed by name. The rest are only counted. */
+const MAX_NAMED = 6;
+
+/** Lists the nodes that need a restart to apply changed settings, with the reason and the command. Pure. */
+export function restartHints(up: readonly NodeStatus[]): readonly string[] {
+  const nodesBy = new Map<string, string[]>();
+  for (const { node, waitingSettings = [], alarms } of up) {
+    if (waitingSettings.length === 0 || alarms.some((alarm) => alarm.startsWith(DO_NOT_RESTART))) continue;
+    const why = restartReason(waitingSettings, node);
+    nodesBy.set(why, [...(nodesBy.get(why) ?? []), node]);
+  }
+  return [...nodesBy].map(([why, nodes]) => {
+    const [first = ''] = nodes;
+    const which = nodes.length === 1 ? first : `${joinWithAnd(nodes)}, one at a time`;
+    return `restart ${which}: ${why}. On the machine of ${first}: ${commandToRestart(first, up)}`;
+  });
+}
+
+function restartReason(waiting: readonly WaitingSetting[], node: string): string {
+  const named = waiting.slice(0, MAX_NAMED);
+  const others = waiting.length - named.length;
+  const nameOf = ({ key }: WaitingSetting): string =>
+    key.startsWith(`${node}.`) ? key.slice(node.length + 1) : key;
+  const fresh = named.filter(({ inForce }) => inForce === null).map(nameOf);
+  return [
+    ...(fresh.length === 0
+      ? []
+      : [`${fresh.join(', ')} ${fresh.length === 1 ? 'is' : 'are'} new in the file`]),
+    ...named.flatMap((setting) => {
+      const { inForce, inFile } = setting;
+      if (inForce === null) return [];
+      return inFile === null
+        ? `${nameOf(setting)} was removed from the file`
+        : `${nameOf(setting)} changed from ${inForce} to ${inFile}`;
+    }),
+    ...(others === 0 ? [] : [`and ${others} more`]),
+  ].join('; ');
+}
+
+/** Reports an upgrade's progress and its next step; empty if no node supports a newer format than the one in use. Pure. */
+export function upgradeHints(answers: readonly NodeAnswer[]): readonly string[] {
+  const members = membersOf(answers);
+  const up = answers.flatMap((answer) => (answer.kind === 'up' ? [answer.status] : []));
+  // Skip nodes that have just started, because they have not yet read the cluster's data format from their log.
+  const current = up.filter(({ incarnation }) => incarnation !== null);
+  if (current.length === 0) return [];
+  const formatInUse = Math.max(...current.map(({ versions }) => versions.writes));
+  const newestFormat = Math.max(...up.map(({ versions }) => versions.highestReadable));
+  if (members.length === 0 || newestFormat <= formatInUse) return [];
+  const supportsNewest = (status: NodeStatus): boolean => status.versions.highestReadable === newestFormat;
+  const done = namesOf(up.filter(supportsNewest));
+  const behind = namesOf(up.filter((status) => !supportsNewest(status)));
+  const silent = members.map(({ id }) => id).filter((id) => !up.some(({ node }) => node === id));
+  if (behind.length + silent.length === 0)
+    return [
+      `all nodes support data format ${newestFormat}, but still use format ${formatInUse}. To switch, run npx --no conclave upgrade`,
+    ];
+  const progress = [
+    `${joinWithAnd(done)} ${done.length === 1 ? 'supports' : 'support'} data format ${newestFormat}`,
+    ...(behind.length === 0 ? [] : [`${joinWithAnd(behind)} ${behind.length === 1 ? 'does' : 'do'} not`]),
+    ...(silent.length === 0 ? [] : [`${joinWithAnd(silent)} ${silent.length === 1 ? 'is' : 'are'} down`]),
+  ];
+  return [
+    `an upgrade is in progress: ${progress.join(', ')}. Once all nodes support it, run npx --no conclave upgrade`,
+  ];
+}
+
+function namesOf(statuses: readonly NodeStatus[]): readonly string[] {
+  return statuses.map(({ node }) => node);
+}

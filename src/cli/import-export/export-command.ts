@@ -1,0 +1,52 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { writeMattermost } from '../../import-export/mattermost-writer.ts';
+import { counted, truncatedList } from '../../import-export/report.ts';
+import { readBackup } from '../../node/backups.ts';
+import { THIS_RELEASE } from '../../node/release.ts';
+import { backupFilesFolder } from '../admin/backup.ts';
+import { CliError, EXIT, printError, printLines, shellPath } from '../output.ts';
+
+/**
+ * `conclave export BACKUP FILE`: converts a backup to Mattermost's bulk import format. It contacts no node.
+ * @throws {CliError} or {BackupError} if nothing was written.
+ */
+export async function exportCommand(backup: string, file: string): Promise<number> {
+  const path = resolve(file);
+  if (!existsSync(dirname(path)))
+    throw new CliError(`the folder ${dirname(path)} does not exist. Create it first.`);
+  if (existsSync(path)) throw new CliError(`${file} already exists. Choose another file name.`);
+  const { machine } = await readBackup(backup);
+  const chat = machine.whole();
+  const folder = backupFilesFolder(resolve(backup));
+  const exported = await writeMattermost(
+    {
+      chat,
+      identity: createHash('sha256').update(`export ${chat.secret}`).digest('hex'),
+      version: THIS_RELEASE.version,
+      files: folder,
+      existingFileIds: new Set(await readdir(folder).catch(() => [])),
+    },
+    path,
+  );
+  const { people, rooms, messages, files, missing } = exported;
+  const shown = shellPath(path, process.cwd());
+  printLines(
+    `${shown}: ${counted(people, 'person', 'people')}, ${counted(rooms, 'room')}, ${counted(messages, 'message')}, ${counted(files, 'file')}, in Mattermost's bulk import format.`,
+    'The file includes private messages. Protect it like a backup.',
+  );
+  if (missing > 0)
+    printError(
+      `warning: ${counted(missing, 'file is', 'files are')} missing from ${shellPath(folder, process.cwd())}. Their messages were exported without them.`,
+    );
+  const rights = [
+    [exported.closed, 'exported as private channels, because the format has no bans or removals'],
+    [exported.withHiddenHistory, 'after an import, members can read messages from before they joined'],
+    [exported.moderated, 'in Mattermost, every member can post until you moderate the channel'],
+  ] as const;
+  for (const [names, effect] of rights)
+    if (names.length > 0) printError(`warning: ${truncatedList(names)}: ${effect}.`);
+  return EXIT.ok;
+}

@@ -1,0 +1,348 @@
+import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { request } from 'node:http';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Archive, ArchiveFile, ArchivePerson } from '../../import-export/archive.ts';
+import type { Batch, BatchResult, ImportTarget, UploadedFile } from '../../import-export/import-run.ts';
+import type { Revocation, RightsTarget } from '../../import-export/lost-rights.ts';
+import { originOf, type PlannedPerson } from '../../import-export/plan.ts';
+import { profileFault, safeLine, visibleText } from '../../chat/text/visible-text.ts';
+import type { ImportFacts, ImportedLines } from '../../chat/views/export-views.ts';
+import type { Credentials } from '../../secrets/cluster-keys.ts';
+import type { ImportAnswer } from '../../transport/http/admin/import-routes.ts';
+import { oneTimeSecret } from '../../transport/http/admin/people-routes.ts';
+import { hashed } from '../../transport/pipe/passwords/password-hasher.ts';
+import type { ClusterOptions } from '../api/query-cluster.ts';
+import { operatorCredentials } from '../api/credentials.ts';
+import { sendAdminRequest } from '../api/admin-request.ts';
+import { ConnectionPool, RequestError, requestHttp, type HttpReply } from '../api/query-node.ts';
+import { CliError } from '../output.ts';
+import { reachableNodes } from '../admin/people.ts';
+import { LinkedFiles } from './linked-files.ts';
+import { readFile, writeFile } from 'node:fs/promises';
+import { publishFile } from '../../disk/durable-files.ts';
+
+/** How long a one-time password is valid. */
+export const WELCOME_DAYS = 30;
+const DAY_MS = 86_400_000;
+
+const TIMEOUT_MS = 15_000;
+/** How long requests are retried while the cluster has no leader. */
+const RETRY_FOR_MS = 120_000;
+const RESUME =
+  'Nothing imported so far is lost. Once "npx --no conclave status" shows a leader, run the same command to resume.';
+const RETRY_DELAY_MS = 250;
+const MAX_MAIL = 254;
+/** How often reading a file may fail before it is skipped. */
+const MAX_READ_FAILURES = 3;
+/** The number of accounts imported per request. */
+const BATCH_SIZE = 100;
+
+/** The client through which an import writes to the running cluster. Any node will do, and a failed request is retried on the next one. */
+export class ImportCluster implements ImportTarget, RightsTarget {
+  readonly #from: string;
+  readonly #archive: Archive | null;
+  readonly #links: LinkedFiles | null;
+  readonly #nodes: readonly string[];
+  readonly #credentials: readonly Credentials[];
+  readonly #connections = new ConnectionPool();
+  #next = 0;
+  #page: string | null = null;
+  #maxFileBytes = Infinity;
+  /** The number of accounts created. */
+  accountsCreated = 0;
+  /** The name of the file with their one-time passwords. */
+  welcomeFile = '';
+
+  private constructor(
+    from: Archive | string,
+    nodes: readonly string[],
+    credentials: readonly Credentials[],
+    files: boolean,
+  ) {
+    this.#from = typeof from === 'string' ? from : from.origin;
+    this.#archive = typeof from === 'string' ? null : from;
+    this.#links = files ? new LinkedFiles() : null;
+    this.#nodes = nodes;
+    this.#credentials = credentials;
+  }
+
+  /** Finds the cluster's nodes and creates the client. @param from the export, or only its origin, which identifies the source chat. */
+  static async of(
+    from: Archive | string,
+    options: ClusterOptions & { readonly files?: boolean },
+  ): Promise<ImportCluster> {
+    const credentials = operatorCredentials(options);
+    return new ImportCluster(
+      from,
+      await reachableNodes(options, credentials),
+      credentials,
+      options.files !== false,
+    );
+  }
+
+  close(): void {
+    this.#connections.close();
+  }
+
+  /** Fetches the cluster's limits, accounts and rooms. Caches the page's URL and the size limit for files. */
+  async facts(): Promise<ImportFacts> {
+    const facts = (await this.#request('/import')) as ImportFacts;
+    this.#page = facts.page ?? null;
+    this.#maxFileBytes = facts.limits.file;
+    return facts;
+  }
+
+  /** Imports the accounts. Their passwords are written to the file before the accounts are created, so none is lost. */
+  async createAccounts(
+    people: readonly PlannedPerson[],
+    from: string,
+    onProgress: (people: number) => void,
+  ): Promise<void> {
+    const facts = await this.facts();
+    const accounts = new Map(facts.people.map(({ name, account }) => [name, account]));
+    for (let at = 0; at < people.length; at += BATCH_SIZE) {
+      const batch: object[] = [];
+      const rows: string[] = [];
+      for (const { source, name, status, hasSharedMail } of people.slice(at, at + BATCH_SIZE)) {
+        const secret = oneTimeSecret();
+        batch.push({
+          origin: originOf(this.#archive ?? { origin: this.#from }, source),
+          account: status === 'same' ? (accounts.get(name) ?? 0) : 0,
+          name,
+          displayName: displayNameOf(source),
+          mail: hasSharedMail === true ? '' : source.mail.slice(0, MAX_MAIL),
+          // Hash one password at a time, because each takes 32 MB.
+          passwordHash: status === 'same' ? '' : await hashed(secret),
+          forMs: WELCOME_DAYS * DAY_MS,
+        });
+        if (status === 'same') continue;
+        rows.push([source.mail, source.displayName, name, secret, this.#page ?? ''].map(csvField).join(','));
+        this.accountsCreated += 1;
+        onProgress(this.accountsCreated);
+      }
+      if (rows.length > 0) this.welcomeFile = await writeWelcome(rows, '.');
+      await this.#request('/import/people', { from, people: batch });
+    }
+  }
+
+  /** Creates an account that can choose its password within an hour. It is not written to `welcome.csv`. */
+  async addTemporary(
+    name: string,
+    origin: string,
+  ): Promise<{ readonly account: number; readonly password: string }> {
+    const password = oneTimeSecret();
+    const person = {
+      origin,
+      account: 0,
+      name,
+      displayName: '',
+      mail: '',
+      passwordHash: await hashed(password),
+    };
+    await this.#request('/import/people', { from: this.#from, people: [{ ...person, forMs: DAY_MS / 24 }] });
+    const { account } = (await this.facts()).people.find((it) => it.origin === origin) ?? {};
+    if (account === undefined)
+      throw new CliError(
+        'the cluster has no space for a temporary account. Raise the limit "accounts" with npx --no conclave limits.',
+      );
+    return { account, password };
+  }
+
+  async deleteAccount(name: string): Promise<void> {
+    const { code, message } = await sendAdminRequest(
+      this.#node,
+      { method: 'DELETE', path: `/people/${name}` },
+      this.#credentials,
+    );
+    if (code !== 'done') throw new CliError(`the temporary account ${name} was not deleted: ${message}`);
+  }
+
+  /** Fetches all pages of `GET /import/lines`. */
+  async linesOf(origin: string): Promise<Omit<ImportedLines, 'next'>> {
+    const pages: ImportedLines[] = [];
+    for (let after: number | null = 0; after !== null; after = pages.at(-1)?.next ?? null) {
+      const query = new URLSearchParams({ origin, after: `${after}` });
+      pages.push((await this.#request(`/import/lines?${query.toString()}`)) as ImportedLines);
+    }
+    return {
+      times: pages.flatMap(({ times }) => times),
+      joined: pages.flatMap(({ joined }) => joined),
+      events: pages.flatMap(({ events = [] }) => events),
+    };
+  }
+
+  async importBatch(batch: Batch): Promise<BatchResult> {
+    const answer = (await this.#request('/import', { ...batch })) as ImportAnswer;
+    if (answer.code === 'done') return { kind: 'done', lastMs: answer.lastMs };
+    if (answer.why === 'taken' || answer.why === 'full') return { kind: answer.why };
+    throw new CliError(`the cluster rejected a part of the import: ${answer.message}`);
+  }
+
+  async revoke(revocation: Revocation): Promise<void> {
+    await this.#request('/import/revoke', { ...revocation });
+  }
+
+  async ban(name: string, reason: string): Promise<void> {
+    await this.#request(`/people/${encodeURIComponent(name)}/ban`, { reason });
+  }
+
+  /** Removes these imported conversations, unless they have been posted to since. Returns how many were removed. */
+  async undo(from: string, origins: readonly string[]): Promise<number> {
+    const { count } = (await this.#request('/import/undo', { from, origins })) as { readonly count: number };
+    return count;
+  }
+
+  /** Uploads a file; null if it is skipped. Its ID is derived from the export, so a retried upload is the same file. */
+  async upload(file: ArchiveFile, account: number): Promise<UploadedFile | null> {
+    if (file.bytes > this.#maxFileBytes || (this.#links === null && file.from === 'web')) return null;
+    const id = createHash('sha256').update(`${this.#from} ${file.id}`).digest('hex').slice(0, 32);
+    const untilMs = performance.now() + RETRY_FOR_MS;
+    for (let readFailures = 0; readFailures < MAX_READ_FAILURES;) {
+      const { ticket } = (await this.#request('/import/ticket', { id, account })) as {
+        readonly ticket: string;
+      };
+      const body = await this.#open(file);
+      if (body === null) return null;
+      const path = `/files?ticket=${ticket}&name=${encodeURIComponent(file.name)}`;
+      const result = await postFile(this.#node, path, body).catch(() => null);
+      if (result !== null && result.status !== UNAVAILABLE) return result.file;
+      // Either reading the file failed, or the node did.
+      if (body.errored !== null) readFailures += 1;
+      else if (performance.now() > untilMs)
+        throw new CliError(`the cluster has accepted no file for two minutes. ${RESUME}`);
+      this.#next += 1;
+      await sleep(RETRY_DELAY_MS);
+    }
+    return null;
+  }
+
+  async #open(file: ArchiveFile): Promise<Readable | null> {
+    if (file.from === 'web') return (await this.#links?.open(file.at, this.#maxFileBytes)) ?? null;
+    return (await this.#archive?.openFile(file)) as Readable;
+  }
+
+  get #node(): string {
+    return this.#nodes[this.#next % this.#nodes.length] ?? '';
+  }
+
+  /** Sends a request, and retries on other nodes until one serves it. Requests are idempotent, so retries are safe. */
+  async #request(path: string, body?: Readonly<Record<string, unknown>>): Promise<unknown> {
+    const untilMs = performance.now() + RETRY_FOR_MS;
+    for (;;) {
+      const outcome = await this.#requestOnce(path, body);
+      // A string is a network error. Return a success or a refusal that has a reason code, retry 403 and 5xx, and throw for the rest.
+      if (typeof outcome !== 'string') {
+        if (outcome.status === 200 || (outcome.exactJson() as { why?: unknown }).why !== undefined)
+          return outcome.exactJson();
+        if (outcome.status < 500 && outcome.status !== 403)
+          throw new CliError(String((outcome.json() as { message?: unknown }).message));
+      }
+      if (performance.now() > untilMs)
+        throw new CliError(
+          `the cluster has accepted nothing for two minutes${typeof outcome === 'string' ? ` (${outcome})` : ''}. ${RESUME}`,
+        );
+      this.#next += 1;
+      await sleep(RETRY_DELAY_MS);
+    }
+  }
+
+  async #requestOnce(path: string, body?: Readonly<Record<string, unknown>>): Promise<HttpReply | string> {
+    const method = body === undefined ? 'GET' : 'POST';
+    const credentials = this.#credentials;
+    try {
+      return await requestHttp(this.#node, path, {
+        method,
+        timeoutMs: TIMEOUT_MS,
+        credentials,
+        pool: this.#connections,
+        ...(body !== undefined && { body }),
+      });
+    } catch (error) {
+      if (error instanceof RequestError) return `${error.at} ${error.message}`;
+      throw error;
+    }
+  }
+}
+
+/** Returns a cleaned display name, or an empty one if it would be invalid. */
+function displayNameOf({ displayName }: ArchivePerson): string {
+  const name = safeLine(displayName.replaceAll('|', ' ').replaceAll(/\s+/g, ' ').trim()).slice(0, 64);
+  return profileFault('name', name) === null ? name : '';
+}
+
+/** The status of a node that cannot accept files at the moment. */
+const UNAVAILABLE = 503;
+
+interface UploadResult {
+  readonly status: number;
+  /** Null if the node rejected the file. */
+  readonly file: UploadedFile | null;
+}
+
+/** Uploads a file. */
+function postFile(at: string, path: string, body: Readable): Promise<UploadResult> {
+  return new Promise((resolve, reject) => {
+    const outgoing = request(
+      `http://${at}${path}`,
+      { method: 'POST', agent: false, timeout: 120_000 },
+      (reply) => {
+        const { statusCode: status = 0 } = reply;
+        text(reply)
+          .then((answer) => ({ status, file: status === 200 ? (JSON.parse(answer) as UploadedFile) : null }))
+          .then(resolve, reject);
+      },
+    );
+    outgoing.on('timeout', () => outgoing.destroy(new Error('timed out'))).on('error', reject);
+    pipeline(body, outgoing).catch(reject);
+  });
+}
+
+/** Without it, Excel does not read the file as UTF-8. */
+const BYTE_ORDER_MARK = '\ufeff';
+const HEADINGS = 'mail,name,account,one-time password,page';
+
+/**
+ * Adds rows to `welcome.csv`, which lists account names and one-time passwords. They are on disk when it
+ * resolves. A file that a spreadsheet saved in another form is kept, and `welcome-2.csv` is used.
+ * @returns the name of the file.
+ */
+export async function writeWelcome(rows: readonly string[], folder: string): Promise<string> {
+  for (let number = 1; ; number += 1) {
+    const name = number === 1 ? 'welcome.csv' : `welcome-${number}.csv`;
+    const path = join(folder, name);
+    const bytes = await readFile(path).catch(() => Buffer.alloc(0));
+    const before = bytes.toString().replace(BYTE_ORDER_MARK, '');
+    if (existsSync(path) && !(isUtf8(bytes) && before.split(/\r?\n/, 1)[0] === HEADINGS)) continue;
+    await writeFile(`${path}.part`, BYTE_ORDER_MARK + welcomeText(before, rows), {
+      mode: 0o600,
+      flush: true,
+    });
+    publishFile(`${path}.part`, path);
+    return name;
+  }
+}
+
+/** Captures the account name in a row of `welcome.csv`. */
+const ACCOUNT = /,([\w.-]+),[a-z0-9]{4}-[a-z0-9]{4}-[a-z0-9]{4},[^,]*$/;
+
+/** Returns the file's text with these rows added. They replace rows that an interrupted import left for the same accounts. */
+export function welcomeText(before: string, rows: readonly string[]): string {
+  const accountIn = (row: string): string | undefined => ACCOUNT.exec(row)?.[1];
+  const accounts = new Set(rows.map(accountIn));
+  const kept = before
+    .split(/\r?\n/)
+    .filter((row) => row !== '' && row !== HEADINGS && !accounts.has(accountIn(row)));
+  return `${[HEADINGS, ...kept, ...rows].join('\n')}\n`;
+}
+
+/** Formats a CSV field without control characters. Formulas are escaped, whether the spreadsheet splits at commas or at semicolons. */
+export function csvField(text: string): string {
+  const plain = visibleText(text).replaceAll(/(^|;)(?=[ "]*[=+@-])/g, "$1'");
+  return /[",;]/.test(plain) ? `"${plain.replaceAll('"', '""')}"` : plain;
+}

@@ -1,0 +1,358 @@
+import { accessReport, type Differences } from '../../import-export/access-report.ts';
+import { reviewAccess, type AccessReview } from '../../import-export/access.ts';
+import type { Archive } from '../../import-export/archive.ts';
+import {
+  findGaps,
+  withEarlierOrigin,
+  withReusedNames,
+  type Gap,
+} from '../../import-export/earlier-import.ts';
+import { FullError, ImportRun, type ImportResult } from '../../import-export/import-run.ts';
+import {
+  NOTHING_LOST,
+  afterRevoking,
+  findLostRights,
+  revokeLostRights,
+} from '../../import-export/lost-rights.ts';
+import { findNewMembers } from '../../import-export/new-members.ts';
+import { planFor, type Choices, type Plan } from '../../import-export/plan.ts';
+import {
+  counted,
+  lossSections,
+  reportOn,
+  sameNameQuestion,
+  type Commands,
+} from '../../import-export/report.ts';
+import { openArchive, survey, type Survey } from '../../import-export/survey.ts';
+import type { ImportFacts } from '../../chat/views/export-views.ts';
+import { ConfigError } from '../../config/config-error.ts';
+import type { ClusterOptions } from '../api/query-cluster.ts';
+import { RequestError } from '../api/query-node.ts';
+import { CliError, EXIT, printError, printLines, shellQuote } from '../output.ts';
+import { readAsOperator } from '../admin/people.ts';
+import { ImportCluster, WELCOME_DAYS } from './import-cluster.ts';
+import { deleteTemporaryAccounts, restrictRooms } from './restrict-rooms.ts';
+import { undoImport } from './undo-import.ts';
+
+/** `same`, `guests` and `restrict` are comma-separated names. */
+export interface ImportOptions extends ClusterOptions {
+  readonly yes?: boolean;
+  readonly same?: string;
+  readonly guests?: string;
+  readonly restrict?: string;
+  readonly takeNames?: boolean;
+  /** Do not revoke rights that users have lost since an earlier import. */
+  readonly keepAccess?: boolean;
+  /** If false, files that the export only links to are not downloaded. */
+  readonly files?: boolean;
+  readonly undo?: boolean;
+  /** The size limit for one JSON file or line of the export, in megabytes. */
+  readonly readMb: number;
+}
+
+const MEGABYTE = 2 ** 20;
+const DEFAULT_READ_MB = 100;
+const NO_FACTS = { people: [], rooms: [] };
+const IMPORTS_UNSUPPORTED =
+  'this cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.';
+
+/**
+ * `conclave import FILE`: a dry run, or with `--yes` an import.
+ * @throws {CliError} or {ArchiveError} if the export cannot be read, or the operator has to decide something first.
+ */
+export async function importCommand(file: string, options: ImportOptions): Promise<number> {
+  if (options.undo === true && options.restrict !== undefined)
+    throw new CliError('--undo and --restrict cannot be combined. Pass one of them.');
+  if (options.undo === true)
+    return undoImport(file, options, options.readMb * MEGABYTE, commandsFor(file, options));
+  // A string is the reason why no cluster responded. `facts.takes` is whether the cluster supports imports.
+  const answer = await fetchImportFacts(options);
+  const facts = typeof answer === 'string' ? null : answer;
+  const reason = typeof answer === 'string' ? answer.replace(/^nothing was done: /, '') : IMPORTS_UNSUPPORTED;
+  if ((options.yes === true || options.restrict !== undefined) && facts?.takes !== true)
+    throw new CliError(`nothing was imported: ${reason}`);
+  const opened = withEarlierOrigin(await openArchive(file, options.readMb * MEGABYTE), facts ?? NO_FACTS);
+  const archive = withReusedNames(opened, facts ?? NO_FACTS, namesIn(options.same ?? ''));
+  let cluster: ImportCluster | null = null;
+  try {
+    const plan = planFor(archive, facts ?? NO_FACTS, choicesOf(archive, options));
+    const job = { archive, plan, options, commands: commandsFor(file, options) };
+    if (facts === null) {
+      await withSurvey(job, async (surveyed) =>
+        printLines(...dryRun(job, surveyed, null, null), '', 'This was a dry run.'),
+      );
+      printError(`warning: names, limits and access were not compared with a cluster: ${reason}`);
+      return EXIT.ok;
+    }
+    cluster = await ImportCluster.of(archive, options);
+    if (options.restrict !== undefined) return await restrict(job, cluster);
+    await importOrDryRun(job, cluster, facts);
+    return EXIT.ok;
+  } finally {
+    cluster?.close();
+    await archive.close();
+  }
+}
+
+/** One run of the command. */
+interface Job {
+  readonly archive: Archive;
+  readonly plan: Plan;
+  readonly options: ImportOptions;
+  readonly commands: Commands;
+}
+
+const namesIn = (list: string): readonly string[] =>
+  list
+    .split(',')
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+
+function choicesOf({ people }: Archive, { same, guests = '', takeNames }: ImportOptions): Choices {
+  const known = new Set(['all', ...people.map(({ name }) => name.toLowerCase())]);
+  const unknown = namesIn(guests).filter((name) => !known.has(name.toLowerCase()));
+  if (unknown.length > 0) throw new CliError(`--guests: the export has nobody called ${unknown.join(', ')}.`);
+  return {
+    same: same === undefined ? null : namesIn(same),
+    guests: namesIn(guests),
+    takeNames: takeNames === true,
+  };
+}
+
+/** Builds the follow-up commands that reports suggest, with this run's options. */
+function commandsFor(file: string, options: ImportOptions): Commands {
+  const passed = (...names: readonly ('config' | 'data' | 'ask' | 'same' | 'guests')[]): string =>
+    names
+      .map((name) => (options[name] === undefined ? '' : ` --${name} ${shellQuote(options[name])}`))
+      .join('');
+  const target = passed('config', 'data', 'ask');
+  const choices = [
+    passed('same', 'guests'),
+    options.takeNames === true ? ' --take-names' : '',
+    options.keepAccess === true ? ' --keep-access' : '',
+    options.files === false ? ' --no-files' : '',
+    options.readMb === DEFAULT_READ_MB ? '' : ` --read-mb ${options.readMb}`,
+  ].join('');
+  const path = shellQuote(file.startsWith('-') ? `./${file}` : file);
+  return {
+    cluster: (words, argument) =>
+      argument?.startsWith('-') === true
+        ? `npx --no conclave ${words}${target} -- ${argument}`
+        : `npx --no conclave ${words}${argument === undefined ? '' : ` ${argument}`}${target}`,
+    again: (more) => `npx --no conclave import ${path}${target}${choices} ${more}`,
+  };
+}
+
+/** Reads all messages of the export, passes the resulting survey to `use`, and releases it afterwards. */
+async function withSurvey({ archive, plan }: Job, use: (surveyed: Survey) => Promise<void>): Promise<void> {
+  const progress = new Progress();
+  const surveyed = await survey(archive, plan, (lines) =>
+    progress.show(`${counted(lines, 'message')} read`),
+  ).finally(() => progress.end());
+  try {
+    await use(surveyed);
+  } finally {
+    surveyed.lines.close();
+  }
+}
+
+const dryRun = (
+  { archive, plan, commands }: Job,
+  surveyed: Survey,
+  facts: ImportFacts | null,
+  differences: Differences | null,
+): readonly string[] => [
+  ...reportOn(archive, surveyed, plan, facts, Date.now(), commands),
+  ...accessReport(archive, plan, differences, commands),
+];
+
+async function importOrDryRun(job: Job, cluster: ImportCluster, facts: ImportFacts): Promise<void> {
+  const { archive, plan, options, commands } = job;
+  const isUndecided = plan.ambiguousNames.length > 0 && options.same === undefined;
+  if (options.yes === true && isUndecided)
+    throw new CliError(`nothing was imported. ${sameNameQuestion(plan)}`);
+  await withSurvey(job, async (surveyed) => {
+    const lost =
+      options.keepAccess === true
+        ? NOTHING_LOST
+        : await findLostRights(archive, surveyed, plan, facts, (origin) => cluster.linesOf(origin));
+    // Revoke first, so that users who lose access cannot read the new messages.
+    const revokes = options.yes === true && lost.rooms.length + lost.banned.length > 0;
+    if (revokes) await revokeLostRights(lost, archive.format, cluster);
+    const after = revokes ? await cluster.facts() : afterRevoking(facts, lost);
+    const review = reviewAccess(archive, plan, after);
+    const gaps = await findGaps(archive, surveyed, after, review, async (origin) =>
+      review.isIncomplete ? null : cluster.linesOf(origin),
+    );
+    const newMembers = findNewMembers(archive, surveyed, plan, after, review);
+    const differences = { review, gaps, lost, newMembers, joined: await whoJoined(cluster, review) };
+    if (options.yes !== true) {
+      const next = facts.takes
+        ? `To import${isUndecided ? ' them as different people' : ''}: ${commands.again(`${isUndecided ? '--same nobody ' : ''}--yes`)}`
+        : `Note that ${IMPORTS_UNSUPPORTED}`;
+      printLines(...dryRun(job, surveyed, facts, differences), '', `Nothing was changed. ${next}`);
+      return;
+    }
+    printLines(...summaryOf(await runImport(job, surveyed, cluster), gaps, cluster));
+    const notes = [
+      ...lossSections(archive, surveyed, plan),
+      ...accessReport(archive, plan, differences, commands),
+    ];
+    if (notes.length > 0) printLines('', ...notes, '');
+    printLines('The export may include private messages. Delete it when you no longer need it.');
+  });
+}
+
+/** Lists who has joined since the import, for each room that allows more access than the export does. */
+async function whoJoined(
+  cluster: ImportCluster,
+  { exposures }: AccessReview,
+): Promise<Differences['joined']> {
+  const joined = new Map<string, readonly string[]>();
+  for (const { room } of exposures)
+    joined.set(room.origin, [...new Set((await cluster.linesOf(room.origin)).joined)]);
+  return joined;
+}
+
+async function runImport(
+  { archive, plan, commands }: Job,
+  surveyed: Survey,
+  cluster: ImportCluster,
+): Promise<ImportResult> {
+  const progress = new Progress();
+  const run = new ImportRun(archive, surveyed, plan, cluster, (step) =>
+    progress.show(
+      'people' in step
+        ? counted(step.people, 'account')
+        : `${step.lines.toLocaleString('en')} of ${counted(surveyed.lines.size, 'message')}`,
+    ),
+  );
+  try {
+    return await run.run();
+  } catch (error) {
+    if (!(error instanceof FullError)) throw error;
+    throw new CliError(
+      `the cluster has no space for more history. Nothing imported so far is lost. Raise the limits that "${commands.cluster('limits')}" shows, then run the same command to resume.`,
+      { cause: error },
+    );
+  } finally {
+    progress.end();
+  }
+}
+
+function summaryOf(
+  result: ImportResult,
+  all: readonly Gap[],
+  { accountsCreated: accounts, welcomeFile }: ImportCluster,
+): readonly string[] {
+  const gaps = all.filter(({ reason }) => reason !== 'late');
+  const sum = (some: readonly Gap[]): number => some.reduce((total, { count }) => total + count, 0);
+  const present = result.alreadyImported - sum(gaps.filter(({ reason }) => reason === 'older'));
+  const reported = new Set(gaps.map(({ room }) => (/^#[^~]+$/.test(room) ? room : 'a private conversation')));
+  const lines: readonly (readonly [count: number, text: string])[] = [
+    [1, `Imported ${counted(result.lines, 'message')}.`],
+    [present, `${counted(present, 'message was', 'messages were')} already here.`],
+    [sum(gaps), `${counted(sum(gaps), 'message')} could not be added.`],
+    [
+      result.skippedForSpace,
+      `Skipped the oldest ${counted(result.skippedForSpace, 'message')}, because of the cluster's limits.`,
+    ],
+    [
+      result.missingFiles,
+      `${counted(result.missingFiles, 'file was', 'files were')} not imported. Messages show their names instead.`,
+    ],
+    [
+      result.desertedRooms,
+      `Skipped ${counted(result.desertedRooms, 'private conversation')} in which nobody has an account.`,
+    ],
+    [
+      accounts,
+      `Created ${counted(accounts, 'account')}. ${welcomeFile} has their one-time passwords, valid for ${WELCOME_DAYS} days. Send them out, then delete the file.`,
+    ],
+  ];
+  return [
+    ...lines.filter(([count]) => count > 0).map(([, text]) => text),
+    ...result.changedRooms
+      .filter((room) => !reported.has(room))
+      .map(
+        (room) =>
+          `Some messages were not added to ${room}: somebody posted there during the import, or their times are in the future.`,
+      ),
+    ...result.unaddedMembers.map(
+      ({ room, names }) =>
+        `Could not add ${names.join(', ')} to ${room}. They were removed here, or the room is full (roomMembers) or was too busy. Its owner can invite them.`,
+    ),
+  ];
+}
+
+/** `conclave import FILE --restrict ROOMS`: takes away the access that the export does not grant. */
+async function restrict({ archive, plan, options, commands }: Job, cluster: ImportCluster): Promise<number> {
+  if (plan.mailChanges.length > 0 && options.same === undefined)
+    throw new CliError(`nothing was changed. ${sameNameQuestion(plan)}`);
+  // A killed run may have left its temporary account in a room.
+  await deleteTemporaryAccounts(cluster);
+  const facts = await cluster.facts();
+  const names = namesIn(options.restrict ?? '').map((name) => `#${name.replace(/^#/, '')}`.toLowerCase());
+  const imported = facts.rooms.filter(({ origin }) => origin.startsWith(`${archive.origin} `));
+  const unknown = names.filter((name) => !imported.some((room) => room.name.toLowerCase() === name));
+  if (names.length === 0 || unknown.length > 0)
+    throw new CliError(
+      `--restrict takes rooms that were imported from this export${unknown.length > 0 ? `, which ${unknown.join(', ')} was not` : ''}.`,
+    );
+  const exposedIn = (now: ImportFacts) => {
+    const { exposures, vanished, isIncomplete } = reviewAccess(archive, plan, now);
+    if (isIncomplete) throw new CliError('--restrict needs this version on all nodes. Upgrade them first.');
+    return [...exposures, ...vanished].filter(({ room }) => names.includes(room.name.toLowerCase()));
+  };
+  const before = exposedIn(facts);
+  if (before.length === 0) printLines('These rooms already allow no more than the export does.');
+  else await restrictRooms(cluster, before, options);
+  const after = new Map(exposedIn(await cluster.facts()).map((it) => [it.room.origin, it]));
+  for (const { room, isOpen, isWritable, outsiders } of before) {
+    const left = after.get(room.origin);
+    const removed = outsiders.filter(({ name }) => left?.outsiders.some((it) => it.name === name) !== true);
+    if (isOpen && left?.isOpen !== true) printLines(`${room.name} is by invitation now.`);
+    if (removed.length > 0)
+      printLines(`Removed ${removed.map(({ name }) => name).join(', ')} from ${room.name}.`);
+    if (isWritable && left?.isWritable !== true) printLines(`Archived ${room.name}.`);
+  }
+  for (const { room, access, isOpen, isWritable, outsiders } of after.values()) {
+    if (isOpen || isWritable)
+      printError(`warning: ${room.name} could not be changed. Its owner can change it in the room's menu.`);
+    for (const { name, account } of outsiders) {
+      const fix =
+        account === access.owner ? `${name} owns it and must leave it` : 'Its owner can remove them';
+      printError(
+        `warning: ${name} is still in ${room.name}. ${fix}. To lock the account instead: ${commands.cluster('people ban', name)}`,
+      );
+    }
+  }
+  return after.size === 0 ? EXIT.ok : EXIT.unusable;
+}
+
+/** Fetches the cluster's limits, accounts and rooms. On failure, returns the reason as the end of a sentence. */
+export async function fetchImportFacts(options: ClusterOptions): Promise<ImportFacts | string> {
+  try {
+    return await readAsOperator<ImportFacts>(options, '/import', 'exact');
+  } catch (error) {
+    if (error instanceof CliError || error instanceof ConfigError) return error.message;
+    if (error instanceof RequestError) return `${error.at} ${error.message}.`;
+    throw error;
+  }
+}
+
+/** A progress line that updates in place on a terminal. It prints nothing otherwise. */
+class Progress {
+  #shown = 0;
+
+  show(text: string): void {
+    if (!process.stderr.isTTY) return;
+    process.stderr.write(`\r${text.padEnd(this.#shown)}`);
+    this.#shown = text.length;
+  }
+
+  end(): void {
+    if (this.#shown > 0) process.stderr.write(`\r${' '.repeat(this.#shown)}\r`);
+    this.#shown = 0;
+  }
+}

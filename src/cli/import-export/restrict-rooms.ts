@@ -1,0 +1,70 @@
+import { randomBytes } from 'node:crypto';
+import type { Exposure } from '../../import-export/access.ts';
+import { addMembers } from '../../import-export/import-run.ts';
+import { createClient } from '../../client/create-client.ts';
+import { ClientError } from '../../client/requests.ts';
+import { queryCluster, type ClusterOptions } from '../api/query-cluster.ts';
+import { operatorCredentials } from '../api/credentials.ts';
+import { CliError, EXIT } from '../output.ts';
+import { onStopSignals } from '../process-end.ts';
+import type { ImportCluster } from './import-cluster.ts';
+
+/** The prefix of the `origin` field that marks temporary accounts. */
+const TEMPORARY = 'temporary restrict';
+const GIVE_UP_AFTER_MS = 30_000;
+
+/**
+ * Makes rooms invitation-only, archives them, and removes outsiders, as each `Exposure` requires. Only a room operator can do that, so a temporary
+ * account joins each room with that rank. Members see its actions. It cannot remove the owner or another room operator.
+ * @throws {CliError} if the cluster cannot be reached.
+ */
+export async function restrictRooms(
+  cluster: ImportCluster,
+  rooms: readonly Exposure[],
+  options: ClusterOptions,
+): Promise<void> {
+  const { members } = await queryCluster(options, operatorCredentials(options));
+  const nodes = members.map(({ client }) => client).filter((address) => address !== '');
+  const client = createClient({ nodes, giveUpAfterMs: GIVE_UP_AFTER_MS, onMessage: () => undefined });
+  const name = `import-${randomBytes(3).toString('hex')}`;
+  let isStopped = false;
+  const stopListening = onStopSignals({
+    stop() {
+      isStopped = true;
+      void client.close(0);
+    },
+    stopNow: () => process.exit(EXIT.unusable),
+  });
+  try {
+    const { account, password } = await cluster.addTemporary(name, `${TEMPORARY} ${name}`);
+    // Log in with the one-time password, and replace it with a random one.
+    await client.command(`0|${name}123|${password}|${randomBytes(18).toString('hex')}`);
+    for (const { room, access, isOpen, isWritable, outsiders } of rooms) {
+      await addMembers(cluster, room, [{ account, rank: 'operator' }]);
+      if (isOpen) await client.command(`room|${room.name}|entry|invited`);
+      for (const it of outsiders)
+        await client.command(
+          access.invited.includes(it.account)
+            ? `rank|${room.name}|${it.name}|none`
+            : `remove|${room.name}|${it.name}`,
+        );
+      if (isWritable) await client.command(`room|${room.name}|writes|nobody`);
+      await client.command(`leave|${room.name}`);
+    }
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    if (isStopped) throw new CliError('interrupted. Run the same command to finish.');
+    throw new CliError(
+      `cannot restrict the rooms through the client addresses ${nodes.join(', ')}: ${error.message} Run the command on a machine that reaches them.`,
+      { cause: error },
+    );
+  } finally {
+    await client.close(0);
+    await deleteTemporaryAccounts(cluster).finally(stopListening);
+  }
+}
+
+export async function deleteTemporaryAccounts(cluster: ImportCluster): Promise<void> {
+  for (const person of (await cluster.facts()).people)
+    if (person.origin.startsWith(`${TEMPORARY} `)) await cluster.deleteAccount(person.name);
+}

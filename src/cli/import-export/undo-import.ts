@@ -1,0 +1,110 @@
+import { existsSync } from 'node:fs';
+import { withEarlierOrigin, workspaceOf } from '../../import-export/earlier-import.ts';
+import { counted, section, truncatedList, type Commands } from '../../import-export/report.ts';
+import { openArchive } from '../../import-export/survey.ts';
+import type { ImportFacts, KnownRoom } from '../../chat/views/export-views.ts';
+import type { ClusterOptions } from '../api/query-cluster.ts';
+import { CliError, EXIT, printLines } from '../output.ts';
+import { ImportCluster } from './import-cluster.ts';
+
+/** The most conversations that one request removes. */
+const BATCH_SIZE = 100;
+
+/**
+ * `conclave import FILE --undo`: lists the rooms of an import, and with `--yes` removes them. Rooms in which somebody has posted since are kept.
+ * @param file the export, or its origin as the journal shows it.
+ * @throws {CliError} if nothing was imported from it.
+ */
+export async function undoImport(
+  file: string,
+  options: ClusterOptions & { readonly yes?: boolean },
+  readBytes: number,
+  commands: Commands,
+): Promise<number> {
+  const archive = existsSync(file) ? await openArchive(file, readBytes) : null;
+  await archive?.close();
+  const cluster = await ImportCluster.of(archive?.origin ?? file, options);
+  try {
+    const facts = await cluster.facts();
+    const from = archive === null ? file : withEarlierOrigin(archive, facts).origin;
+    const { toRemove, toKeep } = importedFrom(from, facts);
+    if (toRemove.length + toKeep.length === 0) throw nothingFrom(file, facts);
+    const lines = toRemove.reduce((sum, room) => sum + room.lines, 0);
+    const kept =
+      toKeep.length === 0
+        ? []
+        : [`${describeRooms(toKeep)}, because somebody has posted there since the import.`];
+    if (options.yes === true) {
+      const count = await removeAll(cluster, from, toRemove);
+      printLines(`Removed ${counted(count, 'imported conversation')}.`, ...kept.map((it) => `Kept ${it}`));
+      return EXIT.ok;
+    }
+    printLines(
+      `${from} was imported here.`,
+      '',
+      ...section('removes', [
+        toRemove.length === 0 ? 'nothing' : `${describeRooms(toRemove)}, with ${counted(lines, 'message')}`,
+      ]),
+      ...section('keeps', [
+        ...kept,
+        `All accounts. To delete one: ${commands.cluster('people delete NAME')}`,
+      ]),
+      '',
+      `Nothing was changed.${toRemove.length === 0 ? '' : ` To remove them: ${commands.again('--undo --yes')}`}`,
+    );
+    return EXIT.ok;
+  } finally {
+    cluster.close();
+  }
+}
+
+/** Removes the conversations, repeating because long ones are removed in parts. One that gets a new message meanwhile is kept. */
+async function removeAll(
+  cluster: ImportCluster,
+  from: string,
+  toRemove: readonly KnownRoom[],
+): Promise<number> {
+  let count = 0;
+  let remaining = toRemove;
+  for (let lines = Infinity; remaining.length > 0;) {
+    for (let at = 0; at < remaining.length; at += BATCH_SIZE)
+      count += await cluster.undo(
+        from,
+        remaining.slice(at, at + BATCH_SIZE).map(({ origin }) => origin),
+      );
+    remaining = importedFrom(from, await cluster.facts()).toRemove;
+    const remainingLines = remaining.reduce((sum, room) => sum + room.lines, 0);
+    if (remainingLines >= lines) break;
+    lines = remainingLines;
+  }
+  return count;
+}
+
+interface ImportedRooms {
+  /** Conversations without posts since the import. An undo removes only these. */
+  readonly toRemove: readonly KnownRoom[];
+  readonly toKeep: readonly KnownRoom[];
+}
+
+function importedFrom(from: string, { rooms }: ImportFacts): ImportedRooms {
+  const imported = rooms.filter(({ origin }) => origin.startsWith(`${from} `));
+  const isUnchanged = ({ lastMs, broughtMs }: KnownRoom): boolean => lastMs === broughtMs;
+  return { toRemove: imported.filter(isUnchanged), toKeep: imported.filter((room) => !isUnchanged(room)) };
+}
+
+function nothingFrom(file: string, { rooms }: ImportFacts): CliError {
+  const all = new Set(rooms.flatMap(({ origin }) => (origin === '' ? [] : [workspaceOf(origin)])));
+  const known = Array.from(all, (it) => `"${it}"`).join(' and ');
+  return new CliError(
+    `nothing was imported from ${file}.${all.size === 0 ? '' : ` Earlier imports: ${known}. If the export is gone, pass one of these instead of the file.`}`,
+  );
+}
+
+function describeRooms(rooms: readonly KnownRoom[]): string {
+  const named = rooms.flatMap(({ name }) => (name === '' || name.includes('~') ? [] : [name]));
+  const others = rooms.length - named.length;
+  return [
+    ...(named.length > 0 ? [truncatedList(named)] : []),
+    ...(others > 0 ? [counted(others, 'private conversation')] : []),
+  ].join(', and ');
+}

@@ -1,0 +1,245 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ChatLoad, LoadSender, type SenderConnection } from './chat-load.ts';
+import { configFilePath, loadConfig } from '../../config/load-config.ts';
+import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
+import { dialAddress } from '../../config/address.ts';
+import { CliError, EXIT, printError } from '../output.ts';
+import { readerCredentials } from '../api/credentials.ts';
+import { queryNode } from '../api/query-node.ts';
+import { judgeCluster } from '../diagnose/status.ts';
+
+export interface BenchOptions {
+  readonly config?: string;
+  readonly inFlight: number;
+  readonly connections: number;
+  readonly seconds: number;
+  readonly spread?: boolean;
+  readonly online?: boolean;
+  readonly json?: boolean;
+}
+
+const TEXT_LENGTH = 100;
+const WARM_MS = 1_000;
+/** The number of offline recipients. It spreads the messages, so that each mailbox stays well below the default limit. */
+const MAILBOXES = 256;
+
+/**
+ * `conclave bench`: puts load on a running cluster, and prints throughput and latency. The benchmark's accounts and their stored messages stay in the
+ * cluster.
+ * @returns the exit code: 0 if everything was acknowledged, else 1.
+ */
+export async function benchCommand(options: BenchOptions): Promise<number> {
+  const config = loadConfig(configFilePath(options.config, process.cwd()));
+  const load = new ChatLoad({
+    nodes: (await nodesToLoad(config, options)).map(({ client }) => dialAddress(client)),
+    recipients: options.online === true ? 'online' : 'offline',
+    mailboxes: options.online === true ? 0 : MAILBOXES,
+    textLength: TEXT_LENGTH,
+  });
+  await load.prepare(() =>
+    printError(`Creating ${MAILBOXES} accounts with passwords. This can take a few minutes.`),
+  );
+  const result = await runClosedLoop({
+    inFlight: options.inFlight,
+    connections: options.connections,
+    warmMs: WARM_MS,
+    runMs: options.seconds * 1_000,
+    open: () => load.open(),
+  });
+  process.stdout.write(
+    `${options.json === true ? JSON.stringify(result) : formatResult(result, load.prefix)}\n`,
+  );
+  return result.refused + result.unanswered === 0 ? EXIT.ok : EXIT.failed;
+}
+
+/** Returns the nodes to connect to: the leader, or with `--spread` all nodes, leader first. Throws a `CliError` if there is no leader. */
+async function nodesToLoad(config: ClusterConfig, options: BenchOptions): Promise<readonly NodeConfig[]> {
+  const credentials = readerCredentials(options);
+  const answers = await Promise.all(config.nodes.map(({ id, http }) => queryNode(id, http, credentials)));
+  const { leader, line } = judgeCluster(answers);
+  const index = config.nodes.findIndex(({ id }) => id === leader);
+  if (index === -1)
+    throw new CliError(`the cluster in ${config.file} is not ready for a benchmark: ${line}.`);
+  const nodes = [...config.nodes.slice(index), ...config.nodes.slice(0, index)];
+  return options.spread === true ? nodes : nodes.slice(0, 1);
+}
+
+function formatResult(result: LoadResult, prefix: string): string {
+  const { inFlight, connections, rate, acknowledged, pushed, refused, unanswered } = result;
+  const times = ({ p50, p99, p999 }: typeof acknowledged): string =>
+    `p50 ${p50.toFixed(2)}, p99 ${p99.toFixed(2)}, p99.9 ${p999.toFixed(2)} ms`;
+  const messages = `${result.acknowledgedInAll} messages`;
+  const kept = pushed === null ? `${messages} for them` : `${messages} between them where history is kept`;
+  return [
+    `${Math.round(rate)} messages per second acknowledged, ${inFlight} in flight over ${connections} connections`,
+    `latency to the acknowledgement: ${times(acknowledged)}`,
+    ...(pushed === null ? [] : [`latency to the recipient: ${times(pushed)}`]),
+    ...(refused === 0 ? [] : [`${refused} were refused. Check whether the cluster has reached a limit.`]),
+    ...(unanswered === 0 ? [] : [`${unanswered} were never answered`]),
+    `left in the cluster: the benchmark accounts, whose names start with ${prefix}, and ${kept}`,
+  ].join('\n');
+}
+
+interface LoadPlan {
+  /** Messages that are outstanding at any time, over all connections. */
+  readonly inFlight: number;
+  readonly connections: number;
+  /** The warm-up time, which is not measured. */
+  readonly warmMs: number;
+  readonly runMs: number;
+  /** How long to wait at the end for outstanding messages; 10 s by default. */
+  readonly settleMs?: number;
+  /** Opens the connection with this index, counted from 0. */
+  readonly open: (index: number) => Promise<SenderConnection>;
+  /** Called when the measurement begins. `onEnd` is called when it ends. */
+  readonly onBegin?: () => void;
+  readonly onEnd?: () => void;
+  /** Waits for the warm-up, and then for the measurement. The default is a real sleep. */
+  readonly wait?: (ms: number) => Promise<void>;
+}
+
+interface Quantiles {
+  readonly count: number;
+  readonly p50: number;
+  readonly p99: number;
+  readonly p999: number;
+  readonly max: number;
+}
+
+export interface LoadResult {
+  readonly inFlight: number;
+  readonly connections: number;
+  readonly seconds: number;
+  /** Messages acknowledged per second during the measurement. */
+  readonly rate: number;
+  /** The latency from send to acknowledgement during the measurement, in milliseconds. */
+  readonly acknowledged: Quantiles;
+  /** The latency from send to arrival at the recipient's connection; null if no recipient is online. */
+  readonly pushed: Quantiles | null;
+  readonly refused: number;
+  /** All acknowledged messages, including those outside the measurement. The cluster must hold all of them. */
+  readonly acknowledgedInAll: number;
+  /** Messages that got no reply. They may or may not be stored. */
+  readonly unanswered: number;
+}
+
+const SETTLE_MS = 10_000;
+const POLL_EVERY_MS = 10;
+
+/** Keeps a number of messages outstanding over a number of connections, and measures what is acknowledged. */
+export async function runClosedLoop(plan: LoadPlan): Promise<LoadResult> {
+  const loop = new ClosedLoop();
+  const connections = Math.min(plan.connections, plan.inFlight);
+  const wait = plan.wait ?? sleep;
+  const senders: LoadSender[] = [];
+  try {
+    for (let index = 0; index < connections; index += 1)
+      senders.push(new LoadSender(await plan.open(index), Math.ceil(plan.inFlight / connections), loop));
+    const shares = senders.map((_, index) => Math.floor((plan.inFlight + index) / connections));
+    senders.forEach((sender, index) => sender.send(shares[index] ?? 0));
+    await wait(plan.warmMs);
+    loop.begin();
+    plan.onBegin?.();
+    await wait(plan.runMs);
+    plan.onEnd?.();
+    const seconds = loop.end();
+    for (const sender of senders) sender.stop();
+    await settled(senders, plan.settleMs ?? SETTLE_MS);
+    const unanswered = senders.reduce((sum, sender) => sum + sender.open, 0);
+    const withListeners = loop.pushed.count > 0;
+    return {
+      inFlight: plan.inFlight,
+      connections,
+      seconds,
+      rate: loop.acknowledged.count / seconds,
+      acknowledged: quantilesOf(loop.acknowledged),
+      pushed: withListeners ? quantilesOf(loop.pushed) : null,
+      refused: loop.refused,
+      acknowledgedInAll: loop.acknowledgedInAll,
+      unanswered,
+    };
+  } finally {
+    for (const sender of senders) sender.close();
+  }
+}
+
+/** Collects the counts and latencies of a run. */
+class ClosedLoop {
+  readonly acknowledged = new Latencies();
+  readonly pushed = new Latencies();
+  refused = 0;
+  acknowledgedInAll = 0;
+  #beganAtMs = 0;
+  #measuring = false;
+
+  begin(): void {
+    this.#measuring = true;
+    this.#beganAtMs = performance.now();
+  }
+
+  /** @returns how many seconds were measured. */
+  end(): number {
+    this.#measuring = false;
+    return (performance.now() - this.#beganAtMs) / 1_000;
+  }
+
+  onReply(meaning: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void {
+    if (meaning === 'acknowledged') this.acknowledgedInAll += 1;
+    if (!this.#measuring) return;
+    if (meaning === 'acknowledged') this.acknowledged.add(atMs - sentAtMs);
+    else this.refused += 1;
+  }
+
+  onDelivery(sentAtMs: number, atMs: number): void {
+    if (this.#measuring) this.pushed.add(atMs - sentAtMs);
+  }
+}
+
+async function settled(senders: readonly LoadSender[], withinMs: number): Promise<void> {
+  const untilMs = performance.now() + withinMs;
+  const isOpen = (sender: LoadSender): boolean => !sender.isClosed && sender.open > 0;
+  while (senders.some(isOpen) && performance.now() < untilMs) await sleep(POLL_EVERY_MS);
+}
+
+function quantilesOf(latencies: Latencies): Quantiles {
+  return {
+    count: latencies.count,
+    p50: latencies.quantile(0.5),
+    p99: latencies.quantile(0.99),
+    p999: latencies.quantile(0.999),
+    max: latencies.quantile(1),
+  };
+}
+
+const FIRST_CAPACITY = 65_536;
+
+/** Latencies in milliseconds. Every sample is kept, so quantiles are exact. */
+export class Latencies {
+  #ms = new Float32Array(FIRST_CAPACITY);
+  #count = 0;
+  #sorted = true;
+
+  get count(): number {
+    return this.#count;
+  }
+
+  add(ms: number): void {
+    if (this.#count === this.#ms.length) {
+      const larger = new Float32Array(2 * this.#ms.length);
+      larger.set(this.#ms);
+      this.#ms = larger;
+    }
+    this.#ms[this.#count] = ms;
+    this.#count += 1;
+    this.#sorted = false;
+  }
+
+  /** Returns the latency at quantile `q` (0 to 1), in milliseconds. NaN if there are no samples. */
+  quantile(q: number): number {
+    if (this.#count === 0) return Number.NaN;
+    if (!this.#sorted) this.#ms.subarray(0, this.#count).sort();
+    this.#sorted = true;
+    const index = Math.min(this.#count - 1, Math.max(0, Math.ceil(q * this.#count) - 1));
+    return this.#ms[index] ?? Number.NaN;
+  }
+}

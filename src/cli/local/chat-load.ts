@@ -1,0 +1,353 @@
+import { randomBytes } from 'node:crypto';
+import { LineSplitter } from '../../base/line-splitter.ts';
+import { connect, type Socket } from 'node:net';
+import { formatAddress, type Address } from '../../config/address.ts';
+import { CliError } from '../output.ts';
+import { GREETING } from '../../chat/protocol/replies.ts';
+
+interface ChatLoadOptions {
+  /** The nodes that senders connect to, round-robin. The rotation continues across runs. */
+  readonly nodes: readonly Address[];
+  /** `offline`: all messages go to mailboxes. `online`: each sender has its own recipient, logged in at the next node. */
+  readonly recipients: 'offline' | 'online';
+  /** The number of offline recipients, which get messages round-robin. */
+  readonly mailboxes: number;
+  /** The length of a message in characters; at least 40. */
+  readonly textLength: number;
+}
+
+/** Classifies the replies to command `3`, which sends a direct message. Anything but an acknowledgement is a refusal. */
+const classifyReply = classifyByPrefix([
+  ['message from ', 'acknowledged'],
+  ['Sender ', 'acknowledged'],
+  ['', 'refused'],
+]);
+
+/** The number of connections that create offline recipients in parallel. */
+const SETUP_WORKERS = 16;
+/** The same if accounts need passwords. A node hashes two at a time, and refuses those that wait too long. */
+const HASHING_WORKERS = 2;
+/** How often a password is sent to a node that is too busy to hash it. */
+const PASSWORD_ATTEMPTS = 5;
+
+const FILLING =
+  'the quick brown fox jumps over the lazy dog and then types one more line of chat to the other user ';
+
+/** Creates the accounts and connections of a benchmark. Account names have a random prefix, so runs do not collide. */
+export class ChatLoad {
+  readonly #options: ChatLoadOptions;
+  /** The prefix of all its account names. */
+  readonly prefix = `b${randomBytes(4).toString('hex')}`;
+  readonly #classifyPush = classifyByPrefix([[this.prefix, 'acknowledged']]);
+  #lastSender = 0;
+
+  constructor(options: ChatLoadOptions) {
+    this.#options = options;
+  }
+
+  /** Creates the offline recipients. Call it once before `open`, unless the recipients are online. */
+  async prepare(onPasswords?: () => void): Promise<void> {
+    if (this.#options.mailboxes === 0) return;
+    const chat = await LineConnection.open(this.#addressOf(0));
+    const hasPassword = (await chat.create(this.#mailbox(0))) === 'with-password';
+    chat.close();
+    if (hasPassword) onPasswords?.();
+    const workers = hasPassword ? HASHING_WORKERS : SETUP_WORKERS;
+    await Promise.all(
+      Array.from({ length: workers }, (_, worker) => this.#makeMailboxes(worker + 1, workers)),
+    );
+  }
+
+  /** Creates one worker's share of the offline recipients, in sequence on one connection. */
+  async #makeMailboxes(first: number, step: number): Promise<void> {
+    const { mailboxes } = this.#options;
+    if (first >= mailboxes) return;
+    const chat = await LineConnection.open(this.#addressOf(0));
+    for (let index = first; index < mailboxes; index += step) await chat.create(this.#mailbox(index));
+    chat.close();
+  }
+
+  /** Opens a sender's connection, logged in to a new account. */
+  async open(): Promise<SenderConnection> {
+    this.#lastSender += 1;
+    const sender = this.#lastSender;
+    const name = this.#nameOf(sender, 't');
+    const listener = this.#options.recipients === 'online' ? await this.#listener(sender) : null;
+    const chat = await LineConnection.open(this.#addressOf(sender - 1));
+    await chat.create(name);
+    const { mailboxes, textLength } = this.#options;
+    let serial = 0;
+    const nextLine = (): string => {
+      serial += 1;
+      const to = listener === null ? this.#mailbox((sender + serial) % mailboxes) : listener.name;
+      const head = `${name} ${serial} `;
+      return `3|${to}|${head}${paddingOf(textLength - head.length)}\n`;
+    };
+    return { socket: chat.release(), classify: classifyReply, nextLine, listener };
+  }
+
+  async #listener(sender: number) {
+    const name = this.#nameOf(sender, 'l');
+    const chat = await LineConnection.open(this.#addressOf(sender));
+    await chat.create(name);
+    return { name, socket: chat.release(), classify: this.#classifyPush };
+  }
+
+  #mailbox(index: number): string {
+    return this.#nameOf(index, 'm');
+  }
+
+  /**
+   * Returns an account name. Its last letter is `t` for a sender, `l` for an online recipient, and `m` for an offline one. A last digit would not do,
+   * because a name like `x1123` collides with the ID of the account `x1`.
+   */
+  #nameOf(index: number, what: 't' | 'l' | 'm'): string {
+    return `${this.prefix}n${index}${what}`;
+  }
+
+  #addressOf(index: number): Address {
+    const { nodes } = this.#options;
+    const node = nodes[index % nodes.length];
+    if (node === undefined) throw new CliError('there is no node to send to.');
+    return node;
+  }
+}
+
+const paddings = new Map<number, string>();
+
+function paddingOf(length: number): string {
+  const known = paddings.get(length);
+  if (known !== undefined) return known;
+  const padding = FILLING.repeat(Math.ceil(Math.max(0, length) / FILLING.length)).slice(
+    0,
+    Math.max(0, length),
+  );
+  paddings.set(length, padding);
+  return padding;
+}
+
+/** A sender's connection. Each message is one line, and gets one reply line, in order. */
+export interface SenderConnection {
+  readonly socket: Socket;
+  readonly classify: LineClassifier;
+  /** The next message, with its newline. No two are equal. */
+  readonly nextLine: () => string;
+  /** The recipient's connection, which receives the messages in order; null if the recipients are offline. */
+  readonly listener: { readonly socket: Socket; readonly classify: LineClassifier } | null;
+}
+
+/** Callbacks for each reply and each delivery. Times are from `performance.now`. */
+interface SenderEvents {
+  onReply(meaning: 'acknowledged' | 'refused', sentAtMs: number, atMs: number): void;
+  onDelivery(sentAtMs: number, atMs: number): void;
+}
+
+/** The delay before the next message after a refusal, so that a busy node is not made busier. */
+const AFTER_REFUSAL_MS = 5;
+
+/**
+ * One sender of a closed-loop benchmark. It keeps a fixed number of messages in flight. For each chunk of replies, it sends as many new messages in
+ * one write.
+ */
+export class LoadSender {
+  readonly #connection: SenderConnection;
+  readonly #events: SenderEvents;
+  /** A ring buffer of send times. Replies and deliveries each read it with their own counter. */
+  readonly #sentAtMs: Float64Array;
+  #sent = 0;
+  #answered = 0;
+  #pushed = 0;
+  #running = true;
+  #isClosed = false;
+
+  /** `outstanding` is the maximum number of messages in flight. */
+  constructor(connection: SenderConnection, outstanding: number, events: SenderEvents) {
+    this.#connection = connection;
+    this.#events = events;
+    // Oversized, so that the recipient can lag without the buffer having to grow.
+    this.#sentAtMs = new Float64Array(2 ** Math.ceil(Math.log2(Math.max(4_096, outstanding * 64))));
+    const replies = new ReplyLines(connection.classify);
+    connection.socket.on('data', (chunk: Buffer) => this.#read(replies, chunk));
+    connection.socket.on('error', () => undefined).on('close', () => (this.#isClosed = true));
+    const pushes = connection.listener === null ? null : new ReplyLines(connection.listener.classify);
+    connection.listener?.socket.on('error', () => undefined);
+    if (pushes !== null)
+      connection.listener?.socket.on('data', (chunk: Buffer) => this.#readPushes(pushes, chunk));
+  }
+
+  /** The number of messages that still await a reply, or delivery to an online recipient. */
+  get open(): number {
+    const isListenedTo = this.#connection.listener !== null;
+    return this.#sent - (isListenedTo ? Math.min(this.#answered, this.#pushed) : this.#answered);
+  }
+
+  /** Whether the connection is closed. Its outstanding messages will get no reply. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  send(count: number): void {
+    if (!this.#running || this.#isClosed || count === 0) return;
+    const nowMs = performance.now();
+    let text = '';
+    for (let index = 0; index < count; index += 1) {
+      text += this.#connection.nextLine();
+      this.#sentAtMs[this.#sent & (this.#sentAtMs.length - 1)] = nowMs;
+      this.#sent += 1;
+    }
+    this.#connection.socket.write(text, 'latin1');
+  }
+
+  /** Stops sending. Outstanding replies are still read. */
+  stop(): void {
+    this.#running = false;
+  }
+
+  close(): void {
+    this.#connection.socket.destroy();
+    this.#connection.listener?.socket.destroy();
+  }
+
+  #read(replies: ReplyLines, chunk: Buffer): void {
+    const nowMs = performance.now();
+    const before = this.#answered;
+    let refused = 0;
+    replies.push(chunk, (meaning: LineMeaning) => {
+      if (meaning === 'other') return;
+      if (meaning === 'refused') refused += 1;
+      this.#events.onReply(meaning, this.#timeOf(this.#answered), nowMs);
+      this.#answered += 1;
+    });
+    this.send(this.#answered - before - refused);
+    if (refused > 0) setTimeout(() => this.send(refused), AFTER_REFUSAL_MS);
+  }
+
+  #readPushes(pushes: ReplyLines, chunk: Buffer): void {
+    const nowMs = performance.now();
+    pushes.push(chunk, (meaning) => {
+      if (meaning !== 'acknowledged') return;
+      this.#events.onDelivery(this.#timeOf(this.#pushed), nowMs);
+      this.#pushed += 1;
+    });
+  }
+
+  #timeOf(message: number): number {
+    return this.#sentAtMs[message & (this.#sentAtMs.length - 1)] ?? 0;
+  }
+}
+
+/** The class of a received line: the message was stored, it was refused, or the line is not a reply. */
+export type LineMeaning = 'acknowledged' | 'refused' | 'other';
+
+/** Classifies the line from `start` to `end`, without its newline. */
+type LineClassifier = (bytes: Uint8Array, start: number, end: number) => LineMeaning;
+
+/** The limit for one line. Nodes never exceed it, so a longer line comes from another program. */
+const MAX_LINE_BYTES = 16 * 2 ** 20;
+
+/** Classifies the lines of a socket without decoding them, because the load generator must cost little. */
+export class ReplyLines {
+  readonly #classify: LineClassifier;
+  readonly #splitter = new LineSplitter(MAX_LINE_BYTES);
+
+  constructor(classify: LineClassifier) {
+    this.#classify = classify;
+  }
+
+  push(chunk: Uint8Array, onLine: (meaning: LineMeaning) => void): void {
+    this.#splitter.push(chunk);
+    for (let line = this.#splitter.next(); line !== null; line = this.#splitter.next())
+      onLine(this.#classify(line.bytes, 0, line.bytes.length));
+  }
+}
+
+/** Returns a classifier that uses the first matching prefix. A line that matches none is `other`. */
+export function classifyByPrefix(meanings: readonly (readonly [string, LineMeaning])[]): LineClassifier {
+  const known = meanings.map(([text, meaning]) => ({ text: Buffer.from(text, 'latin1'), meaning }));
+  return (bytes, start, end) => {
+    for (const { text, meaning } of known) if (beginsWith(bytes, start, end, text)) return meaning;
+    return 'other';
+  };
+}
+
+function beginsWith(bytes: Uint8Array, start: number, end: number, text: Uint8Array): boolean {
+  if (end - start < text.length) return false;
+  for (let at = 0; at < text.length; at += 1) if (bytes[start + at] !== text[at]) return false;
+  return true;
+}
+
+/** A simple request-and-reply connection, used during setup. */
+export class LineConnection {
+  readonly #socket: Socket;
+  readonly #waiting: { readonly resolve: (line: string) => void; readonly reject: (error: Error) => void }[] =
+    [];
+  readonly #splitter = new LineSplitter(MAX_LINE_BYTES);
+  #closeError: Error | null = null;
+
+  private constructor(socket: Socket, at: string) {
+    this.#socket = socket;
+    socket.on('data', this.#onData);
+    const end = (why: string): void => this.#end(new CliError(`${at} ${why}.`));
+    socket.once('error', (error) =>
+      end(`cannot be reached (${(error as NodeJS.ErrnoException).code ?? error.message})`),
+    );
+    socket.once('close', () => end('closed the connection'));
+  }
+
+  /** Connects, and reads the greeting. Rejects with a `CliError` that names the address. */
+  static async open(address: Address): Promise<LineConnection> {
+    const socket = connect({ ...address, noDelay: true });
+    const chat = new LineConnection(socket, formatAddress(address));
+    const greeting = await chat.#nextLine();
+    if (greeting !== GREETING) {
+      socket.destroy();
+      throw new CliError(`${formatAddress(address)} is not a Conclave node. It sent: "${greeting}".`);
+    }
+    return chat;
+  }
+
+  /** Sends a line and resolves with the line that answers it. */
+  request(line: string): Promise<string> {
+    const answer = this.#nextLine();
+    this.#socket.write(`${line}\n`);
+    return answer;
+  }
+
+  /** Creates an account and logs in to it. It gets a password only if it must, because hashing one is slow. */
+  async create(name: string): Promise<'open' | 'with-password'> {
+    let answer = await this.request(`1|${name}`);
+    const needsPassword = answer.includes('no accounts without a password');
+    for (let left = needsPassword ? PASSWORD_ATTEMPTS : 0; left > 0; left -= 1) {
+      answer = await this.request(`1|${name}|${randomBytes(16).toString('hex')}`);
+      if (!answer.includes('nothing was done')) break;
+    }
+    if (!answer.startsWith('Success ')) throw new CliError(`cannot create a test account: ${answer}`);
+    return needsPassword ? 'with-password' : 'open';
+  }
+
+  /** Stops reading, and hands the socket over to the caller. */
+  release(): Socket {
+    this.#socket.off('data', this.#onData);
+    return this.#socket;
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+
+  readonly #onData = (bytes: Buffer): void => {
+    this.#splitter.push(bytes);
+    for (let line = this.#splitter.next(); line !== null; line = this.#splitter.next())
+      this.#waiting.shift()?.resolve(Buffer.from(line.bytes).toString('latin1'));
+  };
+
+  #nextLine(): Promise<string> {
+    if (this.#closeError !== null) return Promise.reject(this.#closeError);
+    return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
+  }
+
+  #end(error: Error): void {
+    this.#closeError ??= error;
+    for (const { reject } of this.#waiting.splice(0)) reject(this.#closeError);
+  }
+}

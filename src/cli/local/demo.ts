@@ -1,0 +1,421 @@
+import { performance } from 'node:perf_hooks';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { EXIT, coloursFor, withoutColours } from '../output.ts';
+import { formatLogLine } from '../node/node-log.ts';
+import { onStopSignals } from '../process-end.ts';
+import { LocalCluster, type NodeProcess } from './local-cluster.ts';
+import type { ClientNode } from '../../client/client-types.ts';
+import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
+import { createCommandClient, type CommandClient } from '../../client/create-client.ts';
+import { loadConfig } from '../../config/load-config.ts';
+import { findFreePorts } from '../node/preflight.ts';
+
+const TIMEOUT_MS = 180_000;
+/** How many recent log lines of the nodes are kept, to be printed if the demo fails. */
+const KEPT_LINES = 40;
+
+/**
+ * `conclave demo`: kills the leader of a cluster under load, and checks that no acknowledged message was lost or duplicated. It removes the cluster
+ * afterwards.
+ * @returns the exit code: 0 if the check passed, else 1.
+ */
+export async function demoCommand(): Promise<number> {
+  const paint = coloursFor(process.stdout);
+  const say = (sentence: string): void => void process.stdout.write(`${sentence}\n`);
+  const folder = await makeDemoFolder();
+  const lines: string[] = [];
+  const cluster = new LocalCluster({
+    config: folder.config,
+    onLine: (node, line) =>
+      void lines.splice(0, lines.push(`${node} | ${formatLogLine(line, withoutColours)}`) - KEPT_LINES),
+    onExit: () => undefined,
+  });
+  const abort = new AbortController();
+  const stopListening = onStopSignals({
+    stop: () => abort.abort(new Stopped()),
+    stopNow: () => cluster.kill(),
+  });
+  const timer = setTimeout(
+    () => abort.abort(new Error(`timed out after ${TIMEOUT_MS / 1_000} s`)),
+    TIMEOUT_MS,
+  );
+  try {
+    say(`Starting a three-node cluster in ${folder.path}.`);
+    const demo = runDemo({ config: folder.config, cluster, say, signal: abort.signal });
+    const clean = await Promise.race([demo, aborted(abort.signal)]);
+    say(
+      clean
+        ? paint('green', 'Passed: no acknowledged message was lost or duplicated.')
+        : paint('red', 'Failed: see the lost, duplicated or unexpected messages above.'),
+    );
+    if (!clean) process.stderr.write(`${lines.join('\n')}\n`);
+    return clean ? EXIT.ok : EXIT.failed;
+  } catch (error) {
+    if (abort.signal.reason instanceof Stopped) {
+      say('Stopped, and deleted the temporary cluster.');
+      return EXIT.failed;
+    }
+    process.stderr.write(
+      `${lines.join('\n')}\nconclave: the demo failed: ${reasonOf(error, abort.signal)}\n`,
+    );
+    return EXIT.failed;
+  } finally {
+    clearTimeout(timer);
+    cluster.kill();
+    await Promise.all(cluster.processes.map((child) => child.exited));
+    stopListening();
+    folder.remove();
+  }
+}
+
+/** The demo was stopped before its end. */
+class Stopped extends Error {
+  override readonly name = 'Stopped';
+}
+
+function aborted(signal: AbortSignal): Promise<never> {
+  return new Promise((_resolve, reject) => {
+    signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true });
+  });
+}
+
+function reasonOf(error: unknown, signal: AbortSignal): string {
+  const reason: unknown = signal.aborted ? signal.reason : error;
+  return reason instanceof Error ? reason.message : String(reason);
+}
+
+const READER = 'dora';
+const SENDERS = ['ann', 'ben', 'cat'];
+const TALK_BEFORE_MS = 2_000;
+const TALK_AFTER_MS = 3_000;
+
+interface DemoStage {
+  readonly config: ClusterConfig;
+  readonly cluster: LocalCluster;
+  /** Prints one sentence. */
+  readonly say: (sentence: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Starts the cluster, sends messages, kills the leader, sends more, restarts the node, and verifies the messages.
+ * @returns whether no acknowledged message was lost or duplicated.
+ */
+async function runDemo({ config, cluster, say, signal }: DemoStage): Promise<boolean> {
+  cluster.startAll();
+  await failIfAnyEnds(cluster, cluster.untilReady(signal));
+  const leader = await leaderOf(config, cluster);
+  const pids = cluster.processes.map((process) => `${process.node} is process ${process.pid}`).join(', ');
+  say(`Three nodes are up: ${pids}. ${leader.node} is the leader.`);
+
+  const senders = await createUsers(config);
+  say(
+    `${SENDERS.join(', ')} each connect to a different node and send messages to ${READER}, who is offline.`,
+  );
+  for (const sender of senders) sender.startSending();
+  await sleep(TALK_BEFORE_MS, undefined, { signal });
+
+  const before = acknowledgements(senders);
+  say(`${before} messages acknowledged so far. Killing the leader: kill -9 ${leader.pid}.`);
+  const killedAt = performance.now();
+  leader.signal('SIGKILL');
+  await leader.exited;
+  await sleep(TALK_AFTER_MS, undefined, { signal });
+  await Promise.all(senders.map((sender) => sender.stopSending()));
+  const gap = longestGap(
+    senders.flatMap((sender) => sender.acknowledgedAt),
+    killedAt,
+  );
+  const successor = (await cluster.verdict()).leader ?? 'no node';
+  say(
+    `The chat paused for ${Math.round(gap)} ms. Then ${successor} took over, and ${acknowledgements(senders) - before} more messages were acknowledged.`,
+  );
+
+  cluster.start(nodeNamed(config, leader.node));
+  await failIfAnyEnds(cluster, cluster.untilReady(signal));
+  say(
+    `${leader.node} has restarted and caught up. ${READER} connects to ${leader.node} and reads all messages.`,
+  );
+  const report = await verifyDelivery(senders, addressesFrom(config, leader.node));
+  for (const sender of senders) await sender.close();
+  return printReport(report, senders, say);
+}
+
+/** Creates the recipient, who then goes offline, and one sender for each node. */
+async function createUsers(config: ClusterConfig): Promise<readonly DemoSender[]> {
+  const reader = new Reader(READER, addressesFrom(config));
+  await reader.join();
+  await reader.close();
+  const senders = SENDERS.map(
+    (name, index) => new DemoSender(name, READER, addressesFrom(config, config.nodes[index]?.id)),
+  );
+  for (const sender of senders) await sender.join();
+  return senders;
+}
+
+/** Sends a final marker message, reads the recipient's mailbox up to it, and compares the result with what was sent. */
+async function verifyDelivery(
+  senders: readonly DemoSender[],
+  nodes: readonly ClientNode[],
+): Promise<DeliveryReport> {
+  const closing = new DemoSender('the-end', READER, nodes);
+  await closing.join();
+  const last = await closing.sendOnce('that was all');
+  await closing.close();
+  const reader = new Reader(READER, nodes);
+  await reader.readUntil(last);
+  await reader.close();
+  const all = (pick: (sender: DemoSender) => ReadonlySet<string>): ReadonlySet<string> =>
+    new Set([last, ...senders.flatMap((sender) => [...pick(sender)])]);
+  return compareMessages(
+    all((sender) => sender.sent),
+    all((sender) => sender.acknowledged),
+    reader.received,
+  );
+}
+
+function printReport(
+  report: DeliveryReport,
+  senders: readonly DemoSender[],
+  say: (sentence: string) => void,
+): boolean {
+  const acknowledged = acknowledgements(senders);
+  const unexpectedReplies = senders.flatMap((sender) => sender.unexpectedReplies);
+  say(
+    `${acknowledged} messages were acknowledged: ${report.lost.length} lost, ${report.doubled.length} duplicated.`,
+  );
+  for (const text of report.lost.slice(0, 5)) say(`lost: ${text}`);
+  for (const text of report.doubled.slice(0, 5)) say(`doubled: ${text}`);
+  for (const text of report.invented.slice(0, 5)) say(`received, but never sent: ${text}`);
+  for (const answer of unexpectedReplies.slice(0, 5)) say(`unexpected reply: ${answer}`);
+  return isClean(report) && unexpectedReplies.length === 0;
+}
+
+function acknowledgements(senders: readonly DemoSender[]): number {
+  return senders.reduce((sum, sender) => sum + sender.acknowledged.size, 0);
+}
+
+async function leaderOf(config: ClusterConfig, cluster: LocalCluster): Promise<NodeProcess> {
+  const { leader } = await cluster.verdict();
+  const process = cluster.process(nodeNamed(config, leader ?? '').id);
+  if (process === undefined) throw new Error('the leader has already exited');
+  return process;
+}
+
+function nodeNamed(config: ClusterConfig, id: string): NodeConfig {
+  const node = config.nodes.find((candidate) => candidate.id === id);
+  if (node === undefined) throw new Error(`the cluster has no leader at the moment`);
+  return node;
+}
+
+/** Returns all client addresses, rotated to start at the given node. */
+function addressesFrom(config: ClusterConfig, first?: string): readonly ClientNode[] {
+  const index = Math.max(
+    0,
+    config.nodes.findIndex((node) => node.id === first),
+  );
+  return [...config.nodes.slice(index), ...config.nodes.slice(0, index)].map(({ id, client }) => ({
+    id,
+    ...client,
+  }));
+}
+
+/** Awaits a promise, but rejects if a node exits first. */
+async function failIfAnyEnds<T>(cluster: LocalCluster, wait: Promise<T>): Promise<T> {
+  const living = cluster.processes.filter((process) => !process.hasExited);
+  const ended = living.map(async (process) => {
+    await process.exited;
+    throw new Error(`${process.node} exited: ${process.failure?.sentence ?? 'no reason given'}`);
+  });
+  return Promise.race([wait, ...ended]);
+}
+
+const NODES = ['n1', 'n2', 'n3'];
+const PORTS_PER_NODE = 3;
+
+/** A temporary folder with the configuration of three nodes on free ports. */
+interface DemoFolder {
+  readonly path: string;
+  readonly config: ClusterConfig;
+  remove(): void;
+}
+
+async function makeDemoFolder(): Promise<DemoFolder> {
+  const ports = await findFreePorts(NODES.length * PORTS_PER_NODE);
+  const addressOf = (index: number): string => `127.0.0.1:${ports[index] ?? 0}`;
+  const nodes = NODES.map((id, index) => {
+    const first = index * PORTS_PER_NODE;
+    return { id, peer: addressOf(first), client: addressOf(first + 1), http: addressOf(first + 2) };
+  });
+  const path = mkdtempSync(join(tmpdir(), 'conclave-demo-'));
+  const file = join(path, 'cluster.config.json');
+  writeFileSync(
+    file,
+    JSON.stringify({ dataDir: './data', nodes, limits: { mailboxMessages: 100_000 } }, null, 2),
+  );
+  return {
+    path,
+    config: loadConfig(file),
+    remove: () => rmSync(path, { recursive: true, force: true, maxRetries: 5 }),
+  };
+}
+
+/** A message as the reader received it. */
+interface ReceivedMessage {
+  /** The message's ID. A repeated push of one message has the same ID. */
+  readonly id: number;
+  readonly text: string;
+}
+
+/** The result of verifying the demo's messages. Each message has a unique text. */
+export interface DeliveryReport {
+  /** Acknowledged, and never received: must be empty. */
+  readonly lost: readonly string[];
+  /** Received as more than one message: must be empty. */
+  readonly doubled: readonly string[];
+  /** Received, though it was never sent: must be empty. */
+  readonly invented: readonly string[];
+  /** The number of distinct texts received. */
+  readonly received: number;
+}
+
+/** Compares the acknowledged messages with the received ones. `sent` holds the acknowledged texts and those in doubt. Pure. */
+export function compareMessages(
+  sent: ReadonlySet<string>,
+  acknowledged: ReadonlySet<string>,
+  received: readonly ReceivedMessage[],
+): DeliveryReport {
+  const idsOf = new Map<string, Set<number>>();
+  for (const { id, text } of received) idsOf.set(text, (idsOf.get(text) ?? new Set()).add(id));
+  return {
+    lost: [...acknowledged].filter((text) => !idsOf.has(text)),
+    doubled: [...idsOf].filter(([, ids]) => ids.size > 1).map(([text]) => text),
+    invented: [...idsOf.keys()].filter((text) => !sent.has(text)),
+    received: idsOf.size,
+  };
+}
+
+/** Whether no message was lost, duplicated, or received without being sent. */
+export function isClean(report: DeliveryReport): boolean {
+  return report.lost.length + report.doubled.length + report.invented.length === 0;
+}
+
+/** Returns the longest time without an acknowledgement since `from`, including the wait for the first one. Infinity if there was none. */
+export function longestGap(acknowledgedAt: readonly number[], from: number): number {
+  const later = acknowledgedAt.filter((time) => time >= from).sort((a, b) => a - b);
+  if (later.length === 0) return Infinity;
+  return later.reduce((gap, time, index) => Math.max(gap, time - (later[index - 1] ?? from)), 0);
+}
+
+const MAX_MESSAGES = 20_000;
+
+/** A user who sends one message after the other, each as soon as the one before is acknowledged. */
+export class DemoSender {
+  readonly name: string;
+  readonly sent = new Set<string>();
+  readonly acknowledged = new Set<string>();
+  /** When each acknowledgement came, in milliseconds of the monotonic clock. */
+  readonly acknowledgedAt: number[] = [];
+  /** Replies that were not acknowledgements. Must be empty. */
+  readonly unexpectedReplies: string[] = [];
+  readonly #client: CommandClient;
+  readonly #recipient: string;
+  #sending: Promise<void> | null = null;
+  #isStopping = false;
+
+  constructor(name: string, recipient: string, nodes: readonly ClientNode[]) {
+    this.name = name;
+    this.#recipient = recipient;
+    this.#client = createCommandClient({ nodes, begin: 'with-the-first' });
+  }
+
+  /** Creates the account. @throws if the cluster refuses. */
+  async join(): Promise<void> {
+    const { code, text } = await this.#client.send(`1|${this.name}`);
+    if (code !== 'ok') throw new Error(`${this.name} cannot join: ${text}`);
+  }
+
+  /** Sends one message and resolves with its text once it is acknowledged. */
+  async sendOnce(text: string): Promise<string> {
+    const answer = await this.#client.send(`3|${this.#recipient}|${text}`);
+    if (answer.code !== 'ok') throw new Error(`${this.name} cannot send: ${answer.text}`);
+    return text;
+  }
+
+  startSending(): void {
+    this.#sending = this.#sendLoop();
+  }
+
+  /** Stops sending. Resolves once the message in flight is acknowledged. */
+  async stopSending(): Promise<void> {
+    this.#isStopping = true;
+    await this.#sending;
+  }
+
+  async close(): Promise<void> {
+    this.#isStopping = true;
+    await this.#client.close();
+  }
+
+  async #sendLoop(): Promise<void> {
+    for (let count = 1; count <= MAX_MESSAGES && !this.#isStopping; count += 1) {
+      const text = `message ${count} of ${this.name}`;
+      this.sent.add(text);
+      const answer = await this.#client.send(`3|${this.#recipient}|${text}`);
+      if (answer.code === 'ok') {
+        this.acknowledged.add(text);
+        this.acknowledgedAt.push(performance.now());
+      } else this.unexpectedReplies.push(`${answer.code}: ${answer.text}`);
+    }
+  }
+}
+
+/** The offline recipient, who logs in at the end and reads all messages. */
+export class Reader {
+  readonly received: ReceivedMessage[] = [];
+  readonly #name: string;
+  readonly #client: CommandClient;
+  #onReceived: () => void = () => undefined;
+
+  constructor(name: string, nodes: readonly ClientNode[]) {
+    this.#name = name;
+    this.#client = createCommandClient({
+      nodes,
+      begin: 'with-the-first',
+      onMessage: ({ id, text }) => {
+        this.received.push({ id, text });
+        this.#onReceived();
+      },
+    });
+  }
+
+  /** Creates the account. @throws if the cluster refuses. */
+  async join(): Promise<void> {
+    await this.#sendOrThrow(`1|${this.#name}`);
+  }
+
+  /** Logs in, and resolves once the last sent message, which has this text, is received. */
+  async readUntil(lastText: string): Promise<void> {
+    // The login takes an account's ID, which is its name followed by `123`.
+    await this.#sendOrThrow(`0|${this.#name}123`);
+    await new Promise<void>((resolve) => {
+      this.#onReceived = () => {
+        if (this.received.some(({ text }) => text === lastText)) resolve();
+      };
+      this.#onReceived();
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#client.close();
+  }
+
+  async #sendOrThrow(command: string): Promise<void> {
+    const { code, text } = await this.#client.send(command);
+    if (code !== 'ok')
+      throw new Error(`${this.#name} cannot ${command.startsWith('1') ? 'join' : 'log in'}: ${text}`);
+  }
+}

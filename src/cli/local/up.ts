@@ -1,0 +1,442 @@
+import { randomBytes } from 'node:crypto';
+import {
+  CliError,
+  EXIT,
+  rewriteCommands,
+  coloursFor,
+  configArgument,
+  inFolder,
+  shellPath,
+  type Colours,
+  type Style,
+} from '../output.ts';
+import { onStopSignals, makeTerminalNonBlocking } from '../process-end.ts';
+import { formatLogLine, isRoutine, writeIfRoom } from '../node/node-log.ts';
+import { configToRun, howToStop, preflight, stillRunning, type StartOptions } from '../node/preflight.ts';
+import { quorumOf, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
+import {
+  LocalCluster,
+  unlistedAdvice,
+  type NodeExit,
+  type NodeProcess,
+  type UnlistedNode,
+} from './local-cluster.ts';
+import { dialAddress, formatAddress, type Address } from '../../config/address.ts';
+import type { NodeAddresses } from '../node/node.ts';
+import { createSiteLoader } from '../../transport/http/web-routes.ts';
+import { queryNode } from '../api/query-node.ts';
+import type { ButtonsServer } from './buttons-server.ts';
+import { NodeControls, LinkTokens } from './node-controls.ts';
+
+/**
+ * `conclave up`: runs all nodes as child processes and prints their logs, until it is asked to stop.
+ * @returns the exit code: 0 after a stop, 1 if no node is left.
+ * @throws {CliError} if so many nodes cannot start that no majority is left.
+ */
+export async function upCommand(options: StartOptions): Promise<number> {
+  makeTerminalNonBlocking();
+  const config = configToRun(options, process.cwd());
+  await preflight(config, config.nodes);
+  // In a terminal, the routine lines of a start would push the summary off the screen.
+  const startupLog = process.stdout.isTTY && config.log.level === 'info' ? 'warnings' : 'all';
+  // Nodes log the notices about a configured data folder themselves. Print them here if the folder was set otherwise, or if those log lines are
+  // hidden.
+  if (config.dataDirBy !== 'file' || startupLog === 'warnings')
+    for (const notice of config.notices ?? []) process.stdout.write(`${notice}\n`);
+  const launched = launchCluster({
+    config,
+    folder: process.cwd(),
+    paint: coloursFor(process.stdout),
+    write: (text) => writeIfRoom(process.stdout, rewriteCommands(text)),
+    startupLog,
+  });
+  onStopSignals({ stop: () => launched.stop(), stopNow: () => launched.kill() });
+  const outcome = await launched.outcome;
+  switch (outcome.kind) {
+    case 'stopped':
+      return EXIT.ok;
+    case 'none-left':
+      return EXIT.failed;
+    case 'cannot-start':
+      throw new CliError(outcome.sentence);
+    default:
+      return outcome satisfies never;
+  }
+}
+
+const STILL_WAITING_AFTER_MS = 10_000;
+const NUMBERS = ['one', 'two', 'three', 'four', 'five', 'six', 'seven'];
+
+interface LaunchOptions {
+  readonly config: ClusterConfig;
+  /** The folder in which the user would run further commands. */
+  readonly folder: string;
+  readonly paint: Colours;
+  readonly write: (text: string) => void;
+  /** Log lines are buffered during startup. This selects which of them are printed after the summary. Default: all. */
+  readonly startupLog?: 'all' | 'warnings';
+  /** A script to run instead of Conclave, for tests. */
+  readonly program?: string;
+}
+
+export type Outcome =
+  | { readonly kind: 'stopped' }
+  /** All nodes have ended without being asked to. */
+  | { readonly kind: 'none-left' }
+  /** A node could not start, which left no majority, so the others were stopped. */
+  | { readonly kind: 'cannot-start'; readonly sentence: string };
+
+export interface LaunchedCluster {
+  /** Settles when every node has ended. */
+  readonly outcome: Promise<Outcome>;
+  stop(): void;
+  kill(): void;
+}
+
+/** Starts all nodes, and prints their logs and exits. Nodes are not restarted automatically. */
+export function launchCluster(options: LaunchOptions): LaunchedCluster {
+  const cluster = new TerminalCluster(options);
+  cluster.begin();
+  return cluster;
+}
+
+/** Runs the nodes as child processes, and reports on them in the terminal. */
+class TerminalCluster implements LaunchedCluster {
+  readonly outcome: Promise<Outcome>;
+  readonly #options: LaunchOptions;
+  readonly #output: NodeOutput;
+  readonly #cluster: LocalCluster;
+  readonly #clusterPage: ClusterPage;
+  /** Aborts the wait for the cluster to be ready. */
+  readonly #abortWait = new AbortController();
+  #ending: Outcome | null = null;
+  #resolve: (outcome: Outcome) => void = () => undefined;
+
+  constructor(options: LaunchOptions) {
+    this.#options = options;
+    const nodes = options.config.nodes.map((node) => node.id);
+    this.#output = new NodeOutput(nodes, options.paint, options.write);
+    this.#cluster = new LocalCluster({
+      config: options.config,
+      onLine: (node, line) => this.#output.nodeLine(node, line),
+      onExit: (process, exit) => this.#onExit(process, exit),
+      ...(options.program === undefined ? {} : { program: options.program }),
+    });
+    this.#clusterPage = new ClusterPage({
+      config: options.config,
+      cluster: this.#cluster,
+      onAction: (node, what) => this.#output.printNotice(node, what),
+      onNewLink: (link) =>
+        this.#output.printBlock(`That link to the cluster page works only once. The next one is ${link}`),
+    });
+    this.outcome = new Promise((resolve) => {
+      this.#resolve = resolve;
+    });
+  }
+
+  begin(): void {
+    const count = this.#options.config.nodes.length;
+    this.#options.write(`Starting ${NUMBERS[count - 1] ?? count} ${count === 1 ? 'node' : 'nodes'}…\n`);
+    this.#cluster.startAll();
+    void this.#printWhenReady();
+  }
+
+  stop(): void {
+    this.#end({ kind: 'stopped' });
+  }
+
+  kill(): void {
+    this.#cluster.kill();
+  }
+
+  #end(ending: Outcome): void {
+    if (this.#ending !== null) return;
+    this.#ending = ending;
+    this.#output.release();
+    this.#abortWait.abort();
+    void this.#stopAll(ending).then(() => this.#resolve(ending));
+  }
+
+  async #stopAll({ kind }: Outcome): Promise<void> {
+    this.#clusterPage.controls.clearFaults();
+    await this.#cluster.stop();
+    await this.#clusterPage.close();
+    if (kind !== 'stopped') return;
+    const { config, folder } = this.#options;
+    // A node that was restarted in another terminal is not a child, and keeps running.
+    const running = await stillRunning(config.nodes);
+    this.#output.printBlock(
+      running.length > 0
+        ? howToStop(running)
+        : `All nodes have stopped. Data is kept in ${shellPath(config.dataDir, folder)}.`,
+    );
+  }
+
+  async #printWhenReady(): Promise<void> {
+    const timer = setTimeout(() => void this.#printNotReady(), STILL_WAITING_AFTER_MS);
+    try {
+      const verdict = await this.#cluster.untilReady(this.#abortWait.signal);
+      const [outsiders, page] = await Promise.all([this.#cluster.unlistedNodes(), this.#clusterPage.open()]);
+      this.#output.printBlock(this.#banner(verdict.line, outsiders, page));
+      this.#output.release(this.#options.startupLog);
+    } catch {
+      // The cluster stopped before it was ready, which has already been reported.
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async #printNotReady(): Promise<void> {
+    this.#output.passWarnings();
+    const verdict = await this.#cluster.verdict();
+    this.#output.printBlock(this.#options.paint('yellow', `Not ready yet: ${verdict.line}.`));
+  }
+
+  #banner(verdict: string, outsiders: readonly UnlistedNode[], clusterPage: string): string {
+    const { config, folder, paint } = this.#options;
+    const nodes = this.#cluster.processes.flatMap((process) => {
+      const addresses = this.#cluster.addresses(process.node);
+      return addresses === undefined || process.hasExited || outsiders.some(({ id }) => id === process.node)
+        ? []
+        : [{ id: process.node, pid: process.pid, addresses }];
+    });
+    return renderBanner({ config, nodes, outsiders, verdict, folder, clusterPage }, paint);
+  }
+
+  #onExit(ended: NodeProcess, { code, signal }: NodeExit): void {
+    this.#clusterPage.controls.notifyChange();
+    // A node that was killed from the cluster page can be restarted there, so keep running even if it was the last one.
+    if (this.#ending !== null || this.#clusterPage.controls.hasKilled(ended)) return;
+    const { failure } = ended;
+    if (code === EXIT.unusable && failure !== null) return this.#cannotStart(ended, failure.sentence);
+    const how = signal === null ? `exited with code ${code ?? 'unknown'}` : `was killed by ${signal}`;
+    const why = failure === null ? '' : `: ${failure.sentence}`;
+    this.#output.printNotice(ended.node, `process ${ended.pid} ${how}${why}`);
+    void this.#adviseAbout(ended.node).then(() => {
+      if (this.#cluster.processes.every((process) => process.hasExited)) this.#end({ kind: 'none-left' });
+    });
+  }
+
+  /** Prints how to restart a node that has exited, or that it need not be restarted because it is not a member. */
+  async #adviseAbout(node: NodeId): Promise<void> {
+    const outsiders = await this.#cluster.unlistedNodes();
+    if (this.#ending !== null) return;
+    const { config, folder, paint } = this.#options;
+    this.#output.printNotice(
+      node,
+      outsiders.some(({ id }) => id === node)
+        ? 'not a member of the cluster, so there is no need to restart it'
+        : `to restart it: ${paint('cyan', restartCommandLine(config, node, folder))}`,
+    );
+  }
+
+  /** Reports a node that cannot start. The others are stopped only if they lack a majority, so one damaged folder does not keep the cluster down. */
+  #cannotStart(ended: NodeProcess, sentence: string): void {
+    const { nodes } = this.#options.config;
+    const left = this.#cluster.processes.filter((process) => !process.hasExited).length;
+    if (left < quorumOf(nodes.length)) return this.#end({ kind: 'cannot-start', sentence });
+    this.#output.printNotice(ended.node, `cannot start; the others continue: ${sentence}`);
+  }
+}
+
+interface BannerNode {
+  readonly id: string;
+  readonly pid: number;
+  readonly addresses: NodeAddresses;
+}
+
+interface BannerInput {
+  readonly config: ClusterConfig;
+  /** In the order of the configuration. */
+  readonly nodes: readonly BannerNode[];
+  /** The nodes that were started, but are not members. */
+  readonly outsiders: readonly UnlistedNode[];
+  /** The summary of the cluster's health, such as `leader n2, term 7, can lose 1 more node`. */
+  readonly verdict: string;
+  /** The one-time link to the cluster page. */
+  readonly clusterPage: string;
+  /** The folder in which the commands would be typed. */
+  readonly folder: string;
+}
+
+/** Renders the startup summary: the leader, how to chat, how to kill a node, and where data is stored. Pure. */
+export function renderBanner(input: BannerInput, paint: Colours): string {
+  const config = configArgument(input.config, input.folder);
+  const data = shellPath(input.config.dataDir, input.folder);
+  const idWidth = Math.max(...[...input.nodes, ...input.outsiders].map((node) => node.id.length));
+  const clients = input.nodes.map((node) => formatAddress(node.addresses.client));
+  const clientWidth = Math.max(...clients.map((client) => client.length));
+  const first = input.nodes[0]?.addresses;
+  return [
+    paint('bold', `Conclave is up: ${input.verdict}.`),
+    '',
+    ...(first === undefined ? [] : [`  chat           ${paint('cyan', `http://${inBrowser(first.http)}/`)}`]),
+    `  cluster page   ${paint('cyan', input.clusterPage)}`,
+    '',
+    `  terminal chat  ${paint('cyan', inFolder(input.folder, `npx --no conclave chat${config}`))}`,
+    ...(first === undefined ? [] : [`  netcat         ${paint('cyan', netcatLine(first.client))}`]),
+    ...(first?.irc === undefined ? [] : [`  IRC            ${paint('cyan', ircLine(first.irc))}`]),
+    `  status         ${paint('cyan', inFolder(input.folder, `npx --no conclave status${config}`))}`,
+    '',
+    ...input.nodes.map(
+      (node, index) =>
+        `  ${node.id.padEnd(idWidth)}  clients ${(clients[index] ?? '').padEnd(clientWidth)}  http ${formatAddress(node.addresses.http)}  kill it: ${paint('cyan', `kill -9 ${node.pid}`)}`,
+    ),
+    ...input.outsiders.map(
+      (outsider) =>
+        `  ${outsider.id.padEnd(idWidth)}  ${unlistedAdvice(outsider, input.config, input.folder)}`,
+    ),
+    '',
+    `  Data is stored in ${data}. To start clean, stop the nodes and run ${paint('cyan', `rm -r ${data}`)}.`,
+    '  Ctrl-C stops all nodes.',
+  ].join('\n');
+}
+
+/** Returns the command that restarts a dead node in another terminal. */
+export function restartCommandLine(config: ClusterConfig, node: string, folder: string): string {
+  const data = config.dataDirBy === 'option' ? ` --data ${shellPath(config.dataDir, folder)}` : '';
+  return inFolder(folder, `npx --no conclave node ${node}${configArgument(config, folder)}${data}`);
+}
+
+function netcatLine(client: Address): string {
+  const { host, port } = withLocalhost(client);
+  return `nc ${host} ${port}`;
+}
+
+function ircLine(irc: Address): string {
+  const { host, port } = withLocalhost(irc);
+  return `irssi -c ${host} -p ${port}`;
+}
+
+const inBrowser = (http: Address): string => formatAddress(withLocalhost(http));
+
+function withLocalhost(address: Address): Address {
+  const { host, port } = dialAddress(address);
+  return { host: host === '127.0.0.1' ? 'localhost' : host, port };
+}
+
+const COLOURS: readonly Style[] = ['cyan', 'magenta', 'yellow', 'blue', 'green', 'red', 'gray'];
+
+const MAX_BUFFERED_LINES = 1_000;
+
+/** Merges the nodes' logs, and prefixes each line with its node's name. Lines are buffered until startup has succeeded or failed. */
+class NodeOutput {
+  readonly #nodes: readonly NodeId[];
+  readonly #paint: Colours;
+  readonly #write: (text: string) => void;
+  readonly #width: number;
+  /** The buffered lines; null once buffering has ended. */
+  #buffered: (readonly [node: NodeId, line: string])[] | null = [];
+  #passesWarnings = false;
+
+  /** @param write is called with whole lines, including their newlines. */
+  constructor(nodes: readonly NodeId[], paint: Colours, write: (text: string) => void) {
+    this.#nodes = nodes;
+    this.#paint = paint;
+    this.#write = write;
+    this.#width = Math.max(...nodes.map((node) => node.length));
+  }
+
+  /** Prints or buffers a line of a node's output, which need not be JSON. */
+  nodeLine(node: NodeId, line: string): void {
+    if (this.#buffered === null || (this.#passesWarnings && !isRoutine(line)))
+      this.#write(`${this.#prefix(node)} ${formatLogLine(line, this.#paint)}\n`);
+    else if (this.#buffered.push([node, line]) >= MAX_BUFFERED_LINES) this.release();
+  }
+
+  /** Prints the buffered warnings, and from now on buffers only routine lines. Called when startup is slow. */
+  passWarnings(): void {
+    this.#passesWarnings = true;
+    for (const [node, line] of this.#buffered?.splice(0) ?? []) this.nodeLine(node, line);
+  }
+
+  /** Prints the buffered lines, and stops buffering. */
+  release(which: LaunchOptions['startupLog'] = 'all'): void {
+    const held = this.#buffered ?? [];
+    this.#buffered = null;
+    for (const [node, line] of held) if (which === 'all' || !isRoutine(line)) this.nodeLine(node, line);
+  }
+
+  /** Prints a message from `up` about a node. */
+  printNotice(node: NodeId, sentence: string): void {
+    this.release();
+    this.#write(`${this.#prefix(node)} ${this.#paint('bold', sentence)}\n`);
+  }
+
+  /** Prints a text between blank lines. */
+  printBlock(text: string): void {
+    this.#write(`\n${text}\n\n`);
+  }
+
+  #prefix(node: NodeId): string {
+    const colour = COLOURS[this.#nodes.indexOf(node) % COLOURS.length] ?? 'gray';
+    return this.#paint(colour, `${node.padEnd(this.#width)} |`);
+  }
+}
+
+const SECRET_BYTES = 16;
+
+interface ClusterPageOptions {
+  readonly config: ClusterConfig;
+  readonly cluster: LocalCluster;
+  /** Reports an action on a node, as the end of a sentence that begins with its name. */
+  readonly onAction: (node: NodeId, what: string) => void;
+  /** Called with a new link after the previous one-time link was used. */
+  readonly onNewLink: (link: string) => void;
+}
+
+/** Serves the cluster page of `conclave up`, the only page from which a browser can kill a node. */
+class ClusterPage {
+  readonly controls: NodeControls;
+  readonly #options: ClusterPageOptions;
+  readonly #tokens = new LinkTokens(() => randomBytes(SECRET_BYTES).toString('base64url'));
+  #server: Promise<ButtonsServer> | null = null;
+
+  constructor(options: ClusterPageOptions) {
+    this.#options = options;
+    const { config, cluster, onAction } = options;
+    this.controls = new NodeControls({
+      nodes: config.nodes,
+      cluster,
+      isUp: async (node) => (await queryNode(node.id, this.#httpOf(node))).kind === 'up',
+      report: onAction,
+    });
+  }
+
+  /** Starts serving the page. Resolves with a one-time link. */
+  async open(): Promise<string> {
+    this.#server ??= this.#start();
+    return this.#link(await this.#server);
+  }
+
+  async close(): Promise<void> {
+    await (await this.#server)?.close();
+  }
+
+  async #start(): Promise<ButtonsServer> {
+    const { startButtonsServer } = await import('./buttons-server.ts');
+    const server: ButtonsServer = await startButtonsServer({
+      controls: this.controls,
+      tokens: this.#tokens,
+      streams: () =>
+        this.#options.config.nodes.map((node) => ({ id: node.id, http: formatAddress(this.#httpOf(node)) })),
+      replay: async () => {
+        const { file, dataDir } = this.#options.config;
+        return (await import('../replay/replay.ts')).replayPage({ config: file, data: dataDir });
+      },
+      findSite: createSiteLoader(),
+      onLinkUsed: () => this.#options.onNewLink(this.#link(server)),
+    });
+    return server;
+  }
+
+  /** Returns a new link. The token is in the URL fragment, which browsers do not send, so it appears in no log. */
+  #link({ port }: ButtonsServer): string {
+    return `http://localhost:${port}/cluster#${this.#tokens.newToken()}`;
+  }
+
+  #httpOf({ id, http }: NodeConfig) {
+    return this.#options.cluster.addresses(id)?.http ?? http;
+  }
+}

@@ -1,0 +1,274 @@
+import { limitChat } from '../../chat/commands/limits.ts';
+import { addressRule, dialAddress, formatAddress, parseAddress, type Address } from '../../config/address.ts';
+import type { ClusterConfig, NodeConfig } from '../../config/cluster-config.ts';
+import { ConfigError } from '../../config/config-error.ts';
+import { SettingsSchema, saveJoined, loadJoined, type NodeSettings } from '../../config/load-config.ts';
+import { PLAIN, type Credentials } from '../../secrets/cluster-keys.ts';
+import { heapAdvice, maxChatBytes } from '../../node/settings/settings.ts';
+import { nodeId, type NodeId } from '../../base/ordered-log.ts';
+import type { VersionRange } from '../../raft/driver/peers.ts';
+import { formatRange } from '../../raft/driver/payloads.ts';
+import type { MemberStatus, NodeStatus } from '../../status/node-status.ts';
+import { CliError, NotYetError } from '../output.ts';
+import { sendAdminRequest } from '../api/admin-request.ts';
+import { queryAddress, requestHttp, reasonOf } from '../api/query-node.ts';
+import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
+import { findFreePorts } from './preflight.ts';
+
+interface JoinOptions extends AddressOptions {
+  /** HTTP address of any member. */
+  readonly join: string;
+  /** The ID of the node to replace. */
+  readonly replace?: string;
+}
+
+/** The result of a join: the configuration to start the node with, and messages for the operator. */
+export interface Joined {
+  readonly config: ClusterConfig;
+  readonly sentences: readonly string[];
+}
+
+/** What a join needs from the local machine. */
+interface LocalEnvironment {
+  readonly dataDir: string;
+  /** The node's entry in the configuration, if there is one. */
+  readonly configured: NodeConfig | undefined;
+  /** The data format versions that this version of Conclave can read. */
+  readonly reads: VersionRange;
+  /** The heap limit of this process. */
+  readonly heapBytes?: number;
+  /** The local paths of the cluster secret and the certificate. */
+  readonly keys?: Pick<ClusterConfig, 'secretFile' | 'tls'>;
+  /** The credentials for changing the cluster; see `operatorCredentials`. */
+  readonly credentials?: readonly Credentials[];
+  /** Throws if this node cannot start on this machine. */
+  checkCanStart(own: NodeConfig): Promise<void>;
+}
+
+const TIMEOUT_MS = 3_000;
+
+/**
+ * Prepares a new node to join. It fetches the members and settings, and asks the cluster to add the node as a learner. It saves the result in the
+ * node's folder, so that the next start needs no `--join`. Idempotent.
+ * @throws {CliError} if the cluster is unreachable, is not formed yet, uses an unsupported data format, or refuses the node.
+ */
+export async function joinCluster(
+  self: NodeId,
+  options: JoinOptions,
+  local: LocalEnvironment,
+): Promise<Joined> {
+  const at = parseAddress(options.join);
+  if (at === undefined)
+    throw new CliError(
+      `--join ${options.join}: the HTTP address of a member ${addressRule(options.join, 'such as 127.0.0.1:8001')}.`,
+    );
+  const { credentials = PLAIN } = local;
+  const status = await fetchMemberStatus(at, credentials);
+  const { members, versions } = status;
+  if (versions.writes < local.reads.lowest || versions.writes > local.reads.highest)
+    throw new CliError(unsupportedFormatText(self, versions.writes, local.reads));
+  if ((status.keys ?? null) !== null && (local.keys?.secretFile ?? null) === null)
+    throw new CliError(
+      `--join ${options.join}: this machine does not have the cluster secret. Copy cluster.config.json and cluster.secret.json from another node into this folder, then try again.`,
+    );
+  const settings = await fetchSettings(at, credentials);
+  const tooSmall = heapTooSmallText(self, status, settings, local.heapBytes ?? Infinity);
+  if (tooSmall !== null) throw new CliError(tooSmall);
+  const { earlier, warnings } = earlierJoin(local.dataDir, self);
+  const member = members.find(({ id }) => id === self);
+  const known = earlier ?? pendingAddresses(member) ?? local.configured;
+  // The node's public addresses are not in the log, so they can only come from a configuration.
+  const ownConfig = { ...local.configured, ...(await ownAddresses(self, options, known, at)) };
+  // Check before joining. A member that cannot start still counts, and would have to be removed.
+  await local.checkCanStart(ownConfig);
+  const sentences =
+    member === undefined
+      ? await requestMembership(at, status, ownConfig, options.replace, credentials)
+      : [alreadyMemberText(member, ownConfig, earlier)];
+  const others = members.filter(({ id }) => id !== self).flatMap(nodeOf);
+  const nodes = [...others, ownConfig];
+  return {
+    config: saveJoined({
+      dataDir: local.dataDir,
+      self,
+      nodes,
+      settings,
+      ...(local.keys === undefined ? {} : { keys: local.keys }),
+    }),
+    sentences: [...warnings, ...sentences],
+  };
+}
+
+/** Returns an error message if this process's heap is too small for the chat's current memory limit; else null. */
+function heapTooSmallText(
+  self: NodeId,
+  { room, versions }: NodeStatus,
+  { limits }: NodeSettings,
+  heapBytes: number,
+): string | null {
+  // Under older rules, the limit could not be lowered.
+  if (versions.behaviour < limitChat.since) return null;
+  const most = maxChatBytes(heapBytes, limits.stateHeapPercent);
+  if (room.limitBytes <= most) return null;
+  const [wanted, here] = [room.limitBytes, most].map((bytes) => Math.floor(bytes / 2 ** 20));
+  return `${self} has too little memory to join: the chat may use ${wanted} MB, but this process can hold only ${here} MB. ${heapAdvice(room.limitBytes)}, or lower the limit first: npx --no conclave limits memoryMB=${here}`;
+}
+
+/** Returns the node's addresses as saved by an earlier `--join`. An unreadable file is only reported, because it will be rewritten. */
+function earlierJoin(
+  dataDir: string,
+  self: NodeId,
+): { readonly earlier: NodeConfig | undefined; readonly warnings: readonly string[] } {
+  try {
+    return { earlier: loadJoined(dataDir, self)?.nodes.find(({ id }) => id === self), warnings: [] };
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return { earlier: undefined, warnings: [`${error.file} was unreadable and has been rewritten.`] };
+  }
+}
+
+function unsupportedFormatText(self: NodeId, writes: number, reads: VersionRange): string {
+  return `${self} cannot join: the cluster uses data format ${writes}, but this version supports ${formatRange(reads)}. Install the version that the other nodes run.`;
+}
+
+async function fetchMemberStatus(at: Address, credentials: readonly Credentials[]): Promise<NodeStatus> {
+  const where = formatAddress(at);
+  const answer = await queryAddress(at, credentials);
+  if (answer.kind === 'down' && answer.isUnproved === true)
+    throw new CliError(`--join ${where}: ${answer.why}. Copy the file from a machine of the cluster.`);
+  if (answer.kind === 'down')
+    throw new NotYetError(`--join ${where}: ${answer.why}. Specify the HTTP address of a running node.`);
+  if (answer.status === null)
+    throw new CliError(`--join ${where}: the program that answers there is not a Conclave node.`);
+  if (answer.status.members.length === 0) {
+    throw new NotYetError(
+      `--join ${where}: ${answer.status.node} is not in a cluster yet. Start the cluster first, or specify another node.`,
+    );
+  }
+  return answer.status;
+}
+
+async function fetchSettings(at: Address, credentials: readonly Credentials[]): Promise<NodeSettings> {
+  const where = formatAddress(dialAddress(at));
+  try {
+    const reply = await requestHttp(where, '/settings', { timeoutMs: TIMEOUT_MS, credentials });
+    return SettingsSchema.parse(reply.json());
+  } catch (error) {
+    const why =
+      error instanceof Error && error.name === 'ZodError'
+        ? 'has settings that this version does not understand'
+        : reasonOf(error);
+    throw new CliError(`--join ${where}: ${why}.`, { cause: error });
+  }
+}
+
+/** Asks the cluster to add the node. If that is not allowed from here, returns a command for the leader's machine that works in any folder. */
+async function requestMembership(
+  at: Address,
+  status: NodeStatus,
+  ownConfig: NodeConfig,
+  replace: string | undefined,
+  credentials: readonly Credentials[],
+): Promise<readonly string[]> {
+  const { peer, client, http } = ownConfig;
+  const body = {
+    id: ownConfig.id,
+    peer: formatAddress(peer),
+    client: formatAddress(client),
+    http: formatAddress(http),
+  };
+  const path = replace === undefined ? '/members' : `/members/${encodeURIComponent(replace)}/replace`;
+  const reply = await sendAdminRequest(
+    formatAddress(dialAddress(at)),
+    { method: 'POST', path, body },
+    credentials,
+  );
+  switch (reply.code) {
+    case 'done':
+    case 'unknown':
+      return [reply.message];
+    case 'not-allowed': {
+      const verb = replace === undefined ? `add ${ownConfig.id}` : `replace ${replace} ${ownConfig.id}`;
+      const leader = status.members.find(({ id }) => id === status.leader);
+      const whose = leader === undefined ? '' : ` (${leader.id})`;
+      // The HTTP address of a node that listens on any free port is not known.
+      const ask = leader === undefined || leader.http === '' ? formatAddress(at) : leader.http;
+      return [
+        `Nodes can be added only from the leader's machine${whose}. Run this there, in the node's folder: npx --no conclave members ${verb} --peer ${body.peer} --client ${body.client} --http ${body.http} --ask ${ask}`,
+        `${ownConfig.id} is waiting, and will join as soon as it has been added.`,
+      ];
+    }
+    case 'no-leader':
+    case 'not-leader':
+      throw new NotYetError(reply.message);
+    case 'refused':
+    case 'bad-request':
+      throw new CliError(reply.message);
+    default:
+      return reply satisfies never;
+  }
+}
+
+/** Returns the addresses of a member that was added but has never connected. */
+function pendingAddresses(member: MemberStatus | undefined): NodeConfig | undefined {
+  return member?.folderId === '' ? nodeOf(member)[0] : undefined;
+}
+
+function alreadyMemberText(
+  member: MemberStatus,
+  ownConfig: NodeConfig,
+  earlier: NodeConfig | undefined,
+): string {
+  const peer = formatAddress(ownConfig.peer);
+  if (member.peer === peer) return `${member.id} is already a member.`;
+  // The node joined earlier with this data folder.
+  if (earlier !== undefined)
+    return `${member.id} is already a member. It will announce its new address, ${peer}, to the other nodes.`;
+  throw new CliError(
+    `${member.id} is already a member with the peer address ${member.peer}, not ${peer}. Choose another id, or remove that member first: npx --no conclave members remove ${member.id}`,
+  );
+}
+
+function nodeOf({ id, peer, client, http }: MemberStatus): readonly NodeConfig[] {
+  const addresses = [peer, client, http].map(parseAddress);
+  const [atPeer, atClient, atHttp] = addresses;
+  if (atPeer === undefined || atClient === undefined || atHttp === undefined) return [];
+  return [{ id: nodeId(id), peer: atPeer, client: atClient, http: atHttp }];
+}
+
+const ENDPOINTS = ['peer', 'client', 'http'] as const;
+
+export type AddressOptions = Partial<Readonly<Record<(typeof ENDPOINTS)[number], string>>>;
+
+/**
+ * Returns the addresses of a joining node. Each comes from the options, or else from `known`. Failing that, a cluster that is entirely on this
+ * machine gets free local ports.
+ * @throws {CliError} if an address is invalid, or is missing and cannot be chosen.
+ */
+export async function ownAddresses(
+  self: NodeId,
+  options: AddressOptions,
+  known: NodeConfig | undefined,
+  joined: Address,
+): Promise<NodeConfig> {
+  const [first, second, third] = await findFreePorts(ENDPOINTS.length);
+  const free = { peer: first, client: second, http: third };
+  const addressOf = (endpoint: (typeof ENDPOINTS)[number]): Address => {
+    const text = options[endpoint];
+    if (text !== undefined) return parsed(endpoint, text);
+    if (known !== undefined) return known[endpoint];
+    if (isLoopback(joined.host) || joined.host === 'localhost')
+      return { host: '127.0.0.1', port: free[endpoint] ?? 0 };
+    throw new CliError(
+      `--${endpoint} is required, because the cluster runs on other machines. Specify a host:port at which they can reach ${self}.`,
+    );
+  };
+  return { id: self, peer: addressOf('peer'), client: addressOf('client'), http: addressOf('http') };
+}
+
+function parsed(endpoint: string, text: string): Address {
+  const address = parseAddress(text);
+  if (address !== undefined && address.port > 0) return address;
+  const rule = address === undefined ? addressRule(text) : 'must be host:port with a nonzero port';
+  throw new CliError(`--${endpoint} ${text}: ${rule}.`);
+}

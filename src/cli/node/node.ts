@@ -1,0 +1,371 @@
+import type { Logger } from 'pino';
+import { subscribe } from 'node:diagnostics_channel';
+import type { Socket } from 'node:net';
+import { getHeapStatistics } from 'node:v8';
+import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
+import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
+import { RecentLog } from '../../node/monitoring/recent-log.ts';
+import { THIS_RELEASE, type Release } from '../../node/release.ts';
+import type { RunningNode } from '../../node/start-node.ts';
+import { ConfigError, missingNodeError } from '../../config/config-error.ts';
+import { abandonedFolder, lastValidConfig, savedConfig } from '../../config/last-valid.ts';
+import { movedKeyFileError } from '../../node/settings/start-check.ts';
+import { loadJoined } from '../../config/load-config.ts';
+import { nodeId, type NodeId } from '../../base/ordered-log.ts';
+import { CliError, EXIT, NotYetError, printError, explainError } from '../output.ts';
+import { STOP_WITHIN_MS, onStopSignals, stopInTime, makeTerminalNonBlocking } from '../process-end.ts';
+import { operatorCredentials } from '../api/credentials.ts';
+import { joinCluster, type AddressOptions } from './join-cluster.ts';
+import { checkedNodeId, configToRun, configToStart, preflight, withConfigKey } from './preflight.ts';
+import { optimizeEarly } from './node-flags.ts';
+import { openNodeLog } from './node-log.ts';
+import { feedWatchdog, journalPrefix, notifyReady } from './systemd.ts';
+import { untilStarted } from './until-started.ts';
+import { DiskError } from '../../disk/disk.ts';
+import { ListenError } from '../../transport/listen-error.ts';
+import type { Address } from '../../config/address.ts';
+import { SECURED } from '../../secrets/cluster-keys.ts';
+
+export interface NodeOptions extends AddressOptions {
+  readonly config?: string;
+  readonly pretty?: boolean;
+  /** HTTP address of a member of the cluster that this node is to join. */
+  readonly join?: string;
+  /** With `join`: the member that this node replaces. */
+  readonly replace?: string;
+  /** The folder that holds the node's folder, instead of the configuration's `dataDir`. */
+  readonly data?: string;
+}
+
+/**
+ * `conclave node ID`: runs one node in this process until it is asked to stop.
+ * @param release the version to run. Another one can be passed to simulate the next version.
+ * @returns the exit code: 0 after a clean stop, 1 if a restart may help, 2 if the operator has to change something first.
+ */
+export async function nodeCommand(
+  id: string,
+  options: NodeOptions,
+  release: Release = THIS_RELEASE,
+): Promise<number> {
+  const parent = openParentChannel();
+  makeTerminalNonBlocking();
+  try {
+    const { config, node, sentences } = await configFor(id, options, release);
+    if (options.join === undefined) refuseMisspelledDataDir(config, node.id);
+    await preflight(config, [node]);
+    const isPretty = options.pretty === true || (process.stdout.isTTY && parent === null);
+    const recent = new RecentLog();
+    const logger = openNodeLog(config, node.id, isPretty ? 'lines' : 'json', recent);
+    for (const sentence of sentences) logger.info(sentence);
+    return await runNode({ config, node, logger, recent, release }, parent);
+  } catch (error) {
+    return report(error, parent);
+  }
+}
+
+/**
+ * Throws if `dataDir` seems mistyped, because the node has data in another folder. Nodes that all start in empty folders would create a new chat,
+ * without the old one's bans and sign-up rules. The old folder is not used automatically, because it may be an outdated copy.
+ */
+function refuseMisspelledDataDir(config: ClusterConfig, node: NodeId): void {
+  const abandoned = config.dataDirBy === 'file' ? abandonedFolder(config, node) : null;
+  if (abandoned === null) return;
+  throw new CliError(
+    `${nodeDataDir(config, node)} does not exist, and ${node} has data in ${abandoned}. Correct dataDir in ${config.file}, or move the data. To start without that data, create the new folder first.`,
+  );
+}
+
+interface NodeSetup {
+  readonly config: ClusterConfig;
+  readonly node: NodeConfig;
+  /** Messages for the operator, which are logged at startup. */
+  readonly sentences: readonly string[];
+}
+
+/** Finds the node's configuration: the file that lists it, or the settings that it saved when it joined. */
+async function configFor(id: string, options: NodeOptions, release: Release): Promise<NodeSetup> {
+  // A join writes new settings, so it needs a valid file.
+  const config =
+    options.join === undefined
+      ? configToRun(options, process.cwd(), id)
+      : configToStart(options, process.cwd(), [id]);
+  const { dataDirBy, notices = [] } = config;
+  const configured = nodeIn(config, id);
+  if (options.join !== undefined) {
+    const joining = { ...options, join: options.join };
+    const checkCanStart = (own: NodeConfig): Promise<void> => preflight(config, [own]);
+    const { dataDir, secretFile = null, tls = null } = config;
+    const keys = { secretFile, tls };
+    const credentials = operatorCredentials(options);
+    const heapBytes = getHeapStatistics().heap_size_limit;
+    const local = {
+      dataDir,
+      configured,
+      reads: release.program.reads,
+      heapBytes,
+      keys,
+      credentials,
+      checkCanStart,
+    };
+    const joined = await joinCluster(nodeId(checkedNodeId(id)), joining, local);
+    return setupFrom({ ...joined.config, dataDirBy }, id, [...notices, ...joined.sentences]);
+  }
+  if (configured !== undefined && config.origin === 'file')
+    return setupFrom(withUsableKeyFiles(config, id), id, notices);
+  const own = NODE_ID_PATTERN.test(id) ? ownSettings(config, nodeId(id)) : null;
+  return setupFrom(own === null ? config : { ...own, dataDirBy }, id, notices);
+}
+
+/** Falls back to the last valid settings if the file has changed the path of the secret or the certificate to an unusable one. */
+function withUsableKeyFiles(config: ClusterConfig, node: string): ClusterConfig {
+  const saved = savedConfig(config, node);
+  const fault = saved?.origin === 'file' ? movedKeyFileError(saved, config) : null;
+  return saved === null || fault === null
+    ? config
+    : { ...saved, dataDirBy: config.dataDirBy, fault: fault.message };
+}
+
+/** Returns the saved settings of a node that the file does not list, because it joined later or its id is misspelled there. */
+function ownSettings({ file, dataDir }: ClusterConfig, node: NodeId): ClusterConfig | null {
+  try {
+    return loadJoined(dataDir, node) ?? lastValidConfig(missingNodeError(file, node), { node, dataDir });
+  } catch (error) {
+    const lastValid = error instanceof ConfigError ? lastValidConfig(error, { node, dataDir }) : null;
+    if (lastValid === null) throw error;
+    return lastValid;
+  }
+}
+
+function setupFrom(config: ClusterConfig, id: string, sentences: readonly string[]): NodeSetup {
+  const node = nodeIn(config, id);
+  if (node !== undefined) return { config, node, sentences };
+  const known = config.nodes.map((candidate) => candidate.id).join(', ');
+  throw new CliError(
+    `unknown node "${id}" in ${config.file} (nodes: ${known}). To add a new node, pass --join with the HTTP address of any member.`,
+  );
+}
+
+function nodeIn(config: ClusterConfig, id: string): NodeConfig | undefined {
+  return config.nodes.find((candidate) => candidate.id === id);
+}
+
+interface Run {
+  readonly config: ClusterConfig;
+  readonly node: NodeConfig;
+  readonly logger: Logger;
+  readonly recent: RecentLog;
+  readonly release: Release;
+}
+
+/** Starts the node, and resolves with the exit code once it has been stopped or has failed. */
+async function runNode(run: Run, parent: ParentChannel | null): Promise<number> {
+  const { logger } = run;
+  let running: RunningNode | null = null;
+  const stopKeepAlives = feedWatchdog(logger);
+  const stopCleanly = async (reason: string): Promise<number> => {
+    stopKeepAlives();
+    logger.info({ reason }, 'stopping');
+    // Abandoning a half-finished start is safe, because a node tolerates a crash at any moment.
+    if (running === null || (await stopInTime(running.stop())) === 'in-order') {
+      logger.info('stopped');
+      return EXIT.ok;
+    }
+    logger.error(`the shutdown did not finish within ${STOP_WITHIN_MS / 1_000} s; exiting anyway`);
+    return EXIT.failed;
+  };
+  // Only a parent process can request a simulated network outage.
+  const cable = parent === null ? null : new NetworkCable();
+  const startAndRun = async (): Promise<number> => {
+    running = await startConfiguredNode(run);
+    const { http } = running.addresses;
+    parent?.onParentMessage(({ state }) => (state === 'off' ? cable?.unplug(http.port) : cable?.plugIn()));
+    await parent?.send({ kind: 'started', addresses: running.addresses });
+    void notifyReady(running, logger);
+    // `status` throws once the node has failed, which is reported below.
+    untilStarted(running).then(
+      () => optimizeEarly(),
+      () => undefined,
+    );
+    const failure = await running.failed;
+    logger.fatal({ err: failure }, 'the node stopped because of an error');
+    await reportFailure(failure.message, EXIT.failed, parent);
+    return EXIT.failed;
+  };
+  const stopped = new Promise<number>((resolve, reject) => {
+    const stop = (reason: string): void => void stopCleanly(reason).then(resolve, reject);
+    onStopSignals({ stop, stopNow: () => resolve(EXIT.failed) });
+    parent?.onParentGone(() => stop('the parent process exited'));
+  });
+  const code = await Promise.race([stopped, startAndRun()]);
+  if (running !== null) run.recent.save(nodeDataDir(run.config, run.node.id));
+  return code;
+}
+
+/** Starts the node. If it cannot listen on an address, the error names that address's key in the configuration. */
+async function startConfiguredNode({ config, node, logger, recent, release }: Run): Promise<RunningNode> {
+  const { startNode } = await import('../../node/start-node.ts');
+  try {
+    return await startNode({ config, nodeId: node.id, logger, release, recentLog: recent.lines });
+  } catch (error) {
+    throw withConfigKey(error, config, node);
+  }
+}
+
+async function report(error: unknown, parent: ParentChannel | null): Promise<number> {
+  const { sentence, exitCode } = explainError(error);
+  // Under `conclave up`, a person reads the error, so it needs no exit code that triggers a restart.
+  const code = parent === null && isTransient(error) ? EXIT.failed : exitCode;
+  await reportFailure(sentence, code, parent);
+  return code;
+}
+
+/** Sends a failure to the parent process, which prints it. Without a parent, prints it directly. */
+async function reportFailure(
+  sentence: string,
+  exitCode: number,
+  parent: ParentChannel | null,
+): Promise<void> {
+  if (parent === null) printError(`${journalPrefix(50, 2)}conclave: ${sentence}`);
+  else await parent.send({ kind: 'failed', sentence, exitCode });
+}
+
+/**
+ * Whether a startup error may be transient, so that the supervisor should restart the node. After a power cut, a machine may boot before its network,
+ * DNS or volumes are ready, and another process may still be exiting.
+ */
+export function isTransient(error: unknown): boolean {
+  if (error instanceof NotYetError) return true;
+  // Permission errors do not resolve by themselves.
+  if (error instanceof ListenError) return codeOf(error.cause) !== 'EACCES';
+  if (error instanceof DiskError) return error.code !== 'not-allowed';
+  return error instanceof Error && error.cause !== undefined && isTransient(error.cause);
+}
+
+const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException | undefined)?.code;
+
+/** An IPC message from a node to the `up` or `demo` process that started it. */
+export type NodeMessage =
+  | { readonly kind: 'started'; readonly addresses: NodeAddresses }
+  /** The node could not start, or had to stop. It exits with this code next. */
+  | { readonly kind: 'failed'; readonly sentence: string; readonly exitCode: number };
+
+/** The addresses that a node actually listens on. */
+export interface NodeAddresses {
+  readonly peer: Address;
+  readonly client: Address;
+  readonly http: Address;
+  /** The address for local IRC clients; absent if there is none. */
+  readonly irc?: Address;
+}
+
+/** An IPC message from `up` to a node, which disconnects it from the network or reconnects it. */
+export interface ParentMessage {
+  readonly kind: 'network';
+  readonly state: 'off' | 'on';
+}
+
+/** The channel to the process that started this node; there is none if it was started by hand. */
+interface ParentChannel {
+  /** Resolves once the message is sent, or if the parent is gone. */
+  send(message: NodeMessage): Promise<void>;
+  /** Registers a callback for the parent's messages. */
+  onParentMessage(callback: (message: ParentMessage) => void): void;
+  /** Registers a callback for when the parent exits, for any reason. */
+  onParentGone(callback: () => void): void;
+}
+
+/** @returns null if this process has no channel to a parent. */
+function openParentChannel(): ParentChannel | null {
+  if (process.send === undefined) return null;
+  return {
+    send: (message) =>
+      new Promise((resolve) => {
+        if (process.send === undefined || !process.connected) resolve();
+        else process.send(message, undefined, {}, () => resolve());
+      }),
+    onParentMessage: (callback) => {
+      process.on('message', (message) => callback(message as ParentMessage));
+    },
+    onParentGone: (callback) => {
+      if (process.connected) process.once('disconnect', callback);
+      else callback();
+    },
+  };
+}
+
+/** A socket with the undocumented `parser` field of Node.js's HTTP server. It is null after an upgrade, such as to WebSocket. */
+interface HttpSocket extends Socket {
+  readonly parser?: object | null;
+}
+
+/** Sockets are polled during an outage, because a connection to the exempt HTTP port may upgrade to WebSocket, and must then be paused. */
+const POLL_EVERY_MS = 50;
+
+type CableState =
+  | { readonly kind: 'plugged-in' }
+  | { readonly kind: 'unplugged'; readonly sparedPort: number; readonly pollTimer: NodeJS.Timeout };
+
+/**
+ * Simulates unplugging this process from the network, without the privileges that a firewall needs. While it is unplugged, no connection reads or
+ * writes, whether old or new. The system still accepts connections, clients get no error, and pending data arrives if the outage ends in time. HTTP
+ * on one port is exempt, so that the node can be watched.
+ */
+class NetworkCable {
+  readonly #sockets = new Set<HttpSocket>();
+  readonly #silenced = new Set<HttpSocket>();
+  #state: CableState = { kind: 'plugged-in' };
+
+  /** Create it before the first connection, because earlier sockets are not tracked. */
+  constructor() {
+    const adopt = (message: unknown): void => this.#adopt((message as { readonly socket: Socket }).socket);
+    for (const channel of ['net.server.socket', 'net.client.socket', SECURED]) subscribe(channel, adopt);
+  }
+
+  /** @param sparedPort the local port on which HTTP keeps working. */
+  unplug(sparedPort: number): void {
+    if (this.#state.kind === 'unplugged') return;
+    this.#state = {
+      kind: 'unplugged',
+      sparedPort,
+      pollTimer: setInterval(() => this.#silenceAll(), POLL_EVERY_MS),
+    };
+    this.#silenceAll();
+  }
+
+  plugIn(): void {
+    if (this.#state.kind === 'plugged-in') return;
+    clearInterval(this.#state.pollTimer);
+    this.#state = { kind: 'plugged-in' };
+    const silenced = [...this.#silenced];
+    this.#silenced.clear();
+    for (const socket of silenced) {
+      socket.uncork();
+      socket.resume();
+    }
+  }
+
+  #adopt(socket: HttpSocket): void {
+    this.#sockets.add(socket);
+    socket.once('close', () => {
+      this.#sockets.delete(socket);
+      this.#silenced.delete(socket);
+    });
+    // The owner of the socket may resume it meanwhile.
+    socket.on('resume', () => {
+      if (this.#silenced.has(socket)) socket.pause();
+    });
+    this.#silence(socket);
+  }
+
+  #silenceAll(): void {
+    for (const socket of this.#sockets) this.#silence(socket);
+  }
+
+  #silence(socket: HttpSocket): void {
+    if (this.#state.kind === 'plugged-in' || this.#silenced.has(socket)) return;
+    if (socket.localPort === this.#state.sparedPort && socket.parser !== null) return;
+    this.#silenced.add(socket);
+    socket.cork();
+    socket.pause();
+  }
+}

@@ -1,0 +1,294 @@
+/* Startup checks for the commands that run nodes: finding the configuration and data folder, and testing folders and ports. */
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { createServer } from 'node:net';
+import { hostname, networkInterfaces } from 'node:os';
+import { randomInt } from 'node:crypto';
+import { ENDPOINTS } from '../../config/check-cluster.ts';
+import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
+import {
+  PROGRAM_FOLDER,
+  findDataFolder,
+  isBelowNodeModules,
+  isWithin,
+  programFile,
+} from '../../config/folders.ts';
+import { configFilePath, loadConfig } from '../../config/load-config.ts';
+import { lastValidConfig } from '../../config/last-valid.ts';
+import { CliError, NotYetError, shellPath, shellQuote } from '../output.ts';
+import { NODE_ID_PATTERN } from '../../config/cluster-schema.ts';
+import { formatAddress, isWildcardHost } from '../../config/address.ts';
+import { ConfigError } from '../../config/config-error.ts';
+import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
+import { ListenError } from '../../transport/listen-error.ts';
+import { queryNode } from '../api/query-node.ts';
+import { tryToListen } from '../../node/settings/start-check.ts';
+import { joinWithAnd } from '../../base/in-words.ts';
+
+export interface StartOptions {
+  /** The file that `--config` names. */
+  readonly config?: string;
+  /** The folder that `--data` names. */
+  readonly data?: string;
+}
+
+/**
+ * Loads the configuration for a command that runs in `folder` and starts `nodes` (by default all). The data folder comes from `--data` or from the
+ * user's configuration. With the built-in configuration, it is `data` in the current folder.
+ * @throws {ConfigError}
+ * @throws {CliError} if an older version left these nodes' data inside an installed package, and there is none here.
+ */
+export function configToStart(
+  options: StartOptions,
+  folder: string,
+  nodes?: readonly string[],
+): ClusterConfig {
+  const file = configFilePath(options.config, folder);
+  const config = loadConfig(file);
+  if (options.data !== undefined) return { ...config, ...dataIn(options.data, folder) };
+  const isNamed = options.config !== undefined || Boolean(process.env['CONCLAVE_CONFIG']);
+  const isBuiltIn = !isNamed && file === programFile('cluster.config.json');
+  // Keep the configured folder when running inside a clone, or if the clone's file was edited to point elsewhere.
+  if (!isBuiltIn || isWithin(folder, PROGRAM_FOLDER) || !isWithin(config.dataDir, PROGRAM_FOLDER))
+    return config;
+  const here = resolve(folder, relative(PROGRAM_FOLDER, config.dataDir));
+  return withLegacyDataFolder(config, here, folder, nodes ?? config.nodes.map(({ id }) => id));
+}
+
+/** Like `configToStart`, but if the file has an error, returns the last valid settings of `node`, or of any node of this machine. */
+export function configToRun(options: StartOptions, folder: string, node?: string): ClusterConfig {
+  try {
+    return configToStart(options, folder, node === undefined ? undefined : [node]);
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const dataDir = options.data === undefined ? undefined : dataIn(options.data, folder).dataDir;
+    const lastValid = lastValidConfig(error, { node, dataDir });
+    if (lastValid === null) throw error;
+    return lastValid;
+  }
+}
+
+function dataIn(written: string, folder: string): Pick<ClusterConfig, 'dataDir' | 'dataDirBy' | 'notices'> {
+  const found = findDataFolder(written, folder);
+  if (found.kind === 'unclear') throw new CliError(`--data ${written}: ${found.why}.`);
+  return {
+    dataDir: found.path,
+    dataDirBy: 'option',
+    notices: found.notice === null ? [] : [found.notice],
+  };
+}
+
+/** Chooses between `here` and the data folder next to the program. Version 0.1.0 always stored data there, and such data must not be ignored. */
+function withLegacyDataFolder(
+  config: ClusterConfig,
+  here: string,
+  folder: string,
+  nodes: readonly string[],
+): ClusterConfig {
+  const legacyFolder = config.dataDir;
+  const isIn = (dataDir: string): boolean => nodes.some((node) => existsSync(join(dataDir, node)));
+  const moved: ClusterConfig = { ...config, dataDir: here, dataDirBy: 'folder' };
+  if (!isIn(legacyFolder)) return moved;
+  if (!isBelowNodeModules(legacyFolder)) return isIn(here) ? moved : config;
+  const found = `An earlier release stored messages in ${legacyFolder}, where the next install will delete them.`;
+  if (isIn(here)) return { ...moved, notices: [`${found} Move that folder to a safe place, or delete it.`] };
+  const target = shellPath(here, folder);
+  throw new CliError(
+    `${found} Stop any nodes that use them, then run: mkdir -p ${target} && mv ${shellQuote(legacyFolder)}/* ${target}/ (or start without them: --data ${target})`,
+  );
+}
+
+/** Returns the id if it is valid. @throws CliError that describes a valid id */
+export function checkedNodeId(id: string): string {
+  if (NODE_ID_PATTERN.test(id)) return id;
+  throw new CliError(`invalid node id "${id}": it must be 1 to 16 of the characters a-z, 0-9 and -.`);
+}
+
+/**
+ * Checks that these nodes can start here, with usable data folders and free ports.
+ * @throws {ConfigError} with the file and the key; {CliError} for a bad option of a node that is not configured yet, or if the nodes already run.
+ */
+export async function preflight(config: ClusterConfig, nodes: readonly NodeConfig[]): Promise<void> {
+  for (const node of nodes) checkDataFolder(config, nodeDataDir(config, node.id));
+  for (const node of nodes) {
+    for (const endpoint of ENDPOINTS) {
+      const address = node[endpoint];
+      if (address === undefined) continue;
+      try {
+        await tryToListen(address);
+      } catch (error) {
+        throw (await alreadyRunningError(error, nodes)) ?? withConfigKey(error, config, node);
+      }
+    }
+  }
+}
+
+/** Returns a better error if an address is in use because these nodes are already running; else null. */
+async function alreadyRunningError(error: unknown, nodes: readonly NodeConfig[]): Promise<CliError | null> {
+  if (!(error instanceof ListenError) || error.code !== 'ADDRESS_IN_USE') return null;
+  const running = await stillRunning(nodes);
+  if (running.length === 0) return null;
+  return new CliError(howToStop(running), { cause: error });
+}
+
+/** Adds the configuration file and key, or the option, to a `ListenError`. Other errors are returned unchanged. */
+export function withConfigKey(error: unknown, config: ClusterConfig, node: NodeConfig): unknown {
+  if (!(error instanceof ListenError)) return error;
+  const endpoint = ENDPOINTS.find((candidate) => {
+    const address = node[candidate];
+    return address !== undefined && formatAddress(address) === error.address;
+  });
+  if (endpoint === undefined) return error;
+  const index = config.nodes.indexOf(node);
+  // A joining node's addresses come from the command line.
+  if (index === -1) return new CliError(`--${endpoint} ${error.message}`, { cause: error });
+  const key = `nodes[${index}].${endpoint}`;
+  if (isBelowNodeModules(config.file)) {
+    const copy = `cp ${shellPath(config.file, process.cwd())} .`;
+    return new CliError(
+      `${error.message} To use other addresses, copy the configuration to this folder (${copy}) and change ${key} there.`,
+      { cause: error },
+    );
+  }
+  return new ConfigError({ file: config.file, key, what: error.message }, { cause: error });
+}
+
+/** Whether the host resolves to an address of this machine. */
+export const canListenOn = (host: string): Promise<boolean> =>
+  tryToListen({ host, port: 0 }).then(
+    () => true,
+    () => false,
+  );
+
+/** The first of these nodes whose peer address belongs to this machine. */
+export async function nodeOfThisMachine(nodes: readonly NodeConfig[]): Promise<NodeConfig | undefined> {
+  const areHere = await Promise.all(nodes.map(({ peer }) => canListenOn(peer.host)));
+  return nodes[areHere.indexOf(true)];
+}
+
+/** Checks a data folder without changing anything. If it does not exist yet, checks its nearest existing ancestor. */
+function checkDataFolder(config: ClusterConfig, folder: string): void {
+  const existing = nearestExisting(folder);
+  const refuse = (what: string, cause?: unknown): never => {
+    if (config.dataDirBy === 'file')
+      throw new ConfigError({ file: config.file, key: 'dataDir', what }, { cause });
+    throw new CliError(
+      config.dataDirBy === 'option' ? `--data: ${what}` : `${what} To choose a folder, pass --data FOLDER.`,
+      {
+        cause,
+      },
+    );
+  };
+  if (isBelowNodeModules(folder))
+    refuse(
+      `${config.dataDir} is inside a node_modules folder, where the next install may delete it. Move the data to another folder.`,
+    );
+  if (!statSync(existing).isDirectory())
+    refuse(`${existing} is not a folder. Choose another location for the data.`);
+  try {
+    accessSync(existing, constants.R_OK | constants.W_OK | constants.X_OK);
+  } catch (cause) {
+    const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
+    // A file system is often remounted read-only after an error. The node's supervisor should keep trying until it is repaired.
+    if (code === 'EROFS')
+      throw new NotYetError(
+        `the data folder ${existing} is on a read-only file system. Check the disk (dmesg) and remount it, or correct dataDir. Under systemd, a folder outside /var/lib/conclave needs ReadWritePaths=.`,
+      );
+    refuse(
+      `this user cannot read and write the folder ${existing} (${code}). Change its permissions, or choose another folder.`,
+      cause,
+    );
+  }
+}
+
+function nearestExisting(path: string): string {
+  let candidate = path;
+  while (!pathExists(candidate) && dirname(candidate) !== candidate) candidate = dirname(candidate);
+  return candidate;
+}
+
+/** Whether the path exists. Returns false if it is inaccessible, and the check of its parent then reports the reason. */
+function pathExists(path: string): boolean {
+  try {
+    statSync(path);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** A running node and its process. */
+interface StillRunning {
+  readonly id: string;
+  readonly pid: number;
+  /** The systemd unit that runs it. */
+  readonly unit?: string;
+}
+
+/** Whether the host is certainly this machine. DNS aliases are not recognized; the slower `canListenOn` handles those. */
+export function isThisMachine(host: string): boolean {
+  const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
+  const name = hostname().toLowerCase();
+  const lowerHost = host.toLowerCase();
+  return (
+    isWildcardHost(host) ||
+    own.includes(host) ||
+    isLoopback(host) ||
+    lowerHost === 'localhost' ||
+    lowerHost === name ||
+    lowerHost.split('.')[0] === name
+  );
+}
+
+/** Returns those of the nodes that run on this machine, however they were started. Remote nodes are left out, because their PIDs are meaningless here. */
+export async function stillRunning(nodes: readonly NodeConfig[]): Promise<readonly StillRunning[]> {
+  const answers = await Promise.all(
+    nodes.map(async ({ id, peer, http }) => ((await canListenOn(peer.host)) ? queryNode(id, http) : null)),
+  );
+  return answers.flatMap((answer) =>
+    answer?.kind === 'up'
+      ? [
+          {
+            id: answer.node,
+            pid: answer.status.pid,
+            ...(answer.status.unit === undefined ? {} : { unit: answer.status.unit }),
+          },
+        ]
+      : [],
+  );
+}
+
+/** Returns a message that lists the running nodes and how to stop them. Pure. */
+export function howToStop(running: readonly StillRunning[]): string {
+  const names = joinWithAnd(running.map(({ id }) => id));
+  const pids = running.map(({ pid }) => String(pid));
+  const isOne = running.length === 1;
+  const units = running.flatMap(({ unit = [] }) => unit);
+  if (units.length === running.length)
+    return `${names} ${isOne ? 'is' : 'are'} still running. To stop ${isOne ? 'it' : 'them'}, run: systemctl stop ${units.map((unit) => unit.replace(/\.service$/, '')).join(' ')}`;
+  return `${names} ${isOne ? 'is' : 'are'} still running (process${isOne ? '' : 'es'} ${joinWithAnd(pids)}), perhaps in another terminal. To stop ${isOne ? 'it' : 'them'}, press Ctrl-C there, or run: kill ${pids.join(' ')}`;
+}
+
+/** The ports to try are below most systems' ephemeral range, so outgoing connections will not take them. */
+const LOWEST = 20_000;
+const HIGHEST = 32_000;
+const MAX_TRIES = 1_000;
+
+/** Finds different ports of 127.0.0.1 that are free at the moment. They are not reserved. */
+export async function findFreePorts(count: number): Promise<readonly number[]> {
+  const found = new Set<number>();
+  for (let tries = 0; found.size < count; tries += 1) {
+    if (tries === MAX_TRIES) throw new Error(`cannot find ${count} free ports from ${LOWEST} to ${HIGHEST}`);
+    const port = randomInt(LOWEST, HIGHEST);
+    if (!found.has(port) && (await isFree(port))) found.add(port);
+  }
+  return [...found];
+}
+
+function isFree(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer()
+      .once('error', () => resolve(false))
+      .listen({ host: '127.0.0.1', port }, () => server.close(() => resolve(true)));
+  });
+}

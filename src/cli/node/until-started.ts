@@ -1,0 +1,24 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { RunningNode } from '../../node/start-node.ts';
+import type { NodeStatus } from '../../status/node-status.ts';
+
+const POLL_EVERY_MS = 100;
+/** After this time, a node counts as started even without a majority, because only other machines can change that. */
+const READY_WITHIN_MS = 30_000;
+
+/** Resolves once the node is ready, or after `withinMs`. It does not keep the process alive. */
+export async function untilStarted(
+  node: Pick<RunningNode, 'status'>,
+  withinMs = READY_WITHIN_MS,
+): Promise<void> {
+  const givesUpAt = performance.now() + withinMs;
+  while (!isReady(node.status()) && performance.now() < givesUpAt)
+    await sleep(POLL_EVERY_MS, undefined, { ref: false });
+}
+
+/**
+ * The first node of a new cluster counts as ready while it waits, because the others are started after it. A restarted node is ready once it has
+ * applied the log entry that records this run (its incarnation). Before that, its commit index may be stale.
+ */
+const isReady = ({ standing, leader, incarnation }: NodeStatus): boolean =>
+  standing === 'starting' || (standing === 'voting' && leader !== null && incarnation !== null);

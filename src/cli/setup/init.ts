@@ -1,0 +1,266 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline/promises';
+import { isIP } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatAddress, formatHost, correctedAddress, parseAddress } from '../../config/address.ts';
+import { programFile } from '../../config/folders.ts';
+import { resolveConfig } from '../../config/load-config.ts';
+import { IDENTITY_FILE } from '../../disk/disk.ts';
+import { adoptPath, makeFolder } from '../../disk/durable-files.ts';
+import { SECRET_FILE_NAME, writeSecretFile } from '../../secrets/secret-file.ts';
+import { newSecret } from '../../secrets/cluster-keys.ts';
+import { queryCluster } from '../api/query-cluster.ts';
+import { requireUnit, ssh } from './system.ts';
+import { judgeCluster } from '../diagnose/status.ts';
+import {
+  CliError,
+  EXIT,
+  printError,
+  inFolder,
+  printLines,
+  shellPath,
+  shellQuote,
+  systemdTemplate,
+} from '../output.ts';
+import { copyCommands, steps } from '../admin/keys.ts';
+import { isThisMachine } from '../node/preflight.ts';
+import type { NodeConfig } from '../../config/cluster-config.ts';
+import { clusterJsonSchema } from '../../config/cluster-schema.ts';
+
+export interface InitOptions {
+  /** Where the nodes store data, on every machine. */
+  readonly data?: string;
+  /** The path of the TLS certificate, which is the same on every machine. With `key`, it enables TLS for clients. */
+  readonly cert?: string;
+  readonly key?: string;
+  /** Runs the commands instead of printing them. */
+  readonly start?: boolean;
+}
+
+const CONFIG_FILE = 'cluster.config.json';
+const SUBFOLDER = 'cluster';
+const PUSH_STEP = 'Once the page has HTTPS, turn on push notifications for phones:';
+const PUSH_ON = 'npx --no conclave people push on --contact you@example.com';
+
+/** `conclave init HOST…`: writes the configuration and the secret for a new cluster, and prints the next steps. */
+export async function initCommand(hosts: readonly string[], options: InitOptions): Promise<number> {
+  const unit = systemdTemplate();
+  if (options.start === true) requireUnit('--start', 'Run init without --start.');
+  const folder = folderFor(options);
+  const isHere = folder === process.cwd();
+  const [configFile, secretFile] = [join(folder, CONFIG_FILE), join(folder, SECRET_FILE_NAME)];
+  for (const file of [configFile, secretFile])
+    if (existsSync(file))
+      throw new CliError(
+        `${file} already exists. For a new cluster, move it away or run init in another folder.`,
+      );
+  const written = configFor(
+    hosts.length > 0 ? hosts : await askForHosts(),
+    isHere ? options : withFullPaths(options),
+  );
+  const text = `${JSON.stringify(written, null, 2)}\n`;
+  // Validate before anything is written.
+  const { nodes } = resolveConfig(text, configFile);
+  if (options.start === true) checkMachines(nodes, [configFile, secretFile]);
+  makeFolder(folder);
+  writeSecretFile(secretFile, { secrets: [newSecret()], plainPeers: 'refused', operators: [] });
+  writeFileSync(configFile, text, { flag: 'wx' });
+  adoptPath(configFile);
+  if (options.start === true) return startAll(nodes, [configFile, secretFile]);
+  // A new shell on another machine opens in another folder.
+  const inClusterFolder = (command: string): string => (unit === null ? inFolder(folder, command) : command);
+  const start = (id: string): string =>
+    unit === null ? inClusterFolder(`npx --no conclave node ${id}`) : `systemctl enable --now ${unit}${id}`;
+  const clients = nodes.map(({ client, clientTls }) =>
+    clientTls === undefined ? formatAddress(client) : `tls://${formatAddress(clientTls)}`,
+  );
+  const shown = (file: string): string => shellPath(file, process.cwd());
+  const installed = `Install Conclave on the other machines as it is here${unit === null ? `, in ${process.cwd()}` : ''}.`;
+  printLines(
+    `Created ${shown(configFile)} and ${shown(secretFile)}, which only you can read. Next:`,
+    '',
+    ...steps([
+      [
+        `${installed} Then copy both files to them:`,
+        copyCommands(nodes, isHere ? [configFile, secretFile] : [folder]),
+      ],
+      ...(options.cert === undefined || options.key === undefined
+        ? []
+        : [certificateStep(options.cert, options.key)]),
+      ['Start the node on each machine:', nodes.map(({ id, peer }) => `${start(id)}   # on ${peer.host}`)],
+      ['Check the cluster from any of the machines:', [inClusterFolder('npx --no conclave status')]],
+      [PUSH_STEP, [inClusterFolder(PUSH_ON)]],
+    ]),
+    '',
+    ...evenCountAdvice(nodes.length),
+    `To chat, open ${nodes.slice(0, 1).map(pageOf).join('')}, or run: npx --no conclave chat --nodes ${clients.join(' ')}`,
+  );
+  return EXIT.ok;
+}
+
+const pageOf = ({ http, https }: NodeConfig): string =>
+  https === undefined ? `http://${formatAddress(http)}/` : `https://${formatAddress(https)}/`;
+
+/** Returns the current folder, or a subfolder if it holds the trial cluster of `npm start` (a clone's configuration, or nodes in `./data`). */
+function folderFor({ data }: InitOptions): string {
+  const isClone = resolve(CONFIG_FILE) === programFile(CONFIG_FILE);
+  const hasTrialData =
+    data === undefined && !existsSync(CONFIG_FILE) && existsSync(join('data', 'n1', IDENTITY_FILE));
+  return isClone || hasTrialData ? resolve(SUBFOLDER) : process.cwd();
+}
+
+/** Makes paths absolute. On the command line they are relative to the current folder, but in a configuration they are relative to the file. */
+function withFullPaths({ data, cert, key }: InitOptions): InitOptions {
+  const given = Object.entries({ data, cert, key }).flatMap(([name, path]) =>
+    path === undefined ? [] : [[name, /^[~$]/.test(path) ? path : resolve(path)] as const],
+  );
+  return Object.fromEntries(given);
+}
+
+/** Checks that the other machines are reachable, have Conclave, and have no cluster files that copying would overwrite. @throws {CliError} */
+function checkMachines(nodes: readonly NodeConfig[], files: readonly string[]): void {
+  const probeCommand = `command -v conclave; ls ${files.map(shellQuote).join(' ')} 2> /dev/null; true`;
+  for (const host of nodes.map(({ peer }) => peer.host).filter((host) => !isThisMachine(host))) {
+    const found = ssh(host, probeCommand)?.split('\n');
+    if (found === undefined)
+      throw new CliError(`cannot log in to ${host} with ssh. Fix that, or run init without --start.`);
+    const taken = files.find((file) => found.includes(file));
+    if (taken !== undefined)
+      throw new CliError(`${taken} already exists on ${host}. For a new cluster, move it away.`);
+    if (!found.some((line) => line.endsWith('/conclave')))
+      throw new CliError(`Conclave is not installed on ${host}. Install it, then run this again.`);
+  }
+}
+
+const STARTUP_TIMEOUT_MS = 60_000;
+const POLL_EVERY_MS = 200;
+
+/** Runs the commands that `init` would print, and waits until all nodes follow a leader. */
+async function startAll(nodes: readonly NodeConfig[], files: readonly [string, string]): Promise<number> {
+  const starts = nodes.map(
+    ({ id, peer: { host } }) =>
+      `${isThisMachine(host) ? '' : `ssh ${host} `}systemctl enable --now ${systemdTemplate()}${id}`,
+  );
+  const commands = [...copyCommands(nodes, files), ...starts];
+  for (const [at, command] of commands.entries()) {
+    printLines(command);
+    if (spawnSync('sh', ['-c', command], { stdio: 'inherit' }).status !== 0)
+      throw new CliError(
+        `that command failed. Both files were created. Fix the cause, then run:\n${commands.slice(at).join('\n')}`,
+      );
+  }
+  for (const givesUpAt = performance.now() + STARTUP_TIMEOUT_MS; ; await sleep(POLL_EVERY_MS)) {
+    const { healthy, followers, line } = judgeCluster((await queryCluster({ config: files[0] })).answers);
+    if (healthy && followers === nodes.length) {
+      const page = nodes.slice(0, 1).map(pageOf).join('');
+      printLines(
+        '',
+        `The cluster is running: ${line}`,
+        ...evenCountAdvice(nodes.length),
+        `${PUSH_STEP} ${PUSH_ON}`,
+        `To chat, open ${page}`,
+      );
+      return EXIT.ok;
+    }
+    if (performance.now() > givesUpAt) {
+      printError(
+        `conclave: the nodes have started, but the cluster is incomplete (${line}).`,
+        `Check that ports ${PORTS.peer} and ${PORTS.http} are open between the machines, then run: npx --no conclave status`,
+      );
+      return EXIT.failed;
+    }
+  }
+}
+
+/** Warns about an even number of nodes, which needs a larger majority but tolerates no more failures. */
+function evenCountAdvice(nodes: number): readonly string[] {
+  if (nodes % 2 === 1) return [];
+  const survives =
+    nodes === 2
+      ? 'no failures, so the chat stops when either machine dies'
+      : `no more failures than ${nodes - 1}`;
+  return [`${nodes} nodes tolerate ${survives}. Consider running init again with ${nodes + 1} machines.`, ''];
+}
+
+/** The step that checks the certificate. It is not copied, because each machine may have its own. */
+const certificateStep = (cert: string, key: string): readonly [string, readonly string[]] => [
+  "Check that the node's user can read the certificate and its key on every machine:",
+  [`ls -l ${shellQuote(resolve(cert))} ${shellQuote(resolve(key))}`],
+];
+
+async function askForHosts(): Promise<readonly string[]> {
+  const { stdin, stdout } = process;
+  if (!stdin.isTTY || !stdout.isTTY)
+    throw new CliError(
+      'init needs the addresses of the machines, for example: npx --no conclave init 192.0.2.11 192.0.2.12 192.0.2.13',
+    );
+  const terminal = createInterface({ input: stdin, output: stdout });
+  try {
+    const answer = await terminal.question(
+      'Addresses or host names by which the machines reach each other (three are recommended):\n> ',
+    );
+    return answer.split(/[\s,]+/).filter((host) => host !== '');
+  } finally {
+    terminal.close();
+  }
+}
+
+const PORTS = { peer: 7001, client: 6666, http: 8001, clientTls: 6696, https: 8443, ircTls: 6697 } as const;
+/** The default port of IRC clients without TLS. */
+const IRC_PORT = 6667;
+const MAX_NODES = 7;
+
+/**
+ * Returns the configuration of a new cluster with one node on each of these machines.
+ * @throws {CliError} if a host is invalid or listed twice.
+ */
+export function configFor(
+  hosts: readonly string[],
+  { cert, key, data = './data' }: InitOptions,
+): Readonly<Record<string, unknown>> {
+  if (hosts.length === 0 || hosts.length > MAX_NODES)
+    throw new CliError(
+      `a cluster needs 1 to ${MAX_NODES} machines (three are recommended), not ${hosts.length}.`,
+    );
+  if ((cert === undefined) !== (key === undefined))
+    throw new CliError('--cert and --key must be used together.');
+  const plain = hosts.map(checkedHost).map(formatHost);
+  const duplicate = plain.find((host, index) => plain.indexOf(host) !== index);
+  if (duplicate !== undefined)
+    throw new CliError(
+      `${duplicate} is named twice, but each machine runs one node. To try several nodes on one machine: npx --no conclave up`,
+    );
+  const endpoints =
+    cert === undefined
+      ? (['peer', 'client', 'http'] as const)
+      : (Object.keys(PORTS) as (keyof typeof PORTS)[]);
+  return {
+    dataDir: data,
+    nodes: plain.map((host, index) => ({
+      id: `n${index + 1}`,
+      ...Object.fromEntries(endpoints.map((endpoint) => [endpoint, `${host}:${PORTS[endpoint]}`])),
+      // Nodes on loopback addresses share one machine.
+      irc: /^127(\.\d+){3}$|^\[::1\]$/.test(host) ? `${host}:${IRC_PORT}` : `127.0.0.1:${IRC_PORT}`,
+    })),
+    secretFile: './cluster.secret.json',
+    ...(cert === undefined ? {} : { tls: { certFile: cert, keyFile: key } }),
+  };
+}
+
+/** A host name or an IP address, without brackets. @throws {CliError} if it is neither. */
+export function checkedHost(text: string): string {
+  const plain = text.replace(/^\[|\]$/g, '').toLowerCase();
+  const isPort = plain.includes(':') && isIP(plain) === 0;
+  // Normalize a trailing dot and non-ASCII letters to the form used for lookups.
+  const address = parseAddress(correctedAddress(`${formatHost(plain)}:1`).text);
+  if (!isPort && address !== undefined) return address.host;
+  throw new CliError(`${text}: must be an IP address or a host name, without a port.`);
+}
+
+/** `conclave schema`: prints the JSON Schema of the configuration file. */
+export function schemaCommand(): number {
+  process.stdout.write(`${JSON.stringify(clusterJsonSchema(), null, 2)}\n`);
+  return EXIT.ok;
+}

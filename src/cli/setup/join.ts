@@ -1,0 +1,267 @@
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isWildcardHost, parseAddress } from '../../config/address.ts';
+import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
+import { ConfigError, readText } from '../../config/config-error.ts';
+import { configFilePath, loadConfig, resolveConfig } from '../../config/load-config.ts';
+import { adoptPath, makeFolder, replaceFile } from '../../disk/durable-files.ts';
+import { sendAdminRequest, pickNodeAddress } from '../api/admin-request.ts';
+import { queryCluster, type ClusterAnswers } from '../api/query-cluster.ts';
+import { operatorCredentials } from '../api/credentials.ts';
+import { checkedHost } from './init.ts';
+import { CliError, EXIT, printError, printLines, shellQuote } from '../output.ts';
+import { canListenOn, checkedNodeId, nodeOfThisMachine, preflight } from '../node/preflight.ts';
+import { judgeCluster } from '../diagnose/status.ts';
+import { OwnCertificate, entryOf, nextId, nodeLike, tlsHostsOf, withNode, withTlsName } from './new-node.ts';
+import { disableUnit, addressTowards, failureOf, isActive, requireUnit, ssh, systemctl } from './system.ts';
+
+export interface JoinOptions {
+  readonly config?: string;
+  readonly replace?: string;
+  readonly address?: string;
+  readonly tlsName?: string;
+  readonly id?: string;
+}
+
+/** Rollback steps, which are run in reverse order. */
+type Undo = (() => unknown)[];
+
+const POLL_EVERY_MS = 500;
+const LEADER_WITHIN_MS = 15_000;
+const MAX_ATTEMPTS = 3;
+const VOTES_WITHIN_MS = 600_000;
+const RESUME = 'To continue, run the same command again.';
+
+/**
+ * `conclave join HOST [--replace ID]`: makes this machine a voter of a running cluster. The node starts before the membership changes, so a failure up to
+ * then leaves neither the cluster nor this machine changed. After that, the same command resumes.
+ */
+export async function joinCommand(given: string, options: JoinOptions): Promise<number> {
+  const template = requireUnit('join', 'Without it, run: npx --no conclave node ID --join ADDRESS');
+  const host = checkedHost(given);
+  const undo: Undo = [];
+  const { file, node } = await startNode(host, template, options, undo).catch((error: unknown) => {
+    for (const step of undo.toReversed()) step();
+    throw error;
+  });
+  const old = options.replace === node.id ? undefined : options.replace;
+  await addMember(node, old, options);
+  const cluster = await untilVoter(node.id, old, options);
+  if (cluster === null) {
+    printError(`conclave: ${node.id} does not vote yet, and keeps trying. ${RESUME}`);
+    return EXIT.failed;
+  }
+  const others = cluster.members.flatMap(({ id, peer }) =>
+    id === node.id ? [] : (parseAddress(peer)?.host ?? []),
+  );
+  const outdated = others.filter((other) => !updateRemoteConfig(other, file, node, old));
+  printLines(
+    '',
+    `${node.id} is a voter${old === undefined ? '' : `, and ${old} has been removed`}: ${judgeCluster(cluster.answers).line}`,
+    ...outdated.map((other) => `The configuration on ${other} could not be updated. Copy ${file} there.`),
+    ...(old === undefined
+      ? []
+      : [
+          `If the old machine still runs or comes back, run there: systemctl disable --now ${template}${old}`,
+        ]),
+    'If you use a proxy, update its list of nodes.',
+  );
+  return EXIT.ok;
+}
+
+/** Copies the cluster's files, checks this machine, adds it to its own configuration, and starts its node. */
+async function startNode(host: string, template: string, options: JoinOptions, undo: Undo) {
+  const file = configFilePath(options.config, process.cwd());
+  copyIfMissing(host, file, 0o644, undo);
+  const config = loadConfig(file);
+  if (config.secretFile) copyIfMissing(host, config.secretFile, 0o600, undo);
+  const cluster = await healthyCluster(options);
+  const node = await planNode(host, config, cluster, options);
+  const before = readText(file);
+  const text = withNode(before, node, options.replace);
+  const next = resolveConfig(text, file);
+  const unit = `${template}${node.id}`;
+  if (!isActive(unit)) {
+    const folder = nodeDataDir(next, node.id);
+    if (existsSync(folder))
+      throw new CliError(
+        `${folder} already exists. If ${node.id} has only stopped, run: systemctl start ${unit}. Otherwise move the folder away, because a node must not start from an old copy.`,
+      );
+    await preflight(
+      next,
+      next.nodes.filter(({ id }) => id === node.id),
+    );
+    undo.push(() => rmSync(folder, { recursive: true, force: true }));
+    undo.push(() => disableUnit(unit));
+  }
+  printLines(
+    `This machine is ${node.id}:`,
+    ...Object.entries(entryOf(node))
+      .slice(1)
+      .map(([key, value]) => `  ${key.padEnd(10)}${value}`),
+  );
+  replaceFile(file, text);
+  undo.push(() => replaceFile(file, before));
+  if (!systemctl('enable', '--now', unit)) throw new CliError(`${node.id} did not start. ${failureOf(unit)}`);
+  return { file, node };
+}
+
+/** Waits until the cluster is healthy, long enough for an election. @throws {CliError} if it still has no leader with a majority. */
+async function healthyCluster(options: JoinOptions): Promise<ClusterAnswers> {
+  const credentials = operatorCredentials(options);
+  for (const givesUpAt = performance.now() + LEADER_WITHIN_MS; ; await sleep(POLL_EVERY_MS)) {
+    const cluster = await queryCluster(options, credentials);
+    const { healthy, line } = judgeCluster(cluster.answers);
+    if (healthy) return cluster;
+    if (performance.now() > givesUpAt)
+      throw new CliError(
+        `the cluster cannot accept a node now (${line}). Start its nodes first. If most have lost their data, run npx --no conclave recover on a machine that still has it.`,
+      );
+  }
+}
+
+/** Asks the leader to add the node, unless it is a member. A request whose outcome is unknown, as after an election, is checked and repeated. */
+async function addMember(node: NodeConfig, old: string | undefined, options: JoinOptions): Promise<void> {
+  const { id, peer, client, http } = entryOf(node);
+  const path = old === undefined ? '/members' : `/members/${old}/replace`;
+  for (let attempt = 1, lastError = ''; ; attempt += 1) {
+    const { answers, members, credentials } = await healthyCluster(options);
+    if (members.some((member) => member.id === id)) return;
+    if (attempt > MAX_ATTEMPTS)
+      throw new CliError(`${id} has started, but was not added: ${lastError}\n${RESUME}`);
+    const request = { method: 'POST', path, body: { id, peer, client, http } } as const;
+    const reply = await sendAdminRequest(pickNodeAddress(answers, members) ?? '', request, credentials).catch(
+      ({ message }: Error) => ({ code: 'unknown', message }),
+    );
+    if (reply.code === 'done') return;
+    lastError = reply.message;
+  }
+}
+
+const isUp = (id: string, { answers }: ClusterAnswers): boolean =>
+  answers.some(({ node, kind }) => node === id && kind === 'up');
+
+function copyIfMissing(host: string, file: string, mode: number, undo: Undo): void {
+  if (existsSync(file)) return;
+  const text = ssh(host, `cat ${shellQuote(file)}`);
+  if (text === null)
+    throw new CliError(
+      `cannot copy ${file} from ${host} with ssh. Copy the configuration and the secret to this machine yourself, then run this again.`,
+    );
+  makeFolder(dirname(file));
+  writeFileSync(file, text, { flag: 'wx', mode });
+  adoptPath(file);
+  undo.push(() => rmSync(file));
+}
+
+/**
+ * Returns the configuration entry for this machine's node. It may exist already, if the machine has the old one's address, or if the operator or an
+ * earlier `join` wrote it.
+ * @throws {CliError} if the options contradict the cluster, or the certificate does not name this machine.
+ */
+export async function planNode(
+  host: string,
+  config: ClusterConfig,
+  cluster: ClusterAnswers,
+  options: JoinOptions,
+): Promise<NodeConfig> {
+  const { replace } = options;
+  const address = options.address === undefined ? undefined : checkedHost(options.address);
+  const listed =
+    address === undefined
+      ? await nodeOfThisMachine(config.nodes)
+      : config.nodes.find(({ peer }) => peer.host === address);
+  const ids = cluster.members.map(({ id }) => id);
+  const member = cluster.members.find(({ id }) => id === listed?.id);
+  if (replace !== undefined && !ids.includes(replace) && member === undefined)
+    throw new CliError(`unknown node ${replace} (nodes: ${ids.join(', ')}).`);
+  // This machine already has the address of a member. Unless that is an earlier attempt of this join, it must be the replaced node, and be down.
+  if (member !== undefined && replace !== undefined && ids.includes(replace) && member.replaces !== replace) {
+    if (isUp(member.id, cluster))
+      throw new CliError(`this machine already runs ${member.id}. Run the command on the new machine.`);
+    if (member.id !== replace)
+      throw new CliError(`this machine has the address of ${member.id}, so it cannot replace ${replace}.`);
+  }
+  const id = checkedNodeId(options.id ?? listed?.id ?? nextId([...ids, ...config.nodes.map((it) => it.id)]));
+  if (listed !== undefined && id !== listed.id)
+    throw new CliError(`--id ${id}: ${config.file} lists this machine as ${listed.id}.`);
+  if (listed === undefined && (ids.includes(id) || config.nodes.some((it) => it.id === id)))
+    throw new CliError(`--id ${id}: another node has this id.`);
+
+  // A new entry copies its ports from the replaced node, or else from the first one.
+  const model = config.nodes.reduce((first, it) => (it.id === replace ? it : first));
+  const node = listed ?? nodeLike(model, id, address ?? (await addressTowards(host)));
+  // With TLS, the node's TLS ports need a host name that its certificate covers.
+  const hosts = tlsHostsOf(node);
+  if (!config.tls || hosts.length === 0) return node;
+  const certificate = new OwnCertificate(config.tls);
+  if (options.tlsName !== undefined) {
+    const name = checkedHost(options.tlsName);
+    certificate.requireNames([name]);
+    if (hosts.some((it) => !isWildcardHost(it)) && !(await canListenOn(name)))
+      throw new CliError(
+        `--tls-name ${name} does not resolve to this machine. Correct its DNS record, or use another name.`,
+      );
+    return withTlsName(node, name);
+  }
+  const named = hosts.filter((it) => !isWildcardHost(it));
+  if (listed === undefined || named.length === 0)
+    return withTlsName(node, await certificate.nameOfMachine(node.peer.host));
+  certificate.requireNames(named);
+  return node;
+}
+
+/** Prints each stage until the node votes and `old` is gone. @returns null if that takes too long. */
+async function untilVoter(
+  id: string,
+  old: string | undefined,
+  options: JoinOptions,
+): Promise<ClusterAnswers | null> {
+  const credentials = operatorCredentials(options);
+  const givesUpAt = performance.now() + VOTES_WITHIN_MS;
+  for (let lastPrinted = ''; performance.now() < givesUpAt; await sleep(POLL_EVERY_MS)) {
+    const cluster = await queryCluster(options, credentials);
+    const stage = stageOf(id, old, cluster);
+    if (stage === null) return cluster;
+    if (stage !== lastPrinted) printLines(`${stage}…`);
+    lastPrinted = stage;
+  }
+  return null;
+}
+
+/** Describes what the join is waiting for. Returns null once it is complete. */
+function stageOf(id: string, old: string | undefined, { answers, members }: ClusterAnswers): string | null {
+  const ownAnswer = answers.find(({ node }) => node === id);
+  if (ownAnswer?.kind !== 'up') return `Waiting for ${id} (${ownAnswer?.why ?? 'not a member'})`;
+  const { standing, waitingFor } = ownAnswer.status;
+  if (waitingFor !== null) return `${id} is waiting for ${waitingFor}`;
+  const isVoter = [members, ownAnswer.status.members].every((all) =>
+    all.some((it) => it.id === id && it.role === 'voter'),
+  );
+  if (standing !== 'voting' || !isVoter) return `${id} is copying the chat`;
+  return members.some((member) => member.id === old) ? `Removing ${old}` : null;
+}
+
+/** Adds the node to another machine's configuration, and preserves its other settings. @returns whether that file lists the node now. */
+function updateRemoteConfig(host: string, file: string, node: NodeConfig, old: string | undefined): boolean {
+  const [path, tempPath] = [file, `${file}.new`].map(shellQuote);
+  const before = ssh(host, `cat ${path}`);
+  if (before === null) return false;
+  try {
+    resolveConfig(before, file);
+    const text = withNode(before, node, old);
+    resolveConfig(text, file);
+    return (
+      text === before ||
+      ssh(
+        host,
+        `cp -p --remove-destination ${path} ${tempPath} && cat > ${tempPath} && mv ${tempPath} ${path}`,
+        text,
+      ) !== null
+    );
+  } catch (error) {
+    if (error instanceof ConfigError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,156 @@
+/* Builds a joining machine's entry in `nodes`: its id, its addresses, and the name in its certificate. */
+
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { hostname } from 'node:os';
+import { isDeepStrictEqual } from 'node:util';
+import { applyEdits, modify, parse } from 'jsonc-parser';
+import { ENDPOINTS } from '../../config/check-cluster.ts';
+import { nodeId } from '../../base/ordered-log.ts';
+import { formatAddress, formatHost, isWildcardHost, type Address } from '../../config/address.ts';
+import type { CertificateFiles, NodeConfig } from '../../config/cluster-config.ts';
+import { checkCertificate } from '../../secrets/certificate.ts';
+import { joinWithAnd } from '../../base/in-words.ts';
+import { isLoopback } from '../../transport/http/admin/admin-guard.ts';
+import { CliError } from '../output.ts';
+import { canListenOn } from '../node/preflight.ts';
+
+const TLS_ENDPOINTS: ReadonlySet<string> = new Set(['clientTls', 'https', 'ircTls']);
+
+const addressesOf = (node: NodeConfig): readonly (readonly [string, Address])[] =>
+  ENDPOINTS.flatMap((endpoint) =>
+    node[endpoint] === undefined ? [] : [[endpoint, node[endpoint]] as const],
+  );
+
+const isLocal = (host: string): boolean => isLoopback(host) || host === 'localhost';
+
+/** Returns the next node ID, such as `n4` after `n1`, `n2` and `n3`. */
+export function nextId(used: readonly string[]): string {
+  return `n${Math.max(new Set(used).size, ...used.map((id) => Number(/^n(\d{1,9})$/.exec(id)?.[1] ?? 0))) + 1}`;
+}
+
+/** Copies `model` to another machine's address, with the same ports. Loopback addresses and the URL of a proxy are kept. */
+export function nodeLike(model: NodeConfig, id: string, address: string): NodeConfig {
+  const moved = withHosts(model, (_endpoint, host) =>
+    isLocal(host) && host !== model.peer.host ? host : address,
+  );
+  return { ...moved, id: nodeId(id) };
+}
+
+/** Returns the node with this host name on its TLS ports, except for those that listen on all addresses. */
+export const withTlsName = (node: NodeConfig, name: string): NodeConfig =>
+  withHosts(node, (endpoint, host) =>
+    TLS_ENDPOINTS.has(endpoint) && !isWildcardHost(host) && (!isLocal(host) || host === node.peer.host)
+      ? name
+      : host,
+  );
+
+/** Replaces the host of each endpoint. `publicUrl` changes too if it pointed directly at the node. */
+function withHosts(node: NodeConfig, hostFor: (endpoint: string, host: string) => string): NodeConfig {
+  const addresses = addressesOf(node).map(
+    ([endpoint, { host, port }]) => [endpoint, { host: hostFor(endpoint, host), port }] as const,
+  );
+  const changed: NodeConfig = { ...node, ...Object.fromEntries(addresses) };
+  if (node.publicUrl === undefined) return changed;
+  const url = new URL(node.publicUrl);
+  const endpoint = url.protocol === 'https:' ? 'https' : 'http';
+  const [from, to] = [node[endpoint], changed[endpoint]];
+  if (from === undefined || to === undefined || formatHost(from.host) !== url.hostname) return changed;
+  url.hostname = formatHost(to.host);
+  return { ...changed, publicUrl: url.origin };
+}
+
+/** The hosts of the node's TLS ports. */
+export const tlsHostsOf = (node: NodeConfig): readonly string[] =>
+  addressesOf(node).flatMap(([endpoint, { host }]) => (TLS_ENDPOINTS.has(endpoint) ? host : []));
+
+/** The certificate of a machine that is about to join. */
+export class OwnCertificate {
+  readonly #file: string;
+  readonly #certificate: X509Certificate;
+
+  /** @throws {CliError} if it is missing, unusable or expired. */
+  constructor(files: CertificateFiles) {
+    this.#file = files.certFile;
+    try {
+      checkCertificate(files);
+    } catch (cause) {
+      const { message } = cause as Error;
+      throw new CliError(`the nodes serve TLS, so this machine needs its own certificate first. ${message}`, {
+        cause,
+      });
+    }
+    this.#certificate = new X509Certificate(readFileSync(files.certFile));
+    if (Date.parse(this.#certificate.validTo) < Date.now())
+      throw new CliError(`the certificate ${this.#file} has expired. Renew it.`);
+  }
+
+  /** Returns a name in the certificate that resolves to this machine. @throws {CliError} if there is none. */
+  async nameOfMachine(address: string): Promise<string> {
+    for (const name of new Set([...this.#names(), address, hostname()]))
+      if ((!isLocal(name) || isLocal(address)) && this.#covers(name) && (await canListenOn(name)))
+        return name;
+    throw this.#refusal(
+      `this machine (${address})`,
+      "Install this machine's own certificate. If it has a wildcard, pass the machine's name with --tls-name.",
+    );
+  }
+
+  /** @throws {CliError} unless it is valid for all of these hosts. */
+  requireNames(hosts: readonly string[]): void {
+    const other = hosts.find((host) => !this.#covers(host));
+    if (other !== undefined)
+      throw this.#refusal(
+        other,
+        "Install this machine's own certificate, or pass one of its names with --tls-name.",
+      );
+  }
+
+  #covers(host: string): boolean {
+    return (
+      (isIP(host) === 0 ? this.#certificate.checkHost(host) : this.#certificate.checkIP(host)) !== undefined
+    );
+  }
+
+  #names(): readonly string[] {
+    const { subjectAltName = '', subject } = this.#certificate;
+    const names = Array.from(
+      subjectAltName.matchAll(/(?:DNS|IP Address):([\w*.:-]+)/g),
+      ([, name = '']) => name,
+    );
+    return names.length > 0 ? names : [/^CN=([\w*.-]+)$/m.exec(subject)?.[1] ?? 'no host'];
+  }
+
+  #refusal(wanted: string, fix: string): CliError {
+    return new CliError(
+      `the certificate ${this.#file} is for ${joinWithAnd(this.#names())}, not for ${wanted}, so clients would reject it. ${fix}`,
+    );
+  }
+}
+
+/** Converts a node to its JSON form in the configuration file. */
+export const entryOf = (node: NodeConfig): Readonly<Record<string, string>> => ({
+  id: node.id,
+  ...Object.fromEntries(addressesOf(node).map(([endpoint, address]) => [endpoint, formatAddress(address)])),
+  ...(node.publicUrl === undefined ? {} : { publicUrl: node.publicUrl }),
+});
+
+/** Edits the text of a valid configuration to add `node` and remove `replaced`. All other text is preserved, including comments. */
+export function withNode(text: string, node: NodeConfig, replaced: string | undefined): string {
+  const nodesIn = (json: string) => (parse(json) as { nodes: readonly { id: string }[] }).nodes;
+  const indexIn = (json: string, id: string | undefined): number =>
+    nodesIn(json).findIndex((it) => it.id === id);
+  const set = (json: string, index: number, value: unknown): string =>
+    applyEdits(
+      json,
+      modify(json, ['nodes', index], value, { formattingOptions: { insertSpaces: true, tabSize: 2 } }),
+    );
+  const [own, entry] = [indexIn(text, node.id), entryOf(node)];
+  // Overwrite the node's own entry, or else the replaced node's. If neither exists, the index is -1, which appends.
+  const added = isDeepStrictEqual(nodesIn(text)[own], entry)
+    ? text
+    : set(text, own === -1 ? indexIn(text, replaced) : own, entry);
+  const old = replaced === node.id ? -1 : indexIn(added, replaced);
+  return old === -1 ? added : set(added, old, undefined);
+}

@@ -1,0 +1,133 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DO_NOT_RESTART } from '../../node/settings/start-check.ts';
+import { sendAdminRequest, pickNodeAddress, type AdminRequest } from '../api/admin-request.ts';
+import { queryCluster } from '../api/query-cluster.ts';
+import { membersOf, type NodeAnswer } from '../api/query-node.ts';
+import { operatorCredentials } from '../api/credentials.ts';
+import { CliError, EXIT, printError, printLines } from '../output.ts';
+import { checkedNodeId, configToRun, nodeOfThisMachine } from '../node/preflight.ts';
+import { judgeCluster } from '../diagnose/status.ts';
+import { failureOf, requireUnit, systemctl } from './system.ts';
+
+export interface RestartOptions {
+  readonly config?: string;
+  /** Seconds to wait for the cluster. */
+  readonly wait: number;
+}
+
+/** The cluster operations that a restart uses. */
+export interface RestartCluster {
+  /** Fetches the status of all nodes. */
+  queryNodes(): Promise<readonly NodeAnswer[]>;
+  /** Sends a request to the leader among these nodes. Never rejects. */
+  tell(answers: readonly NodeAnswer[], request: AdminRequest): Promise<{ code: string; message: string }>;
+}
+
+const POLL_EVERY_MS = 500;
+/** Leaders of 0.5.3 and earlier issue no restart permits. Nodes then restart this far apart, in the order of the members. */
+const STAGGER_MS = 10_000;
+const NOT_ITS_TURN = 'The nodes before it go first.';
+
+/** `conclave restart [ID]`: restarts a node of this machine without interrupting the chat. @returns 1 if it was not restarted, or did not start. */
+export async function restartCommand(given: string | undefined, options: RestartOptions): Promise<number> {
+  const template = requireUnit('restart', 'Stop the node and start it again.');
+  const id = given === undefined ? await ownId(options) : checkedNodeId(given);
+  const unit = `${template}${id}`;
+  const cluster = clusterOf(options);
+  const startedAt = performance.now();
+  let unhinderedSince = startedAt;
+  for (let lastPrinted = ''; ; await sleep(POLL_EVERY_MS)) {
+    const obstacle = await tryGetRestartPermit(id, cluster, performance.now() - unhinderedSince);
+    if (obstacle === null) break;
+    if (obstacle !== NOT_ITS_TURN) unhinderedSince = performance.now();
+    if (performance.now() - startedAt > options.wait * 1_000) {
+      printError(
+        `conclave: ${id} was not restarted. ${obstacle}`,
+        `To restart it anyway: systemctl restart ${unit}`,
+      );
+      return EXIT.failed;
+    }
+    if (obstacle !== lastPrinted) printLines(`Waiting to restart ${id}. ${obstacle}`);
+    lastPrinted = obstacle;
+  }
+  const hasStarted = systemctl('restart', unit);
+  await cluster.tell(await cluster.queryNodes(), { method: 'DELETE', path: `/members/${id}/restart` });
+  if (!hasStarted) printError(`conclave: ${id} did not restart. ${failureOf(unit)}`);
+  return hasStarted ? EXIT.ok : EXIT.failed;
+}
+
+async function ownId(options: RestartOptions): Promise<string> {
+  const { file, nodes } = configToRun(options, process.cwd());
+  const own = await nodeOfThisMachine(nodes);
+  if (own !== undefined) return own.id;
+  throw new CliError(`${file} lists no node of this machine. Name one: npx --no conclave restart ID`);
+}
+
+function clusterOf(options: RestartOptions): RestartCluster {
+  const credentials = operatorCredentials(options);
+  return {
+    // Ignore errors in the configuration here, because the node reports them as an alarm.
+    queryNodes: async () =>
+      (await queryCluster({ ...options, onFault: () => undefined }, credentials)).answers,
+    tell: async (answers, request) => {
+      const http = pickNodeAddress(answers, membersOf(answers));
+      if (http === null) return { code: 'no-leader', message: 'No node responds.' };
+      return sendAdminRequest(http, request, credentials).catch(({ message }: Error) => ({
+        code: 'unknown',
+        message,
+      }));
+    },
+  };
+}
+
+/**
+ * Makes one attempt to get the leader's restart permit, which lets only one node restart at a time. A leader first transfers leadership, because the
+ * permit would not survive its restart.
+ * @param waitedMs how long the cluster has been able to spare the node. If this were the total wait, one slow restart would make all later nodes due
+ * at once.
+ * @returns null if the node may restart now, or else a sentence about what it waits for.
+ * @throws {CliError} if the node is unknown, or would not start again.
+ */
+export async function tryGetRestartPermit(
+  id: string,
+  cluster: RestartCluster,
+  waitedMs: number,
+): Promise<string | null> {
+  const before = await cluster.queryNodes();
+  const own = before.find(({ node }) => node === id);
+  if (own === undefined)
+    throw new CliError(`unknown node ${id} (nodes: ${before.map(({ node }) => node).join(', ')}).`);
+  const alarm = own.kind === 'up' ? own.status.alarms.find((it) => it.startsWith(DO_NOT_RESTART)) : undefined;
+  if (alarm !== undefined) throw new CliError(`${id}: ${alarm}`);
+  const members = membersOf(before);
+  // One or two voters can never spare one, and a cluster that has not started has nothing to interrupt.
+  const voters = members.filter(({ role }) => role === 'voter').length;
+  if (voters < 3 && before.some(({ kind }) => kind === 'up')) return null;
+  const obstacle = neededReason(id, before);
+  if (obstacle !== null) return obstacle;
+
+  const permit = await cluster.tell(before, { method: 'POST', path: `/members/${id}/restart` });
+  if (permit.code === 'not-found') {
+    const index = members.findIndex((member) => member.id === id);
+    return waitedMs >= index * STAGGER_MS ? null : NOT_ITS_TURN;
+  }
+  if (permit.code !== 'done') return permit.message;
+
+  // Check again, because the permit's previous holder may have failed to start in the meantime.
+  const after = await cluster.queryNodes();
+  const { leader, term } = judgeCluster(after);
+  const newObstacle =
+    neededReason(id, after) ?? (term === judgeCluster(before).term ? null : 'The leader has changed.');
+  if (newObstacle !== null || leader !== id) return newObstacle;
+  const transfer = await cluster.tell(after, { method: 'POST', path: '/transfer' });
+  return transfer.code === 'done' ? 'It has transferred leadership.' : transfer.message;
+}
+
+/** Returns why the chat would stop without this node, or null if it would not. */
+function neededReason(id: string, answers: readonly NodeAnswer[]): string | null {
+  const { spare, line } = judgeCluster(answers);
+  const others = answers.map((it): NodeAnswer =>
+    it.node === id ? { kind: 'down', node: it.node, why: '' } : it,
+  );
+  return spare > 0 || judgeCluster(others).healthy ? null : `The cluster needs it (${line}).`;
+}

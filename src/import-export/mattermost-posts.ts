@@ -1,0 +1,223 @@
+import { emojiOf } from '../chat/text/letters.ts';
+import { splitProse } from '../chat/text/links.ts';
+import { slackText } from '../chat/text/slack-text.ts';
+import {
+  MAX_CHARACTERS,
+  addMessage,
+  fieldsOf,
+  linesOfMessage,
+  listOf,
+  splitText,
+  textOf,
+  textsOf,
+  type ArchiveFile,
+  type ArchiveLine,
+  type ArchiveNotes,
+  type ArchivePerson,
+  type ArchiveReaction,
+  type Fields,
+  type LineSink,
+  type Names,
+} from './archive.ts';
+import type { ArchiveFiles } from './archive-files.ts';
+import { emojiByName } from './emoji-names.ts';
+import { proseTest } from './markdown-prose.ts';
+
+/* The posts of a Mattermost bulk export. */
+
+/** What the posts refer to. */
+interface PostSource {
+  readonly people: ReadonlyMap<string, ArchivePerson>;
+  /** Whether `conclave export` wrote it. */
+  readonly isOurs: boolean;
+  /** The folder of the file with the records. */
+  readonly folder: string;
+}
+
+const MENTION_OR_EMOJI =
+  /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~/])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
+
+/** Converts the mentions and emoji codes in a Mattermost text, except in code and URLs. */
+function convertMattermostText(text: string, names: Names, team: string): string {
+  let isProse: ((index: number) => boolean) | undefined;
+  return text.replace(
+    MENTION_OR_EMOJI,
+    (all: string, person = '', room: string | undefined, emoji: string | undefined, index: number) => {
+      isProse ??= proseTest(text);
+      if (!isProse(index)) return all;
+      if (emoji !== undefined) return emojiByName(emoji) ?? all;
+      if (room !== undefined) {
+        const newName = names.room(`${team}/${room}`.toLowerCase());
+        return newName === undefined ? all : `#${newName}`;
+      }
+      const [name, end] = splitMention(person);
+      const mentioned = /^(?:channel|here|all)$/i.test(name) ? 'all' : names.person(name.toLowerCase());
+      return mentioned === undefined ? all : `@${mentioned}${end}`;
+    },
+  );
+}
+
+/** Converts a text from `conclave export`. Only mentions of people who get another name are changed. */
+function convertConclaveText(text: string, names: Names): string {
+  const rename = (all: string, person = ''): string => {
+    const [name, end] = splitMention(person);
+    const newName = name === '' ? undefined : names.person(name.toLowerCase());
+    return newName === undefined || newName.toLowerCase() === name.toLowerCase() ? all : `@${newName}${end}`;
+  };
+  return splitProse(text)
+    .map((part, at) => (at % 2 === 0 ? part.replace(MENTION_OR_EMOJI, rename) : part))
+    .join('');
+}
+
+const MAY_HAVE_CODE = /`|~~~|^(?: {4}|\t)/m;
+
+/** Converters leave Slack's markup in attachments. It is converted unless the text has code. */
+const convertAttachedText = (text: string): string =>
+  MAY_HAVE_CODE.test(text) ? text : slackText({ text }, MAX_CHARACTERS);
+
+/** Splits a mention into the name and trailing punctuation, so `ann.` becomes `ann` and `.`. */
+function splitMention(person: string): readonly [name: string, end: string] {
+  const name = person.replace(/[._-]+$/, '');
+  return [name, person.slice(name.length)];
+}
+
+const timeOf = (post: Fields): number => Math.floor(Number(post['create_at'])) || 0;
+
+const START_OF_TIME_MS = Date.UTC(1990, 0);
+/** Rejects five-digit years, which occur because some programs write nanoseconds. */
+const END_OF_TIME_MS = Date.UTC(10_000, 0);
+
+/** Converts the posts of a Mattermost export to lines, and adds them to a `LineSink`. */
+export class PostReader {
+  readonly #files: ArchiveFiles;
+  readonly #source: PostSource;
+  readonly #notes: ArchiveNotes;
+  readonly #sink: LineSink;
+  readonly #names: Names;
+
+  constructor(files: ArchiveFiles, source: PostSource, notes: ArchiveNotes, into: LineSink, names: Names) {
+    this.#files = files;
+    this.#source = source;
+    this.#notes = notes;
+    this.#sink = into;
+    this.#names = names;
+  }
+
+  /** Adds a post and its replies. If the post is skipped, its oldest reply starts the thread. */
+  addPost(room: number, post: Fields, where: string): void {
+    /** Maps message numbers in the source chat to line numbers, because a reply may refer to another reply. */
+    const known = new Map<unknown, number>();
+    const team = textOf(post['team']);
+    let first = this.#add(room, post, team, where, -1);
+    const replies = listOf(post['replies']).map((it, at) => ({ reply: fieldsOf(it), at }));
+    if (first === -1) replies.sort((a, b) => timeOf(a.reply) - timeOf(b.reply));
+    for (const { reply, at } of replies) {
+      const { number, answers = null } = this.#conclaveProps(reply);
+      const line = this.#add(room, reply, team, `${where}, reply ${at + 1}`, known.get(answers) ?? first);
+      if (line !== -1) known.set(number, line);
+      if (first === -1) first = line;
+    }
+  }
+
+  /** @returns the number of the post's first line; -1 if it has none. */
+  #add(room: number, post: Fields, team: string, where: string, replyTo: number): number {
+    const atMs = timeOf(post);
+    if (!(atMs > 0 && atMs < END_OF_TIME_MS)) {
+      this.#notes.addMalformed(where, 'has no time');
+      return -1;
+    }
+    if (atMs < START_OF_TIME_MS && !this.#source.isOurs) {
+      this.#notes.addMalformed(where, 'has a time before 1990: create_at must be in milliseconds');
+      return -1;
+    }
+    if (textOf(post['type']).startsWith('system_') || Number(post['delete_at'] ?? 0) > 0) return -1;
+    const lines = this.#linesOf(post, team, atMs, replyTo !== -1);
+    if (lines.length === 0) this.#notes.addMalformed(where, 'is empty');
+    return addMessage(this.#sink, room, lines, replyTo);
+  }
+
+  #linesOf(post: Fields, team: string, atMs: number, isReply: boolean): readonly ArchiveLine[] {
+    const props = fieldsOf(post['props']);
+    const user = textOf(post['user']).toLowerCase();
+    const person = this.#source.people.get(user);
+    const isHook =
+      [props['from_webhook'], props['from_bot']].some((it) => it === 'true' || it === true) ||
+      person?.standing === 'bot';
+    const from =
+      textOf(this.#conclaveProps(post)['from']) ||
+      (isHook ? textOf(props['override_username']) || textOf(props['webhook_display_name']) : '') ||
+      (person?.name ?? textOf(post['user']));
+    const isNotice = isHook || this.#conclaveProps(post)['kind'] === 'notice';
+    const kind = isNotice ? 'notice' : Number(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
+    const files = listOf(post['attachments']).flatMap((it) => this.#fileAt(textOf(fieldsOf(it)['path'])));
+    const texts = [...splitText(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');
+    if (texts.length === 0 && files.length === 0) return [];
+    const isComment = this.#source.isOurs ? this.#conclaveProps(post)['comment'] === true : isReply;
+    return linesOfMessage({
+      atMs,
+      by: isHook ? '' : user,
+      from,
+      kind,
+      fileKind: kind,
+      texts,
+      files,
+      reactions: reactionsIn(post, this.#conclaveProps(post), this.#notes),
+      isPinned: post['is_pinned'] === true || this.#conclaveProps(post)['pinned'] === true,
+      ...(isComment && { isComment }),
+    });
+  }
+
+  #textOf(post: Fields, props: Fields, team: string): string {
+    const message = textOf(post['message']).slice(0, MAX_CHARACTERS);
+    if (message !== textOf(post['message']))
+      this.#notes.addUnsupported(`ends of messages above ${MAX_CHARACTERS.toLocaleString('en')} characters`);
+    if (this.#source.isOurs) return convertConclaveText(message, this.#names);
+    const context = { convert: convertAttachedText };
+    const attached = slackText({ attachments: props['attachments'] }, MAX_CHARACTERS, context);
+    const both = [message, attached].filter((it) => it !== '').join('\n');
+    const text = convertMattermostText(both, this.#names, team);
+    return post['type'] === 'me' ? `/me ${text.replace(/^\*([^]*)\*$/, '$1')}` : text;
+  }
+
+  /** The properties that `conclave export` adds to a post. They are ignored in other exports, because a Mattermost author can set any property. */
+  #conclaveProps(post: Fields): Fields {
+    return this.#source.isOurs ? fieldsOf(fieldsOf(post['props'])['conclave']) : {};
+  }
+
+  #fileAt(path: string): readonly ArchiveFile[] {
+    const plain = path.replace(/^(?:\.?\/)+/, '').normalize('NFC');
+    const at = [`data/${plain}`, plain]
+      .map((name) => this.#source.folder + name)
+      .find((name) => this.#files.sizeOf(name) !== undefined);
+    const name = plain.split('/').at(-1) ?? '';
+    if (name === '') return [];
+    if (at === undefined) {
+      this.#notes.addUnsupported('files that are not in the export');
+      // Keep a placeholder, so that the message still names the file.
+      return [{ id: plain, name, bytes: 0, from: 'web', at: '' }];
+    }
+    return [{ id: plain, name, bytes: this.#files.sizeOf(at) ?? 0, from: 'archive', at }];
+  }
+}
+
+function reactionsIn(post: Fields, conclaveProps: Fields, notes: ArchiveNotes): readonly ArchiveReaction[] {
+  const conclaveReactions = listOf(conclaveProps['reactions']).flatMap((it) => {
+    const { emoji, by } = fieldsOf(it);
+    const validEmoji = emojiOf(textOf(emoji));
+    return validEmoji === undefined
+      ? []
+      : [{ emoji: validEmoji, by: textsOf(by).map((name) => name.toLowerCase()) }];
+  });
+  if (conclaveReactions.length > 0) return conclaveReactions;
+  const usersByEmoji = new Map<string, string[]>();
+  for (const it of listOf(post['reactions'])) {
+    const reaction = fieldsOf(it);
+    const emoji = emojiByName(textOf(reaction['emoji_name']));
+    const by = textOf(reaction['user']).toLowerCase();
+    const known = usersByEmoji.get(emoji ?? '');
+    if (emoji === undefined) notes.addUnsupported('reactions with custom emoji');
+    else if (known === undefined) usersByEmoji.set(emoji, [by]);
+    else known.push(by);
+  }
+  return [...usersByEmoji].map(([emoji, by]) => ({ emoji, by }));
+}

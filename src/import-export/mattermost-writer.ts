@@ -1,0 +1,436 @@
+import { createWriteStream } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import yazl from 'yazl';
+import type { AccountIndex, ConversationIndex, MessageId } from '../chat/ids.ts';
+import { memberOf, type Pair, type Room } from '../chat/state/conversation.ts';
+import { FLAG } from '../chat/state/messages/message-codec.ts';
+import { nameKey } from '../chat/state/people.ts';
+import { fileIn } from '../chat/text/file-address.ts';
+import type { LineForExport, PersonForExport, ExportViews } from '../chat/views/export-views.ts';
+import { publishFile } from '../disk/durable-files.ts';
+import { ArchiveError, splitText } from './archive.ts';
+import { emojiByName, nameOfEmoji } from './emoji-names.ts';
+import { GENERATOR, PLACEHOLDER_DOMAIN } from './mattermost-export.ts';
+
+/** A summary of a finished export: what it contains, and what the format could not express. */
+export interface ExportSummary {
+  readonly people: number;
+  readonly rooms: number;
+  readonly messages: number;
+  readonly files: number;
+  /** The number of files that were missing next to the backup. */
+  readonly missing: number;
+  /** Open rooms that were written as private channels, because Mattermost cannot ban people from a public one. */
+  readonly closed: readonly string[];
+  /** Rooms that hide older messages from people who joined later. The format cannot express that. */
+  readonly withHiddenHistory: readonly string[];
+  /** Rooms in which only operators post. Mattermost ignores that. */
+  readonly moderated: readonly string[];
+}
+
+export interface ExportSource {
+  readonly chat: ExportViews;
+  /** Hex digits that identify this chat. */
+  readonly identity: string;
+  readonly version: string;
+  /** The folder with the files of the chat, each under its ID. */
+  readonly files: string;
+  /** The IDs of the files that exist in that folder. */
+  readonly existingFileIds: ReadonlySet<string>;
+}
+
+/** Writes the whole chat as a Mattermost bulk import. The file gets its final name only when it is complete. */
+export async function writeMattermost(source: ExportSource, path: string): Promise<ExportSummary> {
+  const part = `${path}.part`;
+  const zip = new yazl.ZipFile();
+  const writer = new RecordWriter(source);
+  const out = zip.outputStream as Readable;
+  zip.on('error', ({ message }: Error) =>
+    out.destroy(
+      new ArchiveError(`the export failed, because a file of the chat cannot be read: ${message}.`),
+    ),
+  );
+  try {
+    const into = createWriteStream(part, { mode: 0o600 });
+    const records = Readable.from(toChunks(writer.records()), { objectMode: false });
+    records.on('error', (error) => out.destroy(error));
+    zip.addReadStream(records, 'import.jsonl');
+    // The list of files is known in advance. Mattermost looks for them in `data`.
+    for (const { id, at } of writer.files())
+      zip.addFile(join(source.files, id), `data/${at}`, { compress: false });
+    zip.end();
+    await pipeline(out, into);
+    publishFile(part, path);
+    return writer.exported;
+  } finally {
+    await rm(part, { force: true });
+  }
+}
+
+const CHUNK_CHARACTERS = 65_536;
+
+/** Serializes the records as JSON lines, batched into large buffers. */
+function* toChunks(records: Iterable<object>): Generator<Buffer> {
+  let texts: string[] = [];
+  let characters = 0;
+  for (const record of records) {
+    const text = `${JSON.stringify(record)}\n`;
+    texts.push(text);
+    characters += text.length;
+    if (characters < CHUNK_CHARACTERS) continue;
+    yield Buffer.from(texts.join(''));
+    texts = [];
+    characters = 0;
+  }
+  yield Buffer.from(texts.join(''));
+}
+
+/** A Mattermost post. Conclave's replies can be nested, but Mattermost has only one level. */
+interface Post {
+  readonly user: string;
+  readonly type: string;
+  readonly message: string;
+  readonly props: object;
+  readonly create_at: number;
+  readonly edit_at: number;
+  readonly reactions: readonly object[];
+  readonly attachments: readonly object[];
+  readonly is_pinned: boolean;
+}
+
+/** Mattermost creates this channel in every team. A user who is in no channel is rejected as a guest. */
+const DEFAULT_CHANNEL = 'town-square';
+const MAX_MAIL = 128;
+const MAX_HEADER = 1_024;
+const MAX_NICKNAME = 64;
+const MAX_MESSAGE = 16_383;
+/** Mattermost reads lines of up to 16 MiB, and a thread is one line. */
+const MAX_THREAD_BYTES = 15 * 2 ** 20;
+/** Mattermost's parser of addresses rejects a dot at either end of the local part, and two dots in a row. */
+const STRAY_DOT = /^\.|\.[.@]/;
+const RESERVED_CHANNELS = [DEFAULT_CHANNEL, 'off-topic'];
+const RESERVED_USERNAMES = ['all', 'channel', 'here', 'matterbot', 'system', 'system-bot'];
+
+/** Truncates a text to a number of code points. */
+const truncate = (text: string, characters: number): string => Array.from(text).slice(0, characters).join('');
+
+/** Splits a text into Mattermost messages. NUL is removed, because Mattermost's database rejects it. */
+const messagesOf = (text: string): readonly string[] =>
+  text.length > MAX_MESSAGE ? [...splitText(text)] : [text.replaceAll('\0', '')];
+
+/** Returns `wanted`, with a numeric suffix if it is in `taken`, and adds the result to `taken`. */
+function reserveName(wanted: string, taken: Set<string>): string {
+  let name = wanted;
+  for (let number = 2; taken.has(name); number += 1) name = `${wanted}-${number}`;
+  taken.add(name);
+  return name;
+}
+
+/** An account, or an author who has none. */
+interface User {
+  readonly username: string;
+  readonly name: string;
+  readonly person: PersonForExport | null;
+}
+
+/** Imported authors without an account all have the account 0, and differ only by name. */
+const userKey = (account: AccountIndex, name: string): number | string => (account === 0 ? name : account);
+
+/** Converts the chat's state to the records of Mattermost's bulk format. What the format cannot express goes into `conclave` properties. */
+class RecordWriter {
+  readonly #source: ExportSource;
+  readonly #chat: ExportViews;
+  readonly #team: string;
+  readonly #rooms: readonly Readonly<Room>[];
+  /** The channel names, which Mattermost uses in URLs. */
+  readonly #channels = new Map<ConversationIndex, string>();
+  readonly #users = new Map<number | string, User>();
+  readonly #usernames = new Set(RESERVED_USERNAMES);
+  #messages = 0;
+  #files = 0;
+  #missing = 0;
+
+  constructor(source: ExportSource) {
+    this.#source = source;
+    this.#chat = source.chat;
+    this.#team = `conclave-${source.identity.slice(0, 12)}`;
+    this.#rooms = this.#chat.rooms();
+    const taken = new Set(RESERVED_CHANNELS);
+    for (const { index, name } of this.#rooms) {
+      const plain = name
+        .slice(1)
+        .toLowerCase()
+        .replaceAll(/[^a-z0-9_-]+/g, '-')
+        .replaceAll(/^[-_]+|[-_]+$/g, '');
+      // A channel name has at least two characters. The index keeps it the same in later exports.
+      const wanted = plain.length < 2 || taken.has(plain) ? `${plain || 'room'}-${index}` : plain;
+      this.#channels.set(index, reserveName(wanted, taken));
+    }
+    for (const person of this.#chat.people()) this.#addUser(person.account, person.name, person);
+    this.#addFormerUsers();
+  }
+
+  get exported(): ExportSummary {
+    const named = this.#rooms.filter(({ talk }) => talk === null);
+    const namesOf = (test: (room: Readonly<Room>) => boolean): readonly string[] =>
+      named.filter(test).map(({ name }) => name);
+    return {
+      people: [...this.#users.values()].filter(({ person }) => person !== null).length,
+      rooms: this.#channels.size,
+      messages: this.#messages,
+      files: this.#files,
+      missing: this.#missing,
+      closed: namesOf((room) => room.entry === 'open' && !this.#isPublic(room)),
+      withHiddenHistory: namesOf(({ shows, opensFrom }) => shows === 'joining' || opensFrom > 0),
+      moderated: namesOf(({ writes }) => writes === 'operators'),
+    };
+  }
+
+  #addUser(account: AccountIndex, name: string, person: PersonForExport | null = null): void {
+    const key = userKey(account, name);
+    if (this.#users.has(key)) return;
+    const plain = name.replaceAll(/[^A-Za-z0-9_.-]/g, '') || `account-${account}`;
+    this.#users.set(key, {
+      username: reserveName(plain.toLowerCase(), this.#usernames),
+      name: plain,
+      person,
+    });
+  }
+
+  /** Adds users for authors and reactions without a current account. Mattermost rejects a post or reaction whose user is not in the export. */
+  #addFormerUsers(): void {
+    for (const { first, second } of this.#chat.pairs())
+      for (const side of [first, second]) this.#addUser(side.account, side.name);
+    const reacting = new Set<AccountIndex>();
+    for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
+      for (const { sender, from, metadata } of this.#chat.textsIn(index)) {
+        this.#addUser(sender, from);
+        for (const account of metadata?.reactions.flatMap(({ by }) => by) ?? []) reacting.add(account);
+      }
+    // Account 0 stands for people who had left before an import.
+    for (const account of reacting) this.#addUser(account, '');
+  }
+
+  #nameOf(account: AccountIndex, name = ''): string {
+    return this.#users.get(userKey(account, name))?.username ?? '';
+  }
+
+  /** Whether every active user may join the room. */
+  #isPublic({ entry, places }: Readonly<Room>): boolean {
+    const isActive = (account: AccountIndex): boolean => this.#users.get(account)?.person?.isBanned === false;
+    const excludesSomeone = [...places].some(
+      ([it, { kind }]) => (kind === 'banned' || kind === 'barred') && isActive(it),
+    );
+    return entry === 'open' && !excludesSomeone;
+  }
+
+  /** Yields all records, in the order that Mattermost requires. */
+  *records(): Generator<object> {
+    const { version } = this.#source;
+    const created = new Date().toISOString();
+    yield { type: 'version', version: 1, info: { generator: GENERATOR, version, created } };
+    yield { type: 'team', team: { name: this.#team, display_name: 'Conclave', type: 'I' } };
+    for (const room of this.#rooms) yield this.#channel(room);
+    yield* this.#userRecords();
+    for (const { index } of this.#rooms)
+      for (const post of this.#posts(index))
+        yield { type: 'post', post: { team: this.#team, channel: this.#channels.get(index), ...post } };
+    const pairs = this.#chat.pairs();
+    for (const pair of pairs)
+      yield { type: 'direct_channel', direct_channel: { members: this.#sides(pair), header: '' } };
+    for (const pair of pairs)
+      for (const post of this.#posts(pair.index))
+        yield { type: 'direct_post', direct_post: { channel_members: this.#sides(pair), ...post } };
+  }
+
+  #sides({ first, second }: Readonly<Pair>): readonly string[] {
+    return [this.#nameOf(first.account), this.#nameOf(second.account)];
+  }
+
+  #channel(room: Readonly<Room>): object {
+    const { index, name, displayName, topic, writes, topics, shows, talk } = room;
+    const conclaveProps = {
+      // An import otherwise derives the name from the display name.
+      ...(displayName !== '' && nameKey(`#${displayName}`) !== nameKey(name) && { name: name.slice(1) }),
+      ...(talk !== null && { talk: true }),
+      ...(writes === 'operators' && { writes }),
+      ...(topics === 'operators' && { topics }),
+      ...(shows === 'joining' && { shows }),
+    };
+    const channel = {
+      team: this.#team,
+      name: this.#channels.get(index),
+      display_name: displayName || name.slice(1),
+      type: this.#isPublic(room) ? 'O' : 'P',
+      header: truncate(topic, MAX_HEADER),
+      purpose: '',
+      ...(writes === 'nobody' && { deleted_at: Date.now() }),
+      ...(Object.keys(conclaveProps).length > 0 && { conclave: conclaveProps }),
+    };
+    return { type: 'channel', channel };
+  }
+
+  *#userRecords(): Generator<object> {
+    const channels = new Map<number | string, object[]>();
+    for (const room of this.#rooms)
+      for (const account of this.#chat.membersOf(room)) {
+        const roles = this.#chat.isOperator(room, account) ? 'channel_user channel_admin' : 'channel_user';
+        const rankProps =
+          room.owner === account
+            ? { conclave: 'owner' }
+            : memberOf(room, account)?.speaks === true && { conclave: 'speaker' };
+        const known = channels.get(account) ?? [];
+        known.push({ name: this.#channels.get(room.index), roles, ...rankProps });
+        channels.set(account, known);
+      }
+    const mails = new Set<string>();
+    for (const [key, { username, name, person }] of this.#users) {
+      const mail = person?.givenMail.toLowerCase() ?? '';
+      const isUsable = mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail) && !mails.has(mail);
+      mails.add(mail);
+      const placeholder = `${username}${PLACEHOLDER_DOMAIN}`;
+      const conclaveProps = {
+        ...(name !== username && { name }),
+        ...(person?.isWebhook === true && { bot: true }),
+      };
+      const memberships = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...(channels.get(key) ?? [])];
+      const user = {
+        username,
+        email: isUsable
+          ? mail
+          : STRAY_DOT.test(placeholder)
+            ? `${username.replaceAll('.', '+')}${PLACEHOLDER_DOMAIN}`
+            : placeholder,
+        auth_service: null,
+        nickname: truncate(person?.displayName ?? '', MAX_NICKNAME),
+        first_name: '',
+        last_name: '',
+        position: '',
+        roles: 'system_user',
+        locale: null,
+        delete_at: person === null || person.isBanned || person.isWebhook ? Date.now() : 0,
+        teams: [{ name: this.#team, roles: 'team_user', channels: memberships }],
+        ...(Object.keys(conclaveProps).length > 0 && { conclave: conclaveProps }),
+      };
+      yield { type: 'user', user };
+    }
+  }
+
+  /** The messages of a conversation, each with all its replies. */
+  *#posts(conversation: ConversationIndex): Generator<object> {
+    const threads = this.#chat.threadsIn(conversation);
+    const replyIds = new Set([...threads.values()].flat());
+    const moved = this.#movedTimes(conversation);
+    const postsOf = (line: LineForExport): readonly Post[] =>
+      this.#postsOf({ ...line, wallTimeMs: moved.get(line.id) ?? line.wallTimeMs });
+    for (const line of this.#chat.textsIn(conversation)) {
+      if (replyIds.has(line.id)) continue;
+      const [first, ...others] = postsOf(line);
+      const replies = (threads.get(line.id) ?? []).flatMap((id: MessageId) => {
+        const reply = this.#chat.text(id);
+        return reply === null ? [] : postsOf(reply);
+      });
+      let bytes = 0;
+      const fitting = replies.filter(
+        (it) => (bytes += Buffer.byteLength(JSON.stringify(it))) < MAX_THREAD_BYTES,
+      );
+      yield { ...first, replies: fitting };
+      for (const post of [...others, ...replies.slice(fitting.length)]) yield { ...post, replies: [] };
+    }
+  }
+
+  /**
+   * Assigns new times to messages that are not later than their predecessor. Mattermost sorts by time, merges equal texts of the same millisecond,
+   * and rejects a reaction to a reply that is older than its thread.
+   */
+  #movedTimes(conversation: ConversationIndex): ReadonlyMap<MessageId, number> {
+    const moved = new Map<MessageId, number>();
+    // The earliest time that the next message may have. A long text takes one millisecond for each of its parts.
+    let nextFreeMs = 1;
+    for (const { id, wallTimeMs, text } of this.#chat.textsIn(conversation)) {
+      if (wallTimeMs < nextFreeMs) moved.set(id, nextFreeMs);
+      nextFreeMs = Math.max(nextFreeMs, wallTimeMs) + messagesOf(text).length;
+    }
+    return moved;
+  }
+
+  /** One post, or several if the text is too long. The first has the file and the reactions. */
+  #postsOf(line: LineForExport): readonly Post[] {
+    this.#messages += 1;
+    const { text, metadata, wallTimeMs } = line;
+    const hasFile = this.#source.existingFileIds.has(metadata?.file?.id ?? '');
+    return messagesOf(hasFile ? (fileIn(text)?.caption ?? text) : text).map((part, at) =>
+      this.#post(
+        at === 0
+          ? { ...line, text: part }
+          : { ...line, text: part, wallTimeMs: wallTimeMs + at, metadata: undefined, isPinned: false },
+      ),
+    );
+  }
+
+  #post({
+    id,
+    kind,
+    sender,
+    from,
+    wallTimeMs,
+    about,
+    text: message,
+    metadata,
+    isPinned,
+    flags,
+  }: LineForExport): Post {
+    const file = metadata?.file ?? null;
+    const isFilePresent = file !== null && this.#source.existingFileIds.has(file.id);
+    const name = this.#nameOf(sender, from);
+    const reactions = (metadata?.reactions ?? []).map(({ emoji, by }) => {
+      return { emoji, by: by.map((account) => this.#nameOf(account)) };
+    });
+    // If an emoji has no Mattermost name, all reactions are also stored in `props.conclave`.
+    const isNamed = reactions.every(({ emoji }) => emojiByName(nameOfEmoji(emoji) ?? '') === emoji);
+    return {
+      user: name,
+      type: '',
+      message,
+      props: {
+        conclave: {
+          number: id,
+          ...(kind === 'notice' && { kind }),
+          ...(about !== 0 && { answers: about }),
+          ...((flags & FLAG.thread) !== 0 && { comment: true }),
+          ...(from !== name && { from }),
+          ...(isPinned && { pinned: true }),
+          ...(!isNamed && { reactions }),
+        },
+      },
+      create_at: wallTimeMs,
+      edit_at: kind === 'edited' ? wallTimeMs + 1 : 0,
+      reactions: reactions.flatMap(({ emoji, by }) => {
+        const emojiName = nameOfEmoji(emoji);
+        return emojiName === undefined
+          ? []
+          : by.map((user) => ({ user, emoji_name: emojiName, create_at: wallTimeMs }));
+      }),
+      attachments: isFilePresent ? [{ path: attachmentPath(file.id, file.name) }] : [],
+      is_pinned: isPinned,
+    };
+  }
+
+  /** The files of all messages, with their paths in the export. */
+  *files(): Generator<{ readonly id: string; readonly at: string }> {
+    for (const { index } of [...this.#rooms, ...this.#chat.pairs()])
+      for (const { metadata } of this.#chat.textsIn(index)) {
+        const file = metadata?.file ?? null;
+        if (file === null) continue;
+        if (this.#source.existingFileIds.has(file.id)) {
+          this.#files += 1;
+          yield { id: file.id, at: attachmentPath(file.id, file.name) };
+        } else this.#missing += 1;
+      }
+  }
+}
+
+const attachmentPath = (id: string, name: string): string => `files/${id}/${name}`;

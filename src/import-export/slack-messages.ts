@@ -1,0 +1,338 @@
+import { breakAfterFences } from '../chat/text/slack-fences.ts';
+import { BOLD, isObject, referenceIn, asText, slackText, unescaped } from '../chat/text/slack-text.ts';
+import {
+  ArchiveNotes,
+  MAX_CHARACTERS,
+  addMessage,
+  fieldsOf,
+  linesOfMessage,
+  listOf,
+  nameOf,
+  splitText,
+  textOf,
+  textsOf,
+  type ArchiveFile,
+  type ArchiveLine,
+  type ArchivePerson,
+  type ArchiveReaction,
+  type Fields,
+  type LineSink,
+  type Names,
+} from './archive.ts';
+import { readList, type ArchiveFiles } from './archive-files.ts';
+import { emojiByName } from './emoji-names.ts';
+import { SLACKBOT } from './slack-people.ts';
+
+/* The messages of a Slack export: a folder for each room, with a file for each day. */
+
+const LINK = /<([^<>\n]{1,8000})>/g;
+const CODE = /```[^]*?```|`[^`\n]+`/;
+/** Slack puts URLs into angle brackets, but bots and converters may not. */
+const BARE_URL = /https?:\/\/[^\s<>`]*[^\s<>`*~]/;
+const VERBATIM = new RegExp(`(${CODE.source})|${LINK.source}|${BARE_URL.source}`, 'gi');
+/** A mention with the user's name, as in older exports. */
+const NAMED_MENTION = /<@(\w{1,30})\|@?([^<>\n]{1,100})>/g;
+const STRUCK = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
+const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
+
+/**
+ * Converts Slack's markup: `*bold*` becomes `**bold**`, `<https://…|words>` becomes `[words](https://…)`, and
+ * IDs become names. NUL stands in for code and links meanwhile, because they may contain markup characters.
+ */
+export function convertSlackText(text: string, names: Names): string {
+  const parts: string[] = [];
+  const masked = text.replaceAll('\0', '').replace(VERBATIM, (all, code?: string, link?: string) => {
+    // Slack encodes links and a few characters even inside code.
+    parts.push(link === undefined ? unescaped(code?.replace(LINK, linkInCode) ?? all) : linkOf(link, names));
+    return '\0';
+  });
+  const plain = unescaped(
+    masked
+      .replace(BOLD, '**$1**')
+      .replace(STRUCK, '~~$1~~')
+      .replace(EMOJI, (all, name: string) => emojiByName(name) ?? all),
+  );
+  let next = 0;
+  return breakAfterFences(plain.replaceAll('\0', () => parts[next++] ?? ''));
+}
+
+const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
+
+function linkOf(inside: string, names: Names): string {
+  const { kind, target, words } = referenceIn(inside);
+  if (kind === 'person') return `@${names.person(target) ?? words}`;
+  if (kind === 'room') return `#${names.room(target) ?? words.replace(/^#/, '')}`;
+  if (kind === 'text') return words;
+  // Brackets in the words, or parentheses in the address, would end a Markdown link early.
+  const isNamed = /^https?:/i.test(target) && !/[[\]\n]/.test(words) && !/[()\s]/.test(target);
+  return isNamed ? `[${words}](${target})` : `${words} ${target}`;
+}
+
+/** Where the messages of a room are. */
+export interface RoomDays {
+  /** The names of its day files, oldest first. */
+  readonly days: readonly string[];
+  /** The timestamps of its pinned messages. */
+  readonly pinned: ReadonlySet<string>;
+}
+
+/** The subtypes of Slack's system messages, which are not imported. Conclave has its own event lines. */
+const SYSTEM_SUBTYPES =
+  /^(?:channel_|group_|im_|mpim_|bot_(?:add|remove|enable|disable)|(?:un)?pinned_item|app_conversation|joiner_notification|reminder_(?:add|delete)|sh_room_|huddle_|tombstone$)/;
+/** The subtypes of replies that were also sent to the channel. */
+const BROADCAST_SUBTYPES = /^(?:thread|reply)_broadcast$/;
+/** How many small files are read ahead. */
+const READ_AHEAD_FILES = 8;
+const SMALL_BYTES = 262_144;
+/** Slack's placeholder ID for users whom the exporter may not see. */
+export const HIDDEN_USER_ID = 'U00';
+
+/** Reads the day files of a Slack export, and converts their messages to lines. */
+export class SlackMessages {
+  readonly #files: ArchiveFiles;
+  readonly #root: string;
+  readonly #maxBytes: number;
+  readonly #people: ReadonlyMap<string, ArchivePerson>;
+  readonly #notes: ArchiveNotes;
+  /** The paths of the files inside the export, by ID. Some export tools include them. */
+  readonly #attached = new Map<string, string>();
+  readonly #unlistedNames = new Map<string, string>();
+
+  constructor(
+    files: ArchiveFiles,
+    root: string,
+    maxBytes: number,
+    people: ReadonlyMap<string, ArchivePerson>,
+    notes: ArchiveNotes,
+  ) {
+    this.#files = files;
+    this.#root = root;
+    this.#maxBytes = maxBytes;
+    this.#people = people;
+    this.#notes = notes;
+    for (const name of files.names) {
+      const [, id] = /(?:__uploads\/|attachments\/)(F[A-Z0-9]{5,20})[/-]/.exec(name) ?? [];
+      if (id !== undefined) this.#attached.set(id, name);
+    }
+  }
+
+  /** Reads all day files for the names of users whom the export does not list. Returns them by ID. */
+  async learnNames(days: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    const learn = (id: string, name: string): void => {
+      const isKnown = id === '' || this.#people.has(id) || this.#unlistedNames.has(id);
+      if (!isKnown && name !== '') this.#unlistedNames.set(id, name);
+    };
+    // `readRoom` reports the malformed files.
+    for await (const { content } of this.#read(days, new ArchiveNotes()))
+      for (const message of content.map(fieldsOf)) {
+        learn(textOf(message['user']), profileName(message));
+        for (const [, id = '', name = ''] of textOf(message['text']).matchAll(NAMED_MENTION)) learn(id, name);
+      }
+    return this.#unlistedNames;
+  }
+
+  async readRoom(roomIndex: number, room: RoomDays, into: LineSink, names: Names): Promise<void> {
+    /** The line numbers of thread roots by timestamp, and of files by ID. */
+    const parents = new Map<string, number>();
+    /** The threads whose root is not imported, by timestamp. Their first reply takes its place. */
+    const rootless = new Set<string>();
+    let seen = new Set<string>();
+    for await (const { day, content } of this.#read(room.days, this.#notes)) {
+      const seenBefore = seen;
+      seen = new Set();
+      for (const { message, time, position } of this.#sorted(content, day)) {
+        const file = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
+        // Some exports repeat messages, and some have timestamps in whole seconds.
+        const key = `${time} ${textOf(message['user'])} ${file} ${textOf(message['text'])}`;
+        const isRepeated = seen.has(key) || seenBefore.has(key);
+        seen.add(key);
+        if (isRepeated) continue;
+        const thread = textOf(message['thread_ts']);
+        // A comment on a file becomes a reply to the line with that file, and does not repeat the file.
+        const commentedLine = message['subtype'] === 'file_comment' ? parents.get(file) : undefined;
+        const ownContent = commentedLine === undefined ? message : { ...message, file: undefined, files: [] };
+        const lines = this.#linesOf(ownContent, time, room, names, `${day}, message ${position}`);
+        const isReply = thread !== '' && thread !== time;
+        if (isReply && !parents.has(thread)) rootless.add(thread);
+        const inThread: Partial<ArchiveLine> = {
+          ...(isReply && !BROADCAST_SUBTYPES.test(textOf(message['subtype'])) && { isComment: true }),
+          ...(rootless.has(thread) && { missingRootMs: millisecondsOf(thread) }),
+        };
+        const replyTo = commentedLine ?? (isReply ? parents.get(thread) : undefined) ?? -1;
+        const first = addMessage(
+          into,
+          roomIndex,
+          lines.map((line) => ({ ...line, ...inThread })),
+          replyTo,
+        );
+        if (first === -1) continue;
+        if (thread === time || (isReply && !parents.has(thread))) parents.set(thread, first);
+        if (file !== '' && commentedLine === undefined) parents.set(file, first);
+      }
+    }
+  }
+
+  /** Reads small files ahead, because an export has around ten thousand, and each takes several disk round trips. */
+  async *#read(
+    days: readonly string[],
+    notes: ArchiveNotes,
+  ): AsyncGenerator<{ readonly day: string; readonly content: readonly unknown[] }> {
+    const pendingReads: Promise<readonly unknown[]>[] = [];
+    let next = 0;
+    const isSmall = (at: number): boolean => (this.#files.sizeOf(days[at] ?? '') ?? 0) < SMALL_BYTES;
+    for (const [at, day] of days.entries()) {
+      for (
+        ;
+        next < days.length && next < at + READ_AHEAD_FILES && (next === at || isSmall(next));
+        next += 1
+      ) {
+        const read = readList(this.#files, days[next] ?? '', this.#maxBytes, notes);
+        // A failure is thrown when its turn comes, and must not count as unhandled before.
+        read.catch(() => undefined);
+        pendingReads.push(read);
+      }
+      yield { day, content: (await pendingReads.shift()) ?? [] };
+    }
+  }
+
+  *#sorted(
+    messages: readonly unknown[],
+    day: string,
+  ): Iterable<{ readonly message: Fields; readonly time: string; readonly position: number }> {
+    const found = messages.flatMap((it, at) => {
+      const message = fieldsOf(it);
+      const time = asText(message['ts']);
+      if (/^\d{1,11}(?:\.\d{1,9})?$/.test(time)) return [{ message, time, position: at + 1 }];
+      this.#notes.addMalformed(`${day.slice(this.#root.length)}, message ${at + 1}`, 'has no time');
+      return [];
+    });
+    yield* found.sort((a, b) => Number(a.time) - Number(b.time) || a.position - b.position);
+  }
+
+  /** A message becomes several lines if it is very long, or has several files. */
+  #linesOf(
+    message: Fields,
+    time: string,
+    room: RoomDays,
+    names: Names,
+    where: string,
+  ): readonly ArchiveLine[] {
+    const { type, subtype, hidden } = message;
+    // Until 2018, a message about a file was stored as a comment.
+    const user = message['user'] ?? fieldsOf(message['comment'])['user'];
+    if (SYSTEM_SUBTYPES.test(textOf(subtype)) || hidden === true || user === HIDDEN_USER_ID) return [];
+    if (type !== undefined && type !== 'message') {
+      this.#notes.addUnsupported('records that are not messages');
+      return [];
+    }
+    if (subtype === 'message_changed' || subtype === 'message_deleted') {
+      this.#notes.addUnsupported('records of edits and deletions');
+      return [];
+    }
+    const files: ArchiveFile[] = [];
+    const links: string[] = [];
+    for (const file of this.#filesOf(message))
+      if (typeof file === 'string') links.push(file);
+      else files.push(file);
+    const words = [this.#textOf(message, names), ...links].filter((text) => text.trim() !== '');
+    const texts = words.length === 0 ? [] : [...splitText(words.join('\n'))];
+    if (texts.length === 0 && files.length === 0) {
+      if (listOf(message['files']).length === 0)
+        this.#notes.addMalformed(where.slice(this.#root.length), 'is empty');
+      return [];
+    }
+    const person = this.#people.get(textOf(user));
+    // An app that posts for a person adds its `bot_id` to that person's message.
+    const isApp = textOf(message['bot_id']) !== '' && person === undefined;
+    const isBot = subtype === 'bot_message' || user === SLACKBOT || person?.standing === 'bot' || isApp;
+    return linesOfMessage({
+      atMs: millisecondsOf(time),
+      by: isBot ? '' : textOf(user),
+      from: isBot
+        ? botName(message, person)
+        : (person?.name ?? (profileName(message) || textOf(user) || 'somebody')),
+      kind: isBot ? 'notice' : isObject(message['edited']) ? 'edited' : 'text',
+      fileKind: isBot ? 'notice' : 'text',
+      texts,
+      files,
+      reactions: this.#reactionsTo(message),
+      isPinned: room.pinned.has(time),
+    });
+  }
+
+  #textOf(message: Fields, names: Names): string {
+    const text = typedText(message);
+    const all = listOf(message['attachments']).map(fieldsOf);
+    const attachments = text === '' ? all : all.filter((it) => !isLinkPreview(it));
+    this.#notes.addUnsupported('link previews', all.length - attachments.length);
+    const context = { convert: (it: string) => convertSlackText(it, names) };
+    const words = slackText({ ...message, text, attachments }, MAX_CHARACTERS, context);
+    return message['subtype'] === 'me_message' && words !== '' ? `/me ${words}` : words;
+  }
+
+  /** Yields the files of a message. An externally hosted file is yielded as a link text. */
+  *#filesOf(message: Fields): Generator<ArchiveFile | string> {
+    for (const one of [...listOf(message['files']), message['file']]) {
+      if (!isObject(one)) continue;
+      const id = textOf(one['id']);
+      const mode = textOf(one['mode']);
+      const access = textOf(one['file_access']);
+      const url = textOf(one['url_private_download']) || textOf(one['url_private']);
+      const inArchive = this.#attached.get(id);
+      if (['canvas', 'quip', 'list'].includes(mode)) this.#notes.addUnsupported('canvases');
+      else if (inArchive !== undefined) yield { ...fileIn(one, id), from: 'archive', at: inArchive };
+      else if (
+        ['tombstone', 'hidden_by_limit'].includes(mode) ||
+        ['access_denied', 'file_not_found'].includes(access)
+      )
+        this.#notes.addUnsupported('files that Slack no longer has');
+      else if (!url.startsWith('https://')) this.#notes.addUnsupported('files without a URL');
+      else if (mode === 'external') yield `${textOf(one['title'])} ${url}`.trim();
+      else yield { ...fileIn(one, id), from: 'web', at: url };
+    }
+  }
+
+  #reactionsTo(message: Fields): readonly ArchiveReaction[] {
+    return listOf(message['reactions']).flatMap((it) => {
+      const { name, users } = fieldsOf(it);
+      const emoji = emojiByName(textOf(name));
+      if (emoji !== undefined) return [{ emoji, by: textsOf(users) }];
+      this.#notes.addUnsupported('reactions with custom emoji');
+      return [];
+    });
+  }
+}
+
+const millisecondsOf = (timestamp: string): number => Math.floor(Number(timestamp) * 1_000) || 0;
+
+/** The text that the author typed. Until 2018, Slack wrapped it in a sentence about the file. */
+function typedText({ text, subtype, comment, file, files }: Fields): string {
+  const whole = textOf(text);
+  if (subtype === 'file_comment') return textOf(fieldsOf(comment)['comment']) || whole;
+  if (subtype !== 'file_share' || !isObject(file ?? listOf(files)[0])) return whole;
+  return whole.replace(/^<@[^<>]+> (?:uploaded|shared) a file: <[^<>]+>(?: and commented: |$)/, '');
+}
+
+/** Slack's summary of a linked page, as opposed to a forwarded message or an attachment of a bot. */
+const isLinkPreview = (attachment: Fields): boolean =>
+  textOf(attachment['original_url'] ?? attachment['from_url']) !== '' &&
+  attachment['is_share'] !== true &&
+  attachment['is_msg_unfurl'] !== true;
+
+const fileIn = (file: Fields, id: string): Pick<ArchiveFile, 'id' | 'name' | 'bytes'> => ({
+  id,
+  name: textOf(file['name']) || textOf(file['title']) || 'file',
+  bytes: Number(file['size']) || 0,
+});
+
+function botName(message: Fields, person: ArchivePerson | undefined): string {
+  const profile = fieldsOf(message['bot_profile']);
+  const fallback = message['user'] === SLACKBOT ? 'slackbot' : 'bot';
+  return textOf(message['username']) || textOf(profile['name']) || person?.name || fallback;
+}
+
+/** The author's name from the message itself. Empty if it has none. */
+function profileName(message: Fields): string {
+  const { name, display_name: displayName, real_name: realName } = fieldsOf(message['user_profile']);
+  return nameOf(name) || nameOf(displayName) || nameOf(realName);
+}

@@ -1,0 +1,46 @@
+import { appendFileSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { NOTES_FOLDER } from '../../disk/disk.ts';
+import { adoptPath } from '../../disk/durable-files.ts';
+
+const WARN_FOR_MS = 7 * 24 * 3_600_000;
+
+/** Records failed reads of the history file in the data folder, so that the node warns after its restart. */
+export class HistoryFailures {
+  /** Has the time of one failure on each line. */
+  readonly #path: string;
+  #times: readonly string[];
+
+  constructor(dataFolder: string) {
+    this.#path = join(dataFolder, NOTES_FOLDER, 'history-failures.txt');
+    this.#times = this.#read();
+  }
+
+  record(nowMs: number): void {
+    try {
+      appendFileSync(this.#path, `${new Date(nowMs).toISOString()}\n`, { mode: 0o600, flush: true });
+      adoptPath(this.#path);
+    } catch {
+      // The node must stop even if its disk accepts no writes.
+    }
+  }
+
+  /** Returns a warning about recent failures, unless the operator has deleted the record. */
+  warnings(nowMs: number): readonly string[] {
+    if (this.#times.length > 0)
+      this.#times = this.#read().filter((at) => nowMs - Date.parse(at) < WARN_FOR_MS);
+    const { length } = this.#times;
+    if (length === 0) return [];
+    return [
+      `this node stopped ${length === 1 ? 'once' : `${length} times`} in the last 7 days because it could not read its history file (last at ${this.#times.at(-1)}). Nothing was lost. Check the disk, and replace it if this repeats. To clear this warning, delete ${this.#path}`,
+    ];
+  }
+
+  #read(): readonly string[] {
+    try {
+      return readFileSync(this.#path, 'utf8').split('\n');
+    } catch {
+      return [];
+    }
+  }
+}

@@ -1,0 +1,158 @@
+import { join } from 'node:path';
+import type { Worker } from 'node:worker_threads';
+import type { ChatMachine } from '../../chat/chat-machine.ts';
+import type { PrepareSearch } from '../../chat/state/messages/cold-messages.ts';
+import type { HistoryStats } from '../../chat/views/history-figures.ts';
+import type { HistoryStatus } from '../../status/node-status.ts';
+import { diskSpace } from '../../disk/disk-space.ts';
+import { HistoryFile, type HistoryReadError } from '../../disk/history-file.ts';
+import { UnnamedFile } from '../../disk/unnamed-file.ts';
+import { HistoryFailures } from './history-failures.ts';
+import { HistoryKeeper } from './history-keeper.ts';
+import { startThread } from '../node-files.ts';
+import type { Alarms } from '../monitoring/operator-log.ts';
+
+const SECOND_MS = 1_000;
+const HOUR_MS = 3_600_000;
+const LARGE_MESSAGES = 100_000;
+/** A node that stores more messages than this between two polls is busy. Preparing searches takes a whole core, which slows even a single sender. */
+const BUSY_MESSAGES = 50;
+const THREAD_IDLE_MS = 10_000;
+const LOG_RESERVE_BYTES = 128 * 2 ** 20;
+
+/** Opens a history file in this folder. The file is unlinked immediately. */
+export const openHistoryFile = (folder: string, onFailure: (error: HistoryReadError) => void): HistoryFile =>
+  new HistoryFile(
+    new UnnamedFile(join(folder, `history-${process.pid}.tmp`), (toBytes) =>
+      checkReserve(toBytes, diskSpace(folder).freeBytes),
+    ),
+    onFailure,
+  );
+
+/**
+ * Throws unless the disk keeps space for the log, and for a snapshot as large as the history file. A node works without the history file, but stores nothing
+ * without its log, and the disks of all nodes fill at the same pace.
+ */
+export function checkReserve(fileBytes: number, freeBytes: number): void {
+  if (freeBytes < fileBytes + LOG_RESERVE_BYTES)
+    throw new Error('the remaining disk space is reserved for the log and snapshots');
+}
+
+interface NodeHistoryParts {
+  readonly folderPath: string;
+  readonly machine: () => ChatMachine;
+  readonly isSnapshotOpen: () => boolean;
+  readonly alarms: Alarms;
+  readonly halt: (error: Error) => void;
+}
+
+/** The history file of a running node, which stores old messages, with its background work and the thread that prepares searches. */
+export class NodeHistory {
+  readonly file: HistoryFile;
+  readonly failures: HistoryFailures;
+  readonly #parts: NodeHistoryParts;
+  readonly #keeper: HistoryKeeper;
+  readonly #thread = new SearchThread();
+  #hasFailed = false;
+  #lastMessage = 0;
+  #figures: { readonly key: string; readonly value: HistoryStats | null } | null = null;
+
+  constructor(parts: NodeHistoryParts) {
+    this.#parts = parts;
+    this.failures = new HistoryFailures(parts.folderPath);
+    this.file = openHistoryFile(parts.folderPath, (error) => this.#fail(error));
+    this.#keeper = new HistoryKeeper({
+      file: this.file,
+      messages: () => parts.machine().coldMessages,
+      prepare: this.#thread.prepare,
+      sweepEveryMs: HOUR_MS,
+      isSnapshotOpen: parts.isSnapshotOpen,
+    });
+  }
+
+  get status(): HistoryStatus | null {
+    const machine = this.#parts.machine();
+    // Any client can request the status, so the figures of a large chat are recomputed only once a second, or when its limits change.
+    const { messages } = machine.counts();
+    const period = messages < LARGE_MESSAGES ? performance.now() : Math.floor(performance.now() / SECOND_MS);
+    const key = JSON.stringify([period, machine.limits, machine.conversations()?.limits]);
+    if (this.#figures?.key !== key) this.#figures = { key, value: machine.historyFigures() };
+    const { fileBytes, unwrittenBytes, reads, blockingReads } = this.file.status;
+    const { unpreparedBytes } = machine.coldMessages;
+    const { value } = this.#figures;
+    return value && { ...value, fileBytes, unwrittenBytes, unpreparedBytes, reads, blockingReads };
+  }
+
+  /** Call this about once a second. */
+  poll(nowMs: number): void {
+    const { machine, alarms, folderPath } = this.#parts;
+    const last = machine().conversations()?.last ?? 0;
+    this.#keeper.poll(nowMs, last - this.#lastMessage > BUSY_MESSAGES ? 'busy' : 'idle');
+    this.#lastMessage = last;
+    const { writeError } = this.file.status;
+    alarms.history(
+      writeError === null
+        ? null
+        : `cannot write the history file in ${folderPath} (${writeError}). Old messages stay in memory, and the node retries every second. Free some disk space`,
+    );
+  }
+
+  async close(): Promise<void> {
+    await this.file.close();
+    await this.#thread.close();
+  }
+
+  /** Stops the node after the first failed read. */
+  #fail(error: HistoryReadError): void {
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
+    this.#parts.machine().poison(error);
+    this.#parts.halt(error);
+    // Until the process has reported the error and exited, every timer and socket that uses the state throws it.
+    process.on('uncaughtException', () => undefined);
+    this.failures.record(Date.now());
+  }
+}
+
+/** Runs `search-thread.ts` while there is work for it. It processes one slab (a block of messages) at a time. */
+class SearchThread {
+  #worker: Worker | null = null;
+  #idle: NodeJS.Timeout | undefined;
+  #done: ((searchTexts: Uint8Array | null) => void) | null = null;
+
+  readonly prepare: PrepareSearch = (slab, done) => {
+    clearTimeout(this.#idle);
+    this.#done = done;
+    (this.#worker ??= this.#start()).postMessage(slab, []);
+  };
+
+  async close(): Promise<void> {
+    clearTimeout(this.#idle);
+    const worker = this.#worker;
+    this.#worker = null;
+    this.#done = null;
+    await worker?.terminate();
+  }
+
+  #start(): Worker {
+    const worker = startThread('node/history/search-thread');
+    worker.unref();
+    // An error ends the thread. Searches then read the messages of that slab one by one.
+    return worker
+      .on('message', (searchTexts: Uint8Array) => this.#finish(searchTexts))
+      .on('error', () => undefined)
+      .once('exit', () => {
+        if (this.#worker !== worker) return;
+        this.#worker = null;
+        this.#finish(null);
+      });
+  }
+
+  #finish(searchTexts: Uint8Array | null): void {
+    const done = this.#done;
+    this.#done = null;
+    clearTimeout(this.#idle);
+    this.#idle = setTimeout(() => void this.close(), THREAD_IDLE_MS).unref();
+    done?.(searchTexts);
+  }
+}

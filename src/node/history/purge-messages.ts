@@ -1,0 +1,117 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { runView } from '../../base/run-view.ts';
+import type { Order } from '../../chat/operator/index.ts';
+import type { AuthoredLines } from '../../chat/views/people-views.ts';
+import { messageId, type AccountIndex, type MessageId } from '../../chat/ids.ts';
+import type { NodeCommands, OutsideCommand, TaskDone } from '../../transport/pipe/submissions.ts';
+import type { Replication } from '../replication.ts';
+import { CATCH_UP_TIMEOUT_MS } from '../../transport/http/admin/admin-answers.ts';
+
+/** `unsay` is the stored name of both the operator's purge order and the commands that carry it out. */
+type PurgeMessages = Extract<Order, { readonly kind: 'unsay' }>;
+type Removal = Extract<OutsideCommand, { readonly kind: 'unsay' }>;
+type Ended = Removal['ended'][number];
+type Outcome = Parameters<TaskDone>;
+
+/** The most messages that one command removes. Every node may have to read each of them from disk to apply the command. */
+const MAX_REMOVED = 100;
+/** Messages that are in flight to a recipient are removed in a later round. */
+const MAX_ROUNDS = 3;
+const PAUSE_MS = 500;
+const MAX_TRIES = 20;
+
+type Parts = Pick<Replication, 'isCurrentWithin'> & {
+  readonly service: { readonly nodeCommands: Pick<NodeCommands, 'operate' | 'submit'> };
+  readonly machine: Pick<Replication['machine'], 'people' | 'conversations'>;
+  /** The default is half a second. */
+  readonly pauseMs?: number;
+};
+
+/**
+ * Purges an account's messages on an operator's order. This node finds them in its own replica, and submits commands that list them. The order is
+ * recorded in the audit journal before anything is removed. If the node crashes midway, repeating the order removes the rest.
+ */
+export async function purgeMessages(parts: Parts, by: string, order: PurgeMessages): Promise<Outcome> {
+  if (!(await parts.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return ['refused'];
+  let authored = await find(parts, order);
+  const found = authored.reduce((sum, { texts }) => sum + texts, 0);
+  const [outcome, orderResult] = await outcomeOf((done) =>
+    parts.service.nodeCommands.operate(by, { ...order, found }, done),
+  );
+  if (outcome !== 'done' || orderResult?.kind !== 'ordered') return [outcome, orderResult];
+  const account = parts.machine.people()?.byName(orderResult.subject)?.account;
+  if (account === undefined) return ['done', orderResult];
+  let count = 0;
+  for (let round = 1; authored.length > 0 && round <= MAX_ROUNDS; round += 1) {
+    if (round > 1) await sleep(parts.pauseMs ?? PAUSE_MS);
+    const last = parts.machine.conversations()?.last;
+    for (const command of commandsFor(account, authored, { round, last })) {
+      const removed = await remove(parts, command);
+      if (removed === null) return ['in-doubt'];
+      count += removed;
+    }
+    authored = await find(parts, order);
+  }
+  return ['done', { ...orderResult, count }];
+}
+
+/** Returns the number of removed texts, or null if the cluster does not respond. The command is idempotent, so it is retried across leader changes. */
+async function remove(parts: Parts, command: Removal): Promise<number | null> {
+  for (let tries = 0; tries < MAX_TRIES; tries += 1) {
+    if (tries > 0) await sleep(parts.pauseMs ?? PAUSE_MS);
+    const [outcome, result] = await outcomeOf((done) => parts.service.nodeCommands.submit(command, done));
+    if (outcome === 'done' && result?.kind === 'ordered') return result.count;
+  }
+  return null;
+}
+
+const outcomeOf = (submit: (done: TaskDone) => void): Promise<Outcome> =>
+  new Promise((resolve) => {
+    submit((...outcome) => resolve(outcome));
+  });
+
+async function find(
+  { machine }: Parts,
+  { name, room, sinceMs }: PurgeMessages,
+): Promise<readonly AuthoredLines[]> {
+  const search = machine.people()?.writtenBy({ name, room, sinceMs });
+  return search === undefined ? [] : runView(search);
+}
+
+/**
+ * Splits a purge into commands. Undelivered messages go first, so that nobody receives them. The rest follow, newest first.
+ *
+ * Each conversation gets one history line that records the purge (see `ended`). It is added by the command that removes the conversation's oldest
+ * message. It covers the range from that message to `last`, the chat's newest message, and so includes all removed messages even if the order is
+ * interrupted and repeated.
+ */
+export function* commandsFor(
+  account: AccountIndex,
+  authored: readonly AuthoredLines[],
+  { round = 1, last = messageId(0) }: { readonly round?: number; readonly last?: MessageId | undefined },
+): Generator<Removal> {
+  const kind = 'unsay';
+  let messages: MessageId[] = [];
+  let ended: Ended[] = [];
+  // `waiting` lists the undelivered messages, and `received` the others. `texts` counts those that are neither events nor deleted.
+  for (const group of ['waiting', 'received'] as const) {
+    for (const lines of authored) {
+      const { conversation, texts, received } = lines;
+      const ids = lines[group].toReversed();
+      const isLast = group === 'received' || received.length === 0;
+      for (const [index, id] of ids.entries()) {
+        messages.push(id);
+        // Add the history line with the conversation's final ID. A later round that only finds leftovers of in-flight messages adds no second line.
+        if (isLast && (texts > 0 || round === 1) && index === ids.length - 1) {
+          const first = messageId(Math.min(id, lines.waiting[0] ?? id));
+          ended.push({ conversation, first, last, isSeen: received.length > 0 });
+        }
+        if (messages.length < MAX_REMOVED) continue;
+        yield { kind, account, messages, ended };
+        messages = [];
+        ended = [];
+      }
+    }
+  }
+  if (messages.length > 0) yield { kind, account, messages, ended };
+}

@@ -1,0 +1,6 @@
+/* The worker thread that prepares messages for searching. It receives a slab (a block of messages), and posts back its search texts. */
+
+import { parentPort } from 'node:worker_threads';
+import { searchTextsOf } from '../../chat/state/messages/search-texts.ts';
+
+parentPort?.on('message', (slab: Uint8Array) => parentPort?.postMessage(searchTextsOf(slab), []));

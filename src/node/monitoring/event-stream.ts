@@ -1,0 +1,336 @@
+import type { Raft } from '../../raft/core/raft.ts';
+import type { RaftEvent } from '../../raft/driver/node-status.ts';
+import type {
+  FilesStatus,
+  NodeEventMessage,
+  NodeEventDetails,
+  Sample,
+  StreamEntry,
+  StreamMember,
+  StreamMessage,
+  StreamMeters,
+  StreamPeer,
+  StreamTraffic,
+  VoteMessage,
+} from '../../status/cluster-events.ts';
+import type { EventStream, StreamListener } from '../../transport/http/event-routes.ts';
+import { EventAggregator } from './cluster-meters.ts';
+import type { Message } from '../../raft/core/messages.ts';
+import { logIndex } from '../../raft/core/ids.ts';
+
+interface ClusterEventsParts {
+  readonly node: string;
+  /** The version of the program, such as `0.5.0`. */
+  readonly version: string;
+  readonly tickMs: number;
+  /** The milliseconds of elapsed ticks that the core has not processed yet. */
+  readonly uncountedMs: () => number;
+  /** Counts the commands in an entry's payload. */
+  readonly countCommands: (payload: Uint8Array) => number;
+  /** null before the node belongs to a cluster. */
+  readonly core: () => Raft | null;
+  readonly appliedIndex: () => number;
+  /** The number of connected clients. */
+  readonly connections: () => number;
+  readonly files: () => FilesStatus;
+  /** The members in the log, or those in the configuration while the log has none. */
+  readonly members: () => readonly StreamMember[];
+  /** Milliseconds since 1970, by a clock that never goes back. */
+  readonly nowMs: () => number;
+}
+
+const SAMPLE_EVERY_MS = 100;
+
+/** Turns Raft events into the `/events` stream for web pages. Without subscribers, it only records infrequent events. */
+export class ClusterEvents implements EventStream {
+  readonly #parts: ClusterEventsParts;
+  readonly #startedAtMs: number;
+  readonly #recent = new RecentEvents();
+  readonly #subscribers = new Set<StreamListener>();
+  /** Null while there are no subscribers. */
+  #sampling: { readonly aggregator: EventAggregator; readonly timer: NodeJS.Timeout } | null = null;
+  #seq = 0;
+  /** The last known leader. When a role change is reported, the core already has the new state. */
+  #leader: string | null = null;
+  /** Whether the next commit is the first of this leader's term. */
+  #awaitsFirstCommit = false;
+  /** Whether the members have changed since subscribers last received them in an `about` message. */
+  #haveMembersChanged = false;
+
+  constructor(parts: ClusterEventsParts) {
+    this.#parts = parts;
+    this.#startedAtMs = parts.nowMs();
+  }
+
+  subscribe(listener: StreamListener): () => void {
+    this.#sampling ??= this.#startSampling();
+    this.#subscribers.add(listener);
+    listener(JSON.stringify(this.#about()), 'needed');
+    for (const happened of this.#recent.all) listener(JSON.stringify(happened), 'needed');
+    return () => {
+      this.#subscribers.delete(listener);
+      if (this.#subscribers.size > 0) return;
+      clearInterval(this.#sampling?.timer);
+      this.#sampling = null;
+    };
+  }
+
+  /** Handles an event from the Raft observer. */
+  onEvent(event: RaftEvent): void {
+    this.#sampling?.aggregator.measure(event);
+    const happening = happeningOf(event, () => this.#lastMoments());
+    if (happening !== null) this.#publish(happening);
+    switch (event.kind) {
+      case 'role-changed':
+        this.#leader = event.leader ?? this.#leader;
+        this.#awaitsFirstCommit = event.role === 'leader';
+        return;
+      case 'commit':
+        if (!this.#awaitsFirstCommit) return;
+        this.#awaitsFirstCommit = false;
+        return this.#publish({
+          kind: 'first-commit',
+          term: this.#parts.core()?.term ?? 0,
+          index: event.index,
+        });
+      case 'membership-changed':
+        this.#haveMembersChanged = true;
+        return;
+      default:
+    }
+  }
+
+  #startSampling() {
+    const { nowMs, core, appliedIndex, countCommands } = this.#parts;
+    this.#haveMembersChanged = false;
+    const aggregator = new EventAggregator({ nowMs, core, appliedIndex: appliedIndex(), countCommands });
+    return { aggregator, timer: setInterval(() => this.#sample(aggregator), SAMPLE_EVERY_MS) };
+  }
+
+  #lastMoments(): LastMoments {
+    const aggregator = this.#sampling?.aggregator;
+    return {
+      leaderHeardAtMs: (this.#leader === null ? null : aggregator?.heardAtMs.get(this.#leader)) ?? null,
+      committedAtMs: aggregator?.committedAtMs ?? null,
+    };
+  }
+
+  #publish(what: NodeEventDetails): void {
+    this.#seq += 1;
+    const { node, nowMs } = this.#parts;
+    const happened = { kind: 'happened', node, seq: this.#seq, atMs: nowMs(), what } as const;
+    this.#recent.add(happened);
+    this.#send(happened, 'needed');
+  }
+
+  #sample(aggregator: EventAggregator): void {
+    if (this.#haveMembersChanged) this.#send(this.#about(), 'needed');
+    this.#haveMembersChanged = false;
+    const { node, tickMs, uncountedMs, core, connections, files, nowMs } = this.#parts;
+    const atMs = nowMs();
+    const { appliedIndex, heardAtMs, traffic, meters } = aggregator;
+    const measured = { appliedIndex, heardAtMs, sent: traffic.take(), meters: meters.take(atMs) };
+    const timing = { tickMs, uncountedMs: uncountedMs() };
+    this.#send(
+      sampleOf({
+        node,
+        atMs,
+        core: core(),
+        connections: connections(),
+        files: files(),
+        ...timing,
+        ...measured,
+      }),
+      'replaceable',
+    );
+  }
+
+  /** Sends a message to all subscribers. Samples are `replaceable`, because the next one supersedes them. */
+  #send(message: StreamMessage, priority: 'needed' | 'replaceable'): void {
+    if (this.#subscribers.size === 0) return;
+    const json = JSON.stringify(message);
+    for (const listener of this.#subscribers) listener(json, priority);
+  }
+
+  #about(): StreamMessage {
+    const { node, version, members, nowMs } = this.#parts;
+    const { pid } = process;
+    return {
+      kind: 'about',
+      node,
+      version,
+      pid,
+      startedAtMs: this.#startedAtMs,
+      atMs: nowMs(),
+      members: members(),
+    };
+  }
+}
+
+/** Votes have their own limit, because a node without a majority requests them endlessly, which would evict all other events. */
+const MAX_VOTES = 200;
+const MAX_OTHERS = 300;
+
+/** The most recent events, for new subscribers. */
+export class RecentEvents {
+  readonly #votes: NodeEventMessage[] = [];
+  readonly #others: NodeEventMessage[] = [];
+
+  add(happened: NodeEventMessage): void {
+    const [list, most] =
+      happened.what.kind === 'vote' ? [this.#votes, MAX_VOTES] : [this.#others, MAX_OTHERS];
+    list.push(happened);
+    if (list.length > most) list.shift();
+  }
+
+  get all(): readonly NodeEventMessage[] {
+    return [...this.#votes, ...this.#others].sort((a, b) => a.seq - b.seq);
+  }
+}
+
+/** The times of the last leader message and the last commit, which are tracked only while there are subscribers. */
+interface LastMoments {
+  readonly leaderHeardAtMs: number | null;
+  readonly committedAtMs: number | null;
+}
+
+/** Converts a Raft event to a stream event; null if it is too frequent or irrelevant to the cluster. Pure. */
+function happeningOf(event: RaftEvent, last: () => LastMoments): NodeEventDetails | null {
+  switch (event.kind) {
+    case 'role-changed': {
+      const { role, term, leader, reason } = event;
+      return { kind: 'role', role, term, leader, reason, ...last() };
+    }
+    case 'sent': {
+      const what = voteMessageOf(event.message);
+      return what === null ? null : { kind: 'vote', to: event.to, term: electionTermOf(event.message), what };
+    }
+    case 'peer-connected':
+      return { kind: 'peer', peer: event.peer, what: 'connected' };
+    case 'peer-disconnected':
+      return { kind: 'peer', peer: event.peer, what: 'disconnected' };
+    case 'snapshot-taken':
+      return { kind: 'snapshot', what: 'taken', ...snapshotOf(event) };
+    case 'snapshot-sent':
+      return { kind: 'snapshot', what: 'sent', ...snapshotOf(event) };
+    case 'snapshot-installed':
+      return { kind: 'snapshot', what: 'installed', ...snapshotOf(event) };
+    case 'member-added':
+      return { kind: 'member', member: event.node, what: 'added' };
+    case 'member-removed':
+      return { kind: 'member', member: event.node, what: 'removed' };
+    case 'member-promoted':
+      return { kind: 'member', member: event.node, what: 'promoted' };
+    case 'recovering':
+      return { kind: 'standing', standing: 'recovering' };
+    case 'readmitted':
+      return { kind: 'standing', standing: 'voting' };
+    default:
+      return null;
+  }
+}
+
+function snapshotOf({ index, bytes, tookMs }: { index: number; bytes: number; tookMs: number }) {
+  return { index, bytes, tookMs };
+}
+
+function voteMessageOf(message: Message): VoteMessage | null {
+  switch (message.kind) {
+    case 'pre-vote':
+    case 'request-vote':
+    case 'timeout-now':
+      return message.kind;
+    case 'pre-vote-response':
+      return message.granted ? 'pre-vote-granted' : 'pre-vote-refused';
+    case 'request-vote-response':
+      return message.granted ? 'granted' : 'refused';
+    default:
+      return null;
+  }
+}
+
+/** The term that an election message is about. For a pre-vote, that is the next term. */
+function electionTermOf(message: Message): number {
+  return message.kind === 'pre-vote' || message.kind === 'pre-vote-response'
+    ? message.nextTerm
+    : message.term;
+}
+
+/** How many of the last log entries a sample includes. */
+const LOG_END = 20;
+
+interface SampleSources {
+  readonly node: string;
+  readonly atMs: number;
+  /** null before the node belongs to a cluster. */
+  readonly core: Raft | null;
+  readonly appliedIndex: number;
+  readonly connections: number;
+  readonly tickMs: number;
+  /** The milliseconds of elapsed ticks that the core has not processed yet. */
+  readonly uncountedMs: number;
+  /** The time of each peer's last message, by the clock of `atMs`. */
+  readonly heardAtMs: ReadonlyMap<string, number>;
+  readonly sent: readonly StreamTraffic[];
+  readonly meters: StreamMeters;
+  readonly files: FilesStatus;
+}
+
+/** Builds a sample of the node's current state. Pure. */
+function sampleOf(sources: SampleSources): Sample {
+  const { node, atMs, core, appliedIndex, connections, tickMs, uncountedMs, sent, meters, files } = sources;
+  const common = { kind: 'sample', node, atMs, connections, sent, meters, files } as const;
+  if (core === null)
+    return {
+      ...common,
+      role: 'starting',
+      standing: 'voting',
+      term: 0,
+      votedFor: null,
+      leader: null,
+      timer: null,
+      commitIndex: 0,
+      appliedIndex: 0,
+      lastIndex: 0,
+      firstIndex: 1,
+      snapshotIndex: null,
+      logEnd: [],
+      peers: [],
+    };
+  const { elapsedTicks, timeoutTicks } = core.timer;
+  return {
+    ...common,
+    role: core.role,
+    standing: core.standing,
+    term: core.term,
+    votedFor: core.votedFor,
+    leader: core.leader,
+    timer: { elapsedMs: Math.round(elapsedTicks * tickMs + uncountedMs), timeoutMs: timeoutTicks * tickMs },
+    commitIndex: core.commitIndex,
+    appliedIndex,
+    lastIndex: core.log.lastIndex,
+    firstIndex: core.log.firstIndex,
+    snapshotIndex: core.snapshot?.index ?? null,
+    logEnd: logEndOf(core),
+    peers: peersOf(core, sources),
+  };
+}
+
+function logEndOf({ log }: Raft): readonly StreamEntry[] {
+  const from = Math.max(log.firstIndex, log.lastIndex - LOG_END + 1);
+  return Array.from({ length: log.lastIndex - from + 1 }, (_, index) => {
+    const { term, kind } = log.entryAt(logIndex(from + index));
+    return { term, kind };
+  });
+}
+
+function peersOf(core: Raft, { node, atMs, heardAtMs }: SampleSources): readonly StreamPeer[] {
+  const progress = new Map(core.peers.map((peer) => [peer.id, peer]));
+  return core.membership.members
+    .filter(({ id }) => id !== node)
+    .map(({ id }) => {
+      const heard = heardAtMs.get(id);
+      const { matchIndex = null, nextIndex = null } = progress.get(id) ?? {};
+      return { id, heardMs: heard === undefined ? null : Math.round(atMs - heard), matchIndex, nextIndex };
+    });
+}

@@ -1,0 +1,243 @@
+import { limitChat } from '../../chat/commands/limits.ts';
+import { suspendedWarning } from '../../chat/state/settings-and-hooks.ts';
+import type { ChatViews } from '../../chat/views/chat-views.ts';
+import type { NodeSnapshot } from '../../raft/driver/node-status.ts';
+import type { AsideFiles } from '../../raft/storage/folder-identity.ts';
+import type { KeysStatus, NodeStatus, StatusSource, WaitingSetting } from '../../status/node-status.ts';
+import { clockWarnings, type CommonClock } from '../clocks.ts';
+import { removalSentence, type MembershipMonitor } from '../members.ts';
+import type { Alarms, UnreachedPeers } from './operator-log.ts';
+import type { EventLoopWatch } from './process-and-disk.ts';
+import type { RaftFolder } from '../../raft/runtime/raft-folder.ts';
+import { joinWithAnd } from '../../base/in-words.ts';
+
+export interface StatusParts {
+  /** The version of the program, such as `0.5.0`. */
+  readonly version: string;
+  readonly unit?: string | null;
+  readonly snapshot: () => NodeSnapshot;
+  readonly views: ChatViews;
+  readonly connections: () => number;
+  readonly ircConnections: () => number;
+  /** The warnings raised by the node's components. */
+  readonly alarms: Pick<Alarms, 'list'>;
+  readonly clock: Pick<CommonClock, 'nowMs' | 'errors' | 'knownCount'>;
+  readonly membershipMonitor: Pick<MembershipMonitor, 'disagreement' | 'ignoredLimits' | 'snapshotAt'>;
+  readonly unreached: Pick<UnreachedPeers, 'list'>;
+  readonly folder: Pick<RaftFolder, 'aside' | 'isGone'>;
+  readonly watch: Pick<EventLoopWatch, 'longestPauseMs'>;
+  readonly keys: () => KeysStatus | null;
+  /** Changes in the configuration file that have no effect yet, or never will. */
+  readonly settings?: {
+    readonly waiting: readonly WaitingSetting[];
+    /** A sentence with the command that applies the edited limits. Null if none is needed. */
+    readonly commandHint: string | null;
+  };
+  readonly tickMs: number;
+  readonly electionTimeoutMs: number;
+  /** The fields that only `conclave doctor` uses. */
+  readonly health?: () => HealthStatus;
+}
+
+type HealthStatus = Required<
+  Pick<
+    NodeStatus,
+    | 'disk'
+    | 'slowSyncMs'
+    | 'certificateEndsAt'
+    | 'certificateDoubt'
+    | 'openFiles'
+    | 'backupAt'
+    | 'backupsKnownSince'
+    | 'files'
+    | 'history'
+  >
+>;
+
+const NEARLY_FULL_PERCENT = 90;
+
+const NO_FOLDER = { ready: false, why: 'its data folder is gone: see the alarms in /status' };
+
+const startedAt = new Date(performance.timeOrigin).toISOString();
+
+/** Builds a node's `/status` and readiness from its components, on each request. */
+export function statusSource(parts: StatusParts): StatusSource {
+  return {
+    status: () => statusOf(parts),
+    ready: () => (parts.folder.isGone() ? NO_FOLDER : readinessOf(parts.snapshot())),
+  };
+}
+
+function statusOf(parts: StatusParts): NodeStatus {
+  const snapshot = parts.snapshot();
+  const { accounts, messages } = parts.views.counts();
+  return {
+    node: snapshot.node,
+    version: parts.version,
+    nodeJs: process.versions.node,
+    pid: process.pid,
+    ...(parts.unit !== null && parts.unit !== undefined && { unit: parts.unit }),
+    startedAt,
+    time: new Date(parts.clock.nowMs()).toISOString(),
+    wrongClocks: parts.clock.errors,
+    clusterId: snapshot.clusterId,
+    role: snapshot.clusterId === null ? 'starting' : snapshot.role,
+    standing: snapshot.clusterId === null ? 'starting' : snapshot.standing,
+    doubt: snapshot.doubt,
+    term: snapshot.term,
+    votedFor: snapshot.votedFor,
+    leader: snapshot.leader,
+    commitIndex: snapshot.commitIndex,
+    appliedIndex: snapshot.appliedIndex,
+    lastIndex: snapshot.lastIndex,
+    durableIndex: snapshot.durableIndex,
+    firstIndex: snapshot.firstIndex,
+    snapshot:
+      snapshot.snapshot === null ? null : { ...snapshot.snapshot, at: parts.membershipMonitor.snapshotAt },
+    versions: snapshot.versions,
+    stateHash: snapshot.stateHash,
+    incarnation: snapshot.incarnation,
+    members: snapshot.members,
+    membershipCommitted: snapshot.membershipCommitted,
+    disagreement: parts.membershipMonitor.disagreement,
+    unreached: parts.unreached.list,
+    peers: snapshot.peers.map(({ id, connected, matchIndex, ticksSinceHeard }) => ({
+      id,
+      connected,
+      matchIndex,
+      lastContactMs: ticksSinceHeard === null ? null : ticksSinceHeard * parts.tickMs,
+    })),
+    connections: parts.connections(),
+    ircConnections: parts.ircConnections(),
+    accounts,
+    messages,
+    room: parts.views.room(),
+    diskFull: snapshot.shortOfRoom.includes(snapshot.node),
+    folderGone: parts.folder.isGone(),
+    longestPauseMs: parts.watch.longestPauseMs,
+    waitingFor: snapshot.waitingFor,
+    setAside: parts.folder.aside(),
+    keys: parts.keys(),
+    ...(parts.views.outside()?.isPushDecided === false && { pushUndecided: true }),
+    ...parts.health?.(),
+    waitingSettings: parts.settings?.waiting ?? [],
+    alarms: [
+      ...parts.alarms.list,
+      ...sentences(parts.membershipMonitor.ignoredLimits),
+      ...sentences(parts.settings?.commandHint ?? null),
+      ...removal(snapshot),
+      ...damagedSnapshot(snapshot),
+      ...damagedLog(snapshot),
+      ...snapshot.lagging.map(laggingWarning),
+      ...snapshot.twins,
+      ...fullDisks(snapshot),
+      ...memoryWarning(parts.views, snapshot),
+      ...undecided(parts.views),
+      ...pauses(parts),
+      ...clockWarnings(parts.clock.errors, parts.clock.knownCount),
+      ...leftovers(parts.folder.aside()),
+    ],
+  };
+}
+
+const sentences = (sentence: string | null): readonly string[] => (sentence === null ? [] : [sentence]);
+
+function removal({ node, removed }: NodeSnapshot): readonly string[] {
+  return removed ? [removalSentence(node)] : [];
+}
+
+function damagedSnapshot({ damagedSnapshotAt }: NodeSnapshot): readonly string[] {
+  return damagedSnapshotAt === null
+    ? []
+    : [
+        `the snapshot at index ${damagedSnapshotAt} is corrupt on disk. A new one is being taken. Check the disk`,
+      ];
+}
+
+function damagedLog({ unreadableLogAt }: NodeSnapshot): readonly string[] {
+  return unreadableLogAt === null
+    ? []
+    : [
+        `a log entry at or before index ${unreadableLogAt} cannot be read. Nothing is lost, because other nodes get a snapshot instead. Check the disk, then restart this node to verify its log`,
+      ];
+}
+
+const laggingWarning = (id: string): string =>
+  `${id} cannot become a voter yet: ten attempts to catch up took longer than an election timeout. Check its machine and network, or remove it: npx --no conclave members remove ${id}`;
+
+/** Warns about other nodes whose disks are full. The log store reports this node's own disk. */
+function fullDisks({ node, shortOfRoom, members }: NodeSnapshot): readonly string[] {
+  const others = shortOfRoom.filter((id) => id !== node);
+  if (others.length === 0) return [];
+  const voters = members.filter(({ role }) => role === 'voter').map(({ id }) => id);
+  const withRoom = voters.filter((id) => !shortOfRoom.includes(id)).length;
+  const whose = `${others.length === 1 ? 'the disk' : 'the disks'} of ${joinWithAnd(others)}`;
+  return [
+    withRoom * 2 > voters.length
+      ? `${whose} ${others.length === 1 ? 'is' : 'are'} full`
+      : `the disks of ${joinWithAnd(shortOfRoom)} are full. The cluster is read-only until a majority has free space`,
+  ];
+}
+
+/** Warns before the chat reaches its memory limit and starts to reject messages. */
+function memoryWarning(views: ChatViews, { versions }: NodeSnapshot): readonly string[] {
+  const { usedBytes, limitBytes } = views.room();
+  // Before the cluster is founded there is no limit yet.
+  const percent = limitBytes === 0 ? 0 : Math.floor((100 * usedBytes) / limitBytes);
+  if (percent < NEARLY_FULL_PERCENT) return [];
+  const advice =
+    versions.behaviour < limitChat.since
+      ? 'The limit was fixed when the cluster was created. Neither more memory nor limits.stateHeapPercent changes it'
+      : `To raise the limit of ${shownMB(limitBytes)} MB: npx --no conclave limits memoryMB=${shownMB(1.5 * limitBytes)}`;
+  return [`the chat uses ${percent}% of its memory limit; at 100%, new messages are rejected. ${advice}`];
+}
+
+const shownMB = (bytes: number): number => Math.floor(bytes / 2 ** 20);
+
+/** Warns while push notifications, webhooks, single sign-on or email are off and await an operator's decision. */
+function undecided(views: ChatViews): readonly string[] {
+  const outside = views.outside();
+  const text = outside === null ? null : suspendedWarning(outside.undecided);
+  return text === null ? [] : [`this chat ${text}`];
+}
+
+/**
+ * Warns about long event loop pauses. A blocked process neither sends nor receives heartbeats, and after two election timeouts all peers have timed
+ * out (§5.2).
+ */
+function pauses({ watch, electionTimeoutMs }: StatusParts): readonly string[] {
+  const pauseMs = watch.longestPauseMs;
+  if (pauseMs < 2 * electionTimeoutMs) return [];
+  return [
+    `this process froze for ${pauseMs} ms in the last two minutes, longer than the election timeout (${2 * electionTimeoutMs} ms). Its machine is overloaded or short of memory`,
+  ];
+}
+
+/** Reports the files set aside during a repair, because a node never deletes suspect data itself. */
+function leftovers({ files, bytes }: AsideFiles): readonly string[] {
+  if (files === 0) return [];
+  const those = files === 1 ? '1 file that was' : `${files} files that were`;
+  return [
+    `${those} set aside during a repair ${files === 1 ? 'uses' : 'use'} ${(bytes / 1e6).toFixed(1)} MB. Once this node votes again, you can delete aside-* in its data folder`,
+  ];
+}
+
+function readinessOf({
+  clusterId,
+  waitingFor,
+  leader,
+  standing,
+  appliedIndex,
+  commitIndex,
+  incarnation,
+}: NodeSnapshot): ReturnType<StatusSource['ready']> {
+  if (clusterId === null) return { ready: false, why: `waiting for ${waitingFor ?? 'the cluster to start'}` };
+  if (leader === null)
+    return { ready: false, why: waitingFor === null ? 'no leader is known' : `waiting for ${waitingFor}` };
+  if (standing === 'recovering')
+    return { ready: false, why: 'recovering: the others have not readmitted this node yet' };
+  if (appliedIndex < commitIndex)
+    return { ready: false, why: `catching up: ${appliedIndex} of ${commitIndex} applied` };
+  if (incarnation === null) return { ready: false, why: 'not yet admitted by the cluster' };
+  return { ready: true, why: 'a leader is known and this node has caught up' };
+}

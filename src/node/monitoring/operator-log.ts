@@ -1,0 +1,498 @@
+import type { Logger } from 'pino';
+import type { NodeId } from '../../base/ordered-log.ts';
+import type { DiskAlarm } from '../../raft/runtime/raft-folder.ts';
+import type { Problem, Reporter } from '../../transport/pipe/rate-limits.ts';
+import type { PeerLinkEvent } from '../../transport/peers/peer-links.ts';
+import type { RaftEvent } from '../../raft/driver/node-status.ts';
+import type { Doubt } from '../../raft/storage/folder-identity.ts';
+import type { RecoveredLog } from '../../raft/storage/stores.ts';
+import { echo } from '../../chat/text/visible-text.ts';
+
+const CLIENT_WARNINGS: Readonly<Record<Problem, string>> = {
+  crowded:
+    'the connection limit is reached, so some clients are refused (limits.connections, limits.connectionsPerAddress). To see where they connect from: ss -tn',
+  'slow-readers':
+    'too much output is buffered for slow clients, so the slowest are being disconnected. Their messages are kept',
+  'no-proxy-header':
+    'clients from an address in strangers.trustedProxies are refused, because they send no PROXY header. List only proxies that use the PROXY protocol there. HTTP proxies belong in strangers.httpProxies',
+  'wrong-password':
+    'more than 100 wrong passwords in two minutes: someone may be guessing. To see where clients connect from: ss -tn',
+};
+
+const CLIENT_RECOVERIES: Readonly<Record<Problem, string>> = {
+  crowded: 'connections are below the limit again',
+  'slow-readers': 'buffered output for clients is back to normal',
+  'no-proxy-header': 'no more clients are refused for a missing PROXY header',
+  'wrong-password': 'the rate of wrong passwords is back to normal',
+};
+
+const NO_SECRET =
+  'the cluster is reachable from other machines but has no secret. Anyone who reaches a peer port can pose as a node and read everything, and admin commands through a proxy are refused. To fix this, run npx --no conclave secret new';
+
+const MAX_PROXIES = 4;
+
+/** The active warnings for the operator. Each is logged when it begins and ends, and listed in the status in between. */
+export class Alarms {
+  readonly #logger: Logger;
+  readonly #active = new Map<string, string>();
+  readonly #proxies = new Set<string>();
+  #ignored: readonly string[] = [];
+  #isProxied = false;
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  get list(): readonly string[] {
+    return [...this.#active.values()];
+  }
+
+  disk({ about, state, message }: DiskAlarm): void {
+    const key = about === 'log' ? 'disk' : about;
+    if (state === 'begun') this.#raise(key, message);
+    else this.#clear(key, message);
+  }
+
+  /** Sets the reason why the history file cannot be written. Null clears it. */
+  history(problem: string | null): void {
+    if (problem === null) this.#clear('history', 'the history file can be written again');
+    else this.#raise('history', problem);
+  }
+
+  /** Updates the warnings about clients. Call it periodically. */
+  clients(has: (problem: Problem) => boolean): void {
+    for (const problem of Object.keys(CLIENT_WARNINGS) as Problem[]) {
+      if (has(problem)) this.#raise(problem, CLIENT_WARNINGS[problem]);
+      else this.#clear(problem, CLIENT_RECOVERIES[problem]);
+    }
+  }
+
+  /** A peer refuses this node's connections. */
+  refusedBy(peer: NodeId, why: string): void {
+    this.#raise(`refused by ${peer}`, `${peer} refuses this node: ${why}`);
+  }
+
+  /** A peer has accepted this node's connection. */
+  admittedBy(peer: NodeId): void {
+    this.#clear(`refused by ${peer}`, `${peer} accepts this node again`);
+  }
+
+  /** Sets the problem with a file that the node reloads on change. Null clears it. */
+  file(file: string, problem: string | null): void {
+    if (problem === null) this.#clear(file, `${file} is valid again`);
+    else this.#raise(file, problem);
+  }
+
+  /** Sets the reason why the node could not restart with its current file. Null clears it. */
+  restart(problem: string | null): void {
+    if (problem === null) this.#clear('restart', 'this node can be restarted again');
+    else this.#raise('restart', problem);
+  }
+
+  /** Sets the warnings about edits of the file that have no effect, by the name of the setting. */
+  ignored(warnings: ReadonlyMap<string, string>): void {
+    for (const name of this.#ignored.filter((it) => !warnings.has(it)))
+      this.#clear(`setting ${name}`, `${name} in the file no longer differs, or has been superseded`);
+    for (const [name, warning] of warnings) this.#raise(`setting ${name}`, warning);
+    this.#ignored = [...warnings.keys()];
+  }
+
+  /** Clears the proxy warnings after the trusted proxies changed. Those that still apply will be raised again. */
+  proxiesChanged(): void {
+    for (const proxy of this.#proxies)
+      this.#clear(`http-proxy ${proxy}`, `the proxy settings changed; checking ${proxy} again`);
+    this.#proxies.clear();
+  }
+
+  /** Updates the warning for a cluster without a secret. `isOpen` means that its configured addresses are reachable from other machines. */
+  withoutSecret(isOpen: boolean): void {
+    if (isOpen) this.#raise('no-secret', NO_SECRET);
+    else if (!this.#isProxied)
+      this.#clear('no-secret', 'the cluster is no longer reachable from other machines');
+  }
+
+  /** Warns that requests come through a proxy although the cluster has no secret. The warning lasts until the node restarts. */
+  proxiedWithoutSecret(): void {
+    this.#isProxied = true;
+    this.#raise('no-secret', NO_SECRET);
+  }
+
+  /** Warns that all clients of an HTTP proxy count as one address. `why` completes a sentence whose subject is the proxy. */
+  httpProxy(proxy: string, why: string): void {
+    // Any client can pretend to be a proxy.
+    if (this.#proxies.size >= MAX_PROXIES) return;
+    this.#proxies.add(proxy);
+    this.#raise(
+      `http-proxy ${proxy}`,
+      `all clients behind ${proxy} count as one address for limits: it ${why}`,
+    );
+  }
+
+  #raise(key: string, sentence: string): void {
+    if (this.#active.get(key) === sentence) return;
+    this.#active.set(key, sentence);
+    this.#logger.error({ alarm: key }, sentence);
+  }
+
+  #clear(key: string, sentence: string): void {
+    if (this.#active.delete(key)) this.#logger.info({ alarm: key }, sentence);
+  }
+}
+
+/** How many refused peers are tracked. No cluster is this large, so further names are not real peers, and warnings about them could fill the disk. */
+const MAX_REFUSED = 16;
+
+/** Logs the events of peer connections, and raises a warning while a peer refuses this node. */
+export class PeerLog {
+  readonly #logger: Logger;
+  readonly #alarms: Alarms;
+  /** The last reason for refusing each peer. Peers retry, so each reason is warned about only once. */
+  readonly #refused = new Map<NodeId, string>();
+  readonly unreached: UnreachedPeers;
+
+  constructor(logger: Logger, alarms: Alarms) {
+    this.#logger = logger;
+    this.#alarms = alarms;
+    this.unreached = new UnreachedPeers(logger);
+  }
+
+  onEvent(event: PeerLinkEvent): void {
+    const logger = this.#logger;
+    switch (event.kind) {
+      case 'connected':
+        this.#alarms.admittedBy(event.peer);
+        this.unreached.reached(event.peer);
+        logger.info({ peer: event.peer }, `connected to ${event.peer}`);
+        return;
+      case 'disconnected':
+        logger.info({ peer: event.peer }, `lost ${event.peer}: ${event.why}`);
+        return;
+      case 'gone':
+        this.unreached.gone(event.peer);
+        logger.info({ peer: event.peer }, `${event.peer} seems to have died: its port refuses connections`);
+        return;
+      case 'unreachable':
+        this.unreached.failed(event.peer, event.at, event.why);
+        return;
+      case 'refused-by':
+        this.#alarms.refusedBy(event.peer, event.why);
+        return;
+      case 'refused':
+        this.#logRefused(event.peer, event.why);
+        return;
+      case 'accepted':
+        this.#refused.delete(event.peer);
+        this.unreached.onIncoming(event.peer);
+        logger.debug({ peer: event.peer }, `accepted a connection from ${event.peer}`);
+        return;
+      case 'closed-incoming':
+        logger.debug(
+          { peer: event.peer, remote: event.remote },
+          `closed an incoming peer connection: ${event.why}`,
+        );
+        return;
+      case 'queue-full':
+        logger.warn(
+          { peer: event.peer },
+          `the send queue for ${event.peer} is full; dropping frames until it drains`,
+        );
+        return;
+      default:
+        event satisfies never;
+    }
+  }
+
+  #logRefused(peer: NodeId, why: string): void {
+    const isKnown = this.#refused.get(peer) === why;
+    const isTracked = this.#refused.has(peer) || this.#refused.size < MAX_REFUSED;
+    if (isTracked) this.#refused.set(peer, why);
+    this.#logger[isKnown || !isTracked ? 'debug' : 'warn']({ peer }, `refused ${peer}: ${why}`);
+  }
+}
+
+/** How long a peer may be unreachable before it is logged. A restart takes less. */
+const LOG_AFTER_MS = 5_000;
+
+/** The failed attempts to reach one node. */
+interface FailedAttempts {
+  /** The last error for each address. */
+  readonly errorsByAddress: Map<string, string>;
+  isLogged: boolean;
+  readonly timer: NodeJS.Timeout;
+}
+
+/** Tracks the peers that this node cannot reach, with the addresses tried and their errors. */
+export class UnreachedPeers {
+  readonly #logger: Logger;
+  readonly #tried = new Map<NodeId, FailedAttempts>();
+  /** Peers that have connected to this node since they last went down. */
+  readonly #connectedInbound = new Set<NodeId>();
+
+  constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** The peers that have been unreachable for several seconds. */
+  get list(): readonly { readonly node: NodeId; readonly why: string }[] {
+    return [...this.#tried].flatMap(([node, { isLogged, errorsByAddress }]) =>
+      isLogged ? [{ node, why: this.#describe(node, errorsByAddress) }] : [],
+    );
+  }
+
+  failed(peer: NodeId, at: string, why: string): void {
+    const tried = this.#tried.get(peer) ?? this.#begin(peer);
+    tried.errorsByAddress.set(at, why);
+  }
+
+  reached(peer: NodeId): void {
+    clearTimeout(this.#tried.get(peer)?.timer);
+    this.#tried.delete(peer);
+  }
+
+  onIncoming(peer: NodeId): void {
+    this.#connectedInbound.add(peer);
+  }
+
+  /** Records that a peer's process has ended, so its earlier incoming connection no longer suggests a wrong address. */
+  gone(peer: NodeId): void {
+    this.#connectedInbound.delete(peer);
+  }
+
+  #begin(peer: NodeId): FailedAttempts {
+    const timer = setTimeout(() => this.#report(peer), LOG_AFTER_MS);
+    timer.unref();
+    const tried: FailedAttempts = { errorsByAddress: new Map(), isLogged: false, timer };
+    this.#tried.set(peer, tried);
+    return tried;
+  }
+
+  #report(peer: NodeId): void {
+    const tried = this.#tried.get(peer);
+    if (tried === undefined) return;
+    tried.isLogged = true;
+    this.#logger.info({ peer }, this.#describe(peer, tried.errorsByAddress));
+  }
+
+  #describe(peer: NodeId, errorsByAddress: ReadonlyMap<string, string>): string {
+    const tries = [...errorsByAddress].map(([at, why]) => `${at} (${why})`).join(' or ');
+    const hint = this.#connectedInbound.has(peer)
+      ? `, although ${peer} has connected to this node. Compare the peer address of ${peer} in both configurations`
+      : '';
+    return `cannot reach ${peer} at ${tries}${hint}`;
+  }
+}
+
+/** Events that come from the Raft log, and so recur when a node replays it at startup. */
+const IN_THE_LOG: ReadonlySet<RaftEvent['kind']> = new Set([
+  'version-raised',
+  'member-added',
+  'member-promoted',
+  'member-removed',
+]);
+
+/** The number of polls without a leader that triggers a warning. It is longer than an election. */
+const NO_LEADER_POLLS = 5;
+
+/** Logs a node's Raft events, except those replayed from before it started. */
+export class RaftLogLines {
+  readonly #self: NodeId;
+  readonly #logger: Logger;
+  /** Whether the node is still replaying the entries from before its start. */
+  #isReplaying = true;
+  #pollsWithoutLeader = 0;
+
+  constructor(self: NodeId, logger: Logger) {
+    this.#self = self;
+    this.#logger = logger;
+  }
+
+  onEvent(event: RaftEvent): void {
+    // An incarnation is one run of a node, as recorded in the log. Entries after this run's record are new.
+    if (event.kind === 'incarnation-began') this.#isReplaying = false;
+    if (this.#isReplaying && IN_THE_LOG.has(event.kind)) return;
+    // This node's own full disk already has a warning.
+    if (event.kind === 'disk-room' && event.node === this.#self) return;
+    logRaftEvent(this.#logger, event);
+  }
+
+  /** Call this about once a second while the node takes part in a cluster. */
+  checkLeader(leader: string | null): void {
+    this.#pollsWithoutLeader = leader === null ? this.#pollsWithoutLeader + 1 : 0;
+    if (this.#pollsWithoutLeader === NO_LEADER_POLLS)
+      this.#logger.warn(
+        'no leader for several seconds: too few nodes can reach each other, so messages are not accepted. To see which are missing: npx --no conclave status',
+      );
+  }
+}
+
+/** Logs what recovery found in the data folder, such as a torn tail from a crash or a sign of lost data. */
+export function logRecovered(
+  logger: Logger,
+  { recovered: { tornTail }, doubt }: { readonly recovered: RecoveredLog; readonly doubt: Doubt | null },
+): void {
+  if (tornTail !== null) {
+    const { file, offset, bytes } = tornTail;
+    logger.warn(
+      { file, offset, bytes },
+      `truncated a torn tail of ${bytes} bytes from the log. The process died during that write, so it was never acknowledged`,
+    );
+  }
+  if (doubt !== null) {
+    const { kind, file, offset, what } = doubt;
+    logger.error({ doubt: kind, file, offset }, what);
+  }
+}
+
+/** Logs one Raft event, at `info` or above if it matters to an operator. */
+function logRaftEvent(logger: Logger, event: RaftEvent): void {
+  switch (event.kind) {
+    case 'role-changed': {
+      const { role, term, leader, reason } = event;
+      // A change of leader matters to operators, but a failed campaign does not.
+      const level = role === 'leader' || leader !== null || reason === 'quorum-lost' ? 'info' : 'debug';
+      logger[level]({ role, term, leader, reason }, roleSentence(event));
+      return;
+    }
+    case 'cluster-founded':
+      logger.info({ cluster: event.clusterId, by: event.by }, 'the cluster has started');
+      return;
+    case 'waiting':
+      logger.info(`waiting for ${event.for}`);
+      return;
+    case 'recovering':
+      logger.warn(`recovering: ${event.why}`);
+      return;
+    case 'readmitted':
+      logger.info('this node has caught up and is now a voter');
+      return;
+    case 'member-added':
+      logger.info({ member: event.node }, `${event.node} joined the cluster`);
+      return;
+    case 'member-promoted':
+      logger.info({ member: event.node }, `${event.node} has caught up and is now a voter`);
+      return;
+    case 'member-removed':
+      logger.info({ member: event.node }, `${event.node} is no longer in the cluster`);
+      return;
+    case 'member-lags':
+      logger.warn(
+        { member: event.node },
+        `${event.node} is lagging, and stays a learner until it catches up`,
+      );
+      return;
+    case 'twins-seen':
+      logger.error({ of: event.node }, event.what);
+      return;
+    case 'snapshot-taken':
+      logger.info(sizeOf(event), `took a snapshot at ${event.index}`);
+      return;
+    case 'snapshot-sent':
+      logger.info({ to: event.to, ...sizeOf(event) }, `sent the snapshot at ${event.index} to ${event.to}`);
+      return;
+    case 'snapshot-installed':
+      logger.info(sizeOf(event), `loaded a snapshot at ${event.index}`);
+      return;
+    case 'snapshot-damaged':
+      logger.error({ index: event.index }, `${event.why}; a new one is being taken`);
+      return;
+    case 'log-damaged':
+      logger.error(
+        { index: event.index },
+        `a log entry at or before index ${event.index} cannot be read; sending a snapshot to the node that needs it`,
+      );
+      return;
+    case 'snapshot-failed':
+      logger.warn(`a snapshot failed, and will be tried again: ${event.why}`);
+      return;
+    case 'version-raised': {
+      const { writes, behaviour } = event;
+      logger.info({ writes, behaviour }, `the cluster now uses data format ${writes}`);
+      return;
+    }
+    case 'disk-room':
+      logger[event.room === 'short' ? 'warn' : 'info'](
+        { of: event.node },
+        event.room === 'short'
+          ? `the disk of ${event.node} is full`
+          : `the disk of ${event.node} has free space again`,
+      );
+      return;
+    case 'peer-connected':
+    case 'peer-disconnected':
+      // `PeerLog` logs these, with more detail.
+      return;
+    case 'bad-frame':
+      logger.warn({ from: event.from }, `dropped an unreadable frame: ${event.why}`);
+      return;
+    case 'incarnation-began':
+      logger.debug({ incarnation: event.incarnation }, 'this process is registered in the log');
+      return;
+    case 'incarnation-ended':
+      // Only `debug`, because every start replays this for each past incarnation. The leader's `node-silent` warning reports new ones.
+      logger.debug(
+        { of: event.node, incarnation: event.incarnation },
+        `the client sessions on ${event.node} have ended`,
+      );
+      return;
+    case 'node-silent':
+      logger.warn(
+        { of: event.node },
+        `${event.node} has been silent for too long; ending its client sessions`,
+      );
+      return;
+    case 'membership-changed':
+    case 'standing-changed':
+      // The events above report these changes once they are final.
+      return;
+    case 'sent':
+    case 'received':
+    case 'persist':
+    case 'commit':
+      // These occur for every message and write, which is too often to log. Tests and traces use them.
+      return;
+    case 'persisted':
+      logger.trace({ entries: event.entries, tookMs: event.tookMs }, 'durable');
+      return;
+    case 'applied':
+      logger.trace({ from: event.from, to: event.to }, 'applied');
+      return;
+    default:
+      event satisfies never;
+  }
+}
+
+function sizeOf({ bytes, tookMs }: { readonly bytes: number; readonly tookMs: number }) {
+  return { bytes, tookMs: Math.round(tookMs) };
+}
+
+function roleSentence({ role, term, leader, reason }: Extract<RaftEvent, { kind: 'role-changed' }>): string {
+  if (role === 'leader') return `elected leader in term ${term}`;
+  if (reason === 'quorum-lost') return `stepped down in term ${term}: no contact with a majority`;
+  if (role === 'follower' && leader !== null) return `following ${leader} in term ${term}`;
+  return `${role} in term ${term}: ${reason.replaceAll('-', ' ')}`;
+}
+
+/** Logs failed logins and refused connections, one line each. Tools that ban addresses can use the fields `event` and `address`. */
+export const reportTo =
+  (logger: Logger): Reporter =>
+  (report, unwritten) => {
+    const more = unwritten === 0 ? {} : { unwritten };
+    switch (report.kind) {
+      case 'login-failed': {
+        const { kind: event, address, failures } = report;
+        const account = report.account === null ? null : echo(report.account);
+        logger.warn(
+          { event, address, account, failures, ...more },
+          `a login as ${account ?? 'an unknown account'} from ${address} failed`,
+        );
+        return;
+      }
+      case 'connection-refused': {
+        const { kind: event, address, why } = report;
+        logger.warn({ event, address, ...more }, `a connection from ${address} was refused: ${why}`);
+        return;
+      }
+      default:
+        report satisfies never;
+    }
+  };

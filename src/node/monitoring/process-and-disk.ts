@@ -1,0 +1,231 @@
+import { performance } from 'node:perf_hooks';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { readdir, stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { diskSpace } from '../../disk/disk-space.ts';
+import type { DiskStatus } from '../../status/node-status.ts';
+
+/** The minimum interval between two measurements. */
+const POLL_EVERY_MS = 5;
+const WINDOW_MS = 60_000;
+
+/**
+ * Measures how long the event loop is blocked, which delays heartbeats. It has no timer, so it never wakes an idle process.
+ * Instead, active code calls `measure`. The loop's active time since the previous call is an upper bound for the longest pause.
+ */
+export class EventLoopWatch {
+  #measuredAtMs = performance.now();
+  #workedMs = workedMs();
+  #window = { sinceMs: this.#measuredAtMs, longestMs: 0, beforeMs: 0 };
+
+  /** Call this whenever the node has done work. `lateMs` is how late its timer fired because the process was stalled. */
+  measure(lateMs = 0): void {
+    const nowMs = performance.now();
+    if (nowMs - this.#measuredAtMs < POLL_EVERY_MS && lateMs === 0) return;
+    const worked = workedMs();
+    const pauseMs = Math.max(worked - this.#workedMs, lateMs);
+    this.#measuredAtMs = nowMs;
+    this.#workedMs = worked;
+    if (nowMs - this.#window.sinceMs >= WINDOW_MS)
+      this.#window = { sinceMs: nowMs, longestMs: 0, beforeMs: this.#window.longestMs };
+    if (pauseMs > this.#window.longestMs) this.#window.longestMs = pauseMs;
+  }
+
+  /** The longest pause in the last one to two minutes, in whole milliseconds. */
+  get longestPauseMs(): number {
+    this.measure();
+    return Math.round(Math.max(this.#window.beforeMs, this.#window.longestMs));
+  }
+
+  /** Resets the measurement, so that startup does not count as a pause. */
+  begin(): void {
+    this.#measuredAtMs = performance.now();
+    this.#workedMs = workedMs();
+    this.#window = { sinceMs: this.#measuredAtMs, longestMs: 0, beforeMs: 0 };
+  }
+}
+
+/** The event loop's total active time. */
+const workedMs = (): number => performance.eventLoopUtilization().active;
+
+/** File descriptors reserved for the log, snapshots, peers and the process itself. With a low limit, a quarter is reserved. */
+const RESERVED_FILES = 512;
+/** The limit for HTTP connections, which serve monitors and operators. With a low file limit, they get an eighth of it. */
+const HTTP_CONNECTIONS = 512;
+
+/** Connection limits that leave enough file descriptors for the log. */
+interface ConnectionBounds {
+  readonly clients: number;
+  readonly http: number;
+}
+
+/**
+ * Fits the connection limits into the open-file limit, because each connection uses a file descriptor.
+ * @param configured the configured limit for clients.
+ * @param openFiles the process's limit; null if unlimited or unknown.
+ */
+export function connectionBounds(configured: number, openFiles: number | null): ConnectionBounds {
+  if (openFiles === null) return { clients: configured, http: HTTP_CONNECTIONS };
+  const http = Math.min(HTTP_CONNECTIONS, Math.floor(openFiles / 8));
+  const kept = Math.min(RESERVED_FILES, Math.floor(openFiles / 4));
+  return { clients: Math.min(configured, openFiles - http - kept), http };
+}
+
+/** This process's open-file limit; null if unlimited or unknown. */
+export function openFilesLimit(): number | null {
+  const limit = Number(limitFromProc() ?? limitFromShell());
+  return Number.isSafeInteger(limit) && limit > 0 ? limit : null;
+}
+
+function limitFromProc(): string | null {
+  try {
+    return /^Max open files\s+(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? null;
+  } catch {
+    return null;
+  }
+}
+
+/** A shell that this process starts has the same limit. */
+function limitFromShell(): string | null {
+  try {
+    return execFileSync('/bin/sh', ['-c', 'ulimit -n'], {
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'ignore'],
+    });
+  } catch {
+    return null;
+  }
+}
+
+/** The systemd unit of this process; null if there is none. */
+export function ownUnit(): string | null {
+  try {
+    return unitIn(readFileSync('/proc/self/cgroup', 'utf8'));
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Extracts the systemd unit from a control group. Only template instances match, because only they imply the unit names of other nodes. A process
+ * started from a terminal is in a scope, and does not match. Pure.
+ */
+export const unitIn = (cgroup: string): string | null =>
+  /\/([A-Za-z0-9:_.-]+@[A-Za-z0-9:_.-]+\.service)$/m.exec(cgroup)?.[1] ?? null;
+
+/** The resource usage of this process. */
+export interface ProcessUsage {
+  readonly cpuSeconds: number;
+  readonly startSeconds: number;
+  readonly memory: NodeJS.MemoryUsage;
+  /** Null if the system does not report it. */
+  readonly openFiles: number | null;
+}
+
+export async function processUsage(): Promise<ProcessUsage> {
+  const { user, system } = process.cpuUsage();
+  return {
+    cpuSeconds: (user + system) / 1e6,
+    startSeconds: performance.timeOrigin / 1_000,
+    memory: process.memoryUsage(),
+    openFiles: await openFiles(),
+  };
+}
+
+async function openFiles(): Promise<number | null> {
+  try {
+    // Subtract the descriptor that `readdir` itself uses.
+    return (await readdir('/proc/self/fd')).length - 1;
+  } catch {
+    return null;
+  }
+}
+
+const DISK_EVERY_MS = 1_000;
+const KEEP_EVERY_MS = 600_000;
+/** Samples are ignored for this long after a start, because rebuilding the history file would distort the trend. */
+const REBUILDING_MS = 600_000;
+const KEPT_FOR_MS = 24 * 3_600_000;
+
+/** One sample of a disk's space. */
+export interface DiskSample {
+  /** When it was measured, by a monotonic clock. */
+  readonly atMs: number;
+  readonly freeBytes: number;
+  readonly sizeBytes: number;
+}
+
+/** Samples the free space on a folder's disk once a second. */
+export class DiskWatch {
+  readonly #folder: string;
+  readonly #steadyFromMs = performance.now() + REBUILDING_MS;
+  #samples: readonly DiskSample[] = [];
+  #newest: DiskSample | null = null;
+  #timer: NodeJS.Timeout | null = null;
+  #state: 'open' | 'closed' = 'open';
+
+  constructor(folder: string) {
+    this.#folder = folder;
+    void this.#takeSample();
+  }
+
+  /** Null while nothing is known. */
+  get status(): DiskStatus | null {
+    return this.#newest === null ? null : diskStatusOf(this.#samples, this.#newest);
+  }
+
+  /** Bytes of all files in the folder; null if it cannot be read. */
+  async folderBytes(): Promise<number | null> {
+    try {
+      const names = await readdir(this.#folder);
+      const sizes = await Promise.all(names.map((name) => sizeOf(join(this.#folder, name))));
+      return sizes.reduce((sum, size) => sum + size, 0);
+    } catch {
+      return null;
+    }
+  }
+
+  close(): Promise<void> {
+    this.#state = 'closed';
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    return Promise.resolve();
+  }
+
+  /** Takes a sample, and only then schedules the next, so that calls to a hung disk don't pile up. */
+  async #takeSample(): Promise<void> {
+    try {
+      const sample = { ...diskSpace(this.#folder, await statfs(this.#folder)), atMs: performance.now() };
+      this.#newest = sample.sizeBytes === Infinity ? null : sample;
+      if (sample.atMs >= this.#steadyFromMs) this.#samples = withSample(this.#samples, sample);
+    } catch {
+      // A missing folder has its own warning.
+      this.#newest = null;
+    }
+    if (this.#state === 'open')
+      this.#timer = setTimeout(() => void this.#takeSample(), DISK_EVERY_MS).unref();
+  }
+}
+
+/** Adds a sample to the history, which keeps one per ten minutes for a day. Pure. */
+export function withSample(samples: readonly DiskSample[], sample: DiskSample): readonly DiskSample[] {
+  const last = samples.at(-1);
+  if (last !== undefined && sample.atMs - last.atMs < KEEP_EVERY_MS) return samples;
+  return [...samples.filter(({ atMs }) => sample.atMs - atMs <= KEPT_FOR_MS), sample];
+}
+
+/** The disk's status, with the trend since the oldest sample. Pure. */
+export function diskStatusOf(samples: readonly DiskSample[], newest: DiskSample): DiskStatus {
+  const { freeBytes, sizeBytes, atMs } = newest;
+  const oldest = samples[0] ?? newest;
+  return { freeBytes, sizeBytes, shrunk: { bytes: oldest.freeBytes - freeBytes, inMs: atMs - oldest.atMs } };
+}
+
+/** Returns 0 on failure, because a file may be deleted while its folder is read. */
+async function sizeOf(file: string): Promise<number> {
+  try {
+    return (await stat(file)).size;
+  } catch {
+    return 0;
+  }
+}

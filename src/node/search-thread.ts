@@ -1,6 +1,0 @@
-/* The worker thread that prepares messages for searching. It receives a slab (a block of messages), and posts back its search texts. */
-
-import { parentPort } from 'node:worker_threads';
-import { searchTextsOf } from '../chat/state/search-texts.ts';
-
-parentPort?.on('message', (slab: Uint8Array) => parentPort?.postMessage(searchTextsOf(slab), []));

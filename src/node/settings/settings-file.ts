@@ -1,0 +1,354 @@
+import { existsSync, statSync } from 'node:fs';
+import type { Logger } from 'pino';
+import { visibleText } from '../../chat/text/visible-text.ts';
+import { formatAddress, type Address } from '../../config/address.ts';
+import { nodeDataDir, type ClusterConfig, type NodeConfig } from '../../config/cluster-config.ts';
+import { ENDPOINTS, longestFrame } from '../../config/check-cluster.ts';
+import { missingNodeError } from '../../config/config-error.ts';
+import { readSaved, saveSettings, savedSettingsFile } from '../../config/last-valid.ts';
+import { reloadConfig, settingsOf } from '../../config/load-config.ts';
+import {
+  ignoredIn,
+  ignoredSettingWarning,
+  settingsArguments,
+  withShared,
+  type SharedValues,
+} from '../../config/shared-settings.ts';
+import { WatchedFiles } from '../../disk/durable-files.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
+import type { WaitingSetting } from '../../status/node-status.ts';
+import type { Alarms } from '../monitoring/operator-log.ts';
+import { isForNewClustersOnly } from './settings.ts';
+import { movedKeyFileError, restartAlarm } from './start-check.ts';
+
+const USES_LAST_VALID = 'The last valid settings are in use.';
+const CHECK_EVERY_MS = 5_000;
+
+type FileAlarms = Pick<Alarms, 'file' | 'restart' | 'ignored'>;
+
+/**
+ * A node's effective configuration. The file is reloaded when it changes. Settings that can change at run time apply immediately, and the rest at the
+ * next start.
+ * A file with an error changes nothing, even across a restart, because the last valid text is saved in the data folder.
+ */
+export class SettingsFile {
+  /** The effective settings. The object is updated in place, so code that does not cache its values sees each reload. */
+  readonly inForce: ClusterConfig;
+  /** The configuration at startup. */
+  readonly started: ClusterConfig;
+  readonly #self: NodeId;
+  readonly #logger: Logger;
+  readonly #alarms: FileAlarms;
+  readonly #watched: WatchedFiles | null;
+  readonly #listeners: ((changed: ReadonlySet<string>) => void)[] = [];
+  #waiting: readonly WaitingSetting[] = [];
+  #written: ClusterConfig;
+  #shared: SharedValues | null = null;
+  /** The file as it was when last compared with the shared settings, possibly before a restart. */
+  #compared: ClusterConfig;
+  /** The warnings about shared settings that were edited in the file. */
+  #edits: string[];
+  /** The logged notes about values in the file that `conclave settings` has superseded. */
+  #notes: readonly string[] = [];
+  #failures = 0;
+  #lastValid: string | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #isSaved = false;
+  /** The last valid contents of the file if some of them need a restart, otherwise null. */
+  #next: ClusterConfig | null = null;
+  /** Contents to retry, because they name a key file that may not have been copied yet. */
+  #bytesToRetry: Uint8Array | null = null;
+  #restartCheck: Promise<void> = Promise.resolve();
+
+  constructor(config: ClusterConfig, self: NodeId, logger: Logger, alarms: FileAlarms) {
+    this.started = config;
+    this.#written = config;
+    this.inForce = { ...config };
+    this.#self = self;
+    this.#logger = logger;
+    this.#alarms = alarms;
+    this.#lastValid = config.text;
+    const saved = readSaved(config.file, config.dataDir, self);
+    this.#compared = saved?.config ?? config;
+    this.#edits = [...(saved?.edits ?? [])];
+    if (config.fault !== undefined) alarms.file(config.file, `${config.fault} ${USES_LAST_VALID}`);
+    // A pipe, such as /dev/stdin, can be read only once.
+    const isPipe = statSync(config.file, { throwIfNoEntry: false })?.isFile() === false;
+    // Pass no known contents, because the file may have changed since it was loaded.
+    this.#watched = isPipe
+      ? null
+      : new WatchedFiles([config.file], [], {
+          changed: ([bytes = Buffer.alloc(0)]) => this.read(bytes),
+          failed: (error) => this.#failed(error),
+        });
+  }
+
+  /** The settings that take effect at this node's next restart. */
+  get waiting(): readonly WaitingSetting[] {
+    return this.#waiting;
+  }
+
+  /** The last valid contents of the file. */
+  get written(): ClusterConfig {
+    return this.#written;
+  }
+
+  /** Overrides the file's settings with the shared settings from the log. Null means that the log has none. */
+  applyShared(shared: SharedValues | null, how?: 'silently'): void {
+    if (shared === null && this.#shared === null) return;
+    this.#shared = shared;
+    if (how === 'silently') Object.assign(this.inForce, withShared(this.#written, shared));
+    else {
+      this.#apply(withShared(this.#written, shared));
+      this.#warnOfIgnored(this.#written);
+    }
+  }
+
+  /** Registers a listener that receives the keys of changed settings once they are in effect. */
+  whenChanged(listener: (changed: ReadonlySet<string>) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Call once the node has started. Saves the settings, and keeps the saved copy up to date. Also checks periodically that a restart would work. */
+  begin(): void {
+    if (this.#watched === null) return;
+    const saved = savedSettingsFile(nodeDataDir(this.started, this.#self));
+    this.#timer = setInterval(() => {
+      if (!this.#isSaved || !existsSync(saved)) this.#save();
+      if (this.#bytesToRetry !== null) this.read(this.#bytesToRetry);
+      this.#checkRestart();
+    }, CHECK_EVERY_MS).unref();
+    this.#save();
+  }
+
+  #checkRestart(): void {
+    this.#restartCheck = this.#restartCheck.then(async () =>
+      this.#alarms.restart(this.#next && (await restartAlarm(this.started, this.#next, this.#self))),
+    );
+  }
+
+  #save(): void {
+    if (this.#timer === undefined || this.#lastValid === undefined) return;
+    const folder = nodeDataDir(this.started, this.#self);
+    try {
+      saveSettings({ file: this.started.file, folder, text: this.#lastValid, edits: this.#edits });
+      this.#isSaved = true;
+    } catch {
+      // A full or missing disk has its own alarm. The timer tries again.
+      this.#isSaved = false;
+    }
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#watched?.close();
+    await this.#restartCheck;
+  }
+
+  /** Applies new contents of the file. */
+  read(bytes: Uint8Array): void {
+    const { file } = this.inForce;
+    this.#failures = 0;
+    this.#bytesToRetry = null;
+    let written: ClusterConfig;
+    try {
+      written = reloadConfig(this.inForce, bytes);
+      if (!written.nodes.some(({ id }) => id === this.#self)) throw missingNodeError(file, this.#self);
+      const unusable = movedKeyFileError(this.inForce, written);
+      if (unusable !== null) {
+        this.#bytesToRetry = bytes;
+        throw unusable;
+      }
+    } catch (error) {
+      return this.#alarms.file(file, `${(error as Error).message} ${USES_LAST_VALID}`);
+    }
+    this.#alarms.file(file, null);
+    if (written.text !== this.#lastValid) {
+      this.#lastValid = written.text;
+      this.#save();
+    }
+    this.#warnOfIgnored(written);
+    this.#written = written;
+    this.#apply(withShared(written, this.#shared));
+    this.#next = this.#waiting.length > 0 ? written : null;
+    if (this.#timer !== undefined) this.#checkRestart();
+  }
+
+  /**
+   * Warns for as long as an edit of the file contradicts a shared setting, and once when a key that is still
+   * in force leaves it. If the cluster's value changed instead, the operator meant it, so that is only
+   * logged.
+   */
+  #warnOfIgnored(written: ClusterConfig): void {
+    const shared = this.#shared;
+    // No operator writes `joined.json`.
+    if (shared === null || written.origin === 'joined') return this.#alarms.ignored(new Map());
+    const [before, current] = [ignoredIn(this.#compared, shared), ignoredIn(written, shared)];
+    const [edits, notes] = [new Map<string, string>(), [] as string[]];
+    for (const setting of current.filter(({ inFile, inForce }) => inFile !== inForce)) {
+      const { name, inFile, inForce } = setting;
+      const warning = ignoredSettingWarning(setting, written.file);
+      const isUnchanged = before.some((it) => it.name === name && it.inFile === inFile);
+      const note = `${name} in ${written.file} is outdated, because the cluster stores ${inForce || 'no value'}. Remove it from the file, or a restore will bring it back`;
+      if (!isUnchanged || this.#edits.includes(warning)) edits.set(name, warning);
+      else notes.push(note);
+    }
+    for (const note of notes) if (!this.#notes.includes(note)) this.#logger.warn(note);
+    this.#alarms.ignored(edits);
+    const hadEdits = this.#edits.length > 0;
+    [this.#compared, this.#edits, this.#notes] = [written, [...edits.values()], notes];
+    if (hadEdits || edits.size > 0) this.#save();
+    for (const { name, inFile, inForce } of before)
+      if (inFile === inForce && current.every((it) => it.name !== name))
+        this.#logger.warn(
+          { setting: name },
+          `${name} was removed from ${written.file}, but stays ${inForce}, because the cluster stores this setting. To reset it, run npx --no conclave ${settingsArguments([[name, '']])}`,
+        );
+  }
+
+  #apply(written: ClusterConfig): void {
+    const next = effectiveConfig(this.inForce, written, this.#self);
+    const changes = differences(this.inForce, next, this.#self);
+    // Other nodes' addresses are not reported as pending. They are only held back while a change of this node's own address is pending.
+    const waiting = differences(next, written, this.#self).filter(
+      ({ key }) => !isOtherNodesKey(key, next, this.#self),
+    );
+    const isNewlyPending = ({ key, inFile }: WaitingSetting): boolean =>
+      !this.#waiting.some((known) => known.key === key && known.inFile === inFile);
+    const logChanges = (): void => {
+      for (const change of changes)
+        this.#logger.info({ setting: change.key }, describeChange(change, written.file));
+      // This gives no advice to restart, because `#checkRestart` may yet warn against it.
+      for (const setting of waiting.filter(isNewlyPending))
+        this.#logger.warn(
+          { setting: setting.key },
+          `${describeEdit(setting, written.file)}. This takes effect at the next start`,
+        );
+    };
+    // A change of `log.level` itself is logged at the more verbose of the two levels.
+    const isLoggedBefore = this.#logger.isLevelEnabled('info');
+    if (isLoggedBefore) logChanges();
+    this.#waiting = waiting;
+    Object.assign(this.inForce, next);
+    if (changes.some(({ key }) => key === 'log.level')) this.#logger.level = next.log.level;
+    if (!isLoggedBefore) logChanges();
+    if (changes.length === 0) return;
+    const keys = new Set(changes.map(({ key }) => key));
+    for (const listener of this.#listeners) listener(keys);
+  }
+
+  /** Reports an unreadable file from the second failure on, because some programs remove a file for a moment when they replace it. */
+  #failed(error: Error): void {
+    this.#failures += 1;
+    const { file, origin } = this.inForce;
+    const code = (error as NodeJS.ErrnoException).code ?? 'unknown error';
+    // `joined.json` disappears with the data folder, which has its own warning.
+    if (this.#failures < 2 || (origin === 'joined' && code === 'ENOENT')) return;
+    this.#alarms.file(file, `${file} cannot be read (${code}). ${USES_LAST_VALID}`);
+  }
+}
+
+/** The limits for traffic between nodes. They depend on each other, so they change only at startup. */
+const PEER_LIMITS = [
+  'uncommittedBytes',
+  'appendBytes',
+  'inflightBytes',
+  'peerFrameBytes',
+  'peerQueueBytes',
+] as const;
+/** The addresses of other nodes that clients need, and that the Raft log does not store. */
+const ADVERTISED_ENDPOINTS = ['clientTls', 'https'] as const;
+
+/** Returns the effective configuration of a running node whose file changed to `written`. Pure. */
+function effectiveConfig(current: ClusterConfig, written: ClusterConfig, self: NodeId): ClusterConfig {
+  const peerLimits = Object.fromEntries(PEER_LIMITS.map((key) => [key, current.limits[key]]));
+  const limits = { ...written.limits, ...peerLimits };
+  if (longestFrame(limits) > limits.peerFrameBytes) limits.lineBytes = current.limits.lineBytes;
+  const { openAccounts, strangers, log, shared } = written;
+  // Enabling TLS needs a restart, because its ports are opened at startup.
+  const tls = current.tls && written.tls ? written.tls : (current.tls ?? null);
+  return {
+    ...current,
+    nodes: effectiveNodes(current, written, self),
+    openAccounts,
+    strangers,
+    log,
+    limits,
+    tls,
+    shared,
+  };
+}
+
+/**
+ * This node's listen addresses change only at startup. While such a change is pending, the other nodes keep their old addresses too. They were
+ * probably edited together, and nothing listens at the new ones yet.
+ */
+function effectiveNodes(current: ClusterConfig, written: ClusterConfig, self: NodeId): readonly NodeConfig[] {
+  const isOwn = ({ id }: NodeConfig): boolean => id === self;
+  const [own, ownWritten] = [current.nodes.find(isOwn), written.nodes.find(isOwn)];
+  const isAddressPending = ENDPOINTS.some(
+    (address) => textOf(own?.[address]) !== textOf(ownWritten?.[address]),
+  );
+  return written.nodes.map((node) => {
+    const known = current.nodes.find(({ id }) => id === node.id);
+    if (known === undefined || !(isAddressPending || isOwn(node))) return node;
+    const { publicUrl: _, ...addresses } = known;
+    return node.publicUrl === undefined ? addresses : { ...addresses, publicUrl: node.publicUrl };
+  });
+}
+
+const textOf = (address: Address | undefined): string | null =>
+  address === undefined ? null : formatAddress(address);
+
+function describeChange(change: WaitingSetting, file: string): string {
+  const { key, inForce, inFile } = change;
+  if (isForNewClustersOnly(key))
+    return `${describeEdit(change, file)}. This applies only to new clusters, so nothing changed here`;
+  if (inFile === null) return `${key} was removed (it was ${inForce})`;
+  return inForce === null ? `${key} was set to ${inFile}` : `${key} changed from ${inForce} to ${inFile}`;
+}
+
+function describeEdit({ key, inForce, inFile }: WaitingSetting, file: string): string {
+  if (inFile === null) return `${key} was removed from ${file}`;
+  return `${key} ${inForce === null ? 'was set' : `changed from ${inForce}`} to ${inFile} in ${file}`;
+}
+
+/** The settings that differ between two configurations. Pure. */
+function differences(from: ClusterConfig, to: ClusterConfig, self: NodeId): readonly WaitingSetting[] {
+  const [before, after] = [valuesOf(from, self), valuesOf(to, self)];
+  return [...new Set([...before.keys(), ...after.keys()])].flatMap((key) => {
+    const [inForce = null, inFile = null] = [before.get(key), after.get(key)];
+    return inForce === inFile ? [] : [{ key, inForce, inFile }];
+  });
+}
+
+const isOtherNodesKey = (key: string, { nodes }: ClusterConfig, self: NodeId): boolean =>
+  nodes.some(({ id }) => id !== self && key.startsWith(`${id}.`));
+
+/** All settings that are set, by their keys. */
+function valuesOf(config: ClusterConfig, self: NodeId): ReadonlyMap<string, string> {
+  const { dataDir, secretFile, tls, nodes } = config;
+  const { openAccounts, ...groups } = settingsOf(config);
+  const ofNodes = nodes.flatMap((node) => [
+    [`${node.id}.publicUrl`, node.publicUrl] as const,
+    ...(node.id === self ? ENDPOINTS : ADVERTISED_ENDPOINTS).map(
+      (key) => [`${node.id}.${key}`, textOf(node[key])] as const,
+    ),
+  ]);
+  const all: readonly (readonly [string, unknown])[] = [
+    ['dataDir', dataDir],
+    ['secretFile', secretFile],
+    ['tls.certFile', tls?.certFile],
+    ['tls.keyFile', tls?.keyFile],
+    ['openAccounts', openAccounts],
+    ...Object.entries(groups).flatMap(([group, settings]) =>
+      Object.entries(settings).map(([key, value]) => [`${group}.${key}`, value] as const),
+    ),
+    ...ofNodes,
+  ];
+  return new Map(
+    all
+      .filter(([, value]) => value !== undefined && value !== null)
+      .map(([key, value]) => [key, visibleText(JSON.stringify(value))]),
+  );
+}

@@ -1,0 +1,230 @@
+import type { ChatLimits } from '../../chat/state/records.ts';
+import { DEFAULT_CONVERSATION_LIMITS, type ConversationLimits } from '../../chat/state/conversation.ts';
+import type { ClusterConfig } from '../../config/cluster-config.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
+import { CONNECTIONS_PER_ADDRESS, KEEP_HISTORY, LimitsSchema } from '../../config/limits-schema.ts';
+import type { RaftSettings } from '../../raft/driver/cluster-node.ts';
+import { MAX_CHUNK_BYTES } from '../../raft/driver/frames.ts';
+import { DEFAULT_PIPE_OPTIONS, type PipeOptions } from '../../transport/pipe/pipe-context.ts';
+import { joinWithAnd } from '../../base/in-words.ts';
+
+const STOP_PHASE_MS = 1_000;
+/** The most bytes of entries that are deferred for a follower that the majority does not need. */
+const PUT_OFF_BYTES = 16 * 1_024;
+/** How much of a snapshot is sent ahead of the follower's acknowledgments. */
+const SNAPSHOT_WINDOW_BYTES = 1_048_576;
+const SNAPSHOT_RESEND_MS = 1_000;
+const SNAPSHOT_STALL_MS = 30_000;
+const SNAPSHOT_TRANSFER_MS = 3_600_000;
+
+/** Converts the configuration to Raft's settings, with milliseconds as ticks. */
+export function raftSettings({ timings, limits, storage }: ClusterConfig): RaftSettings {
+  const ticks = (ms: number): number => Math.max(1, Math.round(ms / timings.tickMs));
+  return {
+    electionTicks: ticks(timings.electionTimeoutMs),
+    heartbeatTicks: ticks(timings.heartbeatMs),
+    silenceTicks: ticks(timings.nodeSilenceMs),
+    stopPhaseTicks: ticks(STOP_PHASE_MS),
+    maxUncommittedBytes: limits.uncommittedBytes,
+    maxAppendBytes: limits.appendBytes,
+    maxInflightBytes: limits.inflightBytes,
+    putOffBytes: PUT_OFF_BYTES,
+    reusesMemory: true,
+    splitsEntries: true,
+    snapshots: {
+      everyLogBytes: storage.snapshotBytes,
+      logPerSnapshotByte: 1 / 4,
+      everyApplyMs: 3_000,
+      jitter: 1 / 2,
+      trailingBytes: storage.trailingBytes,
+      chunkBytes: MAX_CHUNK_BYTES,
+      windowBytes: SNAPSHOT_WINDOW_BYTES,
+      resendTicks: ticks(SNAPSHOT_RESEND_MS),
+      stallTicks: ticks(SNAPSHOT_STALL_MS),
+      transferTicks: ticks(SNAPSHOT_TRANSFER_MS),
+    },
+    submitter: {
+      waitingCommands: 200_000,
+      waitingBytes: limits.uncommittedBytes,
+      windowCommands: 65_536,
+      batchCommands: 8_192,
+      batchBytes: 64 * 1_024,
+    },
+  };
+}
+
+/** How many passwords are hashed concurrently. Node's thread pool has four threads unless the operator sets its size, and two are left for disk I/O. */
+export const passwordsAtOnce = (poolSize = ''): number =>
+  Math.max(2, Math.min(1_024, Number.parseInt(poolSize, 10) || 4) - 2);
+
+/** The share of this process's heap for output buffered for clients. */
+const HELD_SHARE = 1 / 8;
+
+/** Converts the configuration and the connection limit to the pipe service's options. */
+export function pipeOptions(
+  { nodes, timings, limits, strangers, openAccounts }: ClusterConfig,
+  maxConnections: number,
+  heapBytes: number,
+): PipeOptions {
+  return {
+    ...DEFAULT_PIPE_OPTIONS,
+    commandTimeoutMs: timings.commandTimeoutMs,
+    unframedAfterMs: timings.unframedAfterMs,
+    deliveredAfterMs: timings.deliveredAfterMs,
+    maxLineBytes: limits.lineBytes,
+    pipelinedPerConnection: limits.pipelinedPerConnection,
+    outputBytesPerConnection: limits.outputBytesPerConnection,
+    maxHeldBytes: Math.min(DEFAULT_PIPE_OPTIONS.maxHeldBytes, heapBytes * HELD_SHARE),
+    maxConnections,
+    connectionsPerAddress: limits.connectionsPerAddress,
+    ownMachine: limits.connectionsPerAddress === CONNECTIONS_PER_ADDRESS ? 'any-number' : 'as-others',
+    clientLimits: strangers,
+    // Each node counts wrong passwords separately, and an attacker may try all nodes, so the allowance is divided among them.
+    freeGuesses: Math.ceil(strangers.wrongPasswords / Math.max(1, nodes.length)),
+    passwordsAtOnce: passwordsAtOnce(process.env['UV_THREADPOOL_SIZE']),
+    commandsPerSecond: limits.commandsPerSecond,
+    commandBurst: limits.commandsPerSecond * 2,
+    openAccounts,
+  };
+}
+
+/** The conversation limits for a new cluster. An operator can change them later. */
+export const conversationLimits = ({ limits }: ClusterConfig): ConversationLimits => ({
+  ...DEFAULT_CONVERSATION_LIMITS,
+  rooms: limits.rooms,
+  roomMembers: limits.roomMembers,
+  historyLines: limits.historyLines,
+  historyDays: limits.historyDays,
+});
+
+/** Not configurable, because part 2 of the protocol guarantees this number. */
+const OUTSTANDING_PER_CLIENT = 1_024;
+
+/**
+ * The chat limits for a new cluster. The configured share of `heapBytes`, this process's heap limit, is converted to bytes once, and all replicas use
+ * that number.
+ */
+export function chatLimits({ limits }: ClusterConfig, heapBytes: number): ChatLimits {
+  const { mailboxMessages, storedMessages, accounts, clientsPerAccount, clientsWithoutAccount } = limits;
+  return {
+    mailboxMessages,
+    storedMessages,
+    accounts,
+    clientsPerAccount,
+    clientsWithoutAccount,
+    outstandingPerClient: OUTSTANDING_PER_CLIENT,
+    stateBytes: Math.floor((heapBytes * limits.stateHeapPercent) / 100),
+  };
+}
+
+/** Chat limits that are fixed when a cluster is created. */
+const FIXED_LIMITS = ['clientsPerAccount', 'clientsWithoutAccount'] as const;
+/** Chat limits that are fixed until the rules version has a command to change them. */
+const CHANGED_LATER = ['mailboxMessages', 'storedMessages', 'accounts'] as const;
+
+/** Limits of conversations, which operators change on the running cluster. */
+const CHANGED_BY_COMMAND = ['historyDays', 'historyLines', 'rooms', 'roomMembers'] as const;
+
+const DEFAULT_LIMITS = LimitsSchema.parse({});
+/** The defaults of release 0.5.2 and earlier. Nodes that joined under those releases have them in their files. */
+const EARLIER_DEFAULTS = {
+  ...DEFAULT_LIMITS,
+  historyDays: 365,
+  historyLines: 20_000,
+  storedMessages: 2_000_000,
+};
+
+const NEW_CLUSTER_KEYS = new Set(
+  [...FIXED_LIMITS, ...CHANGED_LATER, 'stateHeapPercent', ...CHANGED_BY_COMMAND].map(
+    (key) => `limits.${key}`,
+  ),
+);
+
+/** Whether a setting, given by a key such as `limits.rooms`, applies only to new clusters. */
+export const isForNewClustersOnly = (key: string): boolean => NEW_CLUSTER_KEYS.has(key);
+
+/**
+ * Returns a sentence with the command that applies the limits edited in the file; null if none is needed. `inForce` holds the current limits, as far
+ * as they are known. Pure.
+ */
+export function limitsCommandHint(
+  { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
+  atStart: ClusterConfig['limits'],
+  inForce: Partial<ConversationLimits & ChatLimits>,
+): string | null {
+  const keys = [...CHANGED_BY_COMMAND, ...CHANGED_LATER].filter((key) => {
+    const [inFile, actual = inFile] = [limits[key], inForce[key]];
+    // After a restart, `atStart` includes the edit. It then shows only as a value that is not a default and exceeds the limit in force.
+    const isRaised = inFile !== DEFAULT_LIMITS[key] && inFile !== EARLIER_DEFAULTS[key] && inFile > actual;
+    return inFile !== actual && (inFile !== atStart[key] || isRaised);
+  });
+  if (keys.length === 0) return null;
+  const typed = keys.map((key) => `${key}=${limits[key]}`).join(' ');
+  return `${keys.join(', ')} in ${file} ${keys.length === 1 ? 'applies' : 'apply'} only to new clusters. To change this cluster, run npx --no conclave limits ${typed}`;
+}
+
+/**
+ * Describes configured limits that differ from those fixed when the cluster was created; null if there are none.
+ * The memory limit is excluded, because it does not depend on the file alone, and has its own warning when it is nearly reached.
+ * `canChange` means that `conclave limits` can change most of them. Pure.
+ */
+export function ignoredLimitsWarning(
+  { file, limits }: Pick<ClusterConfig, 'file' | 'limits'>,
+  inForce: ChatLimits,
+  canChange: boolean,
+): string | null {
+  const keys = canChange ? FIXED_LIMITS : [...CHANGED_LATER, ...FIXED_LIMITS];
+  const differences = keys
+    .filter((key) => limits[key] !== inForce[key])
+    // Earlier releases founded clusters with a lower default.
+    .filter((key) => key !== 'storedMessages' || limits[key] !== KEEP_HISTORY.storedMessages)
+    .map((key) => `limits.${key} is ${inForce[key]}, not ${limits[key]}`);
+  if (differences.length === 0) return null;
+  return `${file} changes limits that were fixed when the cluster was created: ${differences.join('; ')}`;
+}
+
+const MEGABYTE = 2 ** 20;
+/** A node holds the chat twice while it loads a snapshot, and needs some memory for its work. */
+const MAX_PERCENT = 45;
+
+/** The largest chat that fits into a heap with this limit. `percent` is the configured share, which is used if it exceeds `MAX_PERCENT`. */
+export const maxChatBytes = (heapBytes: number, percent = 0): number =>
+  Math.floor((heapBytes * Math.max(MAX_PERCENT, percent)) / 100);
+
+/** Advice for the operator on giving a node enough memory for a chat of this size. */
+export const heapAdvice = (chatBytes: number): string =>
+  `Give the process more memory, for example with NODE_OPTIONS=--max-old-space-size=${Math.ceil((100 * chatBytes) / MAX_PERCENT / MEGABYTE)}`;
+
+interface HeapSources {
+  readonly self: NodeId;
+  readonly ownBytes: number;
+  readonly members: readonly { readonly id: string }[];
+  /** Returns a node's heap limit. Rejects if the node does not report it. */
+  readonly heapOf: (node: NodeId) => Promise<number>;
+}
+
+/**
+ * Checks that every node can hold a chat of this size. Returns the problem as a sentence without a full stop, or null. All nodes must respond,
+ * because a missing one may be the smallest.
+ */
+export async function validateMemoryLimit(
+  chatBytes: number,
+  { self, ownBytes, members, heapOf }: HeapSources,
+): Promise<string | null> {
+  const others = members.map(({ id }) => id as NodeId).filter((id) => id !== self);
+  const responses = await Promise.allSettled(others.map((id) => heapOf(id)));
+  const silent = others.filter((_, index) => responses[index]?.status === 'rejected');
+  if (silent.length > 0)
+    return `every node must hold the chat in memory, but ${joinWithAnd(silent)} did not report how much is available. Try again when all nodes are running`;
+  const heaps = [
+    { id: self, bytes: ownBytes },
+    ...responses.flatMap((it, index) =>
+      it.status === 'fulfilled' ? [{ id: others[index] ?? self, bytes: it.value }] : [],
+    ),
+  ];
+  const smallest = heaps.reduce((least, heap) => (heap.bytes < least.bytes ? heap : least));
+  const most = Math.floor(maxChatBytes(smallest.bytes) / MEGABYTE);
+  return chatBytes <= most * MEGABYTE
+    ? null
+    : `a node holds the chat twice while it loads a snapshot, so ${smallest.id} can hold only ${most} MB. ${heapAdvice(chatBytes)}, or choose a lower limit`;
+}

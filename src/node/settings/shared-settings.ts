@@ -1,0 +1,189 @@
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Logger } from 'pino';
+import { z } from 'zod';
+import { VERSION_WITH_SHARED_SETTINGS } from '../../chat/newest-version.ts';
+import type { Order } from '../../chat/operator/index.ts';
+import { MOVED_FROM } from '../../chat/state/settings-and-hooks.ts';
+import { comparedSettings } from '../../config/load-config.ts';
+import {
+  publicUrlIn,
+  reportWithShared,
+  sharedIn,
+  validOnly,
+  type SharedValues,
+} from '../../config/shared-settings.ts';
+import { NOTES_FOLDER } from '../../disk/disk.ts';
+import { adoptPath, replaceFile } from '../../disk/durable-files.ts';
+import type { AdminSource } from '../../transport/http/admin/admin-answers.ts';
+import type { TaskDone } from '../../transport/pipe/submissions.ts';
+import type { Release } from '../release.ts';
+import type { Replication } from '../replication.ts';
+import type { SettingsFile } from './settings-file.ts';
+
+const COPY_RETRY_MS = 1_000;
+/** The longer retry interval after the log has rejected the settings, because the file must be edited first. */
+const AFTER_REFUSAL_MS = 60_000;
+const SAVE_AGAIN_MS = 5_000;
+
+const Saved = z.record(z.string(), z.unknown());
+
+interface SharedSettingsParts {
+  readonly node: string;
+  /** The node's data folder. */
+  readonly folder: string;
+  readonly file: Pick<SettingsFile, 'written' | 'applyShared'>;
+  readonly logger: Logger;
+}
+
+/** What `SharedSettings` needs from the node's replica. */
+export interface SettingsReplica {
+  /** The shared settings as JSON texts; null before version 6 of the rules. */
+  readonly stored: ReadonlyMap<string, string> | null;
+  /** Whether it has applied all that was committed before this process started. */
+  readonly hasCaughtUp: () => boolean;
+  readonly isLeader: boolean;
+  readonly operate: (by: string, order: Order, done: TaskDone) => void;
+}
+
+export const settingsReplica = ({ machine, node, service }: Replication): SettingsReplica => ({
+  stored: machine.people()?.sharedSettings ?? null,
+  hasCaughtUp: () => node.snapshot().incarnation !== null,
+  isLeader: node.core?.role === 'leader',
+  operate: (by, order, done) => service.nodeCommands.operate(by, order, done),
+});
+
+/** The two settings methods of `AdminSource`. They read the replica, which can briefly be ahead of the effective settings. */
+export function settingsSource(
+  file: Pick<SettingsFile, 'inForce' | 'written'>,
+  replication: Replication,
+  { rules }: Release,
+): Pick<AdminSource, 'settings' | 'sharedSettings'> {
+  const stored = (): SharedValues | null => {
+    const replica = settingsReplica(replication);
+    return replica.hasCaughtUp() ? valuesOfStored(replica.stored) : (file.inForce.shared ?? null);
+  };
+  return {
+    settings() {
+      const [settings, shared] = [comparedSettings(file.inForce), stored()];
+      return { ...(shared === null ? settings : reportWithShared(settings, file.written, shared)) };
+    },
+    ...(rules.length >= VERSION_WITH_SHARED_SETTINGS && {
+      sharedSettings: () => ({
+        stored: stored(),
+        nodes: replication.node.snapshot().members.map(({ id }) => id),
+      }),
+    }),
+  };
+}
+
+/** Parses the stored settings; null while they still come from the files. The key `MOVED_FROM` exists once a leader has copied them into the log. */
+export function valuesOfStored(stored: SettingsReplica['stored']): SharedValues | null {
+  if (stored?.has(MOVED_FROM) !== true) return null;
+  const texts = [...stored].toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return validOnly(Object.fromEntries(texts.map(([name, text]) => [name, jsonIn(text)])));
+}
+
+function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Applies the shared settings, which are stored in the Raft log and override each node's configuration file. If the cluster has none yet, the leader
+ * copies them into the log from its file.
+ *
+ * At startup a copy in the data folder is used. Until the node has caught up, its log has older values or none, which might be less restrictive.
+ */
+export class SharedSettings {
+  readonly #parts: SharedSettingsParts;
+  readonly #path: string;
+  /** The stored texts that are in force. Null until the node has caught up. */
+  #appliedJson: string | null = null;
+  #values: SharedValues | null;
+  #saveAtMs = Infinity;
+  #copyAtMs = 0;
+  /** Whether the node has yet to use the cluster's settings for the first time. */
+  #awaitsFirstUse: boolean;
+
+  constructor(parts: SharedSettingsParts) {
+    this.#parts = parts;
+    this.#path = join(parts.folder, NOTES_FOLDER, 'shared-settings.json');
+    this.#values = this.#load();
+    this.#awaitsFirstUse = this.#values === null;
+    parts.file.applyShared(this.#values, 'silently');
+  }
+
+  /** Call this several times a second. */
+  poll(replica: SettingsReplica, nowMs: number): void {
+    if (this.#appliedJson === null && !replica.hasCaughtUp()) return;
+    const { stored } = replica;
+    const missing = this.#missing(replica);
+    if (missing !== null && nowMs >= this.#copyAtMs) this.#copyIntoLog(missing, replica, nowMs);
+    // The file stays in force until the cluster has stored what it lacks.
+    if (missing !== null && this.#awaitsFirstUse) return;
+    if (stored?.has(MOVED_FROM) === true) this.#awaitsFirstUse = false;
+    const storedJson = JSON.stringify([...(stored ?? [])]);
+    if (storedJson !== this.#appliedJson) {
+      this.#appliedJson = storedJson;
+      this.#values = valuesOfStored(stored);
+      this.#parts.file.applyShared(this.#values);
+      this.#saveAtMs = nowMs;
+    }
+    if (nowMs >= this.#saveAtMs) this.#saveAtMs = this.#save() ? Infinity : nowMs + SAVE_AGAIN_MS;
+  }
+
+  /** What this node must copy from its file to the log: everything if it is the first leader, or its own URL if it is new and the cluster has none for it. */
+  #missing({ stored, isLeader }: SettingsReplica): SharedValues | null {
+    const { node, file } = this.#parts;
+    if (stored?.has(MOVED_FROM) === false)
+      return isLeader ? { ...sharedIn(file.written), [MOVED_FROM]: node } : null;
+    const url = file.written.nodes.find(({ id }) => id === node)?.publicUrl;
+    const values = this.#awaitsFirstUse && url !== undefined ? valuesOfStored(stored) : null;
+    return values !== null && publicUrlIn(values, node) === undefined ? { [`${node}.publicUrl`]: url } : null;
+  }
+
+  #copyIntoLog(missing: SharedValues, { operate }: SettingsReplica, nowMs: number): void {
+    const { node, file, logger } = this.#parts;
+    const values = Object.entries(missing).map(([name, value]) => ({ name, value: JSON.stringify(value) }));
+    this.#copyAtMs = Infinity;
+    operate(node, { kind: 'settings', values }, (outcome, result) => {
+      const isRefused = outcome === 'done' && result?.kind !== 'ordered';
+      this.#copyAtMs = nowMs + (isRefused ? AFTER_REFUSAL_MS : COPY_RETRY_MS);
+      if (isRefused && !(MOVED_FROM in missing)) this.#awaitsFirstUse = false;
+      else if (isRefused)
+        logger.warn(
+          `the lists of proxies in ${file.written.file} are too long for the log, so each node still uses its own file. Name networks instead of single addresses`,
+        );
+    });
+  }
+
+  #load(): SharedValues | null {
+    try {
+      return validOnly(Saved.parse(JSON.parse(readFileSync(this.#path, 'utf8'))));
+    } catch {
+      return null;
+    }
+  }
+
+  /** Returns false if the write fails. A failing disk has its own warning. */
+  #save(): boolean {
+    try {
+      if (this.#values === null) rmSync(this.#path, { force: true });
+      else {
+        if (!existsSync(dirname(this.#path))) {
+          // Not recursive, so that a deleted data folder is not recreated.
+          mkdirSync(dirname(this.#path), { mode: 0o700 });
+          adoptPath(dirname(this.#path));
+        }
+        replaceFile(this.#path, `${JSON.stringify(this.#values, null, 2)}\n`);
+      }
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,69 @@
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { ENDPOINTS } from '../../config/check-cluster.ts';
+import { formatAddress, type Address } from '../../config/address.ts';
+import { nodeDataDir, type ClusterConfig } from '../../config/cluster-config.ts';
+import { ConfigError } from '../../config/config-error.ts';
+import { checkCertificate } from '../../secrets/certificate.ts';
+import { readSecretFile } from '../../secrets/secret-file.ts';
+import type { NodeId } from '../../base/ordered-log.ts';
+import { ListenError } from '../../transport/listen-error.ts';
+
+/** The start of the warning that a restart would fail or do harm. */
+export const DO_NOT_RESTART = 'do not restart this node yet';
+
+/** Tests an address by listening on it briefly. Rejects with a `ListenError`. */
+export function tryToListen(address: Address): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const server = createServer((socket) => socket.destroy())
+      .once('error', (cause) => reject(new ListenError(formatAddress(address), cause)))
+      .listen({ host: address.host, port: address.port }, () => server.close(() => resolve()));
+  });
+}
+
+/** Returns an error if `next` changes the secret or certificate path to an unusable file, for example by a typo. Otherwise null. */
+export function movedKeyFileError(before: ClusterConfig, next: ClusterConfig): ConfigError | null {
+  const errorOf = (key: string, check: () => unknown): ConfigError | null => {
+    try {
+      check();
+      return null;
+    } catch (cause) {
+      const what = `changed to a file that cannot be used (${(cause as ConfigError).file}). Check its path, permissions and contents.`;
+      return new ConfigError({ file: next.file, key, what }, { cause });
+    }
+  };
+  const { secretFile, tls } = next;
+  return (
+    (secretFile && before.secretFile && secretFile !== before.secretFile
+      ? errorOf('secretFile', () => readSecretFile(secretFile))
+      : null) ??
+    (tls && before.tls && (tls.certFile !== before.tls.certFile || tls.keyFile !== before.tls.keyFile)
+      ? errorOf('tls', () => checkCertificate(tls))
+      : null)
+  );
+}
+
+/** Tests whether the running node could start with `next`, using its own permissions. Resolves with a warning, or null if a restart would work. */
+export async function restartAlarm(
+  started: ClusterConfig,
+  next: ClusterConfig,
+  self: NodeId,
+): Promise<string | null> {
+  const addressesIn = ({ nodes }: ClusterConfig): readonly Address[] =>
+    ENDPOINTS.flatMap((endpoint) => nodes.find(({ id }) => id === self)?.[endpoint] ?? []);
+  const ownPorts = new Set(addressesIn(started).map(({ port }) => port));
+  const [folder, nextFolder] = [nodeDataDir(started, self), nodeDataDir(next, self)];
+  if (nextFolder !== folder && !existsSync(nextFolder))
+    return `${DO_NOT_RESTART}: dataDir changed, so it would not find its data. Correct dataDir, or stop the node and move ${folder} to ${nextFolder}`;
+  try {
+    if (next.secretFile) readSecretFile(next.secretFile);
+    const { clientTls, https, ircTls } = next.nodes.find(({ id }) => id === self) ?? {};
+    if (next.tls && (clientTls ?? https ?? ircTls)) checkCertificate(next.tls);
+    // A restart frees the node's own ports, so for those only the host is tried.
+    for (const { host, port } of addressesIn(next))
+      await tryToListen({ host, port: ownPorts.has(port) ? 0 : port });
+    return null;
+  } catch (error) {
+    return `${DO_NOT_RESTART}, because it would fail to start: ${(error as Error).message.replace(/^(\S+):0 /, '$1 ')}`;
+  }
+}

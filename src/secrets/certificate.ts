@@ -1,0 +1,234 @@
+import { X509Certificate, createPrivateKey } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
+import type { CertificateFiles } from '../config/cluster-config.ts';
+import { ConfigError } from '../config/config-error.ts';
+import { WatchedFiles } from '../disk/durable-files.ts';
+
+const HOUR_MS = 3_600_000;
+/** Automatic renewal happens weeks before expiry, so a warning at this point means that it failed. */
+const WARNED_BEFORE_MS = 7 * 24 * HOUR_MS;
+
+interface CertificateListener {
+  /** A new certificate is now in use. */
+  changed(): void;
+  /** Reports a problem for the operator, or null if there is none any more. Called repeatedly. */
+  onProblem(sentence: string | null): void;
+}
+
+/** The TLS certificate that a node presents to clients. It is reloaded when its files change. Invalid files leave the previous one in use. */
+export class Certificate {
+  #files: CertificateFiles;
+  readonly #listener: CertificateListener;
+  #watched: WatchedFiles;
+  readonly #hourly: NodeJS.Timeout;
+  readonly #hosts: readonly string[];
+  #inUse: Loaded;
+
+  /**
+   * @param hosts the names that clients connect to, which the certificate must cover.
+   * @throws {ConfigError} that names the file.
+   */
+  constructor(files: CertificateFiles, listener: CertificateListener, hosts: readonly string[] = []) {
+    this.#hosts = hosts;
+    const { certFile, keyFile } = files;
+    const bytes = [read(certFile), read(keyFile)] as const;
+    this.#files = files;
+    this.#listener = listener;
+    this.#inUse = load(files, ...bytes);
+    this.#watched = this.#watch(bytes);
+    this.#hourly = setInterval(() => this.#check(), HOUR_MS).unref();
+    this.#check();
+  }
+
+  /** Switches to other files. Their certificate is used as soon as they are valid. */
+  switchFiles(files: CertificateFiles): void {
+    void this.#watched.close();
+    this.#listener.onProblem(null);
+    this.#files = files;
+    this.#watched = this.#watch([]);
+  }
+
+  #watch(known: readonly Buffer[]): WatchedFiles {
+    const { certFile, keyFile } = this.#files;
+    return new WatchedFiles([certFile, keyFile], known, {
+      changed: ([cert = Buffer.alloc(0), key = Buffer.alloc(0)]) => this.#reload(cert, key),
+      failed: ({ message }) =>
+        this.#listener.onProblem(`${message}; the previous certificate is still in use`),
+    });
+  }
+
+  /** Read this for each connection, because it changes on reload. */
+  get context(): SecureContext {
+    return this.#inUse.context;
+  }
+
+  /** The expiry time. */
+  get endsAt(): Date {
+    return this.#inUse.endsAt;
+  }
+
+  /** A warning if clients may reject the certificate, depending on which authorities they trust. Otherwise null. */
+  get chainWarning(): string | null {
+    const { missing } = this.#inUse;
+    return missing?.fault === 'possible' ? withoutChain(this.#files.certFile, missing) : null;
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#hourly);
+    await this.#watched.close();
+  }
+
+  #reload(cert: Buffer, key: Buffer): void {
+    try {
+      this.#inUse = load(this.#files, cert, key);
+    } catch (error) {
+      // The certificate and the key may be replaced a moment apart.
+      return this.#listener.onProblem(
+        `${(error as Error).message} The previous certificate is still in use.`,
+      );
+    }
+    this.#listener.changed();
+    this.#check();
+  }
+
+  #check(): void {
+    const { endsAt, missing } = this.#inUse;
+    const leftMs = endsAt.getTime() - Date.now();
+    const day = endsAt.toISOString().slice(0, 10);
+    const { certFile } = this.#files;
+    const uncovered = this.#hosts.find((host) => !this.#inUse.covers(host));
+    if (uncovered !== undefined)
+      this.#listener.onProblem(
+        `the certificate ${certFile} is not valid for ${uncovered}, so clients reject it. Install this machine's certificate, or use one of its names in clientTls and ircTls`,
+      );
+    else if (leftMs > WARNED_BEFORE_MS)
+      this.#listener.onProblem(missing?.fault === 'certain' ? withoutChain(certFile, missing) : null);
+    else if (leftMs > 0) this.#listener.onProblem(`the certificate ${certFile} expires on ${day}. Renew it`);
+    else
+      this.#listener.onProblem(
+        `the certificate ${certFile} expired on ${day}, so clients reject it. Renew it`,
+      );
+  }
+}
+
+const withoutChain = (certFile: string, { name }: MissingIssuer): string =>
+  `the certificate ${certFile} lacks that of its issuer, ${JSON.stringify(name)}, so some clients will reject it. Use the file with the full chain (fullchain.pem with certbot), or append the certificate of your own authority`;
+
+interface Loaded {
+  readonly context: SecureContext;
+  readonly endsAt: Date;
+  readonly covers: (host: string) => boolean;
+  /** See `missingIssuer`. */
+  readonly missing: MissingIssuer | null;
+}
+
+/** @throws {ConfigError} if a node could not start with these files. */
+export const checkCertificate = (files: CertificateFiles): void =>
+  void load(files, read(files.certFile), read(files.keyFile));
+
+function load({ certFile, keyFile }: CertificateFiles, cert: Buffer, key: Buffer): Loaded {
+  const certificate = parse(certFile, 'is not a PEM certificate', () => new X509Certificate(cert));
+  const privateKey = parse(keyFile, 'is not an unencrypted PEM private key', () => createPrivateKey(key));
+  if (!certificate.checkPrivateKey(privateKey))
+    throw new ConfigError({ file: keyFile, key: null, what: `is not the private key of ${certFile}.` });
+  const context = parse(certFile, 'cannot be used', () => createSecureContext({ cert, key }));
+  const covers = (host: string): boolean =>
+    (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+  return {
+    context,
+    covers,
+    endsAt: new Date(certificate.validTo),
+    missing: missingIssuer(cert.toString('latin1')),
+  };
+}
+
+/** Replaces OpenSSL's error message, which is unhelpful and may quote the file. */
+function parse<Parsed>(file: string, problem: string, run: () => Parsed): Parsed {
+  try {
+    return run();
+  } catch {
+    throw new ConfigError({ file, key: null, what: `${problem}.` });
+  }
+}
+
+function read(file: string): Buffer {
+  try {
+    return readFileSync(file);
+  } catch (cause) {
+    const code = (cause as NodeJS.ErrnoException).code ?? 'unknown error';
+    const what =
+      code === 'ENOENT' ? 'no such file. Check tls in the configuration.' : `cannot be read (${code}).`;
+    throw new ConfigError({ file, key: null, what }, { cause });
+  }
+}
+
+const IN_PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+
+/** The usual locations of the system's trusted certificate authorities. */
+const SYSTEM_FILES = [
+  '/etc/ssl/certs/ca-certificates.crt',
+  '/etc/pki/tls/certs/ca-bundle.crt',
+  '/etc/ssl/cert.pem',
+];
+
+/** An issuer whose certificate is missing from the chain. */
+interface MissingIssuer {
+  readonly name: string;
+  /** `certain`: clients reject the chain. `possible`: the issuer may be a private authority that the operator's clients trust. */
+  readonly fault: 'certain' | 'possible';
+}
+
+/**
+ * Returns the issuer that is missing between the file's chain and a trusted root, or null if none is. A private root cannot be distinguished from an
+ * intermediate authority. Public authorities are recognized by their "CA Issuers" URL.
+ */
+export function missingIssuer(pem: string): MissingIssuer | null {
+  const [own, ...others] = certificatesIn(pem);
+  if (own === undefined) return null;
+  const chain = [own];
+  for (let last = own; !isIssuedBy(last, last);) {
+    const issuer = others.find((other) => !chain.includes(other) && isIssuedBy(last, other));
+    if (issuer === undefined) {
+      const isPublic = last.infoAccess?.includes('CA Issuers') === true;
+      if ((chain.length > 1 && !isPublic) || hasTrustedIssuer(last)) return null;
+      return { name: nameOf(last.issuer), fault: isPublic ? 'certain' : 'possible' };
+    }
+    chain.push(issuer);
+    last = issuer;
+  }
+  return null;
+}
+
+const isIssuedBy = (one: X509Certificate, issuer: X509Certificate): boolean =>
+  one.checkIssued(issuer) && one.verify(issuer.publicKey);
+
+function hasTrustedIssuer(certificate: X509Certificate): boolean {
+  const files = [process.env['NODE_EXTRA_CA_CERTS'] ?? '', ...SYSTEM_FILES];
+  const isAmong = (pem: string): boolean =>
+    certificatesIn(pem).some((authority) => isIssuedBy(certificate, authority));
+  return isAmong(rootCertificates.join('\n')) || files.some((file) => isAmong(textOf(file)));
+}
+
+function certificatesIn(pem: string): readonly X509Certificate[] {
+  return (pem.match(IN_PEM) ?? []).flatMap((text) => {
+    try {
+      return [new X509Certificate(text)];
+    } catch {
+      // This version of OpenSSL cannot parse it, so clients cannot use it in a chain either.
+      return [];
+    }
+  });
+}
+
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, 'latin1');
+  } catch {
+    return '';
+  }
+}
+
+/** Returns the issuer's common name (`R11` for `CN=R11`), or its full name if it has none. */
+const nameOf = (issuer: string): string => /^CN=(.+)$/m.exec(issuer)?.[1] ?? issuer.replaceAll('\n', ', ');

@@ -1,0 +1,396 @@
+/*
+ * To add a route, follow `GET /limits`:
+ * 1. Declare who may use it with `admits`, or the node won't start. Add its row to docs/http.md, which a test compares with the routes.
+ * 2. Add what it needs from the node to `AdminSource` (`admin-answers.ts`), implemented in `node/start-node.ts`. Tests use `adminSourceWith`.
+ * 3. Validate a body with zod. Respond to a change with `send(reply, { code, message })`, and to a read with an object.
+ */
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { z } from 'zod';
+import { Readable } from 'node:stream';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import type { AdminAnswer, AdminWish } from '../../../raft/driver/membership-policy.ts';
+import {
+  ADMIN_TIMEOUT_MS,
+  NO_MAJORITY,
+  NewMemberBody,
+  NodeName,
+  EmptyBody,
+  TransferBody,
+  OUTCOME_UNKNOWN,
+  withCallbackTimeout,
+  explainBody,
+  badRequest,
+  refusalOf,
+  send,
+  withKeepAlive,
+  type AdminReply,
+  type AdminSource,
+} from './admin-answers.ts';
+import { admits } from './admin-guard.ts';
+import { limitsAuditEntry, type AuditNote } from './audit-notes.ts';
+import { addImportRoutes } from './import-routes.ts';
+import { PeopleRequests, addPeopleRoutes, backupAuditEntry } from './people-routes.ts';
+import { addSettingsRoute } from './settings-routes.ts';
+import { addReplayRoutes } from './replay-routes.ts';
+import type { SnapshotFile } from '../../../raft/storage/stores.ts';
+import {
+  CHAT_LIMITS,
+  limitChat,
+  shownChatLimits,
+  type ChatLimitName,
+} from '../../../chat/commands/limits.ts';
+import { NEWEST } from '../../../chat/newest-version.ts';
+import type { FileLimits } from '../../../chat/state/message-metadata.ts';
+import type { ChatLimitChanges, TaskDone } from '../../pipe/submissions.ts';
+
+/**
+ * Adds the routes for operators: `POST /members`, `DELETE /members/:id`, `POST /members/:id/replace`, `POST /transfer`, `POST /upgrade`, `POST /snapshot`,
+ * `POST /limits`, `GET /backup`; and `GET /settings` for a node that joins.
+ */
+export function addAdminRoutes(app: FastifyInstance, source: AdminSource): void {
+  const requests = new AdminRequests(source);
+  app.get('/settings', admits('anyone'), () => source.settings());
+  app.get('/recording', admits('operators'), (_request, reply) =>
+    reply.type('application/json').send(source.recording() ?? 'null'),
+  );
+  app.get('/log', admits('operators'), () => ({ lines: source.recentLog?.() ?? [] }));
+  app.post('/members', admits('own-machine'), (request, reply) =>
+    requests.handle(request, reply, NewMemberBody, (member) => ({ kind: 'add-member', member })),
+  );
+  app.delete<{ Params: { id: string } }>('/members/:id', admits('own-machine'), (request, reply) =>
+    requests.handleWithNodeId(request, reply, EmptyBody, (id) => ({ kind: 'remove-member', id })),
+  );
+  app.post<{ Params: { id: string } }>('/members/:id/replace', admits('own-machine'), (request, reply) =>
+    requests.handleWithNodeId(request, reply, NewMemberBody, (old, member) => ({
+      kind: 'replace-member',
+      old,
+      member,
+    })),
+  );
+  app.post('/transfer', admits('own-machine'), (request, reply) =>
+    requests.handle(request, reply, TransferBody, ({ to }) => ({ kind: 'transfer', to })),
+  );
+  app.post('/upgrade', admits('own-machine'), (request, reply) =>
+    requests.handle(request, reply, EmptyBody, () => ({ kind: 'raise-version' })),
+  );
+  app.get<{ Querystring: { readonly mailTo?: unknown } }>(
+    '/checks',
+    admits('operators'),
+    async ({ query: { mailTo = '' } }, reply) => ({
+      // A provider or mail server may take longer than the connection's idle timeout.
+      wrong: await withKeepAlive(reply, () => source.checkExternalServices(String(mailTo))),
+      notes: source.signInProblems?.() ?? [],
+    }),
+  );
+  addLimitsRoutes(app, source);
+  if (source.sharedSettings !== undefined) addSettingsRoute(app, source);
+  addBackupRoute(app, source);
+  addReplayRoutes(app, source);
+  addPeopleRoutes(app, source.people, source);
+  addImportRoutes(app, source.imports, source);
+  app.post('/snapshot', admits('own-machine'), (request, reply) =>
+    requests.handle(request, reply, EmptyBody, () => ({ kind: 'take-snapshot' })),
+  );
+}
+
+/** Checks the request, passes it to the node, and turns the answer into an HTTP response. */
+class AdminRequests {
+  readonly #source: AdminSource;
+
+  constructor(source: AdminSource) {
+    this.#source = source;
+  }
+
+  async handle<Body>(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    schema: z.ZodType<Body>,
+    requestOf: (body: Body) => AdminWish,
+  ): Promise<void> {
+    const body = schema.safeParse(request.body ?? {});
+    if (!body.success) return send(reply, badRequest(body.error));
+    this.#source.note(request.operator, `${request.method} ${request.url}`);
+    const answer = await withCallbackTimeout<AdminAnswer | null>(ADMIN_TIMEOUT_MS, null, (answered) =>
+      this.#source.administer(requestOf(body.data), answered),
+    );
+    return send(reply, answer === null ? OUTCOME_UNKNOWN : this.#replyTo(answer));
+  }
+
+  /** Like `handle`, for a route with a node ID in its path. */
+  handleWithNodeId<Body>(
+    request: FastifyRequest<{ Params: { id: string } }>,
+    reply: FastifyReply,
+    schema: z.ZodType<Body>,
+    requestOf: (id: z.output<typeof NodeName>, body: Body) => AdminWish,
+  ): Promise<void> {
+    const id = NodeName.safeParse(request.params.id);
+    if (id.success) return this.handle(request, reply, schema, (body) => requestOf(id.data, body));
+    const message = `The node in the path ${explainBody(id.error)}.`;
+    return Promise.resolve(send(reply, { code: 'bad-request', message }));
+  }
+
+  #replyTo(answer: AdminAnswer): AdminReply {
+    switch (answer.kind) {
+      case 'done':
+        return { code: 'done', message: answer.what };
+      case 'refused':
+        return { code: 'refused', message: answer.why };
+      case 'not-leader':
+        return this.#redirectToLeader(answer.leader);
+      default:
+        return answer satisfies never;
+    }
+  }
+
+  #redirectToLeader(leader: string | null): AdminReply {
+    if (leader === null) {
+      const message = 'Nothing was done: there is no leader at the moment. Try again shortly.';
+      return { code: 'no-leader', message };
+    }
+    const http = this.#source.httpAddressOf(leader);
+    if (http === null) {
+      const message = `Nothing was done: only the leader, ${leader}, can do this, and its HTTP address is unknown here. Send the request to it directly.`;
+      return { code: 'no-leader', message };
+    }
+    return {
+      code: 'not-leader',
+      message: `Only the leader can do this: ${leader}, at ${http}.`,
+      leader,
+      http,
+    };
+  }
+}
+
+const optionalCount = (least: number, most: number) => {
+  const error = `must be a whole number from ${least} to ${most}`;
+  return z.number({ error }).int(error).min(least, error).max(most, error).optional();
+};
+
+/** The limits that operators can change, and their ranges. */
+const LimitsBody = z.strictObject({
+  rooms: optionalCount(0, 100_000),
+  roomMembers: optionalCount(1, 10_000),
+  roomsOfAccount: optionalCount(0, 10_000),
+  blocked: optionalCount(0, 10_000),
+  historyLines: optionalCount(1, 50_000_000),
+  historyDays: optionalCount(1, 36_500),
+  /** In megabytes: the limits for one file, for all files, and for one sender's files. */
+  fileMB: optionalCount(0, 100_000),
+  filesMB: optionalCount(0, 100_000_000),
+  filesOfSenderMB: optionalCount(0, 100_000_000),
+  /** This and the following are limits of the whole chat. */
+  memoryMB: optionalCount(1, 1_000_000),
+  storedMessages: optionalCount(1, 50_000_000),
+  accounts: optionalCount(1, 10_000_000),
+  mailboxMessages: optionalCount(1, 1_000_000),
+});
+
+const LimitsRequest = LimitsBody.extend({ dryRun: z.boolean().optional() });
+
+const MEGABYTE = 2 ** 20;
+const FILE_LIMIT_NAMES: readonly (readonly [string, keyof FileLimits])[] = [
+  ['fileMB', 'file'],
+  ['filesMB', 'inAll'],
+  ['filesOfSenderMB', 'ofSender'],
+];
+
+/** Returns the file limits under their public names, in megabytes. */
+const shownFileLimits = (limits: FileLimits | null): Readonly<Record<string, number>> =>
+  limits === null
+    ? {}
+    : Object.fromEntries(FILE_LIMIT_NAMES.map(([name, limit]) => [name, limits[limit] / MEGABYTE]));
+
+const isChatLimit = (name: string): name is ChatLimitName =>
+  (CHAT_LIMITS as readonly string[]).includes(name);
+const isFileLimit = (name: string): boolean => FILE_LIMIT_NAMES.some(([known]) => known === name);
+
+const LIMIT_NAMES = Object.keys(LimitsBody.shape)
+  .filter((name) => !isChatLimit(name) || limitChat.since <= NEWEST)
+  .join(', ');
+
+/** The reply while the cluster's version of the chat rules is too old for the request. */
+const OLD_RULES: AdminReply = {
+  code: 'refused',
+  message:
+    'The cluster has no conversations yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
+};
+
+const refused = (refusal: string): AdminReply => ({
+  code: 'refused',
+  message: `Nothing was done: ${refusal}.`,
+});
+
+type Change = readonly [name: string, value: number];
+
+/** Adds `GET /limits`, which returns the limits of conversations, files and the whole chat, and `POST /limits`, which changes some of them. */
+function addLimitsRoutes(app: FastifyInstance, source: AdminSource): void {
+  app.get('/limits', admits('anyone'), async (_request, reply) => {
+    const limits = source.conversationLimits();
+    if (limits === null) return send(reply, OLD_RULES);
+    const chatLimits = source.chatLimits();
+    return {
+      ...limits,
+      ...shownFileLimits(source.fileLimits()),
+      ...(chatLimits === null ? {} : shownChatLimits(chatLimits)),
+    };
+  });
+  app.post('/limits', admits('own-machine'), async (request, reply) => {
+    const body = LimitsRequest.safeParse(request.body ?? {});
+    if (!body.success) {
+      const { message } = badRequest(body.error);
+      const isUnknown = body.error.issues.some(({ code }) => code === 'unrecognized_keys');
+      return send(reply, {
+        code: 'bad-request',
+        message: isUnknown ? `${message} The limits are ${LIMIT_NAMES}.` : message,
+      });
+    }
+    const { dryRun, ...limits } = body.data;
+    const changes = Object.entries(limits).filter((one): one is [string, number] => one[1] !== undefined);
+    const refusal = await validateChanges(source, changes);
+    if (refusal !== null) return send(reply, refusal);
+    if (dryRun === true)
+      return {
+        code: 'done',
+        message: 'Nothing was changed.',
+        deletes: await countDeletions(source, changes),
+      };
+    source.note(request.operator, `${request.method} ${request.url}`);
+    const outcome = await applyChanges(source, changes);
+    if (outcome.code === 'done' && changes.length > 0) {
+      const note = limitsAuditEntry(request.operator, changes.map((change) => change.join('=')).join(' '));
+      await withKeepAlive(reply, () => writeAuditEntry(source, note));
+    }
+    return send(reply, outcome);
+  });
+}
+
+const COUNTED_PER_TURN = 5_000;
+
+/** Counts what each change would delete, and lets other work run in between. */
+async function countDeletions(
+  source: AdminSource,
+  changes: readonly Change[],
+): Promise<Record<string, number>> {
+  const counts: Record<string, number> = {};
+  let steps = 0;
+  for (const [name, limit] of changes) {
+    counts[name] = 0;
+    for (const count of source.deletionsByLimit(name, limit)) {
+      counts[name] += count;
+      if (++steps % COUNTED_PER_TURN === 0) await nextTurn();
+    }
+  }
+  return counts;
+}
+
+/** Returns a refusal if this node can already see that a change is impossible; otherwise null. */
+async function validateChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply | null> {
+  if (source.conversationLimits() === null) return OLD_RULES;
+  if (changes.some(([name]) => isFileLimit(name)) && source.fileLimits() === null) return OLD_RULES;
+  const chatChange = changes.find(([name]) => isChatLimit(name));
+  if (chatChange === undefined) return null;
+  const inForce = source.chatLimits();
+  if (inForce === null)
+    return refused(
+      `${chatChange[0]} cannot be changed until the cluster uses version ${limitChat.since} of the chat rules. Once all nodes run this release, run npx --no conclave upgrade`,
+    );
+  const memoryMB = changes.find(([name]) => name === 'memoryMB')?.[1] ?? 0;
+  if (memoryMB * MEGABYTE <= inForce.stateBytes) return null;
+  const refusal = await source.checkMemory(memoryMB * MEGABYTE);
+  return refusal === null ? null : refused(refusal);
+}
+
+/** Applies the changes. The chat limits go first because they can be refused, so a refusal changes nothing. */
+async function applyChanges(source: AdminSource, changes: readonly Change[]): Promise<AdminReply> {
+  const untilMs = performance.now() + ADMIN_TIMEOUT_MS;
+  const selectChanges = (matches: (name: string) => boolean): Readonly<Record<string, number>> | null => {
+    const some = changes.filter(([name]) => matches(name));
+    return some.length === 0 ? null : Object.fromEntries(some);
+  };
+  const chatValues = selectChanges(isChatLimit);
+  const fileValues = selectChanges(isFileLimit);
+  const conversationValues = selectChanges((name) => !isChatLimit(name) && !isFileLimit(name));
+  const before = { conversations: source.conversationLimits(), files: source.fileLimits() };
+  // Each group of limits is changed by its own command. The commands run in sequence, and share one deadline.
+  const steps: ((done: TaskDone) => void)[] = [];
+  if (chatValues !== null) steps.push((done) => source.limitChat(chatChanges(chatValues), done));
+  if (before.conversations !== null && (conversationValues !== null || changes.length === 0)) {
+    const limits = { ...before.conversations, ...conversationValues };
+    steps.push((done) => source.limitConversations(limits, done));
+  }
+  if (before.files !== null && fileValues !== null) {
+    const limits = { ...before.files };
+    for (const [name, limit] of FILE_LIMIT_NAMES)
+      if (fileValues[name] !== undefined) limits[limit] = fileValues[name] * MEGABYTE;
+    steps.push((done) => source.limitFiles(limits, done));
+  }
+  for (const step of steps) {
+    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
+      untilMs - performance.now(),
+      ['in-doubt'],
+      (answered) => step((...answer) => answered(answer)),
+    );
+    if (outcome === 'in-doubt') return OUTCOME_UNKNOWN;
+    if (outcome === 'refused') return NO_MAJORITY;
+    if (result !== undefined && result.kind !== 'noted') return refusalOf(result);
+  }
+  const words = changes.map(([name, value]) => `${name} to ${value}`).join(', ');
+  return { code: 'done', message: `Set ${words}.` };
+}
+
+const chatChanges = (given: Readonly<Record<string, number>>): ChatLimitChanges =>
+  Object.fromEntries(CHAT_LIMITS.map((name) => [name, given[name] ?? null])) as unknown as ChatLimitChanges;
+
+const CHUNK_BYTES = 256 * 1_024;
+/** How long the client may stop reading a backup, for example because of a slow disk. */
+const STALLED_MS = 120_000;
+/** A pause after each chunk, so that chat traffic has priority. It limits a backup to 16 MB/s. */
+const PAUSE_MS = 16;
+
+/** `GET /backup` streams a snapshot of the whole chat. It contains every message, so only operators may fetch it. */
+function addBackupRoute(app: FastifyInstance, source: AdminSource): void {
+  // A HEAD request would cause the whole snapshot to be written.
+  app.get('/backup', { ...admits('operators'), exposeHeadRoute: false }, async (request, reply) => {
+    source.note(request.operator, 'GET /backup');
+    const file = await withKeepAlive(reply, async () => {
+      const opened = await source.openBackup();
+      if (typeof opened === 'object') await writeAuditEntry(source, backupAuditEntry(request.operator));
+      return opened;
+    });
+    if (typeof file !== 'object') return send(reply, { code: 'refused', message: file });
+    request.raw.socket.setTimeout(STALLED_MS);
+    reply.header('content-type', 'application/octet-stream').header('content-length', file.stored.bytes);
+    return reply.send(Readable.from(chunksOf(file), { objectMode: false }));
+  });
+}
+
+/**
+ * Records an action in the audit journal. Ignores failures, because a backup is needed most when the cluster cannot write. The node logs the action
+ * in any case.
+ */
+async function writeAuditEntry({ people, ...source }: AdminSource, { by, order }: AuditNote): Promise<void> {
+  if (people.views() === null) return;
+  await new PeopleRequests(people, source).order(by, order);
+}
+
+/** Streams a snapshot file at a limited rate, then closes it. A damaged file ends the response early, so that the client notices. */
+async function* chunksOf(file: SnapshotFile): AsyncGenerator<Uint8Array> {
+  const { bytes } = file.stored;
+  try {
+    for (let offset = 0; offset < bytes; offset += CHUNK_BYTES) {
+      yield await read(file, offset, Math.min(CHUNK_BYTES, bytes - offset));
+      await sleep(PAUSE_MS);
+    }
+  } finally {
+    file.close();
+  }
+}
+
+function read(file: SnapshotFile, offset: number, bytes: number): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    file.read(offset, bytes, (error, chunk) => {
+      if (chunk === null) reject(error ?? new Error('nothing was read'));
+      else resolve(chunk);
+    });
+  });
+}

@@ -1,0 +1,49 @@
+/*
+ * Audit journal entries for backups and limit changes. The chat rules define no such entries, and released rules cannot change. So each entry is
+ * stored as an invitation with no uses left, and the operator's name gets a suffix that no real name can contain. Earlier releases show the entry as
+ * an invitation.
+ */
+
+import { randomBytes } from 'node:crypto';
+import type { Order } from '../../../chat/operator/index.ts';
+import type { AuditEntry } from '../../../chat/state/people.ts';
+import { invitationKeyOf } from '../../pipe/client-identity.ts';
+
+const SUFFIXED_OPERATOR = /^(.*), (backup|limits)$/s;
+const PREFIX = 'no invitation: ';
+
+type Action = 'backup' | 'limits';
+
+/** The operator command that writes a journal entry, and the suffixed operator name to submit it under. */
+export interface AuditNote {
+  readonly by: string;
+  readonly order: Order;
+}
+
+const noteOf = (operator: string, action: Action, text: string): AuditNote => ({
+  by: `${operator}, ${action}`,
+  order: {
+    kind: 'invite',
+    key: invitationKeyOf(randomBytes(16).toString('hex')),
+    uses: 0,
+    forMs: 0,
+    note: `${PREFIX}${text}`,
+  },
+});
+
+export const backupAuditEntry = (operator: string): AuditNote =>
+  noteOf(operator, 'backup', 'the whole chat was read for a backup');
+
+/** @param changes such as `historyDays=30`. */
+export const limitsAuditEntry = (operator: string, changes: string): AuditNote =>
+  noteOf(operator, 'limits', changes);
+
+/** Converts a journal entry for display, decoding the entries written by this file. */
+export function shownAuditEntry(
+  entry: AuditEntry,
+): Omit<AuditEntry, 'what'> & { readonly what: AuditEntry['what'] | Action } {
+  const [, by, action] = SUFFIXED_OPERATOR.exec(entry.by) ?? [];
+  if (entry.what !== 'invite' || by === undefined) return entry;
+  const note = action === 'limits' ? entry.note.slice(PREFIX.length) : '';
+  return { ...entry, by, what: action as Action, subject: 'the whole chat', note };
+}

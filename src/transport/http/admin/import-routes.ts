@@ -1,0 +1,303 @@
+import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { z } from 'zod';
+import { importBatch } from '../../../chat/commands/import-batch.ts';
+import type { CommandBody } from '../../../chat/commands/index.ts';
+import { MAX_REVOKED } from '../../../chat/commands/revoke-imported.ts';
+import { accountIndex, type AccountIndex } from '../../../chat/ids.ts';
+import { TOPIC_SETTERS, WRITERS } from '../../../chat/state/conversation.ts';
+import type { ChatResult } from '../../../chat/state/result.ts';
+import { displayNameFault, nameFault, profileFault } from '../../../chat/text/visible-text.ts';
+import type { ExportViews } from '../../../chat/views/export-views.ts';
+import type { TaskDone } from '../../pipe/submissions.ts';
+import {
+  ADMIN_TIMEOUT_MS,
+  CATCH_UP_TIMEOUT_MS,
+  NO_MAJORITY,
+  OUTCOME_UNKNOWN,
+  withCallbackTimeout,
+  badRequest,
+  send,
+  type AdminSource,
+} from './admin-answers.ts';
+import { streamJsonList } from './json-stream.ts';
+import { admits } from './admin-guard.ts';
+
+type ImportCommand = Extract<
+  CommandBody,
+  { readonly kind: 'bring' | 'bring-people' | 'unbring' | 'revoke-imported' }
+>;
+
+/** What the import routes need from the node. */
+export interface ImportSource {
+  /** Returns the views that read across the whole chat. */
+  whole(): ExportViews;
+  /** Whether this node applies, within the timeout, everything acknowledged anywhere before the call. */
+  isCurrentWithin(ms: number): Promise<boolean>;
+  /** Submits a part of an import. Calls back once. */
+  importBatch(command: ImportCommand, done: TaskDone): void;
+  /** Returns a signed permission to upload the file with this ID. If the cluster has no signing key yet, it requests one and returns null. */
+  ticket(id: string, account: number): string | null;
+  /** The URL of the chat page; null if browsers cannot reach it. */
+  page(): string | null;
+}
+
+/** The response to `POST /import`. */
+export type ImportAnswer =
+  /** `lastMs` is the time of the conversation's last line. */
+  | { readonly code: 'done'; readonly message: string; readonly lastMs: number }
+  /** `taken` means that the name is in use, or that the two users already have a conversation. */
+  | { readonly code: 'refused'; readonly message: string; readonly why: 'taken' | 'full' | 'other' };
+
+const MAX_BODY_BYTES = 2 ** 20;
+
+const wholeNumber = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
+const account = wholeNumber.transform(accountIndex);
+/** The schema of a list of account numbers. It is checked by hand, because a schema per element is slow, and a request can name 100,000 accounts. */
+const accounts = (max: number) =>
+  z.custom<AccountIndex[]>(
+    (it) => Array.isArray(it) && it.length <= max && it.every((one) => Number.isSafeInteger(one) && one >= 0),
+    `must be a list of at most ${max} account numbers`,
+  );
+const shortString = z.string().max(1_000);
+const fileId = z.string().regex(/^[0-9a-f]{32}$/);
+/** An author's name may end in `~`, which no account name can. */
+const AUTHOR = /^[A-Za-z0-9_.-]{1,31}~?$/;
+const roomName = z.string().refine((name) => name.startsWith('#') && nameFault(name.slice(1)) === null);
+
+/** The body of `POST /import`, which is one batch of a conversation's history. Its fields are those of the import command in the log. */
+const BatchBody = z.strictObject({
+  origin: shortString.min(1),
+  beginning: z.discriminatedUnion('kind', [
+    z.strictObject({
+      kind: z.literal('room'),
+      name: roomName,
+      topic: shortString,
+      aside: z.union([z.literal(''), roomName]),
+    }),
+    z.strictObject({ kind: z.literal('pair'), one: account, other: account }),
+    z.strictObject({
+      kind: z.literal('talk'),
+      people: z.array(account).max(20),
+      names: z.array(z.string().refine((name) => nameFault(name) === null)).max(20),
+      topic: shortString,
+    }),
+  ]),
+  after: wholeNumber,
+  authors: z.array(z.strictObject({ account, name: z.string().regex(AUTHOR) })).max(500),
+  lines: z
+    .array(
+      z.strictObject({
+        by: wholeNumber,
+        laterMs: wholeNumber,
+        answersBeforeMs: wholeNumber,
+        kind: z.enum(['text', 'edited', 'notice']),
+        text: z.string().max(8_192),
+        reactions: z.array(z.strictObject({ emoji: z.string().min(1).max(32), by: accounts(1_000) })).max(20),
+        file: z
+          .strictObject({
+            id: fileId,
+            name: shortString,
+            type: shortString,
+            bytes: wholeNumber,
+            checksum: shortString,
+          })
+          .nullable(),
+        isPinned: z.boolean(),
+      }),
+    )
+    .max(500),
+  opening: z
+    .strictObject({
+      members: z
+        .array(z.strictObject({ account, rank: z.enum(['member', 'speaker', 'operator']) }))
+        .max(10_000),
+      entry: z.enum(['open', 'invited']),
+      shows: z.enum(['joining', 'all']),
+      writes: z.enum(WRITERS),
+      topics: z.enum(TOPIC_SETTERS),
+    })
+    .nullable(),
+  isLate: z.literal(true).optional(),
+  displayName: z
+    .string()
+    .min(1)
+    .refine((name) => displayNameFault(name) === null)
+    .optional(),
+  comments: z.array(wholeNumber).max(500).optional(),
+});
+
+const PeopleBody = z.strictObject({
+  from: shortString,
+  people: z
+    .array(
+      z.strictObject({
+        origin: shortString.min(1),
+        account,
+        name: z.string().refine((name) => nameFault(name) === null),
+        displayName: z.string().refine((name) => profileFault('name', name) === null),
+        mail: z.string().max(254),
+        passwordHash: shortString,
+        forMs: wholeNumber,
+      }),
+    )
+    .max(500),
+});
+
+const UndoBody = z.strictObject({ from: shortString, origins: z.array(shortString.min(1)).max(500) });
+
+const RevokeBody = z.strictObject({
+  origin: shortString.min(1),
+  members: z.array(z.strictObject({ account, rank: z.enum(['none', 'member', 'speaker']) })).max(MAX_REVOKED),
+  closes: z.boolean(),
+  archives: z.boolean(),
+});
+
+const LinesQuery = z.strictObject({
+  origin: shortString.min(1),
+  after: z.coerce.number().pipe(wholeNumber).default(0),
+});
+
+const TicketBody = z.strictObject({ id: fileId, account: wholeNumber.min(1) });
+
+const NO_KEY = {
+  code: 'no-leader',
+  message: 'This node does not accept files yet. Try again in a moment.',
+} as const;
+const BEHIND = {
+  code: 'no-leader',
+  message: 'This node cannot reach the other nodes, so its data may be out of date. Try again in a moment.',
+} as const;
+const IMPORTS_UNSUPPORTED = {
+  code: 'refused',
+  message:
+    'This cluster does not support imports yet. Once all nodes run this version, run npx --no conclave upgrade.',
+} as const;
+const NO_UPDATES = {
+  code: 'refused',
+  message:
+    'This cluster does not support that part of an import yet. Once all nodes run this version, run npx --no conclave upgrade.',
+} as const;
+
+/** `GET /import` returns what an import needs before it begins. The `POST` routes at and below that path import lines, users and files. */
+export function addImportRoutes(
+  app: FastifyInstance,
+  source: ImportSource,
+  { note }: Pick<AdminSource, 'note'>,
+): void {
+  app.get('/import', admits('operators'), async (_, reply) => {
+    // Another node may have imported users a moment ago.
+    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, BEHIND);
+    return reply
+      .type('application/json; charset=utf-8')
+      .send(Readable.from(streamImportContext(source.whole(), source.page())));
+  });
+  app.get('/import/lines', admits('operators'), async (request, reply) => {
+    const query = LinesQuery.safeParse(request.query);
+    if (!query.success) return send(reply, badRequest(query.error));
+    if (!(await source.isCurrentWithin(CATCH_UP_TIMEOUT_MS))) return send(reply, BEHIND);
+    return reply.send(source.whole().importedLines(query.data.origin, query.data.after));
+  });
+  const options = { ...admits('operators'), bodyLimit: MAX_BODY_BYTES };
+
+  /** Returns the parsed body, or sends an error response and returns null. */
+  const read = <Body>(request: FastifyRequest, reply: FastifyReply, schema: z.ZodType<Body>): Body | null => {
+    const body = schema.safeParse(request.body);
+    if (!source.whole().supportsImports) send(reply, IMPORTS_UNSUPPORTED);
+    else if (!body.success) send(reply, badRequest(body.error));
+    else return body.data;
+    return null;
+  };
+  /** Submits a command and returns its result, or sends an error response and returns null. */
+  const submit = async (reply: FastifyReply, command: ImportCommand): Promise<ChatResult | null> => {
+    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
+      ADMIN_TIMEOUT_MS,
+      ['in-doubt'],
+      (answered) => source.importBatch(command, (...answer) => answered(answer)),
+    );
+    if (outcome === 'done' && result !== undefined) return result;
+    // Both cases are safe to retry, because import commands are idempotent.
+    send(reply, outcome === 'refused' ? { ...NO_MAJORITY, code: 'no-leader' } : OUTCOME_UNKNOWN);
+    return null;
+  };
+
+  app.post('/import', options, async (request, reply) => {
+    // Parsing, validating and applying a batch each take up to 10 ms. The first immediate still runs in the turn that has parsed it.
+    await setImmediate();
+    await setImmediate();
+    const body = read(request, reply, BatchBody);
+    if (body === null) return reply;
+    const command = { kind: 'bring', ...body } as const;
+    if (!source.whole().takesUpdates && importBatch.newer.some(({ isIn }) => isIn(command)))
+      return send(reply, NO_UPDATES);
+    const result = await submit(reply, command);
+    if (result === null) return reply;
+    const answer = answerOf(result);
+    return reply.code(answer.code === 'done' ? 200 : 409).send(answer);
+  });
+  app.post('/import/people', options, async (request, reply) => {
+    const body = read(request, reply, PeopleBody);
+    if (body === null) return reply;
+    const by = request.operator;
+    note(by, `${request.method} ${request.url}`);
+    const result = await submit(reply, { kind: 'bring-people', by, ...body });
+    if (result === null) return reply;
+    const count = result.kind === 'ordered' ? result.count : 0;
+    return reply.send({ code: 'done', message: `Imported ${count}.`, count });
+  });
+  app.post('/import/undo', options, async (request, reply) => {
+    const body = read(request, reply, UndoBody);
+    if (body === null) return reply;
+    const by = request.operator;
+    note(by, `${request.method} ${request.url}`);
+    const result = await submit(reply, { kind: 'unbring', by, ...body });
+    if (result === null) return reply;
+    const count = result.kind === 'ordered' ? result.count : 0;
+    return reply.send({ code: 'done', message: `Removed ${count}.`, count });
+  });
+  app.post('/import/revoke', options, async (request, reply) => {
+    const body = read(request, reply, RevokeBody);
+    if (body === null) return reply;
+    if (!source.whole().takesUpdates) return send(reply, NO_UPDATES);
+    const by = request.operator;
+    note(by, `${request.method} ${request.url}`);
+    const result = await submit(reply, { kind: 'revoke-imported', by, ...body });
+    if (result === null) return reply;
+    return send(
+      reply,
+      result.kind === 'ordered' ? { code: 'done', message: `Changed ${result.count}.` } : NO_UPDATES,
+    );
+  });
+  app.post('/import/ticket', options, async (request, reply) => {
+    const body = read(request, reply, TicketBody);
+    if (body === null) return reply;
+    const ticket = source.ticket(body.id, body.account);
+    return ticket === null
+      ? send(reply, NO_KEY)
+      : reply.send({ code: 'done', message: 'Upload it.', ticket });
+  });
+}
+
+/** Streams the JSON response of `GET /import`, which holds the chat's limits, its page URL, and the existing users and rooms. */
+async function* streamImportContext(chat: ExportViews, page: string | null): AsyncGenerator<string> {
+  yield JSON.stringify({ ...chat.importLimits(), page }).slice(0, -1);
+  yield* streamJsonList('people', chat.knownPeople());
+  yield* streamJsonList('rooms', chat.knownRooms());
+  yield '}';
+}
+
+function answerOf(result: ChatResult): ImportAnswer {
+  switch (result.kind) {
+    case 'done':
+      return { code: 'done', message: 'The lines are imported.', lastMs: result.wallTimeMs };
+    case 'full':
+      return { code: 'refused', message: 'There is no space for more history.', why: 'full' };
+    case 'refused': {
+      const why = result.why === 'room-taken' ? 'taken' : 'other';
+      return { code: 'refused', message: `Nothing was imported: ${result.why}.`, why };
+    }
+    default:
+      return { code: 'refused', message: `Nothing was imported: ${result.kind}.`, why: 'other' };
+  }
+}

@@ -1,0 +1,392 @@
+import { Readable } from 'node:stream';
+import { runView } from '../../../base/run-view.ts';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { z } from 'zod';
+import { randomBytes, randomInt } from 'node:crypto';
+import type { PeopleViews, PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
+import {
+  ADMIN_TIMEOUT_MS,
+  NO_MAJORITY,
+  EmptyBody,
+  OUTCOME_UNKNOWN,
+  withCallbackTimeout,
+  badRequest,
+  refusalOf,
+  send,
+  withKeepAlive,
+  type AdminReply,
+  type AdminSource,
+  type PeopleSource,
+} from './admin-answers.ts';
+import type { TaskDone } from '../../pipe/submissions.ts';
+import { admits } from './admin-guard.ts';
+import { NEWEST } from '../../../chat/newest-version.ts';
+import { ORDERS, type Order } from '../../../chat/operator/index.ts';
+import type { Parameter, OrderKind } from '../../../chat/operator/order.ts';
+import { timeOf as timeIn } from '../../../chat/text/search-terms.ts';
+import { nameFault } from '../../../chat/text/visible-text.ts';
+import { hookKeyOf, invitationKeyOf } from '../../pipe/client-identity.ts';
+import { addressesIn } from '../../../chat/state/login-and-mail.ts';
+import { ExportPages, exportPage, streamPage, toApiUser, type ExportPage } from './person-export.ts';
+import { ADDRESS_LIST } from './address-list.ts';
+import type { ChatResult } from '../../../chat/state/result.ts';
+import { shownAuditEntry } from './audit-notes.ts';
+import { hashed } from '../../pipe/passwords/password-hasher.ts';
+
+export { backupAuditEntry } from './audit-notes.ts';
+
+/** The most accounts scanned for one page. A search with few matches takes several pages. */
+const MAX_SCANNED = 20_000;
+
+/** A path that names an account. */
+interface Named {
+  readonly Params: { readonly name: string };
+}
+
+/** Adds the operators' routes for users: `/people`, registration and invitations. */
+export function addPeopleRoutes(
+  app: FastifyInstance,
+  source: PeopleSource,
+  admin: Pick<AdminSource, 'note'>,
+): void {
+  const requests = new PeopleRequests(source, admin);
+  addOrderRoutes(app, requests, source);
+
+  app.get('/registration', admits('operators'), (_request, reply) =>
+    requests.handleRead(reply, ({ registration }) => ({ registration })),
+  );
+  app.get('/invitations', admits('operators'), (_request, reply) =>
+    requests.handleRead(reply, ({ invitations }) => ({
+      invitations: invitations.map(({ number, uses, note }) => ({ number, uses, note })),
+    })),
+  );
+  app.get('/webhooks', admits('operators'), (_request, reply) =>
+    requests.handleRead(reply, ({ webhooks }) => ({ webhooks })),
+  );
+  app.get('/journal', admits('operators'), (_request, reply) =>
+    requests.handleRead(reply, ({ auditLog: journal }) => ({ journal: journal.map(shownAuditEntry) })),
+  );
+
+  app.get('/people', admits('operators'), (request, reply) =>
+    requests.handleRead(reply, (views) => {
+      const query = ListQuery.safeParse(request.query);
+      if (!query.success) {
+        send(reply, badRequest(query.error));
+        return reply;
+      }
+      const { after, max, name } = query.data;
+      const wanted = name.toLowerCase();
+      const people: PersonSummary[] = [];
+      let at = after;
+      const end = Math.min(views.lastAccountIndex, after + MAX_SCANNED);
+      while (at < end && people.length < max) {
+        at += 1;
+        const person = views.at(at, wanted);
+        if (person !== null) people.push(person);
+      }
+      return { people: people.map(toApiUser), next: at < views.lastAccountIndex ? at : null };
+    }),
+  );
+  app.get<Named>('/people/:name', admits('operators'), (request, reply) =>
+    requests.handleRead(reply, (views) => {
+      const person = views.byName(request.params.name);
+      if (person !== null) return toApiUser(person);
+      send(reply, { code: 'refused', message: `There is no account ${request.params.name}.` });
+      return reply;
+    }),
+  );
+
+  // An export is paged. Its first page is an operator command, which the audit journal records. The following pages are plain reads.
+  const pages = new ExportPages();
+  app.post<Named>('/people/:name/export', admits('operators'), async (request, reply) => {
+    const { name } = request.params;
+    const { operator } = request;
+    const servePage = async (subject: string, after: number): Promise<PeopleDone & ExportPage> => {
+      const page = await pageOf(subject, after);
+      pages.recordPage(operator, name, page.next);
+      return page;
+    };
+    const body = ExportBody.safeParse(request.body ?? {});
+    if (body.success && pages.isNextPage(operator, name, body.data.after))
+      return requests.handleRead(reply, () => servePage(name, body.data.after));
+    return requests.handleOrder(
+      request,
+      reply,
+      ExportBody,
+      () => ({ kind: 'export', name }),
+      async ({ subject }, { after }) => {
+        const page = await servePage(subject, after);
+        void reply.type('application/json; charset=utf-8');
+        return Readable.from(streamPage(page));
+      },
+    );
+  });
+
+  async function pageOf(name: string, after: number): Promise<PeopleDone & ExportPage> {
+    const person = source.views()?.byName(name) ?? null;
+    const conversations = source.conversations();
+    const page =
+      person === null || conversations === null
+        ? { records: [], next: null }
+        : await runView(exportPage(person, conversations, requests.webhooksOf(person.name), after));
+    return { ...done(`All data stored about ${name}.`), ...page };
+  }
+}
+
+/** Adds a route for each order (a command that operators can submit), generated from its declaration in `ORDERS`. */
+function addOrderRoutes(app: FastifyInstance, requests: PeopleRequests, source: PeopleSource): void {
+  for (const order of Object.values(ORDERS) as readonly OrderKind[])
+    // An export is paged, and has its own route.
+    if (order.kind !== 'export' && order.words !== '' && order.since <= NEWEST)
+      addOrderRoute(app, requests, order, source);
+}
+
+/** Adds the route of one order. It generates a secret if the order needs one, submits the order, and responds with the order's message. */
+function addOrderRoute(
+  app: FastifyInstance,
+  requests: PeopleRequests,
+  { kind, method, path, parameters = {}, secret: secretKind, returnsCount, toFields, formatReply }: OrderKind,
+  source: PeopleSource,
+): void {
+  const schema = Object.keys(parameters).length === 0 ? EmptyBody : bodySchema(parameters);
+  app.route({
+    ...admits('operators'),
+    method,
+    url: path,
+    handler: (request, reply) => {
+      const secret = secretKind === 'hook' ? hookCode() : oneTimeSecret();
+      // An order's arguments are the fields of the body and the parameters of the path.
+      const argumentsOf = (body: unknown): never => ({ ...Object(body), ...Object(request.params) }) as never;
+      return requests.handleOrder<unknown>(
+        request,
+        reply,
+        schema,
+        async (body) =>
+          ({ kind, ...toFields(argumentsOf(body), await hashSecret(secret, secretKind)) }) as Order,
+        ({ subject, count }, body) => {
+          const webhooks = requests.webhooksOf(subject);
+          const [page, pages] = [source.page?.() ?? null, source.pages?.() ?? []];
+          const outcomeDetails = { subject, count, secret, page, pages, webhooks };
+          const operatorKey =
+            kind === 'ban' || kind === 'delete' ? source.operatorKeyOf?.(subject) : undefined;
+          const message =
+            formatReply(outcomeDetails as never, argumentsOf(body)) +
+            (operatorKey === undefined ? '' : revokeKeyAdvice(operatorKey));
+          // An email is sent only if the order has recipients in `to`.
+          const emailText =
+            page === null ? message : invitationTo(`${page}/#invitation=${secret}`, argumentsOf(body));
+          const emailReport = requests.emailInvitation(argumentsOf(body), emailText);
+          return done(message + emailReport, {
+            ...(secretKind !== undefined && { secret }),
+            ...(returnsCount === true && { count }),
+          });
+        },
+      );
+    },
+  });
+}
+
+const revokeKeyAdvice = (key: string): string =>
+  `\nThe operator key ${key} still works. If it is this user's, run on a machine of the cluster: npx --no conclave keys revoke ${key}`;
+
+/** Returns the hash of a secret, which is all that the cluster stores. */
+async function hashSecret(secret: string, kind: OrderKind['secret']): Promise<string> {
+  switch (kind) {
+    case 'password':
+      return hashed(secret);
+    case 'code':
+      return invitationKeyOf(secret);
+    case 'hook':
+      return hookKeyOf(secret);
+    default:
+      return '';
+  }
+}
+
+/** Builds the schema of a request body from an order's declared parameters. */
+const bodySchema = (parameters: Readonly<Record<string, Parameter<unknown>>>): z.ZodType =>
+  z.strictObject(
+    Object.fromEntries(Object.entries(parameters).map(([name, it]) => [name, parameterSchema(it)])),
+  );
+
+const NOTE = z
+  .string({ error: 'must be a string' })
+  .max(200, { error: 'must be at most 200 characters long' });
+
+const SECRET = z
+  .string({ error: 'must be a string' })
+  .max(1_000, { error: 'must be at most 1,000 characters long' });
+
+function parameterSchema({ type, max = 0, defaultValue, words = [] }: Parameter<unknown>): z.ZodType {
+  switch (type) {
+    case 'new-name':
+      return z.string({ error: 'must be the name of an account' }).superRefine((name, context) => {
+        const fault = nameFault(name);
+        if (fault !== null) context.addIssue({ code: 'custom', message: fault });
+      });
+    case 'note':
+      return typeof defaultValue === 'string' ? NOTE.default(defaultValue) : NOTE;
+    case 'addresses':
+      return ADDRESS_LIST.default('');
+    case 'secret':
+      return SECRET.default('');
+    case 'number': {
+      const error = `must be a whole number from 1 to ${max}`;
+      return z.number({ error }).int(error).min(1, error).max(max, error).default(Number(defaultValue));
+    }
+    case 'time': {
+      const error = 'must be a date or time, such as 2026-12-21 or 2026-12-21T18:00Z';
+      return z
+        .string({ error })
+        .refine((text) => timeIn(text) !== null, { error })
+        .transform((text) => Math.max(0, timeIn(text) ?? 0))
+        .default(Number(defaultValue));
+    }
+    case 'word': {
+      const allowed = words.length === 2 ? words.join(' or ') : `one of ${words.join(', ')}`;
+      const choice = z.enum(words as readonly string[], { error: `must be ${allowed}` });
+      return defaultValue === undefined ? choice : choice.default(defaultValue as string);
+    }
+    default:
+      return type satisfies never;
+  }
+}
+
+/** A success response, with a message for people and details for programs. */
+interface PeopleDone {
+  readonly code: 'done';
+  readonly message: string;
+  /** A new password or code, which is shown only once. */
+  readonly secret?: string;
+  readonly count?: number;
+}
+
+const done = (message: string, more: Omit<PeopleDone, 'code' | 'message'> = {}): PeopleDone => ({
+  code: 'done',
+  message,
+  ...more,
+});
+
+type Ordered = Extract<ChatResult, { readonly kind: 'ordered' }>;
+
+const OLD_RULES: AdminReply = {
+  code: 'refused',
+  message:
+    'The cluster cannot do this yet. If it has just started, try again in a moment. After an update, run npx --no conclave upgrade once all nodes run this version.',
+};
+
+/** Validates operators' requests about users, and submits their orders. */
+export class PeopleRequests {
+  readonly #source: PeopleSource;
+  readonly #admin: Pick<AdminSource, 'note'>;
+
+  constructor(source: PeopleSource, admin: Pick<AdminSource, 'note'>) {
+    this.#source = source;
+    this.#admin = admin;
+  }
+
+  /** Responds with the result of `read`, which may also send its own response, such as a refusal. */
+  handleRead(reply: FastifyReply, read: (views: PeopleViews) => unknown): unknown {
+    const views = this.#views(reply);
+    return views === null ? reply : read(views);
+  }
+
+  /** Validates the body, submits the order that `orderOf` builds, and responds with the result of `respondWith` or with a refusal. */
+  async handleOrder<Body>(
+    request: FastifyRequest,
+    reply: FastifyReply,
+    schema: z.ZodType<Body>,
+    orderOf: (body: Body) => Order | Promise<Order>,
+    respondWith: (ordered: Ordered, body: Body) => PeopleDone | Promise<PeopleDone | Readable>,
+  ): Promise<FastifyReply> {
+    const views = this.#views(reply);
+    if (views === null) return reply;
+    const body = schema.safeParse(request.body ?? {});
+    if (!body.success) {
+      send(reply, badRequest(body.error));
+      return reply;
+    }
+    const { operator } = request;
+    this.#admin.note(operator, `${request.method} ${request.url}`);
+    const order = await orderOf(body.data);
+    const { validate: validateOrder, since }: OrderKind = ORDERS[order.kind];
+    if (since > views.rules) {
+      send(reply, OLD_RULES);
+      return reply;
+    }
+    const problem = validateOrder?.(order as never, views) ?? null;
+    const result: Ordered | AdminReply =
+      problem === null
+        ? await withKeepAlive(reply, () => this.order(operator, order))
+        : { code: 'refused', message: `Nothing was done: ${problem}.` };
+    if ('code' in result) send(reply, result);
+    else void reply.code(200).send(await respondWith(result, body.data));
+    return reply;
+  }
+
+  /** Returns the webhooks that an account created. That user knows their codes. */
+  webhooksOf(name: string): readonly WebhookSummary[] {
+    return this.#source.views()?.webhooksBy(name) ?? [];
+  }
+
+  /** Emails an invitation to the addresses in `to`. @returns text to append to the operator's message. */
+  emailInvitation({ to = '' }: { readonly to?: string }, invitation: string): string {
+    const addresses = addressesIn(to);
+    if (addresses.length === 0) return '';
+    const sent = addresses.map(
+      (it) => this.#source.mail?.(it, 'An invitation to the chat', invitation) ?? 'off',
+    );
+    return sent.includes('off')
+      ? '\nIt was not emailed, because no mail server is configured. Set one with npx --no conclave people mail.'
+      : `\nIt is on its way to ${addresses.join(', ')}. If it does not arrive, send it yourself.`;
+  }
+
+  /** Submits an order, and returns its result or an error reply. */
+  async order(by: string, order: Order): Promise<Ordered | AdminReply> {
+    const { timeoutMs: withinMs = ADMIN_TIMEOUT_MS }: OrderKind = ORDERS[order.kind];
+    const [outcome, result] = await withCallbackTimeout<Parameters<TaskDone>>(
+      withinMs,
+      ['in-doubt'],
+      (answered) => this.#source.operate(by, order, (...answer) => answered(answer)),
+    );
+    if (outcome === 'refused') return NO_MAJORITY;
+    if (outcome === 'in-doubt' || result === undefined) return OUTCOME_UNKNOWN;
+    return result.kind === 'ordered' ? result : refusalOf(result);
+  }
+
+  /** Returns the views. Before version 3 of the rules, it sends a refusal and returns null. */
+  #views(reply: FastifyReply): PeopleViews | null {
+    const views = this.#source.views();
+    if (views === null) send(reply, OLD_RULES);
+    return views;
+  }
+}
+
+const invitationTo = (address: string, { days }: { readonly days: number }): string =>
+  `You are invited to the chat. To create your account, open this within ${days === 1 ? 'a day' : `${days} days`}:\n\n${address}`;
+
+/** Selects a page of a user's export. `after` is the last message of the previous page. */
+const ExportBody = z.strictObject({
+  after: z.number({ error: 'must be the number of a message' }).int().min(0).default(0),
+});
+
+/** Selects a page of accounts with a creation index above `after`, and a name that contains `name`. */
+const ListQuery = z.strictObject({
+  after: z.coerce.number().int().min(0).default(0),
+  max: z.coerce.number().int().min(1).max(1_000).default(100),
+  name: z.string().max(64).default(''),
+});
+
+/** The alphabet of one-time secrets. It omits characters that are easily confused when read aloud or written down. */
+const LETTERS = 'abcdefghjkmnpqrstuvwxyz23456789';
+const GROUPS = 3;
+const GROUP_LETTERS = 4;
+
+/** Generates a password or code with 59 random bits, such as `k7mq-2vxt-9rhd`. It never contains `|`, which separates fields in commands. */
+export const oneTimeSecret = (): string =>
+  Array.from({ length: GROUPS }, () =>
+    Array.from({ length: GROUP_LETTERS }, () => LETTERS[randomInt(LETTERS.length)]).join(''),
+  ).join('-');
+
+/** Generates a webhook's code, which need not be easy to read. */
+const hookCode = (): string => randomBytes(18).toString('base64url');

@@ -1,0 +1,153 @@
+/* Formats a user's data for operators, as an account summary and as the pages of a full export. */
+
+import type { Pause } from '../../../base/cold-store.ts';
+import { RecentMap } from '../../../base/memory.ts';
+import type { ConversationViews } from '../../../chat/views/conversation-views.ts';
+import type { PersonSummary, WebhookSummary } from '../../../chat/views/people-views.ts';
+import { streamJsonList } from './json-stream.ts';
+
+/** The number of exports tracked. If more run at once, one may be recorded in the audit journal more than once. */
+const MAX_TRACKED = 100;
+
+/** Tracks how far each operator has read an export. Only the next page of the same export can be read without a new journal entry. */
+export class ExportPages {
+  readonly #next = new RecentMap<string, number>(MAX_TRACKED);
+
+  /** Whether this page follows the one that this operator read last. */
+  isNextPage(operator: string, name: string, after: number): boolean {
+    return after > 0 && this.#next.get(keyOf(operator, name)) === after;
+  }
+
+  /** Records that a page was sent. @param next where the next page begins; null after the last page. */
+  recordPage(operator: string, name: string, next: number | null): void {
+    const key = keyOf(operator, name);
+    if (next === null) this.#next.delete(key);
+    else this.#next.set(key, next);
+  }
+}
+
+const keyOf = (operator: string, name: string): string => `${operator} ${name}`;
+
+/** Messages per page. More would block the event loop for too long. */
+const LINES_PER_PAGE = 200;
+/** The rooms that are read before yielding to the event loop. */
+const ROOMS_PER_TURN = 200;
+
+export interface ExportPage {
+  readonly records: readonly object[];
+  /** Where the next page begins; null on the last page. */
+  readonly next: number | null;
+}
+
+/**
+ * Builds one page of everything that the cluster stores about a user. The first page has the account, its blocks, rooms, browsers and webhooks. Then
+ * follows every message that the account may read. Each `yield` lets the event loop run.
+ */
+export function* exportPage(
+  person: PersonSummary,
+  conversations: ConversationViews,
+  webhooks: readonly WebhookSummary[],
+  after: number,
+): Generator<Pause, ExportPage> {
+  const { account } = person;
+  const about =
+    after > 0
+      ? []
+      : [...(yield* accountRecords(person, conversations)), ...browserAndWebhookRecords(person, webhooks)];
+  yield;
+  const { lines } = yield* conversations.loadLines(account, after, {
+    max: LINES_PER_PAGE,
+    of: 'all',
+    scanBudget: Infinity,
+  });
+  const messages = lines.map(({ kind: type, wallTimeMs, ...message }) => ({
+    kind: 'message',
+    ...message,
+    type,
+    at: new Date(wallTimeMs).toISOString(),
+  }));
+  const last = lines.length < LINES_PER_PAGE ? undefined : lines.at(-1);
+  yield;
+  return { records: [...about, ...messages], next: last?.id ?? null };
+}
+
+/** Streams a page as JSON, because the first page may list thousands of conversations. */
+export async function* streamPage({ records, ...rest }: ExportPage): AsyncGenerator<string> {
+  yield JSON.stringify(rest).slice(0, -1);
+  yield* streamJsonList('records', records);
+  yield '}';
+}
+
+/** Returns the records of the user's push subscriptions and webhooks. */
+const browserAndWebhookRecords = (
+  { browsers }: PersonSummary,
+  webhooks: readonly WebhookSummary[],
+): readonly object[] => [
+  ...browsers.map(({ address, renewedMs }) => ({
+    kind: 'browser',
+    address,
+    renewed: new Date(renewedMs).toISOString(),
+  })),
+  ...webhooks.map(({ room, name, createdMs }) => ({
+    kind: 'webhook',
+    room,
+    name,
+    created: new Date(createdMs).toISOString(),
+  })),
+];
+
+function* accountRecords(
+  person: PersonSummary,
+  conversations: ConversationViews,
+): Generator<Pause, readonly object[]> {
+  const rooms: object[] = [];
+  const names = conversations.roomNamesOf(person.account);
+  yield;
+  for (const [at, name] of names.toSorted().entries()) {
+    if (at % ROOMS_PER_TURN === 0) yield;
+    const room = conversations.room(person.account, name);
+    if (room?.role === 'owner' || room?.role === 'member') rooms.push({ kind: 'room', ...room });
+  }
+  yield;
+  return [
+    { kind: 'account', ...toApiUser(person), ...ownSettings(person) },
+    { kind: 'blocked', names: conversations.blocked(person.account) },
+    ...rooms,
+  ];
+}
+
+/** What the user has set. Only an export has it, because some of it is private. */
+function ownSettings({
+  displayName,
+  status,
+  statusUntilMs,
+  away,
+  quietUntilMs,
+  quietHours,
+  activityMarks,
+}: PersonSummary): object {
+  const { readUpTo = 0, opened = [], muted = [] } = activityMarks ?? {};
+  const times = { statusUntil: timeOf(statusUntilMs), quietUntil: timeOf(quietUntilMs) };
+  return { displayName, status, away, quietHours, ...times, activity: { readUpTo, opened, muted } };
+}
+
+const timeOf = (ms: number): string | null => (ms === 0 ? null : new Date(ms).toISOString());
+
+/** Converts a user to the format of the admin API. */
+export const toApiUser = (person: PersonSummary) => ({
+  name: person.name,
+  id: `${person.name}123`,
+  created: timeOf(person.createdMs),
+  lastLogin: timeOf(person.loginMs),
+  online: person.isOnline,
+  logins: person.logins,
+  password: person.password,
+  banned: person.ban,
+  mail: person.mail === '' ? null : person.mail,
+  companyLogin: timeOf(person.companyMs),
+  kept: person.kept,
+  unreadByOthers: person.unreadByOthers,
+  unreadBytes: person.unreadBytes,
+  ...(person.inviter !== undefined && { invitedBy: person.inviter }),
+  ...(person.picture !== undefined && { picture: person.picture }),
+});

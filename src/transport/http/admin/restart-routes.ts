@@ -1,0 +1,52 @@
+import type { FastifyInstance } from 'fastify';
+import { NodeName, badRequest, send, type AdminReply, type AdminSource } from './admin-answers.ts';
+import { admits } from './admin-guard.ts';
+import type { StatusSource } from '../../../status/node-status.ts';
+
+/** How long a permit lasts. It is enough for the holder to stop its node. From then on, the other machines see that the node is down. */
+export const PERMIT_MS = 30_000;
+
+interface Permit {
+  readonly node: string;
+  readonly term: number;
+  readonly endsAtMs: number;
+}
+
+/**
+ * `POST /members/:id/restart` takes the leader's single restart permit, and `DELETE` returns it. Without it, machines upgraded at the same time would
+ * each see a healthy cluster and restart together. The permit protects availability, not data, and expires with the leader's term.
+ */
+export function addRestartRoutes(
+  app: FastifyInstance,
+  source: StatusSource,
+  admin: Pick<AdminSource, 'note'>,
+): void {
+  let permit: Permit | null = null;
+  const acquire = (node: string): AdminReply => {
+    const { role, term } = source.status();
+    if (role !== 'leader') return { code: 'refused', message: 'Only the leader permits restarts.' };
+    const now = performance.now();
+    if (permit !== null && permit.node !== node && permit.term === term && now < permit.endsAtMs)
+      return { code: 'refused', message: `${permit.node} is restarting.` };
+    permit = { node, term, endsAtMs: now + PERMIT_MS };
+    return { code: 'done', message: `${node} may restart.` };
+  };
+  const release = (node: string): AdminReply => {
+    if (permit?.node === node) permit = null;
+    return { code: 'done', message: `${node} holds no restart permit.` };
+  };
+  for (const [method, handle] of [
+    ['post', acquire],
+    ['delete', release],
+  ] as const)
+    app[method]<{ Params: { id: string } }>(
+      '/members/:id/restart',
+      admits('own-machine'),
+      (request, reply) => {
+        const id = NodeName.safeParse(request.params.id);
+        const answer = id.success ? handle(id.data) : badRequest(id.error);
+        if (answer.code === 'done') admin.note(request.operator, `${request.method} ${request.url}`);
+        send(reply, answer);
+      },
+    );
+}

@@ -1,0 +1,82 @@
+import type { FastifyInstance } from 'fastify';
+import { z } from 'zod';
+import { VERSION_WITH_SHARED_SETTINGS } from '../../../chat/newest-version.ts';
+import { MAX_SHARED } from '../../../chat/state/settings-and-hooks.ts';
+import { visibleText } from '../../../chat/text/visible-text.ts';
+import {
+  nodeIn,
+  settingError,
+  settingsArguments,
+  valueText,
+  withDefaults,
+  type SharedValues,
+} from '../../../config/shared-settings.ts';
+import { send, type AdminReply, type AdminSource } from './admin-answers.ts';
+import { admits } from './admin-guard.ts';
+import { PeopleRequests } from './people-routes.ts';
+
+const Body = z.record(z.string().max(100), z.unknown());
+
+const NOT_YET: AdminReply = {
+  code: 'refused',
+  message: `The nodes still take these settings from their files. Once all nodes support version ${VERSION_WITH_SHARED_SETTINGS} of the chat rules, run npx --no conclave upgrade.`,
+};
+
+/**
+ * Adds `POST /settings`, which atomically changes shared settings (those stored in the log for all nodes). A value of null resets one. No shared
+ * setting restricts requests with an operator key, so an operator can always undo a change.
+ */
+export function addSettingsRoute(app: FastifyInstance, source: AdminSource): void {
+  app.post('/settings', admits('operators'), async (request, reply) => {
+    const { stored = null, nodes = [] } = source.sharedSettings?.() ?? {};
+    if (stored === null) return send(reply, NOT_YET);
+    const changes = Object.entries(Body.safeParse(request.body).data ?? {});
+    const error = errorIn(changes, nodes);
+    if (error !== null) return send(reply, { code: 'bad-request', message: visibleText(error) });
+    source.note(request.operator, `${request.method} ${request.url}`);
+    const values = changes.map(([name, value]) => ({
+      name,
+      value: value === null ? null : JSON.stringify(value),
+    }));
+    const result = await new PeopleRequests(source.people, source).order(request.operator, {
+      kind: 'settings',
+      values,
+    });
+    return send(reply, 'code' in result ? result : { code: 'done', message: describe(changes, stored) });
+  });
+}
+
+type Changes = readonly (readonly [name: string, value: unknown])[];
+
+function errorIn(changes: Changes, nodes: readonly string[]): string | null {
+  if (changes.length === 0 || changes.length > MAX_SHARED)
+    return 'The body must be an object with settings and their values, such as {"openAccounts": "nowhere"}.';
+  for (const [name, value] of changes) {
+    const node = nodeIn(name);
+    // The URL of a removed node can still be reset.
+    if (node !== null && value !== null && !nodes.includes(node))
+      return `Unknown node ${node} (nodes: ${nodes.join(', ')}).`;
+    const error = settingError(name, value);
+    if (error !== null) return error;
+  }
+  return null;
+}
+
+/** Returns the confirmation for the operator, with the command that undoes the changes. */
+function describe(changes: Changes, before: SharedValues): string {
+  const defaults = withDefaults({});
+  const changed = new Map(changes);
+  const overrides = Object.keys(before).filter((name) => nodeIn(name) !== null && !changed.has(name));
+  const undo = settingsArguments(changes.map(([name]) => [name, valueText(before[name])]));
+  return [
+    ...changes.map(([name, value]) =>
+      value === null
+        ? `Reset ${name} to its default (${valueText(defaults[name]) || 'not set'}).`
+        : `Set ${name} to ${valueText(value) || 'none'}.`,
+    ),
+    ...(changed.has('publicUrl') ? overrides : []).map(
+      (name) => `${nodeIn(name)} keeps its own URL. To remove it: npx --no conclave settings ${name}=`,
+    ),
+    `To undo: npx --no conclave ${undo}`,
+  ].join('\n');
+}

@@ -1,0 +1,337 @@
+import { randomUUID } from 'node:crypto';
+import type { MailServer } from '../../chat/state/login-and-mail.ts';
+import type { AccountIndex } from '../../chat/ids.ts';
+import type { ChatViews } from '../../chat/views/chat-views.ts';
+import type { PersonSummary } from '../../chat/views/people-views.ts';
+import { KeyedRateLimiter } from '../http/http-limits.ts';
+import { sign, verified } from '../sso/single-sign-on.ts';
+import { fillPlaceholders, wordsFor } from './mail-words.ts';
+import { failureOf, type Email, type Mailer, type SendOptions } from './mailer.ts';
+import { PendingResets, type ResetPeers, type ResetRequest } from './pending-resets.ts';
+
+export { Mailer, type Email } from './mailer.ts';
+
+export interface MailParts {
+  readonly views: Pick<ChatViews, 'people' | 'credentialById'>;
+  /** Null if email is off. */
+  readonly server: () => MailServer | null;
+  /** The key that all nodes share; null until a node has created it. */
+  readonly key: () => string | null;
+  /** This node's `publicUrl`. */
+  readonly site: () => string | null;
+  readonly mailer: Pick<Mailer, 'send'>;
+  /** The wall-clock time on which the nodes agree, in milliseconds since 1970. */
+  readonly nowMs: () => number;
+  /** Logs a failed email. `waits` means that it will be retried. */
+  readonly warn: (why: string, email: 'waits' | 'lost') => void;
+  /** The other nodes, which send a password reset link if this node cannot. */
+  readonly peers?: ResetPeers | undefined;
+}
+
+/* A ticket is the signed token in a link. It is signed for one of these purposes, and is invalid for the others. */
+const ADDRESS = 'mail address';
+const PASSWORD = 'mailed password';
+const UNSUBSCRIBE = 'end of mail';
+const DAY_MS = 86_400_000;
+/** The lifetimes of links. */
+const ADDRESS_MS = DAY_MS;
+const PASSWORD_MS = 3_600_000;
+const UNSUBSCRIBE_MS = 365 * DAY_MS;
+
+/** The burst and rate of emails per recipient and per requesting account, so that the chat cannot be used to flood a mailbox. */
+const BURST = 3;
+const PER_SECOND = 1 / 1_200;
+/** The burst and rate of password reset requests per network address. Many users in an office may share one address. */
+const RESET_BURST = 20;
+const RESETS_PER_SECOND = 1 / 60;
+
+/** Confirms an email address. It is valid only until the password changes, because an attacker with the old password may have requested it. */
+interface AddressTicket {
+  readonly account: AccountIndex;
+  readonly mail: string;
+  readonly credentialVersion: number | null;
+  readonly untilMs: number;
+}
+
+/** Allows a password reset. It is valid only until the password changes, so it works only once. */
+interface PasswordTicket {
+  readonly account: number;
+  readonly credentialVersion: number;
+  readonly untilMs: number;
+}
+
+interface UnsubscribeTicket {
+  readonly account: AccountIndex;
+  readonly untilMs: number;
+}
+
+/** Concurrent deliveries. Many servers accept only a few connections at once. */
+const MAX_CONCURRENT = 3;
+const MAX_WAITING = 1_000;
+/** The pauses before each retry. */
+const RETRY_AFTER_MS = [60_000, 600_000];
+/** A password link is retried for as long as it leaves the user time to open it. */
+const PASSWORD_RETRY_AFTER_MS = [60_000, 120_000, 300_000, 600_000, 600_000, 600_000, 600_000];
+
+/** The outcome of sending a reminder of missed messages. `taken`: the server has it, or may have it. `refused`: it will never be accepted. */
+export type Outcome = 'taken' | 'refused' | 'not-now';
+
+/** An email that is sent at least once: it is retried even if the server may already have it. */
+interface QueuedEmail {
+  readonly email: Email;
+  /** The pauses before the remaining retries. */
+  readonly retryAfterMs: readonly number[];
+  /** Only for a password reset link. The ID of its request in `PendingResets`. */
+  readonly reset?: string;
+}
+
+/** `sent` is also returned if no account has the address, so that callers cannot probe for addresses. */
+export type Sent = 'sent' | 'off' | 'too-many';
+
+/** Sends emails with signed links, and verifies those links. A link acts only after a click on the page that it opens, because mail scanners open links too. */
+export class AccountMail {
+  readonly resets: PendingResets;
+  readonly #parts: MailParts;
+  readonly #emailLimits = new KeyedRateLimiter(BURST, PER_SECOND);
+  readonly #resetLimits = new KeyedRateLimiter(RESET_BURST, RESETS_PER_SECOND);
+  readonly #waiting: QueuedEmail[] = [];
+  #inFlight = 0;
+  /** The number of emails that are queued, being sent, or waiting for a retry. */
+  #unfinished = 0;
+
+  constructor(parts: MailParts) {
+    this.#parts = parts;
+    this.resets = new PendingResets(parts.peers, (request) => this.#sendPasswordLink(request));
+  }
+
+  /** Sends a logged-in user a link that confirms their new address. @param languages the browser's `accept-language`. */
+  confirm(
+    account: { readonly index: AccountIndex; readonly name: string },
+    mail: string,
+    languages?: string,
+  ): Sent {
+    const ready = this.#checkAndCharge(mail, this.#emailLimits, `account ${account.index}`);
+    if (typeof ready === 'string') return ready;
+    const { key, site } = ready;
+    const owner = this.#parts.views.people()?.withMail(mail) ?? null;
+    const untilMs = this.#parts.nowMs() + ADDRESS_MS;
+    const credentialVersion = this.#credentialVersionOf(account.index);
+    const payload: AddressTicket = { account: account.index, mail, credentialVersion, untilMs };
+    const ticket = sign(key, ADDRESS, payload);
+    const words = wordsFor(languages);
+    const isFree = owner === null || owner.account === account.index;
+    const text = fillPlaceholders(isFree ? words.addressText : words.addressTaken, {
+      name: linkless(account.name),
+      owner: linkless(owner?.name ?? ''),
+      link: `${site}/mail/confirm?ticket=${ticket}`,
+      site,
+    });
+    this.send({ to: mail, subject: words.addressSubject, text });
+    return 'sent';
+  }
+
+  /**
+   * Handles a forgotten password. Emails a reset link, or sign-in instructions to a single sign-on user.
+   * @param addressKey the rate-limit key of the client's address.
+   * @param languages the browser's `accept-language`.
+   */
+  requestPasswordReset(mail: string, addressKey: string, languages?: string): Sent {
+    const ready = this.#checkAndCharge(mail, this.#resetLimits, addressKey);
+    if (typeof ready === 'string') return ready;
+    const { site } = ready;
+    const owner = this.#parts.views.people()?.withMail(mail) ?? null;
+    const company = this.#parts.views.people()?.provider?.name;
+    const words = wordsFor(languages);
+    if (owner !== null && owner.ban === null && owner.company !== '' && company !== undefined)
+      this.send({
+        to: owner.mail,
+        subject: words.companySubject,
+        text: fillPlaceholders(words.companyText, { name: linkless(owner.name), site, company }),
+      });
+    if (owner === null || !mayHavePassword(owner)) return 'sent';
+    const version = this.#credentialVersionOf(owner.account) ?? undefined;
+    this.#sendPasswordLink(this.resets.begin(mail, languages, version));
+    return 'sent';
+  }
+
+  #sendPasswordLink({
+    id,
+    mail,
+    languages,
+    credentialVersion: versionAtRequest = Infinity,
+  }: ResetRequest): void {
+    const [key, site] = [this.#parts.key(), this.#parts.site()];
+    const owner = this.#parts.views.people()?.withMail(mail) ?? null;
+    const credential = owner === null ? undefined : this.#parts.views.credentialById(`${owner.name}123`);
+    if (
+      key === null ||
+      site === null ||
+      owner === null ||
+      credential === undefined ||
+      // Another node has sent the link, and the user has already used it.
+      credential.credentialVersion > versionAtRequest ||
+      !mayHavePassword(owner)
+    )
+      return this.resets.forget(id);
+    const words = wordsFor(languages);
+    const { account, credentialVersion } = credential;
+    const untilMs = this.#parts.nowMs() + PASSWORD_MS;
+    const payload: PasswordTicket = { account, credentialVersion, untilMs };
+    const ticket = sign(key, PASSWORD, payload);
+    // Mail programs on Android end a link at an unescaped bar.
+    const link = `${site}/#password=${owner.name}%7C${ticket}`;
+    const text = fillPlaceholders(words.passwordText, { name: linkless(owner.name), link });
+    const email = { to: owner.mail, subject: words.passwordSubject, text };
+    if (!this.#queue({ email, retryAfterMs: PASSWORD_RETRY_AFTER_MS, reset: id })) this.resets.forget(id);
+  }
+
+  /** Returns the account and address of a confirmation link; null if the link is invalid or expired. */
+  verifyAddressTicket(ticket: string): { readonly account: AccountIndex; readonly mail: string } | null {
+    const found = this.#verify(ADDRESS, ticket) as AddressTicket | null;
+    return found?.credentialVersion === this.#credentialVersionOf(found?.account) ? found : null;
+  }
+
+  /** Returns the account and credential version of a password reset link; null if the ticket is not a valid one. */
+  verifyResetTicket(ticket: string): Pick<PasswordTicket, 'account' | 'credentialVersion'> | null {
+    return ticket.includes('.') ? (this.#verify(PASSWORD, ticket) as PasswordTicket | null) : null;
+  }
+
+  /** Returns the account's URL for unsubscribing from reminders of missed messages. */
+  unsubscribeUrlOf(account: AccountIndex): string | null {
+    const [key, site] = [this.#parts.key(), this.#parts.site()];
+    if (key === null || site === null) return null;
+    const payload: UnsubscribeTicket = { account, untilMs: this.#parts.nowMs() + UNSUBSCRIBE_MS };
+    return `${site}/mail/end?ticket=${sign(key, UNSUBSCRIBE, payload)}`;
+  }
+
+  /** Returns the account of an unsubscribe link; null if the link is invalid or expired. */
+  verifyUnsubscribeTicket(ticket: string): AccountIndex | null {
+    return (this.#verify(UNSUBSCRIBE, ticket) as UnsubscribeTicket | null)?.account ?? null;
+  }
+
+  /** Queues an email, and retries it after temporary failures. */
+  send(email: Email, retryAfterMs: readonly number[] = RETRY_AFTER_MS): 'sent' | 'off' {
+    if (this.#parts.server() === null) return 'off';
+    this.#queue({ email, retryAfterMs });
+    return 'sent';
+  }
+
+  /** Queues an email. Returns false if the queue is full. */
+  #queue(queued: QueuedEmail): boolean {
+    if (this.#unfinished >= MAX_WAITING) {
+      this.#parts.warn(`an email was dropped: ${MAX_WAITING} others are waiting for the mail server`, 'lost');
+      return false;
+    }
+    this.#unfinished += 1;
+    this.#enqueueAttempt({ ...queued, email: { id: randomUUID(), ...queued.email } });
+    return true;
+  }
+
+  /** Makes one attempt to send a reminder. It bypasses the queue, so that a slow server never delays a link behind it. */
+  async sendOnce(email: Email, claim?: SendOptions['claim']): Promise<Outcome> {
+    const server = this.#parts.server();
+    if (server === null) return 'not-now';
+    try {
+      await this.#parts.mailer.send(server, { id: randomUUID(), ...email }, { ...(claim && { claim }) });
+      return 'taken';
+    } catch (error) {
+      const { outcome, what } = REMINDER_FAILURES[failureOf(error as Error)];
+      this.#parts.warn(
+        `a reminder ${what}: ${describeFailure(server, error)}`,
+        outcome === 'not-now' ? 'waits' : 'lost',
+      );
+      return outcome;
+    }
+  }
+
+  #enqueueAttempt(queued: QueuedEmail): void {
+    this.#waiting.push(queued);
+    this.#sendNext();
+  }
+
+  #sendNext(): void {
+    const next = this.#inFlight < MAX_CONCURRENT ? this.#waiting.shift() : undefined;
+    if (next === undefined) return;
+    this.#inFlight += 1;
+    void this.#attempt(next).then((againAfterMs) => {
+      this.#inFlight -= 1;
+      if (againAfterMs === null) {
+        this.#unfinished -= 1;
+        if (next.reset !== undefined) this.resets.forget(next.reset);
+      } else
+        setTimeout(
+          () => this.#enqueueAttempt({ ...next, retryAfterMs: next.retryAfterMs.slice(1) }),
+          againAfterMs,
+        ).unref();
+      this.#sendNext();
+    });
+  }
+
+  /** Makes one delivery attempt. @returns the delay before a retry; null if there will be none. */
+  async #attempt({ email, retryAfterMs, reset }: QueuedEmail): Promise<number | null> {
+    const server = this.#parts.server();
+    const isSentElsewhere = reset !== undefined && !this.resets.has(reset);
+    if (server === null || isSentElsewhere) return null;
+    try {
+      await this.#parts.mailer.send(server, email);
+      if (reset !== undefined) this.resets.finish(reset);
+      return null;
+    } catch (error) {
+      const isFinal = failureOf(error as Error) === 'final';
+      if (isFinal && reset !== undefined) this.resets.finish(reset);
+      const againAfterMs = isFinal ? null : (retryAfterMs[0] ?? null);
+      const what = againAfterMs === null ? 'was not sent' : `will be retried in ${againAfterMs / 60_000} min`;
+      this.#parts.warn(
+        `an email ${what}: ${describeFailure(server, error)}`,
+        againAfterMs === null ? 'lost' : 'waits',
+      );
+      return againAfterMs;
+    }
+  }
+
+  /**
+   * Checks that email is on, and charges the rate limits. Returns the signing key and the site, or the reason not to send.
+   * @param requester the requester's key in `limiter`.
+   */
+  #checkAndCharge(
+    mail: string,
+    limiter: KeyedRateLimiter,
+    requester: string,
+  ): Exclude<Sent, 'sent'> | { readonly key: string; readonly site: string } {
+    const [key, site] = [this.#parts.key(), this.#parts.site()];
+    if (this.#parts.server() === null || key === null || site === null) return 'off';
+    const nowMs = performance.now();
+    const to = mail.toLowerCase();
+    if (this.#emailLimits.isLimited(to, nowMs) || limiter.isLimited(requester, nowMs)) return 'too-many';
+    this.#emailLimits.consume(to, nowMs);
+    limiter.consume(requester, nowMs);
+    return { key, site };
+  }
+
+  /** Null if the account does not exist. */
+  #credentialVersionOf(account: AccountIndex | undefined): number | null {
+    const { views } = this.#parts;
+    const name = account === undefined ? undefined : views.people()?.at(account)?.name;
+    return name === undefined ? null : (views.credentialById(`${name}123`)?.credentialVersion ?? null);
+  }
+
+  #verify(use: string, ticket: string): unknown {
+    const key = this.#parts.key();
+    return key === null ? null : verified(key, use, ticket, this.#parts.nowMs());
+  }
+}
+
+const REMINDER_FAILURES = {
+  final: { outcome: 'refused', what: 'was not sent' },
+  temporary: { outcome: 'not-now', what: 'will be retried' },
+  'in-doubt': { outcome: 'taken', what: 'may not have been sent' },
+} as const;
+
+const describeFailure = ({ server }: MailServer, error: unknown): string =>
+  `${new URL(server).host} reported: ${(error as Error).message}`;
+
+/** Inserts invisible word joiners (U+2060) into a name, so that mail programs do not turn it into a link. */
+export const linkless = (text: string): string => text.replaceAll(/[./@]/g, '$&\u2060');
+
+/** Single sign-on users have no password, and a new password would not help a banned user. */
+const mayHavePassword = ({ company, ban }: PersonSummary): boolean => company === '' && ban === null;

@@ -1,0 +1,218 @@
+import { once } from 'node:events';
+import { connect, isIP } from 'node:net';
+import { Readable } from 'node:stream';
+import type SMTPConnection from 'nodemailer/lib/smtp-connection';
+import type { MailServer } from '../../chat/state/login-and-mail.ts';
+import { isLoopback } from '../http/admin/admin-guard.ts';
+
+/** A plain-text email. */
+export interface Email {
+  readonly to: string;
+  readonly subject: string;
+  readonly text: string;
+  /** For the Message-ID. Retries keep it, so that mail programs can hide duplicates. */
+  readonly id?: string;
+  /** The unsubscribe URL. */
+  readonly unsubscribeUrl?: string;
+}
+
+export interface SendOptions {
+  /** Runs when the server has accepted the recipient and waits for the text. False cancels the email. */
+  readonly claim?: () => Promise<boolean>;
+  /** A timeout for the whole exchange, for use when the caller is waiting for the result. */
+  readonly withinMs?: number;
+}
+
+/** The connect timeout for each IP address of the server except the last. */
+const CONNECT_ATTEMPT_MS = 2_000;
+/** The timeout from connecting until the server accepts DATA. It is long because servers delay their greeting, and verify recipients elsewhere. */
+const ENVELOPE_MS = 120_000;
+/** The timeout for the reply to the text, which may pass a spam filter first (RFC 5321 §4.5.3.2.6). */
+const CONFIRMATION_MS = 600_000;
+/** The timeout of `check`. The `doctor` command waits a little longer than this. */
+export const CHECK_MS = 25_000;
+
+/** Submits emails to the operator's mail server. */
+export class Mailer {
+  readonly #ca: string | undefined;
+  readonly #site: () => string | null;
+
+  /**
+   * @param ca the authority of the server's certificate, in tests.
+   * @param site this node's `publicUrl`.
+   */
+  constructor(ca?: string, site: () => string | null = () => null) {
+    this.#ca = ca;
+    this.#site = site;
+  }
+
+  /** Resolves when the server has accepted the email. `failureOf` classifies the error. */
+  async send(server: MailServer, email: Email, { claim, withinMs }: SendOptions = {}): Promise<void> {
+    const message = await compose(server.from, email);
+    let isTransmitted = false;
+    await this.#session(server, withinMs ?? ENVELOPE_MS, (smtp, done, deadline) => {
+      // The library starts to read this stream when the server has accepted DATA.
+      async function* text(): AsyncGenerator<Buffer> {
+        if ((await claim?.()) === false) throw new Error('canceled before sending');
+        if (withinMs === undefined) deadline(CONFIRMATION_MS);
+        isTransmitted = true;
+        yield message;
+      }
+      smtp.send({ from: server.from, to: [email.to] }, Readable.from(text()), done);
+    }).catch((error: Error) => {
+      throw Object.assign(error, { isTransmitted });
+    });
+  }
+
+  /** Resolves if the server accepts the connection and the password. */
+  check(server: MailServer): Promise<void> {
+    return this.#session(server, CHECK_MS, (_smtp, done) => done());
+  }
+
+  /** Connects, logs in, and runs `use`, which may replace the deadline. */
+  async #session(
+    { server, from, user, password }: MailServer,
+    withinMs: number,
+    use: (smtp: SMTPConnection, done: (error?: Error | null) => void, deadline: (ms: number) => void) => void,
+  ): Promise<void> {
+    // Loaded on demand, because most nodes never need it.
+    const { default: Connection } = await import('nodemailer/lib/smtp-connection');
+    const { protocol, hostname, port } = new URL(server);
+    const host = hostname.replace(/^\[|\]$/g, '');
+    const secure = protocol === 'smtps:';
+    // Unlike the library, Node resolves names as other programs on the machine do.
+    const socket = connect({
+      host,
+      port: Number(port) || (secure ? 465 : 587),
+      autoSelectFamily: true,
+      autoSelectFamilyAttemptTimeout: CONNECT_ATTEMPT_MS,
+    });
+    let timer: NodeJS.Timeout | undefined;
+    let smtp: SMTPConnection | undefined;
+    try {
+      await new Promise<void>((resolve, reject) => {
+        const done = (error?: Error | null): void => (error ? reject(firstCause(error)) : resolve());
+        const deadline = (ms: number): void => {
+          clearTimeout(timer);
+          if (!socket.destroyed)
+            timer = setTimeout(() => done(new Error(`no response for ${ms / 1_000} s`)), ms).unref();
+        };
+        deadline(withinMs);
+        socket.on('error', done).once('connect', () => {
+          const isLocal = isLoopback(socket.remoteAddress ?? '');
+          const session = new Connection({
+            connection: socket,
+            host,
+            secure,
+            name: greetingName(this.#site(), from),
+            // Passwords and emails never cross a network unencrypted.
+            requireTLS: !isLocal,
+            greetingTimeout: ENVELOPE_MS,
+            socketTimeout: 2 * CONFIRMATION_MS,
+            tls: {
+              // Debian installs Postfix with a self-signed certificate.
+              rejectUnauthorized: !isLocal || user !== '',
+              ...(isIP(host) === 0 && { servername: host }),
+              ...(this.#ca !== undefined && { ca: this.#ca }),
+            },
+          });
+          smtp = session;
+          const next = (error?: Error | null): void => (error ? done(error) : use(session, done, deadline));
+          session.on('error', done).connect((error) => {
+            if (error || user === '' || !session.allowsAuth) next(error);
+            else session.login({ user, pass: password }, next);
+          });
+        });
+      });
+      // Servers log a connection that ends without QUIT as lost.
+      smtp?.quit();
+      await once(socket, 'close', { signal: AbortSignal.timeout(QUIT_MS) }).catch(() => undefined);
+    } finally {
+      clearTimeout(timer);
+      smtp?.close();
+      socket.destroy();
+    }
+  }
+}
+
+const QUIT_MS = 1_000;
+
+/** Unwraps the `AggregateError` that Node throws when all addresses of a name fail, because it has no message of its own. */
+const firstCause = (error: Error): Error =>
+  error instanceof AggregateError ? ((error.errors[0] as Error | undefined) ?? error) : error;
+
+const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
+
+/** The name in EHLO. Relays reject names that are not fully qualified, such as those of containers. */
+function greetingName(site: string | null, from: string): string {
+  const host = site === null ? '' : new URL(site).hostname;
+  return host.includes('.') && isIP(host) === 0 ? host : domainOf(from);
+}
+
+async function compose(from: string, { to, subject, text, id, unsubscribeUrl }: Email): Promise<Buffer> {
+  const { default: Composer } = await import('nodemailer/lib/mail-composer');
+  const headers = {
+    // Suppresses out-of-office replies.
+    'Auto-Submitted': 'auto-generated',
+    ...(unsubscribeUrl !== undefined && { 'List-Unsubscribe': `<${unsubscribeUrl}>` }),
+    // One-click unsubscribe requires HTTPS (RFC 8058 §3.1).
+    ...(unsubscribeUrl?.startsWith('https:') === true && {
+      'List-Unsubscribe-Post': 'List-Unsubscribe=One-Click',
+    }),
+  };
+  return new Composer({
+    from: { name: 'Conclave', address: from },
+    to: { name: '', address: to },
+    ...(id !== undefined && { messageId: `<${id}@${domainOf(from)}>` }),
+    subject,
+    text,
+    headers,
+    disableFileAccess: true,
+    disableUrlAccess: true,
+  })
+    .compile()
+    .build();
+}
+
+interface SmtpError extends Error {
+  readonly responseCode?: number;
+  readonly response?: string;
+  /** The command that failed. */
+  readonly command?: string;
+  readonly code?: string;
+  /** The text of the email was written to the socket. */
+  readonly isTransmitted?: boolean;
+}
+
+/**
+ * `final`: the server will never accept this email, but may accept others. `temporary`: it may accept it later, perhaps after an operator has fixed a setting.
+ * `in-doubt`: it got the text and did not reply, so it may deliver the email.
+ */
+export type Failure = 'final' | 'temporary' | 'in-doubt';
+
+/** Enhanced codes about the recipient's address or mailbox, or about the size or content (RFC 3463). 5.1.7 and 5.1.8 are about the sender. */
+const FINAL_CODE = /^5\.(?:1\.(?![78]$)\d+|2\.\d+|3\.4|6\.\d+)$/;
+/** Postfix rejects an unknown sender with 5.1.0, Exchange a forbidden one with 5.2.x, and Amazon SES an unverified one after DATA. */
+const ABOUT_SENDER = /sender|SendAs|not verified|not allowed to send|sending (?:paused|suspended)/i;
+/** Exim sends no enhanced codes, so only the text identifies a policy. */
+const ABOUT_POLICY = /relay|auth|helo|ehlo|encrypt|tls|limit|too many|block|listed|prohibit|policy/i;
+
+export function failureOf(error: Error): Failure {
+  const { responseCode = 0, response = error.message, command, code, isTransmitted }: SmtpError = error;
+  if (responseCode === 0) {
+    if (isTransmitted === true) return 'in-doubt';
+    return code === 'EENVELOPE' && command === 'API' ? 'final' : 'temporary';
+  }
+  const isAboutSession = command !== undefined && command !== 'RCPT TO' && command !== 'DATA';
+  if (responseCode < 500 || isAboutSession) return 'temporary';
+  const reply = response.slice(0, 1_000);
+  // Ignore addresses and URLs, because they may contain any of the keywords.
+  const words = reply
+    .split(/\s/)
+    .filter((it) => !/@|:\/\//.test(it))
+    .join(' ');
+  const enhanced = /^\d{3}[ -]#?([45]\.\d{1,3}\.\d{1,3})\b/.exec(reply)?.[1];
+  const isFinal =
+    enhanced === undefined ? responseCode >= 550 && !ABOUT_POLICY.test(words) : FINAL_CODE.test(enhanced);
+  return isFinal && !ABOUT_SENDER.test(words) ? 'final' : 'temporary';
+}

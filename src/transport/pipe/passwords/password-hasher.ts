@@ -1,0 +1,184 @@
+import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
+import { limitCombiningMarks } from '../../../chat/text/search-terms.ts';
+import { RecentMap } from '../../../base/memory.ts';
+import type { PasswordAnswer } from '../pipe-context.ts';
+import { ScryptPool, type ScryptJob } from './scrypt-pool.ts';
+
+/** OWASP's recommended minimum for scrypt: 32 MiB, and about 0.2 seconds a password. Each hash stores its parameters, so they can be raised later. */
+const LOG2_N = 15;
+const R = 8;
+const P = 3;
+export const SCRYPT_COST: ScryptJob['cost'] = { N: 2 ** LOG2_N, r: R, p: P };
+const SALT_BYTES = 16;
+export const HASH_BYTES = 32;
+/** After a failed check, an account's passwords are not sent to other nodes for this long. */
+const GUESSES_STAY_LOCAL_MS = 15 * 60_000;
+
+const STORED =
+  /^\$scrypt\$ln=([0-9]{1,2}),r=([0-9]{1,2}),p=([0-9]{1,2})\$([A-Za-z0-9+/]{1,88})\$([A-Za-z0-9+/]{1,88})$/;
+
+interface StoredHash {
+  readonly cost: ScryptJob['cost'];
+  /** Whether the password was normalized before it was hashed. */
+  readonly ofForm: 'normalised' | 'as-typed';
+  readonly salt: Buffer;
+  readonly hash: Buffer;
+}
+
+const FAILED: PasswordAnswer = { kind: 'refused', why: 'the password could not be hashed' };
+const UNREADABLE: PasswordAnswer = {
+  kind: 'refused',
+  why: "the account's password hash cannot be read by this version",
+};
+
+type Answer = (answer: PasswordAnswer) => void;
+
+/** Hashes passwords off the event loop. Each job occupies a thread of the pool, so callers should limit concurrency. */
+export class PasswordHasher {
+  readonly #cache: PasswordCache;
+  readonly #pool: ScryptPool;
+  readonly #nowMs: () => number;
+  /** For each stored hash, the start time of its last check. A successful check removes the entry. */
+  readonly #guessedAtMs = new RecentMap<string, number>(CACHE_SIZE);
+
+  constructor(nowMs: () => number = () => performance.now(), pool = new ScryptPool()) {
+    this.#pool = pool;
+    this.#nowMs = nowMs;
+    this.#cache = new PasswordCache(nowMs);
+  }
+
+  /** Calls back with `$scrypt$ln=15,r=8,p=3$salt$hash`, using a fresh salt. Never throws, and never calls back synchronously. */
+  hash(password: string, answer: Answer): void {
+    const salt = randomBytes(SALT_BYTES);
+    const job = { password: composed(password), salt, keyBytes: HASH_BYTES, cost: SCRYPT_COST };
+    this.#pool.run(job, true, (hash) => {
+      if (hash === null) return answer(FAILED);
+      const passwordHash = `$scrypt$ln=${LOG2_N},r=${R},p=${P}$${base64(salt)}$${base64(hash)}`;
+      this.#cache.add(password, passwordHash);
+      answer({ kind: 'hashed', passwordHash });
+    });
+  }
+
+  /** Whether this password recently matched this hash. If so, `check` skips scrypt. */
+  isCached(password: string, passwordHash: string): boolean {
+    return this.#cache.has(password, passwordHash);
+  }
+
+  /**
+   * Checks the password against the hash in constant time. Never throws, and never calls back synchronously. Accepts accented letters in both
+   * composed and decomposed form.
+   */
+  check(password: string, passwordHash: string, answer: Answer): void {
+    if (this.isCached(password, passwordHash)) {
+      setImmediate(answer, { kind: 'checked', matches: true } satisfies PasswordAnswer);
+      return;
+    }
+    const stored = parseStored(passwordHash);
+    if (stored === null) {
+      setImmediate(answer, UNREADABLE);
+      return;
+    }
+    // Only the first attempt at an account may run on another node, so that guessing gets no faster.
+    const nowMs = this.#nowMs();
+    const isFirst = nowMs - (this.#guessedAtMs.get(passwordHash) ?? -Infinity) >= GUESSES_STAY_LOCAL_MS;
+    this.#guessedAtMs.set(passwordHash, nowMs);
+    this.#checkForms(formsOf(password, stored), stored, isFirst, (result) => {
+      if (result.kind === 'checked' && result.matches) {
+        this.#guessedAtMs.delete(passwordHash);
+        this.#cache.add(password, passwordHash);
+      }
+      answer(result);
+    });
+  }
+
+  #checkForms(forms: readonly string[], stored: StoredHash, mayDelegate: boolean, answer: Answer): void {
+    const [password = '', ...others] = forms;
+    const { salt, hash, cost } = stored;
+    this.#pool.run({ password, salt, keyBytes: hash.length, cost }, mayDelegate, (key) => {
+      if (key === null) return answer(FAILED);
+      const matches = timingSafeEqual(key, hash);
+      if (matches || others.length === 0) answer({ kind: 'checked', matches });
+      else this.#checkForms(others, stored, mayDelegate, answer);
+    });
+  }
+}
+
+/** Normalizes a password to NFC. A password with an excessive number of combining marks stays unchanged. */
+const composed = (password: string): string => normalised(password, 'NFC');
+const decomposed = (password: string): string => normalised(password, 'NFD');
+const normalised = (password: string, form: 'NFC' | 'NFD'): string =>
+  limitCombiningMarks(password) === password ? password.normalize(form) : password;
+
+/** Returns the Unicode forms in which this password may have been hashed. There is nearly always just one. */
+const formsOf = (password: string, { ofForm }: StoredHash): readonly string[] => {
+  const typed = composed(password);
+  return ofForm === 'normalised' ? [typed] : [...new Set([typed, password, decomposed(password)])];
+};
+
+const parseStored = (text: string): StoredHash | null => {
+  const match = STORED.exec(text);
+  const [, log2N, r, p, salt, hash] = match ?? [];
+  if (salt === undefined || hash === undefined) return null;
+  const cost = { N: 2 ** Number(log2N), r: Number(r), p: Number(p) };
+  // Version 0.1.0 hashed passwords as they were typed, and always with p=1.
+  const ofForm = cost.p === 1 ? 'as-typed' : 'normalised';
+  return { cost, ofForm, salt: Buffer.from(salt, 'base64'), hash: Buffer.from(hash, 'base64') };
+};
+
+const base64 = (bytes: Buffer): string => bytes.toString('base64').replaceAll('=', '');
+
+/** How many verified passwords are cached, and for how long after the last full check. */
+const CACHE_SIZE = 10_000;
+const CACHE_TTL_MS = 12 * 60 * 60_000;
+
+/** A cache entry. It holds a digest of a verified password, never the password itself. */
+interface CacheEntry {
+  readonly tag: Buffer;
+  readonly atMs: number;
+}
+
+/**
+ * Caches verified passwords, so that users can reconnect without a slow hash. Each entry is an HMAC whose key exists only in this process's memory,
+ * and reveals nothing without that key. Wrong passwords are never cached, so guessing gets no cheaper.
+ */
+class PasswordCache {
+  readonly #key = randomBytes(32);
+  /** Keyed by the stored hash, so an entry stops matching when the password changes. */
+  readonly #entries = new RecentMap<string, CacheEntry>(CACHE_SIZE);
+  readonly #nowMs: () => number;
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  add(password: string, passwordHash: string): void {
+    this.#entries.set(passwordHash, { tag: this.#tagOf(password, passwordHash), atMs: this.#nowMs() });
+  }
+
+  has(password: string, passwordHash: string): boolean {
+    const entry = this.#entries.get(passwordHash);
+    if (entry === undefined) return false;
+    if (this.#nowMs() - entry.atMs < CACHE_TTL_MS)
+      return timingSafeEqual(entry.tag, this.#tagOf(password, passwordHash));
+    this.#entries.delete(passwordHash);
+    return false;
+  }
+
+  /** The HMAC of the normalized password and its stored hash. */
+  #tagOf(password: string, passwordHash: string): Buffer {
+    return createHmac('sha256', this.#key)
+      .update(`${passwordHash}\0${composed(password)}`)
+      .digest();
+  }
+}
+
+const hasher = new PasswordHasher();
+
+/** Hashes a password for storage in the cluster. Rejects if hashing fails. */
+export const hashed = (password: string): Promise<string> =>
+  new Promise((resolve, reject) => {
+    hasher.hash(password, (answer) => {
+      if (answer.kind === 'hashed') resolve(answer.passwordHash);
+      else reject(new Error('the password could not be hashed'));
+    });
+  });

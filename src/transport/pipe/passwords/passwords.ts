@@ -1,0 +1,410 @@
+import type { LoginProof } from '../../../chat/rules/logins.ts';
+import {
+  conversationReply,
+  invalidReply,
+  oneLine,
+  busyReply,
+  nothingDone,
+  replyTo,
+  type Reply,
+  type ShortResult,
+} from '../../../chat/protocol/replies.ts';
+import { passwordFault } from '../../../chat/protocol/names-and-passwords.ts';
+import { refused, type Refusal } from '../../../chat/state/result.ts';
+import type { CredentialView } from '../../../chat/views/chat-views.ts';
+import { appKeyOf, clientKeyOf, invitationKeyOf } from '../client-identity.ts';
+import { wait, type Connection, type PendingRequest, type Steps } from '../connection.ts';
+import { PasswordJobs, type PasswordTask } from './password-queue.ts';
+import type { PasswordAnswer, PasswordJobId } from '../pipe-context.ts';
+import type { PipeService } from '../pipe-service.ts';
+import { LoginThrottle } from '../rate-limits.ts';
+import { isOpenToNetwork } from '../request-guard.ts';
+import { guessedTooOften, tooManyAccounts } from '../failure-reasons.ts';
+import type { CommandBody, TypedCommand } from '../../../chat/commands/index.ts';
+import { refusalText } from '../../../chat/text/refusals.ts';
+
+/** How many `|` characters to try as the separator between the old and the new password. Most passwords contain none. */
+const MAX_SEPARATORS = 4;
+/** How long a password may stay queued if its client sent `queue`. */
+const QUEUE_MS = 600_000;
+
+/** Handles requests that contain a password. It has the password hashed or checked, and then submits the command. */
+export class PasswordRequests {
+  readonly #service: PipeService;
+  readonly #jobs: PasswordJobs;
+  readonly #throttle: LoginThrottle;
+
+  constructor(service: PipeService) {
+    this.#service = service;
+    this.#throttle = new LoginThrottle(service.context.options);
+    this.#jobs = new PasswordJobs(service);
+  }
+
+  /** Creates an account, with or without an invitation. Obvious refusals are answered before the password is hashed. */
+  *create(pending: PendingRequest, { name, password, code }: NewAccount): Steps {
+    const { context, reads, runner } = this.#service;
+    const { quota } = pending.connection;
+    if (this.#registrationRefusal(code) !== null) {
+      // This replica may not have applied the invitation yet.
+      yield* reads.untilReadable(pending);
+      const why = this.#registrationRefusal(code);
+      if (why !== null && runner.storedResult(pending.connection, pending) === undefined)
+        return conversationReply(refused(why, ''));
+    }
+    const weakness = password === null ? null : this.#refuseIfWeak(pending, name, password);
+    if (weakness !== null) return weakness;
+    if (quota?.accounts.isEmpty(context.clock.nowMs()) === true)
+      return oneLine('full', tooManyAccounts(context.options.clientLimits.accountsPerHour));
+    quota?.accounts.take();
+    const passwordHash = password === null ? null : yield* this.#hash(pending, password);
+    return yield* runner.submitAndWait(
+      pending,
+      code === null
+        ? { kind: 'create', name, passwordHash }
+        : { kind: 'register', invitation: invitationKeyOf(code), name, passwordHash },
+    );
+  }
+
+  /** Returns why no account can be created with this invitation code, or without one. Null leaves the decision to the cluster. */
+  #registrationRefusal(code: string | null): Refusal | null {
+    const people = this.#service.context.views.people();
+    if (people === null) return null;
+    if (people.registration === 'closed') return 'registration-closed';
+    if (code === null) return people.registration === 'open' ? null : 'invitation-needed';
+    const key = invitationKeyOf(code);
+    return people.invitations.some((it) => it.key === key) ? null : 'no-invitation';
+  }
+
+  /** Refuses a weak new password on listeners that are open to the network. Existing passwords stay valid. */
+  #refuseIfWeak(pending: PendingRequest, name: string, password: string): Reply | null {
+    const { connection } = pending;
+    if (!isOpenToNetwork(connection, this.#service.context.options)) return null;
+    const why = passwordFault(password, name);
+    return why === null || this.#service.runner.storedResult(connection, pending) !== undefined
+      ? null
+      : invalidReply(why);
+  }
+
+  /** Logs a failed login for an unknown ID. Call it only once the cluster has confirmed that, because this replica may have been behind. */
+  reportUnknownId(connection: Connection, id: string): void {
+    const { context, reports } = this.#service;
+    if (context.views.credentialById(id) === undefined)
+      reports.loginFailed(connection, null, 1, context.clock.nowMs());
+  }
+
+  /** Checks the password against this replica, and again if the account has changed by the time the login is applied. */
+  *login(pending: PendingRequest, id: string, typed: string | null): Steps {
+    for (;;) {
+      const outcome = yield* this.#tryLogin(pending, id, typed);
+      if ('code' in outcome || outcome.kind !== 'check-again') return outcome;
+    }
+  }
+
+  *#tryLogin(pending: PendingRequest, id: string, typed: string | null): Steps {
+    const { context, deliveries, runner } = this.#service;
+    const credential = context.views.credentialById(id);
+    const key = this.appKeyFor(id, typed);
+    if (key !== null && credential !== undefined) {
+      yield* deliveries.beforeTakeover(pending, credential.account);
+      return yield* runner.submitAndWait(pending, { kind: 'log-in-app', id, key, after: 0 });
+    }
+    // Password reset: `0|id|ticket|new`, where the ticket comes from an emailed link.
+    const [ticket, newPassword] = splitAt(typed ?? '', '|');
+    const link = context.accountMail?.verifyResetTicket(ticket) ?? null;
+    if (link !== null && credential?.account === link.account) {
+      const { account } = credential;
+      const { credentialVersion } = link;
+      if (newPassword === '') return conversationReply(refused('choose-password', nameOfId(id)));
+      return yield* this.#submitNewPassword(pending, nameOfId(id), newPassword, (passwordHash) => {
+        return { kind: 'renew-password', account, credentialVersion, passwordHash };
+      });
+    }
+    // With a one-time password from an operator, the line also contains the new password.
+    const [given, chosen] =
+      typed !== null && credential?.serves === 'once' ? splitAt(typed, '|') : [typed, ''];
+    const proof = yield* this.prove(pending, id, given);
+    if (credential !== undefined && (proof.kind === 'none' || proof.passwordMatches))
+      yield* deliveries.beforeTakeover(pending, credential.account);
+    if (chosen === '' || proof.kind === 'none' || !proof.passwordMatches)
+      return yield* runner.submitAndWait(pending, { kind: 'login', id, proof });
+    return yield* this.#submitNewPassword(pending, nameOfId(id), chosen, (passwordHash) => {
+      return { kind: 'choose-password', id, proof, passwordHash };
+    });
+  }
+
+  /** Submits a new password, unless it is easy to guess. */
+  *#submitNewPassword(
+    pending: PendingRequest,
+    name: string,
+    password: string,
+    command: (passwordHash: string) => CommandBody,
+  ): Steps {
+    const weakness = this.#refuseIfWeak(pending, name, password);
+    if (weakness !== null) return weakness;
+    return yield* this.#service.runner.submitAndWait(pending, command(yield* this.#hash(pending, password)));
+  }
+
+  /** Returns the stored key if this is one of the account's app passwords, and otherwise null. Such logins need no slow hash, so they skip the queue. */
+  appKeyFor(id: string, password: string | null): string | null {
+    const { views } = this.#service.context;
+    const account = password === null ? undefined : views.credentialById(id)?.account;
+    const apps = account === undefined ? [] : (views.conversations()?.apps(account) ?? []);
+    if (password === null || apps.length === 0) return null;
+    const key = appKeyOf(password);
+    return apps.some((it) => it.key === key) ? key : null;
+  }
+
+  /** Checks whether this is the account's password. */
+  *prove(pending: PendingRequest, id: string, typed: string | null): Steps<LoginProof> {
+    const credential = this.#service.context.views.credentialById(id);
+    if (credential === undefined || credential.passwordHash === null) return { kind: 'none' };
+    if (typed === null) return proofOf(credential, 'wrong');
+    // A one-time password has no spaces, so any around it come from pasting.
+    const password = credential.serves === 'once' ? typed.trim() : typed;
+    return proofOf(credential, yield* this.#check(pending, { id, password, credential }));
+  }
+
+  /** Changes the password. `typed` is `current|new`. Both may contain `|`, so several splits are checked against the current password. */
+  *change(pending: PendingRequest, typed: string): Steps {
+    for (;;) {
+      const outcome = yield* this.#tryChange(pending, typed);
+      if ('code' in outcome || outcome.kind !== 'check-again') return outcome;
+    }
+  }
+
+  *#tryChange(pending: PendingRequest, typed: string): Steps {
+    const { context, runner } = this.#service;
+    const account = context.views.connection(context.node, pending.connection.number)?.account ?? null;
+    const id = `${account?.name ?? ''}123`;
+    const credential = account === null ? undefined : context.views.credentialById(id);
+    const cuts = separatorOffsets(typed);
+    let [cut = 0] = cuts;
+    let proof: LoginProof = { kind: 'none' };
+    if (credential !== undefined && credential.passwordHash !== null) {
+      let found: 'right' | 'wrong' = 'wrong';
+      for (let attempt = 0; found === 'wrong' && attempt < Math.max(1, cuts.length); attempt += 1) {
+        cut = cuts[attempt] ?? 0;
+        const guess = { id, password: typed.slice(0, cut), credential };
+        const isLast = attempt + 1 >= cuts.length;
+        found = yield* this.#check(pending, isLast ? guess : { ...guess, hasMoreAttempts: true });
+      }
+      proof = proofOf(credential, found);
+      if (found === 'wrong')
+        return yield* runner.submitAndWait(pending, { kind: 'change-password', proof, passwordHash: '' });
+    }
+    return yield* this.#submitNewPassword(
+      pending,
+      account?.name ?? '',
+      typed.slice(cut + 1),
+      (passwordHash) => {
+        return { kind: 'change-password', proof, passwordHash };
+      },
+    );
+  }
+
+  tick(nowMs: number): void {
+    this.#jobs.tick(nowMs);
+  }
+
+  /** Handles a finished password job. Returns the connection whose request can continue. */
+  answered(job: PasswordJobId, answer: PasswordAnswer): Connection | null {
+    const task = this.#jobs.take(job);
+    if (task === undefined) return null;
+    const { pending } = task;
+    const { connection } = pending;
+    connection.lastPassword = answer.kind === 'checked' && !answer.matches ? 'wrong' : 'right';
+    if (connection.lastPassword === 'wrong')
+      this.#service.problems.note('wrong-password', this.#service.context.clock.nowMs());
+    if (pending.isSettled) return null;
+    this.resetDeadline(connection, pending);
+    if (answer.kind === 'refused') pending.answer(busyReply(answer.why));
+    else task.onAnswer(answer);
+    return connection;
+  }
+
+  /** Whether the job has started, as opposed to being queued. */
+  isRunning(job: PasswordJobId): boolean {
+    return this.#jobs.isRunning(job);
+  }
+
+  drop(job: PasswordJobId): void {
+    this.#jobs.drop(job);
+  }
+
+  /** Shortens the deadline and lowers the priority of a closed connection's password job, so that it does not delay other clients. */
+  closed({ blockingRequest, queue }: Connection): void {
+    if (blockingRequest?.progress.kind !== 'hashing') return;
+    const { clock, options } = this.#service.context;
+    queue.setDeadlineFrom(
+      Math.min(blockingRequest.dueAtMs, clock.nowMs() + options.commandTimeoutMs),
+      blockingRequest,
+    );
+    this.#jobs.requeue(blockingRequest.progress.job);
+  }
+
+  /** Restarts the request's deadline, so that time in the password queue does not count. Closed connections get no extension. */
+  resetDeadline({ outbox, queue }: Connection, pending: PendingRequest): void {
+    const { clock, options } = this.#service.context;
+    if (!outbox.isAbandoned) queue.setDeadlineFrom(clock.nowMs() + options.commandTimeoutMs, pending);
+  }
+
+  #hash(pending: PendingRequest, password: string): Steps<string> {
+    return wait((done) =>
+      this.#enqueue({
+        pending,
+        password,
+        credential: null,
+        onAnswer: (answer) => {
+          if (answer.kind === 'hashed') done(answer.passwordHash);
+        },
+      }),
+    );
+  }
+
+  #check(
+    pending: PendingRequest,
+    { id, password, credential, hasMoreAttempts = false }: Guess,
+  ): Steps<'right' | 'wrong'> {
+    const { context, reports, runner } = this.#service;
+    const { connection } = pending;
+    const { account } = credential;
+    return wait((done) => {
+      const throttleKey = this.#throttleKey(connection, credential);
+      const waitMs = this.#throttle.waitMs(throttleKey, account, context.clock.nowMs());
+      if (waitMs > 0) return runner.refuseAsBusy(connection, pending, guessedTooOften(waitMs));
+      this.#enqueue({
+        pending,
+        password,
+        credential,
+        onAnswer: (answer) => {
+          if (answer.kind !== 'checked') return;
+          if (answer.matches) this.#throttle.recordSuccess(throttleKey, account);
+          else if (!hasMoreAttempts) {
+            const nowMs = context.clock.nowMs();
+            reports.loginFailed(
+              connection,
+              id,
+              this.#throttle.recordFailure(throttleKey, account, nowMs),
+              nowMs,
+            );
+          }
+          done(answer.matches ? 'right' : 'wrong');
+        },
+      });
+    });
+  }
+
+  /** Queues the job, and extends the deadline for clients that are willing to wait. A timeout and retry would waste the work already begun. */
+  #enqueue(task: PasswordTask): void {
+    const { outbox, queue, listener, wantsQueuePosition } = task.pending.connection;
+    const withinMs = wantsQueuePosition ? QUEUE_MS : listener.passwordWithinMs;
+    if (withinMs !== undefined && !outbox.isAbandoned)
+      queue.setDeadlineFrom(this.#service.context.clock.nowMs() + withinMs, task.pending);
+    this.#jobs.enqueue(task);
+  }
+
+  /**
+   * Returns the key for login throttling. A client that has logged in to the account before gets its own key, so guessing from its address does not
+   * lock it out.
+   */
+  #throttleKey({ role, addressKey }: Connection, { account }: CredentialView): string {
+    if (role.kind !== 'client') return addressKey;
+    const client = clientKeyOf(role.clientId);
+    return this.#service.context.views.isOwnClient(client, account) ? client : addressKey;
+  }
+}
+
+/** `code` is the invitation code, or null without an invitation. */
+interface NewAccount {
+  readonly name: string;
+  readonly password: string | null;
+  readonly code: string | null;
+}
+
+/** Returns the positions of the first few `|` characters that are followed by text. */
+function separatorOffsets(typed: string): readonly number[] {
+  const cuts: number[] = [];
+  let bar = typed.indexOf('|');
+  for (
+    ;
+    bar !== -1 && bar + 1 < typed.length && cuts.length < MAX_SEPARATORS;
+    bar = typed.indexOf('|', bar + 1)
+  )
+    cuts.push(bar);
+  return cuts;
+}
+
+/** Splits the text at the first occurrence of `sign`. */
+const splitAt = (text: string, sign: string): readonly [string, string] => {
+  const at = text.indexOf(sign);
+  return at === -1 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
+};
+
+/** An ID is the account's name followed by `123`. */
+const nameOfId = (id: string): string => id.replace(/123$/, '');
+
+/** One password attempt for an account. */
+interface Guess {
+  readonly id: string;
+  readonly password: string;
+  readonly credential: CredentialView;
+  /** Whether more attempts follow for the same line. Together they count as one guess. */
+  readonly hasMoreAttempts?: boolean;
+}
+
+const proofOf = ({ account, credentialVersion }: CredentialView, found: 'right' | 'wrong'): LoginProof => ({
+  kind: 'checked',
+  account,
+  credentialVersion,
+  passwordMatches: found === 'right',
+});
+
+type SsoLogin = Extract<TypedCommand, { readonly kind: 'vouch' }>;
+type MailRequest = Extract<TypedCommand, { readonly kind: 'mail' }>;
+
+/** Handles single sign-on. This node verifies the ticket from the provider's callback, which the rules cannot do. */
+export function* ssoLogin(
+  { context, runner }: PipeService,
+  pending: PendingRequest,
+  request: SsoLogin,
+): Steps {
+  const user = context.sso?.verifyTicket(request.ticket, request.code) ?? null;
+  if (user !== null) return yield* runner.submitAndWait(pending, { kind: 'vouch', ...user });
+  // This may be the retry of a command that succeeded while the ticket was valid.
+  const before = runner.storedResult(pending.connection, pending);
+  return before === undefined
+    ? conversationReply(refused('no-ticket', ''))
+    : replyTo(request, before as ShortResult);
+}
+
+/** Handles `mail`, which sets an account's email address or, without a login, sends a password reset link. */
+export function* mail(
+  { context, runner }: PipeService,
+  pending: PendingRequest,
+  request: MailRequest,
+): Steps {
+  const { typed } = request;
+  if (typed === '') return yield* runner.submitAndWait(pending, { kind: 'mail' });
+  const { number, addressKey, listener } = pending.connection;
+  const { account = null, app = '' } = context.views.connection(context.node, number) ?? {};
+  // An app password must not set the address, because the address can reset the password.
+  if (app !== '') return conversationReply(refused('only-logs-in', app));
+  const sent =
+    account === null
+      ? context.accountMail?.requestPasswordReset(typed, addressKey, listener.languages)
+      : context.accountMail?.confirm(account, typed, listener.languages);
+  return REPLIES[sent ?? 'off'](typed, account === null ? 'stranger' : 'person');
+}
+
+/** The replies to `mail`, by outcome. A `person` is logged in, and a `stranger` is not. */
+const REPLIES = {
+  sent: (mail: string, who: 'person' | 'stranger') =>
+    oneLine(
+      'ok',
+      who === 'person'
+        ? `[open the link that was sent to ${mail}]`
+        : `[if ${mail} belongs to an account with a password, a link to a new one was sent there]`,
+    ),
+  off: () => nothingDone(refusalText('mail-off')),
+  'too-many': () => oneLine('busy', `[${refusalText('too-many-links')}]`),
+} as const;

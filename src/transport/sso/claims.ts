@@ -1,0 +1,121 @@
+import { createHash } from 'node:crypto';
+import { looksOfficial } from '../../chat/protocol/names-and-passwords.ts';
+import { asciiAddress, isMailAddress, type Provider } from '../../chat/state/login-and-mail.ts';
+import { accountName, normalText, profileFault } from '../../chat/text/visible-text.ts';
+import { DIFFERENCES } from './provider-differences.ts';
+
+/** What an ID token or the UserInfo endpoint reports about a user. */
+export type Claims = Readonly<Record<string, unknown>>;
+
+/** A user who has signed in at the provider. */
+export interface SsoUser {
+  /** The user's stable identity at the provider, which is a digest of the issuer and the subject. */
+  readonly company: string;
+  /** Empty unless the address is verified or trusted. */
+  readonly mail: string;
+  /** The name to use if a new account is created. */
+  readonly name: string;
+  readonly displayName: string;
+}
+
+const MAX_CLAIM_CHARACTERS = 1_000;
+const MAX_NAME_CHARACTERS = 64;
+const FALLBACK_NAME = 'member';
+
+function textIn(claims: Claims, name: string): string {
+  const value = claims[name];
+  return typeof value === 'string' ? value.slice(0, MAX_CLAIM_CHARACTERS) : '';
+}
+
+const firstText = (texts: readonly string[]): string => texts.find((it) => it !== '') ?? '';
+
+/** Returns the name of the claim that the operator's option `--only`, such as `groups=chat`, requires. Empty without that option. */
+export const requiredClaim = ({ only }: Provider): string => only.split('=', 1)[0] ?? '';
+
+/** Whether the claims include the email address, the names, and the claim that `--only` requires. Some ID tokens contain only the subject. */
+export const isSufficient = (claims: Claims, provider: Provider): boolean =>
+  ['email', 'name', 'preferred_username', requiredClaim(provider)].every((it) => it === '' || it in claims);
+
+/** Returns the name of the claim that marks the address as verified, if there is one. */
+export const verifiedClaim = (claims: Claims): string | undefined =>
+  DIFFERENCES.verifiedClaim.variants.find((it) => it in claims);
+
+/** Merges the claims, with priority for the ID token. UserInfo's verified flag is dropped if it refers to a different address. */
+export function mergeClaims(idToken: Claims, userInfo: Claims): Claims {
+  const isSameAddress = !('email' in idToken) || idToken['email'] === userInfo['email'];
+  const flags: readonly string[] = isSameAddress ? [] : DIFFERENCES.verifiedClaim.variants;
+  return {
+    ...Object.fromEntries(Object.entries(userInfo).filter(([it]) => !flags.includes(it))),
+    ...idToken,
+  };
+}
+
+function isAddressAccepted({ mail }: Provider, claims: Claims): boolean {
+  const flag = claims[verifiedClaim(claims) ?? 'email_verified'];
+  return mail === 'trusted' || DIFFERENCES.verifiedValue.variants.some((it) => it === flag);
+}
+
+const usernameIn = (claims: Claims): string =>
+  firstText(DIFFERENCES.username.variants.map((it) => textIn(claims, it)));
+
+/** Returns a label that identifies the user in messages for operators. */
+export const userLabel = (claims: Claims): string =>
+  firstText([textIn(claims, 'email'), usernameIn(claims), textIn(claims, 'sub')]).slice(0, 100);
+
+export function ssoUserFrom(provider: Provider, claims: Claims): SsoUser {
+  const email = asciiAddress(textIn(claims, 'email'));
+  const fullName = firstText(
+    DIFFERENCES.fullName.variants.map((parts) =>
+      parts
+        .map((it) => textIn(claims, it))
+        .join(' ')
+        .trim(),
+    ),
+  );
+  const displayName = Array.from(normalText(fullName.replaceAll('|', ' ')))
+    .slice(0, MAX_NAME_CHARACTERS)
+    .join('');
+  const subject = `${String(claims['iss'])} ${String(claims['sub'])}`;
+  return {
+    company: createHash('sha256').update(subject).digest('hex').slice(0, 32),
+    mail: isAddressAccepted(provider, claims) && isMailAddress(email) ? email : '',
+    name: nameFor([usernameIn(claims), email, fullName]),
+    displayName: profileFault('name', displayName) === null ? displayName : '',
+  };
+}
+
+/** The first candidate that is a valid name and does not look like an operator's. */
+function nameFor(candidates: readonly string[]): string {
+  const names = candidates.map((it) => accountName([it.split('@', 1)[0] ?? '', FALLBACK_NAME], () => false));
+  return names.find((it) => it !== FALLBACK_NAME && !looksOfficial(it)) ?? FALLBACK_NAME;
+}
+
+/** Whether the claims satisfy `only`, such as `groups=chat`. The claim may be one value or a list. */
+export function isAdmitted(only: string, claims: Claims): boolean {
+  if (only === '') return true;
+  const [name = '', ...rest] = only.split('=');
+  const prefixes = name === 'groups' ? DIFFERENCES.groupPrefix.variants : [''];
+  const accepted = new Set(prefixes.map((it) => it + rest.join('=')));
+  return [claims[name] ?? []]
+    .flat()
+    .some((it) => accepted.has(typeof it === 'string' ? it : JSON.stringify(it)));
+}
+
+const MAX_SHOWN_CHARACTERS = 300;
+const shortened = (text: string): string =>
+  text.length > MAX_SHOWN_CHARACTERS ? `${text.slice(0, MAX_SHOWN_CHARACTERS)}…` : text;
+
+/** Describes what the provider sent for one claim. The text follows "the provider sent" in a message. */
+export function describeClaim(name: string, claims: Claims): string {
+  if (name in claims) return `${name}=${shortened(JSON.stringify(claims[name]))}`;
+  if (name === 'groups' && DIFFERENCES.groupOverage.variants.some((it) => it in claims))
+    return 'no groups, because the user has too many (require an app role instead)';
+  return `no claim "${name}" (claims: ${shortened(Object.keys(claims).toSorted().join(', '))})`;
+}
+
+/** Why the user's address was not accepted; null if it was, or if there is none. */
+export const addressWarning = (provider: Provider, claims: Claims): string | null =>
+  textIn(claims, 'email') === '' || isAddressAccepted(provider, claims)
+    ? null
+    : `ignored the unverified address of ${userLabel(claims)}: the provider sent ` +
+      `${describeClaim(verifiedClaim(claims) ?? 'email_verified', claims)}. If users cannot change their addresses, use --mail trusted`;

@@ -1,0 +1,417 @@
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { isQuiet, type ChatState } from '../model/chat-state.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { Drafts } from '../session/device-storage.ts';
+import type { Notifier, PushNotifications, PushState } from '../session/notifications.ts';
+import { chooseTheme, chosenTheme, type Theme } from '../session/theme.ts';
+import { LoginSettings } from './account-settings.tsx';
+import { Avatar, Dialog, Field } from '../ui/elements.tsx';
+import { shownName } from '../model/names.ts';
+import { ConfirmButton, Sections, useDraftText, type Section } from '../ui/dialog-parts.tsx';
+import { Button } from '../../shared/controls.tsx';
+import { keyOf } from '../model/conversation.ts';
+import { say } from '../i18n/say.ts';
+import { LANGUAGES, chooseLanguage, chosenLanguage, type LanguageCode } from '../i18n/say.ts';
+import { PictureSettings } from './picture-settings.tsx';
+import { QuietHoursSettings, StatusEndChoice, expiryText, expiryTime, type StatusEnd } from './schedules.tsx';
+
+interface SettingsDialogProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly notifier: Notifier;
+  readonly push: PushNotifications;
+  readonly drafts: Drafts;
+  readonly onSignOut: () => void;
+  readonly onClose: () => void;
+}
+
+/** The settings of the account and of this browser, in sections. */
+export function SettingsDialog(props: SettingsDialogProps): JSX.Element {
+  const { state, session, notifier, push, drafts, onSignOut, onClose } = props;
+  const profile: Section = {
+    title: say('yourself'),
+    content: (
+      <>
+        {state.hasVersion6 && <PictureSettings state={state} session={session} />}
+        <ProfileForm state={state} session={session} />
+        <LanguageChoice />
+        <ThemeChoice />
+      </>
+    ),
+  };
+  const sections: readonly Section[] = [
+    ...(state.features === 'all' ? [profile] : []),
+    {
+      title: say('notifications'),
+      content: (
+        <>
+          <NotificationSettings notifier={notifier} />
+          {state.hasVersion5 && <QuietSettings state={state} session={session} />}
+          {state.hasVersion6 && <QuietHoursSettings state={state} session={session} />}
+          {state.features === 'all' && <PushSettings push={push} account={state.account?.name ?? ''} />}
+          <ReadAll state={state} session={session} />
+        </>
+      ),
+    },
+    {
+      title: say('blocked'),
+      content: (
+        <BlockedPeople
+          names={[...state.blocked.values()]}
+          shown={(name) => shownName(state.people, name)}
+          session={session}
+        />
+      ),
+    },
+    {
+      title: say('account'),
+      content: (
+        <AccountSettings state={state} session={session} drafts={drafts.count} onSignOut={onSignOut} />
+      ),
+    },
+  ];
+  return (
+    <Dialog title={shownName(state.people, state.account?.name ?? '')} onClose={onClose}>
+      <Sections sections={sections} />
+    </Dialog>
+  );
+}
+
+const PARTS = ['name', 'status', 'away'] as const;
+
+interface ProfileFormProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+}
+
+/** The user's profile: display name, status and away message. */
+function ProfileForm({ state, session }: ProfileFormProps): JSX.Element {
+  const account = state.account?.name ?? '';
+  const person = state.people.get(keyOf(account));
+  const saved = { name: person?.displayName ?? '', status: person?.status ?? '', away: person?.away ?? '' };
+  // Each value is a tuple of the text, its setter, and a function that discards the saved copy.
+  const parts = {
+    name: useDraftText('profile name', saved.name),
+    status: useDraftText('profile status', saved.status),
+    away: useDraftText('profile away', saved.away),
+  };
+  const [end, setEnd] = useState<StatusEnd>('same');
+  const until = person?.statusUntil ?? '';
+  const status = parts.status[0].trim();
+  const [result, setResult] = useState<{ readonly kind: 'done' | 'refused'; readonly text: string } | null>(
+    null,
+  );
+  const save = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    setResult(null);
+    for (const part of PARTS) {
+      const [typed, , forget] = parts[part];
+      const text = typed.trim();
+      const outcome: Outcome =
+        text === saved[part] ? { kind: 'done' } : await session.command(`profile|${part}|${text}`);
+      if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
+      forget();
+    }
+    const next = status === '' ? '' : expiryTime(end, until);
+    // Changing the status clears its expiry time. A command is needed only if the chosen time differs from what is stored now.
+    if (next !== (status === saved.status ? until : '')) {
+      const outcome = await session.command(`profile|until|${next}`);
+      if (outcome.kind === 'refused') return setResult({ kind: 'refused', text: outcome.why });
+    }
+    await session.people.refresh(account);
+    setEnd('same');
+    setResult({ kind: 'done', text: say('savedNow') });
+  };
+  const field = (part: (typeof PARTS)[number], label: string, maxLength: number): JSX.Element => (
+    <Field
+      label={label}
+      autocomplete={part === 'name' ? 'name' : 'off'}
+      maxLength={maxLength}
+      value={parts[part][0]}
+      onInput={parts[part][1]}
+    />
+  );
+  return (
+    <form class="stack" onSubmit={(event) => void save(event)}>
+      {field('name', say('nameField'), 64)}
+      {field('status', say('statusField'), 100)}
+      {state.hasVersion6 && status !== '' && (
+        <StatusEndChoice chosen={end} current={until} onChoose={setEnd} />
+      )}
+      {field('away', say('awayField'), 100)}
+      <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
+        {result?.text}
+      </p>
+      <Button variant="primary" type="submit">
+        {say('save')}
+      </Button>
+      <p class="soft">{say('yourAccountIs', { name: account })}</p>
+    </form>
+  );
+}
+
+/** Chooses the page's language in this browser. That reloads the page, and drafts survive it. */
+function LanguageChoice(): JSX.Element {
+  return (
+    <label class="field">
+      {say('language')}
+      <select
+        value={chosenLanguage() ?? ''}
+        onChange={({ currentTarget }) => {
+          chooseLanguage((currentTarget.value || null) as LanguageCode | null);
+          location.reload();
+        }}
+      >
+        <option value="">{say('browserLanguage')}</option>
+        {Object.entries(LANGUAGES).map(([code, name]) => (
+          <option key={code} value={code} lang={code}>
+            {name}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+/** Chooses the light or dark theme in this browser. */
+function ThemeChoice(): JSX.Element {
+  return (
+    <label class="field">
+      {say('theme')}
+      <select
+        value={chosenTheme()}
+        onChange={({ currentTarget }) => chooseTheme(currentTarget.value as Theme)}
+      >
+        <option value="">{say('themeSystem')}</option>
+        <option value="light">{say('themeLight')}</option>
+        <option value="dark">{say('themeDark')}</option>
+      </select>
+    </label>
+  );
+}
+
+interface AccountSettingsProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  /** The number of unsent drafts. */
+  readonly drafts: number;
+  readonly onSignOut: () => void;
+}
+
+/** The user's password, devices, and signing out. */
+function AccountSettings({ state, session, drafts, onSignOut }: AccountSettingsProps): JSX.Element {
+  // The number of unsent texts that signing out would discard.
+  const unsentCount = state.outgoing.length + state.refused.length + drafts + session.unsentElsewhere;
+  const { link } = state;
+  return (
+    <>
+      <LoginSettings state={state} session={session} />
+      <h3>{say('servers')}</h3>
+      <p class="soft">
+        {link.kind === 'connected' ? say('connectedTo', { node: link.node }) : say('notConnected')}{' '}
+        <a href="/cluster">{say('seeCluster')}</a>
+      </p>
+      <h3>{say('signOut')}</h3>
+      <p class="soft">
+        {unsentCount === 0 ? say('signOutForgets') : say('signOutLoses', { n: unsentCount })}
+      </p>
+      {unsentCount === 0 ? (
+        <Button variant="danger" onClick={onSignOut}>
+          {say('signOut')}
+        </Button>
+      ) : (
+        <ConfirmButton
+          variant="button danger"
+          question={say('lostAsk')}
+          yes={say('signOut')}
+          onYes={onSignOut}
+        >
+          {say('signOut')}
+        </ConfirmButton>
+      )}
+    </>
+  );
+}
+
+const NOTIFICATION_TEXTS = {
+  on: 'noticesOn',
+  off: 'noticesOff',
+  blocked: 'noticesBlocked',
+  unavailable: 'noticesInsecure',
+} as const;
+
+/** The setting for notifications in this browser. */
+function NotificationSettings({ notifier }: { readonly notifier: Notifier }): JSX.Element {
+  const [notifications, setNotifications] = useState(notifier.state);
+  return (
+    <>
+      <p>{say(NOTIFICATION_TEXTS[notifications])}</p>
+      {(notifications === 'on' || notifications === 'off') && (
+        <Button
+          variant={notifications === 'on' ? 'plain' : 'primary'}
+          onClick={() =>
+            void notifier.toggle(notifications === 'on' ? 'off' : 'on').then((now) => setNotifications(now))
+          }
+        >
+          {say(notifications === 'on' ? 'turnOff' : 'turnOn')}
+        </Button>
+      )}
+      <p class="soft">{say('noticesWhich')}</p>
+    </>
+  );
+}
+
+const HOUR_MS = 3_600_000;
+const MORNING_HOUR = 8;
+
+/** Returns the next morning in the user's time zone. */
+function nextMorning(): Date {
+  const now = new Date();
+  return new Date(
+    now.getFullYear(),
+    now.getMonth(),
+    now.getDate() + (now.getHours() < MORNING_HOUR ? 0 : 1),
+    MORNING_HOUR,
+  );
+}
+
+/** Pauses notifications until a chosen time, on all devices. */
+function QuietSettings({ state, session }: ProfileFormProps): JSX.Element {
+  const [problem, setProblem] = useState('');
+  const pauseUntil = async (end: Date | null): Promise<void> => {
+    const outcome = await session.command(`profile|quiet|${end?.toISOString() ?? ''}`);
+    setProblem(outcome.kind === 'done' ? '' : outcome.why);
+    await session.lists.load();
+  };
+  /** The value of the date and time input, such as `2026-12-24T08:00`. */
+  const [chosen, setChosen] = useState('');
+  return (
+    <>
+      <h3>{say('quiet')}</h3>
+      {isQuiet(state) ? (
+        <>
+          <p role="status">{say('quietUntil', { time: expiryText(state.quietUntil) })}</p>
+          <Button onClick={() => void pauseUntil(null)}>{say('quietEnd')}</Button>
+        </>
+      ) : (
+        <>
+          <div class="buttons">
+            <Button onClick={() => void pauseUntil(new Date(Date.now() + HOUR_MS))}>
+              {say('quietHour')}
+            </Button>
+            <Button onClick={() => void pauseUntil(nextMorning())}>{say('quietMorning')}</Button>
+          </div>
+          <form
+            class="ask"
+            onSubmit={(event) => {
+              event.preventDefault();
+              void pauseUntil(new Date(chosen));
+            }}
+          >
+            <label class="field">
+              {say('quietOther')}
+              <input
+                type="datetime-local"
+                required
+                value={chosen}
+                onInput={({ currentTarget }) => setChosen(currentTarget.value)}
+              />
+            </label>
+            <Button type="submit">{say('set')}</Button>
+          </form>
+        </>
+      )}
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+    </>
+  );
+}
+
+/** The button that marks all conversations as read. */
+function ReadAll({ state, session }: ProfileFormProps): JSX.Element | null {
+  const unread = [...state.conversations.values()].filter((conversation) => conversation.unread > 0);
+  if (unread.length === 0) return null;
+  const read = (): void => {
+    for (const { name } of unread) session.marks.readAll(name);
+    session.activity.readAll();
+  };
+  return <Button onClick={read}>{say('readAll')}</Button>;
+}
+
+const PUSH_TEXTS = {
+  on: 'pushOn',
+  off: 'pushOff',
+  blocked: 'noticesBlocked',
+  'not-offered': 'pushNotOffered',
+  'needs-installing': 'pushInstall',
+  unavailable: 'pushUnavailable',
+} as const satisfies Readonly<Record<PushState, string>>;
+
+interface PushSettingsProps {
+  readonly push: PushNotifications;
+  /** The name of the account. */
+  readonly account: string;
+}
+
+/** The setting for push notifications in this browser, which arrive while the page is closed. */
+function PushSettings({ push, account }: PushSettingsProps): JSX.Element {
+  const [state, setState] = useState<PushState | null>(null);
+  const [problem, setProblem] = useState('');
+  const [isBusy, setIsBusy] = useState(false);
+  useEffect(() => void push.state(account).then(setState), [push, account]);
+  const toggle = async (): Promise<void> => {
+    setIsBusy(true);
+    const outcome = state === 'on' ? await push.turnOff() : await push.turnOn(account);
+    setProblem(outcome?.kind === 'refused' ? outcome.why : '');
+    setState(await push.state(account));
+    setIsBusy(false);
+  };
+  return (
+    <>
+      <h3>{say('whileClosed')}</h3>
+      <p>{say(state === null ? 'loading' : PUSH_TEXTS[state])}</p>
+      {(state === 'on' || state === 'off') && (
+        <Button
+          variant={state === 'on' ? 'plain' : 'primary'}
+          disabled={isBusy}
+          onClick={() => void toggle()}
+        >
+          {say(state === 'on' ? 'pushStop' : 'pushStart')}
+        </Button>
+      )}
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+    </>
+  );
+}
+
+interface BlockedPeopleProps {
+  /** The account names of the blocked people. */
+  readonly names: readonly string[];
+  /** The display name of an account. */
+  readonly shown: (name: string) => string;
+  readonly session: ChatSession;
+}
+
+/** The people that the user has blocked. */
+function BlockedPeople({ names, shown, session }: BlockedPeopleProps): JSX.Element {
+  if (names.length === 0) return <p class="soft">{say('nobodyBlocked')}</p>;
+  return (
+    <ul class="members">
+      {names.map((name) => (
+        <li key={name}>
+          <Avatar name={name} shown={shown(name)} />
+          <span class="grows">{shown(name)}</span>
+          <span class="answers">
+            <button type="button" onClick={() => void session.command(`unblock|${name}`)}>
+              {say('unblock', { name: shown(name) })}
+            </button>
+          </span>
+        </li>
+      ))}
+    </ul>
+  );
+}

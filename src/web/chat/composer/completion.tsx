@@ -1,0 +1,423 @@
+import type { JSX } from 'preact';
+import { useContext, useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { findNames, roomTitle, type Mentionable } from '../model/names.ts';
+import {
+  findEmoji,
+  cachedEmoji,
+  lastEmoji,
+  loadEmoji,
+  expandEmojiCodes,
+  type EmojiCategory,
+} from './emoji.tsx';
+import { Avatar } from '../ui/elements.tsx';
+import { NamesContext } from '../messages/text.tsx';
+import { folded } from '../../../chat/text/search-terms.ts';
+import { markup } from '../../../chat/text/markup.ts';
+import { splitProse } from '../../../chat/text/links.ts';
+import type { Room } from '../../../client/rooms.ts';
+import { SLASH_COMMANDS } from '../model/slash-commands.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { isDirectOrGroup, isRoom, keyOf } from '../model/conversation.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
+import { groupsIn } from './mentioned.tsx';
+import { say } from '../i18n/say.ts';
+
+const MAX_SHOWN = 7;
+const LIST = 'completion';
+
+interface Choice {
+  /** The text that replaces the typed word. */
+  readonly text: string;
+  readonly picture: JSX.Element | null;
+  readonly name: string;
+  readonly hint: string;
+  /** A warning at the end of the row. */
+  readonly note?: string;
+  /** Names by which it can be typed. */
+  readonly names: readonly string[];
+}
+
+/** @returns whether the list handled the key. */
+export type PressKey = (event: KeyboardEvent) => boolean;
+
+interface CompletionProps {
+  /** Receives the list's key handler, which the composer calls first. */
+  readonly keys: { current: PressKey | null };
+  readonly field: { readonly current: HTMLTextAreaElement | null };
+  readonly text: string;
+  readonly caret: number;
+  /** Loads the people who can be mentioned here. */
+  readonly people: () => Promise<readonly Mentionable[]>;
+  readonly conversation: string;
+  readonly session: ChatSession;
+}
+
+/** The pause before the emoji list is requested again, while the user is still typing a name. */
+const RETRY_AFTER_MS = 2_000;
+const DEBOUNCE_MS = 200;
+
+/** The autocomplete list above the composer for `@name`, `#room`, `:emoji:` and `/command`. */
+export function Completion(props: CompletionProps): JSX.Element | null {
+  const { keys, field, text, caret } = props;
+  const partial = partialWordAt(text, caret);
+  /** The option that the user has selected with the arrow keys, and the word that was being completed then. */
+  const [selection, setSelection] = useState<{ readonly of: string; readonly at: number } | null>(null);
+  /** The offset of the word for which the user has closed the list. */
+  const [closedAt, setClosedAt] = useState<number | null>(null);
+  const choices = useChoices(partial, props);
+  const isOpen = partial !== null && partial.start !== closedAt && choices.length > 0;
+  const [best] = choices;
+  const isPreselected = partial !== null && best !== undefined && isPrefixMatch(partial, best.names);
+  const wordKey = `${partial?.start} ${partial?.word}`;
+  const selectedIndex = selection?.of === wordKey ? selection.at : null;
+  const move = (to: number): void =>
+    setSelection({ of: wordKey, at: (to + choices.length) % choices.length });
+  /** The index of the option that Enter picks; -1 if Enter sends the message. */
+  const activeIndex =
+    selectedIndex === null ? (isPreselected ? 0 : -1) : Math.min(selectedIndex, choices.length - 1);
+  useEffect(() => {
+    if (partial === null) setClosedAt(null);
+  }, [partial === null]);
+
+  const choose = (choice: Choice | undefined): void => {
+    if (field.current === null || partial === null || choice === undefined) return;
+    const next = completed(text, partial, choice.text);
+    typeInto(field.current, partial.start, partial.end, next.text.slice(partial.start, next.caret));
+    field.current.setSelectionRange(next.caret, next.caret);
+  };
+  keys.current = ({ key, shiftKey, ctrlKey, metaKey }) => {
+    if (!isOpen || (key === 'Enter' && (shiftKey || ctrlKey || metaKey))) return false;
+    // A name that was typed to its end needs no second Enter.
+    const isFullyTyped =
+      selectedIndex === null && text.slice(partial.start, caret).toLowerCase() === best?.text.toLowerCase();
+    if (key === 'ArrowDown') move(activeIndex + 1);
+    else if (key === 'ArrowUp') move(Math.max(activeIndex, 0) - 1);
+    else if (key === 'Tab') choose(choices[Math.max(activeIndex, 0)]);
+    else if (key === 'Enter' && activeIndex !== -1 && !isFullyTyped) choose(choices[activeIndex]);
+    else if (key === 'Escape') setClosedAt(partial.start);
+    else return false;
+    return true;
+  };
+  // Sets the field's ARIA attributes for screen readers.
+  useLayoutEffect(() => {
+    const setAttribute = (name: string, value: string): void =>
+      value === '' ? field.current?.removeAttribute(name) : field.current?.setAttribute(name, value);
+    setAttribute('aria-autocomplete', 'list');
+    setAttribute('aria-controls', isOpen ? LIST : '');
+    setAttribute('aria-activedescendant', isOpen && activeIndex !== -1 ? `${LIST}-${activeIndex}` : '');
+    document.getElementById(`${LIST}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' });
+  }, [isOpen, activeIndex]);
+  useEffect(
+    () => () => {
+      keys.current = null;
+    },
+    [],
+  );
+  return isOpen ? (
+    <ul id={LIST} class="completion" role="listbox" aria-label={say('suggestions')}>
+      {choices.map((choice, index) => (
+        <li
+          key={choice.text}
+          id={`${LIST}-${index}`}
+          role="option"
+          aria-selected={index === activeIndex}
+          // The field keeps the focus.
+          onMouseDown={(event) => event.preventDefault()}
+          onClick={() => choose(choice)}
+        >
+          {choice.picture}
+          <span class="name">{choice.name}</span>
+          <span class="soft">{choice.hint}</span>
+          {choice.note !== undefined && <span class="soft outside">{choice.note}</span>}
+        </li>
+      ))}
+    </ul>
+  ) : null;
+}
+
+function useChoices(
+  partial: PartialWord | null,
+  { people, conversation, session, text }: CompletionProps,
+): readonly Choice[] {
+  const [names, setNames] = useState<readonly Mentionable[]>([]);
+  const [emoji, setEmoji] = useState<readonly EmojiCategory[]>(cachedEmoji() ?? []);
+  const { rooms } = useContext(NamesContext);
+  const kind = partial?.kind;
+  useEffect(() => {
+    let isCurrent = true;
+    if (kind === 'person') void people().then((found) => isCurrent && setNames(found));
+    const loadList = async (): Promise<void> => {
+      const found = isCurrent ? await loadEmoji() : null;
+      if (!isCurrent) return;
+      if (found === null) setTimeout(() => void loadList(), RETRY_AFTER_MS);
+      else setEmoji(found);
+    };
+    if (kind === 'emoji') void loadList();
+    return () => {
+      isCurrent = false;
+    };
+    // `people` is not a dependency. Loading re-renders the page, which may create a new function and load again.
+  }, [kind]);
+  const typedName = kind === 'person' ? (partial?.word ?? '') : '';
+  useEffect(() => {
+    // Asks the cluster, because the page may not have loaded all profiles.
+    if (typedName.length < 2) return undefined;
+    const timer = setTimeout(() => void session.findPeople(typedName), DEBOUNCE_MS);
+    return () => clearTimeout(timer);
+  }, [typedName, session]);
+  if (partial === null) return [];
+  const { word } = partial;
+  if (kind === 'command') return commandChoices(word.toLowerCase(), conversation);
+  if (kind === 'person') {
+    const state = session.state.value;
+    const groups = [...groupsIn(state, conversation)].filter(
+      ([name]) => word !== '' && name.startsWith(word.toLowerCase()),
+    );
+    const note = say(isDirectOrGroup(state, conversation) ? 'notInTalk' : 'notInRoom');
+    const found = [
+      ...findMentions(names, word).map(personChoice),
+      ...groups.map(groupChoice),
+      ...findOutsiders(state, conversation, names, word)
+        .map(personChoice)
+        .map((one) => ({ ...one, note })),
+    ];
+    // `@devs` means the group, also if a person's name contains it.
+    const isExact = ({ text }: Choice): number => Number(text.toLowerCase() === `@${word.toLowerCase()}`);
+    return found.sort((a, b) => isExact(b) - isExact(a)).slice(0, MAX_SHOWN);
+  }
+  if (kind === 'room') {
+    const choices = findNames(rooms, word, MAX_SHOWN);
+    // A command's argument gets the address, because a display name with a space can be ambiguous.
+    const isArgument = /^\/[a-z]+\s+$/i.test(text.slice(0, partial.start));
+    return choices.map((room) => ({ ...roomChoice(room), ...(isArgument && { text: `#${room.name}` }) }));
+  }
+  return findEmoji(emoji, word, MAX_SHOWN).map(({ emoji: text, names, label }) => ({
+    text,
+    picture: <span class="emoji">{text}</span>,
+    name: `:${names[0] ?? ''}:`,
+    hint: label.replaceAll(' ', '_') === names[0] ? '' : label,
+    names: [...names, label.toLowerCase()],
+  }));
+}
+
+/** Finds people, followed by the other names of `@all` that begin with the word. */
+export function findMentions(names: readonly Mentionable[], word: string): readonly Mentionable[] {
+  const found = findNames(names, word, MAX_SHOWN);
+  const all = names.find(({ name }) => name === 'all');
+  if (all === undefined || word === '') return found;
+  const aliases = [...ALL_ALIASES].filter(
+    (alias) => alias.startsWith(word.toLowerCase()) && !names.some(({ name }) => keyOf(name) === alias),
+  );
+  if (aliases.length === 0) return found;
+  return [
+    ...found.filter((one) => one !== all),
+    ...aliases.map((name) => ({
+      name,
+      displayName: name === 'here' ? say('everybodyPresent') : all.displayName,
+    })),
+  ];
+}
+
+/** Finds the people who are not in a conversation, and so will not see a mention. @param members the result of `ChatSession.mentionable`. */
+export function findOutsiders(
+  { account, people, rooms }: ChatState,
+  conversation: string,
+  members: readonly Mentionable[],
+  word: string,
+): readonly Mentionable[] {
+  // The members are still loading, or the request failed and only `all` is listed.
+  if (members.length < Math.min(2, rooms.get(keyOf(conversation))?.members ?? 1)) return [];
+  const inside = new Set([account?.name ?? '', ...members.map(({ name }) => name)].map(keyOf));
+  const others = [...people.values()].filter(({ name, isBot }) => !isBot && !inside.has(keyOf(name)));
+  return findNames(others, word, MAX_SHOWN);
+}
+
+const personChoice = ({ name, displayName }: Mentionable): Choice => ({
+  text: `@${name}`,
+  picture: <Avatar name={name} shown={displayName || name} />,
+  name: displayName === '' ? name : displayName,
+  hint: displayName === '' ? '' : name,
+  names: [name, displayName],
+});
+
+const groupChoice = ([name, room]: readonly [string, Room]): Choice => ({
+  text: `@${name}`,
+  picture: <Avatar name={room.name} />,
+  name: `@${name}`,
+  hint: say('groupMembers', { n: room.members, room: roomTitle(room) }),
+  names: [name],
+});
+
+/** Returns the slash commands that start with the word. An exact match comes first, under the alias that was typed. */
+const commandChoices = (word: string, conversation: string): readonly Choice[] =>
+  SLASH_COMMANDS.flatMap((command): Choice | [] => {
+    const names: readonly string[] = command.names;
+    const name = names.find((it) => it === word) ?? names.find((it) => it.startsWith(word));
+    if (name === undefined || ('needsRoom' in command && !isRoom(conversation))) return [];
+    return { text: `/${name}`, picture: null, name: `/${name}`, hint: say(command.help), names: [name] };
+  }).sort((a, b) => Number(b.text === `/${word}`) - Number(a.text === `/${word}`));
+
+/** Matches display names that are safe to insert. Other characters could be read as markup or a mention, so the room's name is inserted instead. */
+const ONLY_WORDS = /^\p{L}[\p{L}\p{M}\p{N} &-]*$/u;
+
+const roomChoice = ({ name, displayName }: Mentionable): Choice => ({
+  text: `#${ONLY_WORDS.test(displayName) ? displayName : name}`,
+  picture: <Avatar name={`#${name}`} />,
+  name: roomTitle({ name: `#${name}`, displayName }),
+  hint: '',
+  names: [name, displayName],
+});
+
+/** Replaces each `:name:` by its emoji, if the emoji list has been loaded. */
+export const withKnownEmoji = (text: string): string => expandEmojiCodes(text, cachedEmoji() ?? []);
+
+/** Replaces `:tada:` with its emoji as soon as the second colon is typed. Undo brings the name back. */
+export function writeEmoji(field: HTMLTextAreaElement): void {
+  const before = field.value.slice(0, field.selectionEnd);
+  const last = lastEmoji(before, cachedEmoji() ?? []);
+  if (last !== null) typeInto(field, last.start, before.length, last.emoji);
+}
+
+/** The word at the caret that can be completed from a list: `@an`, `#lob`, `:ta` or `/jo`. */
+interface PartialWord {
+  readonly kind: 'person' | 'room' | 'emoji' | 'command';
+  /** The word without its prefix character. */
+  readonly word: string;
+  /** The offset of the prefix character in the text. */
+  readonly start: number;
+  readonly end: number;
+}
+
+/** UTF-16 code units to look back: the longest name, its prefix, and the character before that, which may take two. */
+const MAX_UNITS = 70;
+const PERSON = /(?:^|[^\w.-])@([\p{L}\p{M}\p{N}_.-]{0,32})$/u;
+/** `#17` is an issue number or the like, and `#` followed by a space is a heading. */
+const ROOM = /(?:^|[^\w.#&/-])#(?!\d+$)([\p{L}\p{M}\p{N}_.-]{1,32})$/u;
+/** The colon must begin a word, so `10:30` and `Re:` do not match. */
+const EMOJI =
+  /(?:^|[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}]|[^\p{L}\p{M}\p{N}\p{Pe}:;=_./\\-]):([a-z0-9_+\u00df-\u00ff-]{2,32})$/iu;
+/** Emoticons that must not open the emoji list: `:D`, `:DD`, `:-P`, `:xD`, `:oo`, `:33`. */
+const SMILEY = /^(?:-(?!1$).*|[a-z]?[A-Z]+|[A-Z][a-z]|([a-z0-9])\1+)$/;
+
+const PATTERNS = [
+  ['person', PERSON],
+  ['room', ROOM],
+  ['emoji', EMOJI],
+] as const;
+
+/** Returns the word before the caret if it can be completed, or null. */
+export function partialWordAt(text: string, caret: number): PartialWord | null {
+  const before = text.slice(Math.max(0, caret - MAX_UNITS), caret);
+  if (caret < MAX_UNITS && /^\/[a-z]*$/i.test(before))
+    return { kind: 'command', word: before.slice(1), start: 0, end: caret };
+  for (const [kind, pattern] of PATTERNS) {
+    const word = pattern.exec(before)?.[1];
+    if (word === undefined || (kind === 'emoji' && SMILEY.test(word))) continue;
+    return { kind, word, start: caret - word.length - 1, end: caret };
+  }
+  return null;
+}
+
+/** Replaces the typed word with the choice and a space. Returns the new text and caret position. */
+export function completed(
+  text: string,
+  { start, end }: PartialWord,
+  choice: string,
+): { readonly text: string; readonly caret: number } {
+  const rest = text.slice(end);
+  const space = /^\s/.test(rest) ? '' : ' ';
+  return { text: `${text.slice(0, start)}${choice}${space}${rest}`, caret: start + choice.length + 1 };
+}
+
+/** Whether the typed word is a prefix of a name, or of one of its words. If so, Enter picks it directly. */
+export const isPrefixMatch = ({ kind, word }: PartialWord, names: readonly string[]): boolean =>
+  word !== '' &&
+  names.some((name) =>
+    [name, ...(kind === 'person' ? name.split(/[\s_.-]/) : [])].some((part) =>
+      folded(part).startsWith(folded(word)),
+    ),
+  );
+
+/** Replaces part of a field's text as if it had been typed, so that undo works. */
+export function typeInto(field: HTMLTextAreaElement, start: number, end: number, text: string): void {
+  field.focus();
+  field.setSelectionRange(start, end);
+  // `execCommand` is deprecated, but every browser has it, and nothing else preserves the undo history.
+  if (document.execCommand('insertText', false, text)) return;
+  field.setRangeText(text, start, end, 'end');
+  field.dispatchEvent(new InputEvent('input', { bubbles: true }));
+}
+
+/** Adds or removes markup around the selection, as for `**bold**`. */
+export function surround(field: HTMLTextAreaElement, marker: string): void {
+  const { selectionStart: start, selectionEnd: end, value } = field;
+  const [before, after] = [start - marker.length, end + marker.length];
+  const isSurrounded =
+    value.slice(Math.max(0, before), start) === marker && value.slice(end, after) === marker;
+  const selected = value.slice(start, end);
+  if (isSurrounded) {
+    typeInto(field, before, after, selected);
+    field.setSelectionRange(before, before + selected.length);
+  } else {
+    typeInto(field, start, end, marker + selected + marker);
+    field.setSelectionRange(start + marker.length, end + marker.length);
+  }
+}
+
+/** `[words](URL)` for a URL that is pasted over selected words; null if the paste should replace them, as in code or in another link. */
+export function linkOver(text: string, start: number, end: number, pasted: string): string | null {
+  const selected = text.slice(start, end);
+  const words = selected.trim();
+  if (words === '' || !/^https?:\/\/\S+$/.test(pasted.trim())) return null;
+  // The selection must lie within one stretch of prose. The odd parts of `splitProse` are code and URLs.
+  let partEnd = 0;
+  const part = splitProse(text).findIndex(({ length }) => (partEnd += length) > start);
+  const isLabel = /^[^[\n]*\]\(http/.test(text.slice(end));
+  if (part % 2 === 1 || partEnd < end || isLabel) return null;
+  const link = `[${words}](${pasted.trim().replaceAll('(', '%28').replaceAll(')', '%29')})`;
+  const [first, second] = markup(link);
+  const isLink = first?.type === 'link' && second === undefined;
+  return isLink ? selected.replace(words, () => link) : null;
+}
+
+export function pasteLink(event: ClipboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void {
+  const { value, selectionStart: start, selectionEnd: end } = event.currentTarget;
+  const link = linkOver(value, start, end, event.clipboardData?.getData('text/plain') ?? '');
+  if (link === null) return;
+  event.preventDefault();
+  typeInto(event.currentTarget, start, end, link);
+}
+
+/** Installs the global keys. Typing goes to the composer. Alt+Up and Alt+Down switch conversations, and with Shift only among unread ones. */
+export const listenForShortcuts = (): void => addEventListener('keydown', onGlobalKey);
+
+function onGlobalKey(event: KeyboardEvent): void {
+  const { key, altKey, shiftKey } = event;
+  if (document.querySelector('dialog[open]') !== null) return;
+  if (altKey && (key === 'ArrowDown' || key === 'ArrowUp')) {
+    event.preventDefault();
+    nextEntry(key === 'ArrowDown' ? 1 : -1, shiftKey ? '.unread' : '')?.click();
+  } else if (isForField(event)) {
+    const conversation = event.target instanceof Element ? event.target.closest('.talk') : null;
+    (conversation ?? document).querySelector<HTMLElement>('.composer textarea')?.focus();
+  }
+}
+
+/** Whether a key press types or pastes outside any field, and so should go to the composer. */
+function isForField({ key, altKey, ctrlKey, metaKey, target }: KeyboardEvent): boolean {
+  if (target instanceof Element && target.closest('input, textarea, select') !== null) return false;
+  const hasModifier = ctrlKey || metaKey;
+  return hasModifier ? key.toLowerCase() === 'v' : !altKey && key !== ' ' && Array.from(key).length === 1;
+}
+
+/** Returns the sidebar entry after or before the open one, wrapping around. `which` is a CSS selector that filters the entries. */
+function nextEntry(step: 1 | -1, which: string): HTMLElement | undefined {
+  const entries = [
+    ...document.querySelectorAll<HTMLElement>(
+      `.list:not([hidden]) .entry${which}, .list .entry[aria-current]`,
+    ),
+  ];
+  const at = entries.findIndex((entry) => entry.hasAttribute('aria-current'));
+  return entries.at((Math.max(at, step === 1 ? -1 : 0) + step) % entries.length);
+}

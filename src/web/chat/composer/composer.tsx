@@ -1,0 +1,463 @@
+import type { ComponentChildren, JSX } from 'preact';
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { escapeText } from '../../../chat/text/visible-text.ts';
+import { defaultLimits } from '../../../client/client-types.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { FileButton, pasteFiles, withItsFile, withoutFile, type FileField } from '../files/file-field.tsx';
+import type { Mentionable } from '../model/names.ts';
+import type { Drafts, Edit, RecentEmoji } from '../session/device-storage.ts';
+import { Completion, pasteLink, surround, typeInto, withKnownEmoji, writeEmoji } from './completion.tsx';
+import { ConfirmButton } from '../ui/dialog-parts.tsx';
+import { EmojiPicker } from './emoji.tsx';
+import { MentionedOutsiders } from './mentioned.tsx';
+import { SlashCommands } from './slash-commands.tsx';
+import { deleteMessage } from '../session/related-lines.ts';
+import type { PressKey } from './completion.tsx';
+import { Icon, hasKeyboard, isImeKey, isHardwareKey } from '../ui/elements.tsx';
+import { useStore } from '../session/store.ts';
+import { Quote } from '../messages/message.tsx';
+import { linesOf, type Conversation } from '../model/conversation.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import { say } from '../i18n/say.ts';
+
+/** Bytes of a command besides its text: the command name, the longest conversation name, and a file ID. */
+const OVERHEAD_BYTES = 96;
+const MAX_BYTES = defaultLimits.maxCommandBytes - OVERHEAD_BYTES;
+/** Bytes of the IDs of nine more files. */
+const FILES_BYTES = 297;
+/** The remaining space is shown once fewer than this many bytes are left. */
+const COUNTED_BYTES = 1_000;
+/** The markup that Ctrl or ⌘ with these keys puts around the selection. */
+const MARKUP_KEYS: Readonly<Record<string, string>> = { b: '**', i: '*', e: '`' };
+
+interface ComposerProps {
+  /** The key under which the draft is stored. It names the conversation, or one of its threads. */
+  readonly draftKey: string;
+  readonly conversation: string;
+  /** The room to which mentioned people can be invited; null if there is none. */
+  readonly room: string | null;
+  readonly session: ChatSession;
+  /** The field's placeholder and accessible name. */
+  readonly label: string;
+  readonly drafts: Drafts;
+  readonly recentEmoji: RecentEmoji;
+  /** Loads the people who can be mentioned here. */
+  readonly people: () => Promise<readonly Mentionable[]>;
+  /** The message that is being replied to. */
+  readonly answering: ConversationLine | null;
+  readonly onStopAnswering: () => void;
+  /** The message that is being edited. */
+  readonly editing: ConversationLine | null;
+  /** The attached files, shown above the field; null if files cannot be sent here. */
+  readonly files: FileField | null;
+  readonly onSend: (text: string) => void;
+  readonly onChange: (line: ConversationLine, text: string) => void;
+  readonly onDelete: (line: ConversationLine) => void;
+  readonly onStopEditing: () => void;
+  /** Resumes an unfinished edit; null if there is none. */
+  readonly onResume: (() => void) | null;
+  /** Called for the Up key in an empty field. Edits the user's last message, or the one before the message being edited. */
+  readonly onEarlier: () => void;
+  /** Shown below the field. */
+  readonly children?: ComponentChildren;
+}
+
+/** The field for writing messages. Enter sends. With Shift, or on an on-screen keyboard, it starts a new line. Ctrl+Enter always sends. */
+export function Composer(props: ComposerProps): JSX.Element {
+  const {
+    draftKey,
+    conversation,
+    room,
+    session,
+    label,
+    drafts,
+    recentEmoji,
+    people,
+    answering,
+    editing,
+    files,
+  } = props;
+  const { onSend, onStopAnswering, onChange, onDelete, onStopEditing, onResume, onEarlier } = props;
+  const field = useRef<HTMLTextAreaElement>(null);
+  const [text, setText] = useState(() => drafts.of(draftKey));
+  const [caret, setCaret] = useState(0);
+  /** The last message that may mention people. */
+  const [sent, setSent] = useState<{ readonly text: string } | null>(null);
+  /** Set by `SlashCommands`. It runs the text as a command, or posts it. */
+  const submitText = useRef<(() => void) | null>(null);
+  /** The key handler of the autocomplete list, which gets each key first. */
+  const keys = useRef<PressKey | null>(null);
+  const isNewOrChanged = editing === null || editing.text !== text;
+  const hasFiles = editing === null && files?.hasFiles === true;
+  const bytesLeft =
+    MAX_BYTES - (hasFiles ? FILES_BYTES : 0) - new TextEncoder().encode(escapeText(text)).length;
+  const isSendable = (text.trim() !== '' || hasFiles) && bytesLeft >= 0 && isNewOrChanged;
+
+  const draftRevision = useStore(drafts.revision);
+  useLayoutEffect(() => {
+    if (editing === null) setText(drafts.of(draftKey));
+  }, [draftKey, editing, draftRevision]);
+  // A layout effect, so that the text is set before the next key press.
+  useLayoutEffect(() => {
+    const savedEdit = drafts.editIn(draftKey);
+    if (editing !== null) setText(savedEdit?.id === editing.id ? savedEdit.text : editing.text);
+  }, [draftKey, editing]);
+  useLayoutEffect(() => {
+    // A phone would cover half of the conversation with its keyboard.
+    if (editing !== null || hasKeyboard()) field.current?.focus();
+  }, [draftKey, editing]);
+  useEffect(() => {
+    if (answering !== null) field.current?.focus();
+  }, [answering]);
+  useLayoutEffect(() => grow(field.current), [text]);
+
+  const changeText = (typed: string): void => {
+    setText(typed);
+    if (editing === null) drafts.save(draftKey, typed);
+    else drafts.saveEdit(draftKey, { id: editing.id, text: typed });
+  };
+  const trackCaret = ({ selectionEnd }: HTMLTextAreaElement): void => setCaret(selectionEnd);
+  const post = (typed: string): void => {
+    const written = withKnownEmoji(typed);
+    if (editing !== null) return onChange(editing, written);
+    // Send it first, then clear the field.
+    onSend(written);
+    if (written.includes('@')) setSent({ text: written });
+    changeText('');
+    field.current?.focus();
+  };
+  const submit = (): void => {
+    if (isSendable) submitText.current?.();
+  };
+  const press = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
+    if (isImeKey(event)) return;
+    const hasModifier = event.ctrlKey || event.metaKey;
+    const marker = hasModifier ? MARKUP_KEYS[event.key] : undefined;
+    if (!hasModifier && keys.current?.(event) === true) event.preventDefault();
+    else if (marker !== undefined) {
+      event.preventDefault();
+      surround(event.currentTarget, marker);
+    } else if (event.key === 'Enter' && (hasModifier || (!event.shiftKey && isHardwareKey(event)))) {
+      event.preventDefault();
+      submit();
+    } else if (event.key === 'Escape' && editing !== null) onStopEditing();
+    else if (event.key === 'Escape' && answering !== null) onStopAnswering();
+    else if (event.key === 'Escape') focusMessages(event.currentTarget);
+    else if (event.key === 'ArrowUp' && (text === '' || editing?.text === text)) {
+      event.preventDefault();
+      onEarlier();
+    }
+  };
+
+  return (
+    <form
+      class="composer"
+      onSubmit={(event) => {
+        event.preventDefault();
+        submit();
+      }}
+    >
+      {room !== null && sent !== null && <MentionedOutsiders room={room} sent={sent} session={session} />}
+      <SlashCommands
+        submit={submitText}
+        text={text}
+        isEdit={editing !== null}
+        conversation={conversation}
+        session={session}
+        onPost={post}
+        onType={(typed) => {
+          changeText(typed);
+          setCaret(typed.length);
+        }}
+        onRestore={(typed) => drafts.restore(draftKey, typed)}
+      />
+      {answering !== null && editing === null && (
+        <div class="editing">
+          <span class="for-readers">{say('replyingTo')}</span>
+          <Quote line={answering} />
+          <button type="button" onClick={onStopAnswering}>
+            {say('cancel')}
+          </button>
+        </div>
+      )}
+      {answering !== null && hasFiles && !files.canReply && (
+        <p class="hint" role="status">
+          {say(text.trim() === '' ? 'fileNoReply' : 'wordsReply')}
+        </p>
+      )}
+      {editing !== null && (
+        <div class="editing">
+          <span>{say('changingMessage')}</span>
+          <ConfirmButton
+            key={editing.id}
+            question={say('deleteForAll')}
+            yes={say('delete')}
+            no={say('keepIt')}
+            onYes={() => onDelete(editing)}
+          >
+            {say('deleteIt')}
+          </ConfirmButton>
+          <button type="button" onClick={onStopEditing}>
+            {say('cancel')}
+          </button>
+        </div>
+      )}
+      {onResume !== null && (
+        <div class="editing" role="status">
+          <span>{say('staysAsItWas')}</span>
+          <button type="button" onClick={onResume}>
+            {say('goOnChanging')}
+          </button>
+        </div>
+      )}
+      {editing === null && files?.attached}
+      <div class="row">
+        <Completion
+          keys={keys}
+          field={field}
+          text={text}
+          caret={caret}
+          people={people}
+          conversation={conversation}
+          session={session}
+        />
+        <div class="field-and-tools">
+          {files !== null && editing === null && <FileButton onFiles={files.onFiles} />}
+          <textarea
+            ref={field}
+            rows={1}
+            dir="auto"
+            aria-label={label}
+            placeholder={label}
+            value={text}
+            onInput={({ currentTarget }) => {
+              changeText(currentTarget.value);
+              trackCaret(currentTarget);
+              writeEmoji(currentTarget);
+            }}
+            onKeyUp={({ currentTarget }) => trackCaret(currentTarget)}
+            onClick={({ currentTarget }) => trackCaret(currentTarget)}
+            onKeyDown={press}
+            onPaste={(event) => {
+              if (files !== null && editing === null) pasteFiles(event, files.onFiles);
+              if (!event.defaultPrevented) pasteLink(event);
+            }}
+          />
+          <EmojiButton
+            recentEmoji={recentEmoji}
+            onPick={(emoji) => {
+              const textarea = field.current;
+              if (textarea !== null)
+                typeInto(textarea, textarea.selectionStart, textarea.selectionEnd, emoji);
+            }}
+          />
+        </div>
+        <button class="send" type="submit" disabled={!isSendable} title={say('send')}>
+          <Icon name="send" />
+          <span class="for-readers">{say('send')}</span>
+        </button>
+      </div>
+      {props.children}
+      {bytesLeft < COUNTED_BYTES && (
+        <p class={bytesLeft < 0 ? 'room problem' : 'room'} role="status">
+          {bytesLeft < 0 ? say('tooLong', { n: -bytesLeft }) : say('bytesLeft', { n: bytesLeft })}{' '}
+          {bytesLeft < 0 && editing === null && files !== null && (
+            <button
+              class="as-link"
+              type="button"
+              onClick={() => {
+                files.onFiles([new File([text], 'message.txt', { type: 'text/plain' })]);
+                changeText('');
+              }}
+            >
+              {say('attachAsFile')}
+            </button>
+          )}
+        </p>
+      )}
+    </form>
+  );
+}
+
+function EmojiButton({
+  recentEmoji,
+  onPick,
+}: {
+  readonly recentEmoji: RecentEmoji;
+  readonly onPick: (emoji: string) => void;
+}): JSX.Element {
+  const [anchor, setAnchor] = useState<Element | null>(null);
+  return (
+    <>
+      <button
+        class="round"
+        type="button"
+        title={say('emoji')}
+        onClick={({ currentTarget }) => setAnchor(currentTarget)}
+      >
+        <Icon name="smile" />
+        <span class="for-readers">{say('emoji')}</span>
+      </button>
+      {anchor !== null && (
+        <EmojiPicker
+          anchor={anchor}
+          recentEmoji={recentEmoji}
+          onPick={(emoji) => {
+            // The picker must close before the field can take the focus.
+            setAnchor(null);
+            setTimeout(() => onPick(emoji));
+          }}
+          onClose={() => setAnchor(null)}
+        />
+      )}
+    </>
+  );
+}
+
+/** Moves the keyboard focus from the composer to the messages above it. */
+const focusMessages = (field: Element): void =>
+  field.closest('.talk')?.querySelector<HTMLElement>('.scroller')?.focus();
+
+/** Resizes the field to fit its text. The style sheet sets the maximum height. */
+function grow(field: HTMLTextAreaElement | null): void {
+  if (field === null) return;
+  field.style.height = 'auto';
+  field.style.height = `${field.scrollHeight + 2}px`;
+}
+
+/** The composer's target, if any: the message being replied to, or the user's own message being edited. */
+export interface Subject {
+  readonly answering: ConversationLine | null;
+  readonly editing: ConversationLine | null;
+  /** Whether the user has left an edit unfinished. */
+  readonly hasStopped: boolean;
+  readonly answer: (line: ConversationLine | null) => void;
+  readonly edit: (line: ConversationLine) => void;
+  /** Resumes the unfinished edit. */
+  readonly resume: () => void;
+  /** Ends the edit. With `unfinished`, the typed text is kept so that it can be resumed. */
+  readonly stop: (how: 'unfinished' | 'done') => void;
+}
+
+/** Tracks the message being replied to or edited in a conversation. Like the draft, it survives a reload. */
+export function useSubject(conversation: Conversation, session: ChatSession, drafts: Drafts): Subject {
+  const { name } = conversation;
+  const [answered, setAnswered] = useState<ConversationLine | null>(null);
+  const [edited, setEdited] = useState<ConversationLine | null>(null);
+  const [parkedEdit, setParkedEdit] = useState<(Edit & { readonly line: ConversationLine }) | null>(null);
+  // Either message may have been deleted on another device.
+  const editing = edited !== null && isNotDeleted(conversation, edited) ? edited : null;
+  const answering = answered !== null && isNotDeleted(conversation, answered) ? answered : null;
+
+  /** Moves the typed text into the draft when the message being edited is gone. */
+  const rescue = (): void => {
+    const text = drafts.editIn(name)?.text ?? '';
+    drafts.saveEdit(name, null);
+    drafts.restore(name, text);
+  };
+  useEffect(() => {
+    let isCurrent = true;
+    const find = async (id: number): Promise<ConversationLine | null> => {
+      const line = linesOf(conversation).find((one) => one.id === id) ?? (await session.annotations.find(id));
+      return line?.kind === 'deleted' ? null : line;
+    };
+    const [reply, edit] = [drafts.replyIn(name), drafts.editIn(name)];
+    if (reply > 0) void find(reply).then((line) => isCurrent && setAnswered(line));
+    if (edit !== null)
+      void find(edit.id).then((line) => {
+        if (isCurrent && line === null) rescue();
+        else if (isCurrent) setEdited(line);
+      });
+    return () => {
+      isCurrent = false;
+    };
+  }, [name]);
+  useEffect(() => {
+    if (edited === null || editing !== null) return;
+    setEdited(null);
+    rescue();
+  }, [edited, editing]);
+
+  /** Keeps a changed edit in memory, so that the user can resume it. */
+  const parkEdit = (): void => {
+    const savedEdit = drafts.editIn(name);
+    const isChanged = savedEdit !== null && savedEdit.text !== withoutFile(editing)?.text;
+    if (editing !== null && isChanged) setParkedEdit({ ...savedEdit, line: editing });
+    drafts.saveEdit(name, null);
+  };
+  const answer = useCallback(
+    (line: ConversationLine | null): void => {
+      drafts.saveReply(name, line?.id ?? 0);
+      setAnswered(line);
+    },
+    [drafts, name],
+  );
+  return {
+    answering,
+    editing,
+    hasStopped: parkedEdit !== null && editing === null,
+    answer,
+    edit: (line) => {
+      if (line.id !== editing?.id) parkEdit();
+      setEdited(line);
+    },
+    resume: () => {
+      if (parkedEdit === null) return;
+      drafts.saveEdit(name, parkedEdit);
+      setEdited(parkedEdit.line);
+      setParkedEdit(null);
+    },
+    stop: (how) => {
+      if (how === 'unfinished') parkEdit();
+      else setParkedEdit(null);
+      drafts.saveEdit(name, null);
+      setEdited(null);
+    },
+  };
+}
+
+type SubjectProps = Pick<
+  ComposerProps,
+  | 'conversation'
+  | 'answering'
+  | 'onStopAnswering'
+  | 'editing'
+  | 'onChange'
+  | 'onDelete'
+  | 'onStopEditing'
+  | 'onResume'
+>;
+
+/** Returns the composer's props for replying and editing. `conversation` is the message's conversation, even in a thread view. */
+export function useSubjectProps(
+  subject: Subject,
+  conversation: string,
+  session: ChatSession,
+  onOutcome: (outcome: Outcome) => void,
+): SubjectProps {
+  const { answering, editing } = subject;
+  // Editing a message with a file changes only the text.
+  const changed = useMemo(() => withoutFile(editing), [editing]);
+  return {
+    conversation,
+    answering,
+    onStopAnswering: () => subject.answer(null),
+    editing: changed,
+    onChange: (line, text) => {
+      subject.stop('done');
+      session.send({ to: conversation, text: withItsFile(editing, text), about: 0, changes: line.id });
+    },
+    onDelete: (line) => {
+      subject.stop('done');
+      void deleteMessage(session, line).then(onOutcome);
+    },
+    onStopEditing: () => subject.stop('unfinished'),
+    onResume: subject.hasStopped ? subject.resume : null,
+  };
+}
+
+/** Whether a message can still be changed or answered. Lines that are not loaded are assumed to be unchanged. */
+const isNotDeleted = ({ pages, excerpt }: Conversation, { id }: ConversationLine): boolean =>
+  ![...pages, ...(excerpt?.pages ?? [])].some(({ lines }) =>
+    lines.some((line) => line.id === id && line.kind === 'deleted'),
+  );

@@ -1,0 +1,236 @@
+import type { JSX } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { Button } from '../../shared/controls.tsx';
+import type { RecentEmoji } from '../session/device-storage.ts';
+import { hasKeyboard } from '../ui/elements.tsx';
+import { Popup, moveInGrid } from '../ui/dialog-parts.tsx';
+import { fetchJsonFromAnyNode } from '../../shared/connections/open-connection.ts';
+import { splitProse } from '../../../chat/text/links.ts';
+import { isWordChar, visibleAfter, visibleBefore } from '../../../chat/text/letters.ts';
+import { say } from '../i18n/say.ts';
+import { answerText, language, type LanguageCode } from '../i18n/say.ts';
+
+const MAX_FOUND = 80;
+
+interface EmojiPickerProps {
+  readonly anchor: Element;
+  readonly recentEmoji: RecentEmoji;
+  readonly onPick: (emoji: string) => void;
+  readonly onClose: () => void;
+}
+
+/** The emoji picker. It lists recent emoji first, or the results of a search. */
+export function EmojiPicker({ anchor, recentEmoji, onPick, onClose }: EmojiPickerProps): JSX.Element {
+  const [categories, setCategories] = useState(cachedEmoji());
+  const [hasFailed, setHasFailed] = useState(false);
+  const [query, setQuery] = useState('');
+  const search = useRef<HTMLInputElement>(null);
+  const load = (): void => {
+    setHasFailed(false);
+    void loadEmoji().then((found) => {
+      setCategories(found);
+      setHasFailed(found === null);
+    });
+  };
+  useEffect(load, []);
+  useEffect(() => {
+    if (hasKeyboard()) search.current?.focus();
+  }, []);
+  const pick = (emoji: string): void => {
+    recentEmoji.use(emoji);
+    onPick(emoji);
+  };
+  const shown = shownEmoji(categories ?? [], query, recentEmoji);
+  const first = shown[0]?.all[0]?.emoji;
+  return (
+    <Popup label={say('chooseEmoji')} anchor={anchor} onClose={onClose}>
+      <div class="emoji-picker" onKeyDown={moveInGrid}>
+        <input
+          ref={search}
+          type="search"
+          aria-label={say('searchEmoji')}
+          placeholder={say('searchEmoji')}
+          value={query}
+          onInput={({ currentTarget }) => setQuery(currentTarget.value)}
+          onKeyDown={({ key }) => {
+            if (key === 'Enter' && query !== '' && first !== undefined) pick(first);
+          }}
+        />
+        <div class="all">
+          {shown.map(({ name, all }) => (
+            <section key={name} aria-label={answerText(name) ?? name}>
+              <h3>{answerText(name) ?? name}</h3>
+              <div>
+                {all.map(({ emoji, label }) => (
+                  <button
+                    key={emoji}
+                    type="button"
+                    title={label}
+                    aria-label={label}
+                    onClick={() => pick(emoji)}
+                  >
+                    {emoji}
+                  </button>
+                ))}
+              </div>
+            </section>
+          ))}
+          {categories === null && !hasFailed && <p class="soft hint">{say('loading')}</p>}
+          {hasFailed && (
+            <p class="hint">
+              {say('emojiMissing')} <Button onClick={load}>{say('tryAgain')}</Button>
+            </p>
+          )}
+          {query !== '' && categories !== null && first === undefined && (
+            <p class="soft hint">{say('noEmojiCalled', { name: query })}</p>
+          )}
+        </div>
+      </div>
+    </Popup>
+  );
+}
+
+/** Returns the picker's sections. These are the search results or, without a query, the recent emoji followed by all categories. */
+function shownEmoji(
+  categories: readonly EmojiCategory[],
+  query: string,
+  { last }: RecentEmoji,
+): readonly EmojiCategory[] {
+  if (query.trim() !== '') {
+    const all = findEmoji(categories, query, MAX_FOUND);
+    return all.length === 0 ? [] : [{ name: say('emojiFound'), all }];
+  }
+  const known = new Map(categories.flatMap(({ all }) => all.map((one) => [one.emoji, one])));
+  const used = last.map((emoji) => known.get(emoji) ?? { emoji, names: [], words: [], label: emoji });
+  return [{ name: say('emojiYours'), all: used }, ...categories];
+}
+
+/** The URL of the emoji list for each language. `bin/build/web.js` defines this constant. */
+declare const EMOJI: Readonly<Record<LanguageCode, string>>;
+
+let known: readonly EmojiCategory[] | null = null;
+let loading: Promise<readonly EmojiCategory[] | null> | null = null;
+
+/** Returns the emoji list; null until it is loaded. */
+export const cachedEmoji = (): readonly EmojiCategory[] | null => known;
+
+/** Loads the emoji list on first use, from any node that is up. Resolves with null if no node responds, and the next call retries. */
+export function loadEmoji(): Promise<readonly EmojiCategory[] | null> {
+  loading ??= load().finally(() => {
+    if (known === null) loading = null;
+  });
+  return loading;
+}
+
+async function load(): Promise<readonly EmojiCategory[] | null> {
+  const found = (await fetchJsonFromAnyNode(EMOJI[language])) as EmojiFile | null;
+  known = found && readEmoji(found);
+  return known;
+}
+
+/** An emoji with its names (`tada`), and with other words that find it. */
+export interface Emoji {
+  readonly emoji: string;
+  readonly names: readonly string[];
+  readonly words: readonly string[];
+  /** Its name in the user's language. */
+  readonly label: string;
+}
+
+export interface EmojiCategory {
+  readonly name: string;
+  readonly all: readonly Emoji[];
+}
+
+/** The format that `bin/build/emoji.js` writes. */
+export type EmojiFile = readonly (readonly [
+  category: string,
+  all: readonly (readonly [
+    emoji: string,
+    names: readonly string[],
+    words: readonly string[],
+    called?: string,
+  ])[],
+])[];
+
+export const readEmoji = (file: EmojiFile): readonly EmojiCategory[] =>
+  file.map(([name, all]) => ({
+    name,
+    all: all.map(([emoji, names, words, label = (names[0] ?? emoji).replaceAll('_', ' ')]) => ({
+      emoji,
+      names,
+      words,
+      label,
+    })),
+  }));
+
+/** Finds emoji by a word. Exact names come first, then name prefixes, then other matches. */
+export function findEmoji(categories: readonly EmojiCategory[], typed: string, limit: number): Emoji[] {
+  const word = typed.trim().toLowerCase().replaceAll(/\s+/g, '_');
+  const found: Emoji[][] = [[], [], []];
+  for (const { all } of categories)
+    for (const one of all) {
+      const rank = rankOf(one, word);
+      if (rank !== null) found[rank]?.push(one);
+    }
+  return found.flat().slice(0, limit);
+}
+
+/** Returns 0 for an exact name, 1 for a name prefix, 2 for any other match, and null for no match. */
+function rankOf({ names, words, label }: Emoji, word: string): number | null {
+  const own = [...names, label.toLowerCase().replaceAll(' ', '_')];
+  if (own.includes(word)) return 0;
+  if (own.some((name) => name.startsWith(word))) return 1;
+  return [...own, ...words].some((name) => name.replaceAll(' ', '_').includes(word)) ? 2 : null;
+}
+
+/** One or more adjacent `:name:` codes. */
+const NAMED = /(?::[a-z0-9_+-]+:)+/gi;
+
+/** Slack's codes for skin tones, which follow an emoji: `:+1::skin-tone-2:`. */
+const SKIN_TONES = Array.from('🏻🏼🏽🏾🏿', (tone, at) => [`skin-tone-${at + 2}`, tone] as const);
+const indexes = new WeakMap<readonly EmojiCategory[], ReadonlyMap<string, string>>();
+
+/** Indexes the emoji by name. The index is cached, because every message with a code needs it. */
+function emojiByName(categories: readonly EmojiCategory[]): ReadonlyMap<string, string> {
+  const index =
+    indexes.get(categories) ??
+    new Map([
+      ...SKIN_TONES,
+      ...categories.flatMap(({ all }) =>
+        all.flatMap(({ emoji, names }) => names.map((name) => [name, emoji] as const)),
+      ),
+    ]);
+  indexes.set(categories, index);
+  return index;
+}
+
+/** Replaces each known `:name:` with its emoji. Code, URLs and text like `key:value:more` are left unchanged. */
+export function expandEmojiCodes(text: string, categories: readonly EmojiCategory[]): string {
+  if (text.search(NAMED) === -1) return text;
+  const byName = emojiByName(categories);
+  const replaceCodes = (prose: string): string =>
+    prose.replaceAll(NAMED, (typed, at: number) => {
+      const [before, after] = [visibleBefore(prose, at), visibleAfter(prose, at + typed.length)];
+      const isInWord = [before, after].some((char) => char === ':' || isWordChar(char));
+      return isInWord
+        ? typed
+        : typed.replaceAll(/:([^:]+):/g, (one, name: string) => byName.get(name.toLowerCase()) ?? one);
+    });
+  // `splitProse` puts code and URLs at odd indexes.
+  return splitProse(text)
+    .map((part, index) => (index % 2 === 1 ? part : replaceCodes(part)))
+    .join('');
+}
+
+/** The emoji for the `:name:` at the end of a text, and the offset of that name; null if `expandEmojiCodes` would leave it as typed. */
+export function lastEmoji(
+  text: string,
+  categories: readonly EmojiCategory[],
+): { readonly start: number; readonly emoji: string } | null {
+  const typed = /:[a-z0-9_+-]+:$/i.exec(text)?.[0];
+  if (typed === undefined) return null;
+  // Earlier names may be replaced, too, so offsets in the result differ from those in the text.
+  if (expandEmojiCodes(text, categories).endsWith(typed)) return null;
+  return { start: text.length - typed.length, emoji: expandEmojiCodes(typed, categories) };
+}

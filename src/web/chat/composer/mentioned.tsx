@@ -1,0 +1,143 @@
+/* Handles mentions in the composer: rooms mentioned as groups, and offers to invite mentioned non-members. */
+
+import type { JSX } from 'preact';
+import { useContext, useEffect, useState } from 'preact/hooks';
+import { ALL_ALIASES } from '../../../chat/text/all-mentions.ts';
+import { mentions, namesIn } from '../../../chat/text/links.ts';
+import type { Member, Room } from '../../../client/rooms.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { isRoom, keyOf } from '../model/conversation.ts';
+import { withMentions } from '../model/mentions.ts';
+import { roomTitle } from '../model/names.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { NamesContext } from '../messages/text.tsx';
+import { say } from '../i18n/say.ts';
+import { formatList } from '../i18n/say.ts';
+
+/** A room with more members cannot be mentioned as a group, because their names would fill the screen. */
+const MAX_GROUP = 50;
+
+/**
+ * Returns the user's rooms that can be mentioned as groups in a conversation, keyed by name without `#`. For example, `@devs` mentions the members of
+ * `#devs`. An account with the same name takes precedence.
+ */
+export function groupsIn({ rooms, people }: ChatState, conversation: string): ReadonlyMap<string, Room> {
+  const groups = new Map<string, Room>();
+  for (const [key, room] of isRoom(conversation) ? rooms : []) {
+    const name = key.slice(1);
+    const isMember = room.role === 'owner' || room.role === 'member';
+    const isTaken = name === 'all' || ALL_ALIASES.has(name) || people.has(name);
+    // A mention would publish a private room's name and members.
+    const isPublic = room.entry === 'open' || key === keyOf(conversation);
+    if (isMember && isPublic && room.talk === null && !isTaken) groups.set(name, room);
+  }
+  return groups;
+}
+
+interface Groups {
+  readonly isLoading: boolean;
+  /** Why the text cannot be sent; null if it can. */
+  readonly problem: string | null;
+  /** Replaces `@devs` by `#devs (@ann @ben)`, which every client understands. */
+  readonly expand: (text: string) => string;
+}
+
+/** Loads the members of the groups that a text mentions, while it is typed. */
+export function useGroups(text: string, conversation: string, session: ChatSession): Groups {
+  const state = session.state.value;
+  const named = new Map<string, Room>();
+  const all = text.includes('@') ? groupsIn(state, conversation) : named;
+  // This call only collects the mentioned rooms. It replaces nothing.
+  withMentions(text, (name) => {
+    const room = all.get(name);
+    if (room !== undefined) named.set(name, room);
+    return undefined;
+  });
+  const isCurrentRoom = ({ name }: Room): boolean => keyOf(name) === keyOf(conversation);
+  const others = [...named.values()].filter((room) => !isCurrentRoom(room));
+  // The members are loaded again when the mentioned rooms or their sizes change.
+  const key = others.map(({ name, members }) => `${name} ${members}`).join();
+  const [loaded, setLoaded] = useState({ key: '', members: new Map<string, readonly Member[]>() });
+  useEffect(() => {
+    let isWanted = true;
+    const load = async ({ name }: Room) => [name, await session.members(name)] as const;
+    void Promise.all(others.map(load)).then(
+      (found) => isWanted && setLoaded({ key, members: new Map(found) }),
+    );
+    return () => {
+      isWanted = false;
+    };
+  }, [key, session]);
+  const large = others.find(({ members }) => members > MAX_GROUP);
+  const shouldMention = (name: string): boolean =>
+    keyOf(name) !== keyOf(state.account?.name ?? '') && state.people.get(keyOf(name))?.isBot !== true;
+  return {
+    isLoading: key !== '' && loaded.key !== key,
+    problem: large === undefined ? null : say('groupTooLarge', { room: roomTitle(large), most: MAX_GROUP }),
+    expand: (typed) =>
+      withMentions(typed, (name) => {
+        const room = named.get(name);
+        if (room === undefined || isCurrentRoom(room)) return room && '@all';
+        const names = (loaded.members.get(room.name) ?? []).map((it) => it.name).filter(shouldMention);
+        return names.length === 0 ? room.name : `${room.name} (@${names.join(' @')})`;
+      }),
+  };
+}
+
+/** Limits the lookups, because each name takes one request. */
+const MAX_NAMES = 10;
+
+interface MentionedOutsidersProps {
+  readonly room: string;
+  /** The message that the user has just sent. */
+  readonly sent: { readonly text: string };
+  readonly session: ChatSession;
+}
+
+/** Offers to invite people whom a message mentions and who are not in the room. */
+export function MentionedOutsiders({ room, sent, session }: MentionedOutsidersProps): JSX.Element | null {
+  const { shown } = useContext(NamesContext);
+  const [names, setNames] = useState<readonly string[]>([]);
+  const [problem, setProblem] = useState('');
+  useEffect(() => {
+    let isWanted = true;
+    void outsidersIn(sent.text, room, session).then((found) => {
+      if (!isWanted || found.length === 0) return;
+      setNames(found);
+      setProblem('');
+    });
+    return () => {
+      isWanted = false;
+    };
+  }, [room, sent, session]);
+  const invite = async (): Promise<void> => {
+    const outcomes = await Promise.all(names.map((name) => session.command(`invite|${room}|${name}`)));
+    setProblem(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])).join(' '));
+    setNames(names.filter((_, at) => outcomes[at]?.kind === 'refused'));
+  };
+  if (names.length === 0) return null;
+  return (
+    <div class="editing" role="status">
+      <span>{problem || say('notInThisRoom', { n: names.length, names: formatList(names.map(shown)) })}</span>
+      <button type="button" onClick={() => void invite()}>
+        {say('invite')}
+      </button>
+      <button type="button" onClick={() => setNames([])}>
+        {say('close')}
+      </button>
+    </div>
+  );
+}
+
+/** Returns the accounts that a text mentions and that are not members of the room. */
+async function outsidersIn(text: string, room: string, session: ChatSession): Promise<readonly string[]> {
+  const named = [...new Set(namesIn(text))].slice(0, MAX_GROUP);
+  const mentioned = named.filter((name) => name !== 'all' && mentions(text, name, { all: false }));
+  if (mentioned.length === 0) return [];
+  const members = new Set((await session.members(room)).map(({ name }) => keyOf(name)));
+  // The user is a member, so an empty list means that the request failed.
+  if (members.size === 0) return [];
+  const others = mentioned.filter((name) => !members.has(name));
+  await session.people.ensure(others.slice(0, MAX_NAMES));
+  return others.filter((name) => session.state.value.people.has(name));
+}

@@ -1,0 +1,157 @@
+import type { JSX } from 'preact';
+import { useContext, useEffect, useState } from 'preact/hooks';
+import { personWordsIn, readSlashCommand, type Effect, type CommandError } from '../model/slash-commands.ts';
+import { keyOf, conversationAddress } from '../model/conversation.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
+import { useGroups } from './mentioned.tsx';
+import { leaveWarning } from '../rooms/conversation-dialogs.tsx';
+import { NamesContext } from '../messages/text.tsx';
+import { language, say } from '../i18n/say.ts';
+
+const EITHER = new Intl.ListFormat(language, { type: 'disjunction' });
+
+interface SlashCommandsProps {
+  /** Receives the function that the composer calls to submit its text. */
+  readonly submit: { current: (() => void) | null };
+  readonly text: string;
+  /** Whether the user is editing a message. The text is then never treated as a command. */
+  readonly isEdit: boolean;
+  readonly conversation: string;
+  readonly session: ChatSession;
+  /** Sends a message, and clears the field. */
+  readonly onPost: (text: string) => void;
+  /** Replaces the text in the field. */
+  readonly onType: (text: string) => void;
+  /** Puts a text back into the draft, above anything typed since. */
+  readonly onRestore: (text: string) => void;
+}
+
+/** The status line above the composer, with an optional button. */
+interface Feedback {
+  readonly text: string;
+  readonly button?: readonly [label: string, onUse: () => void];
+  /** If set, the feedback is shown only while the field contains exactly this text. */
+  readonly forText?: string;
+}
+
+/** Submits the composer's text as a message or a slash command, and shows the outcome. The text of a failed command is put back into the field. */
+export function SlashCommands(props: SlashCommandsProps): JSX.Element | null {
+  const { submit, text, isEdit, conversation, session, onPost, onType, onRestore } = props;
+  const { isPerson } = useContext(NamesContext);
+  const groups = useGroups(text, conversation, session);
+  const [feedback, setFeedback] = useState<Feedback | null>(null);
+  /** A submitted text that is held until the members of the groups that it mentions are loaded. */
+  const [waiting, setWaiting] = useState<string | null>(null);
+  useEffect(() => {
+    if (waiting === null || (waiting === text && groups.isLoading)) return;
+    setWaiting(null);
+    if (waiting === text) submit.current?.();
+  }, [waiting, text, groups.isLoading]);
+
+  const post = (typed: string): void => {
+    if (groups.isLoading) return setWaiting(text);
+    if (groups.problem !== null) return setFeedback({ text: groups.problem, forText: text });
+    setFeedback(null);
+    onPost(normalizeAllMentions(groups.expand(typed), isPerson));
+  };
+  const fail = (reason: string): void => {
+    onRestore(text);
+    setFeedback({ text: reason });
+  };
+  const send = async (lines: readonly string[], open?: string): Promise<void> => {
+    setFeedback({ text: say('oneMoment') });
+    const outcomes = await Promise.all(lines.map((line) => session.command(line)));
+    const refusals = new Set(outcomes.flatMap((outcome) => (outcome.kind === 'refused' ? outcome.why : [])));
+    if (refusals.size > 0) return fail([...refusals].join(' '));
+    if (lines[0]?.startsWith('profile|') === true) void session.lists.load();
+    setFeedback({ text: say('done'), forText: '' });
+    if (open !== undefined) location.hash = conversationAddress(open);
+  };
+  const message = async (to: string, words: string): Promise<void> => {
+    const { rooms, conversations } = session.state.value;
+    const isKnown = rooms.has(keyOf(to)) || conversations.has(keyOf(to)) || isPerson(to);
+    if (!isKnown && !(await session.exists(to))) return fail(say('noSuchTalk', { name: to }));
+    if (words !== '') session.send({ to, text: normalizeAllMentions(words, isPerson), about: 0 });
+    location.hash = conversationAddress(to);
+  };
+  const run = (effect: Effect): void => {
+    if (effect.kind === 'help') onType('/');
+    else if (effect.kind === 'send') void send(effect.lines, effect.open);
+    else if (effect.kind === 'message') void message(effect.to, effect.text);
+    else if (effect.kind === 'search') search(effect.words);
+    else if (effect.kind === 'leave') {
+      const room = session.state.value.rooms.get(keyOf(conversation));
+      setFeedback({
+        text: room?.talk === null ? leaveWarning(room) : say('leavingTalk'),
+        button: [say('leave'), () => void send([`leave|${conversation}`], '')],
+      });
+    }
+  };
+  /** Runs a command whose text has left the field. */
+  const runCommand = async (): Promise<void> => {
+    // The page may not have all profiles. Without a working connection, it uses those that it has.
+    const words = session.state.value.link.kind === 'connected' ? personWordsIn(text) : [];
+    if (words.length > 0) await Promise.all(words.map((word) => session.findPeople(word)));
+    const command = readSlashCommand(text, conversation, session.state.value);
+    if (command === null) return;
+    if (command.kind === 'ambiguous')
+      return fail(say('ambiguousName', { name: command.typed, names: EITHER.format(command.candidates) }));
+    if ('name' in command) fail(mistakeText(command));
+    else run(command);
+  };
+  submit.current = () => {
+    const command = isEdit ? null : readSlashCommand(text, conversation, session.state.value);
+    if (command === null) post(text);
+    else if (command.kind === 'post') post(command.text);
+    else if ('name' in command && personWordsIn(text).length === 0)
+      setFeedback({
+        text: mistakeText(command),
+        button: [say('sendAsMessage'), () => post(text)],
+        forText: text,
+      });
+    else {
+      setFeedback(null);
+      onType('');
+      void runCommand();
+    }
+  };
+
+  const shown: Feedback | null = waiting === null ? feedback : { text: say('oneMoment') };
+  if (shown === null || (shown.forText ?? text) !== text) return null;
+  return (
+    <div class="editing" role="status">
+      <span>{shown.text}</span>
+      {shown.button !== undefined && (
+        <button type="button" onClick={shown.button[1]}>
+          {shown.button[0]}
+        </button>
+      )}
+      <button
+        type="button"
+        onClick={() => {
+          setWaiting(null);
+          setFeedback(null);
+        }}
+      >
+        {say('close')}
+      </button>
+    </div>
+  );
+}
+
+function mistakeText(mistake: CommandError): string {
+  const command = `/${mistake.name}`;
+  if (mistake.kind === 'usage') return `${command} ${say(mistake.help)}`;
+  return say(mistake.kind === 'unknown' ? 'unknownCommand' : 'commandNeedsRoom', { command });
+}
+
+/** Runs a search through the sidebar's search field. On a phone, it first closes the conversation, which covers that field. */
+function search(words: string): void {
+  const field = document.querySelector<HTMLInputElement>('.search input');
+  if (field === null) return;
+  if (field.offsetParent === null) location.hash = '';
+  field.value = words;
+  field.dispatchEvent(new InputEvent('input', { bubbles: true }));
+  field.focus();
+}

@@ -1,0 +1,432 @@
+import type { JSX } from 'preact';
+import { useCallback, useContext, useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { fileIn } from '../../../chat/text/file-address.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { useFiles } from '../files/file-field.tsx';
+import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
+import { summarizeReplies } from '../model/history.ts';
+import { displayName, groupInitials, conversationName } from '../model/names.ts';
+import { NamesContext, plainTextWithNames } from './text.tsx';
+import {
+  hasComments,
+  isCountable,
+  isDirectOrGroup,
+  isRoom,
+  keyOf,
+  loadedLine,
+  lineAddress,
+  linesOf,
+  newConversation,
+  groupMembersOf,
+  type Route,
+  type Conversation,
+} from '../model/conversation.ts';
+import type { VisibleRange } from '../model/reading.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
+import { Composer, useSubject, useSubjectProps } from '../composer/composer.tsx';
+import { JoinRoom, ReadOnlyNotice } from '../navigation/join-room.tsx';
+import { PersonDialog, RoomDialog } from '../rooms/conversation-dialogs.tsx';
+import { PinnedList } from './message-menu.tsx';
+import { ThreadView } from './thread-view.tsx';
+import { threadRootOf } from '../session/related-lines.ts';
+import { RepliesContext, MessageActionsContext } from './message.tsx';
+import { Gallery, useMessageSheets } from './message-sheets.tsx';
+import { Messages, useReadPosition } from './messages.tsx';
+import type { Refusals } from './message-menu.tsx';
+import { useOpenThread } from './open-thread.ts';
+import { Avatar, Icon } from '../ui/elements.tsx';
+import { useEmojiCodes } from './emoji-codes.ts';
+import { Lock } from '../ui/badges.tsx';
+import { say, sayWith } from '../i18n/say.ts';
+
+interface ConversationViewProps {
+  readonly name: string;
+  /** The route, which may name a line to show. */
+  readonly route: Route;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly drafts: Drafts;
+  readonly recentEmoji: RecentEmoji;
+  /** Reports which lines are on screen. */
+  readonly onSeen: (seen: VisibleRange) => void;
+}
+
+/** The open conversation, with its header, messages and composer. An open thread is shown beside it. */
+export function ConversationView(props: ConversationViewProps): JSX.Element {
+  const { name, route, state, session, drafts, recentEmoji, onSeen } = props;
+  const conversation = state.conversations.get(keyOf(name)) ?? newConversation(name);
+  const room = state.rooms.get(keyOf(name));
+  const me = state.account?.name ?? '';
+  // The message that the user is replying to or editing, if any.
+  const subject = useSubject(conversation, session, drafts);
+  const { answering, editing } = subject;
+  const [problem, setProblem] = useState('');
+  // The tab on which the details dialog opens; null while it is closed.
+  const [detailsTab, setDetailsTab] = useState<'about' | 'people' | null>(null);
+  const isOtherPerson = !isRoom(name) && keyOf(name) !== keyOf(me);
+  // Commands keep their order, so the user can write while the cluster still creates or joins the room.
+  const [isJoining, setIsJoining] = useState(false);
+  const enter = async (command: string): Promise<void> => {
+    setProblem('');
+    setIsJoining(true);
+    const outcome = await session.command(command);
+    setIsJoining(false);
+    if (outcome.kind === 'refused') setProblem(outcome.why);
+  };
+  // A user who is not a member sees a prompt to join instead of the messages.
+  const isNonMember = isRoom(name) && state.isLoaded && !isMember(room?.role) && !isJoining;
+  const isReadOnly = room !== undefined && (isJoining ? room.writes !== 'all' : !room.mayWrite);
+  const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
+  const { history, annotations } = session;
+  const readPosition = useReadPosition(conversation, history, me, state.isLoaded);
+  const onOlder = useCallback(() => void history.loadOlder(name), [history, name]);
+  const onNewer = useCallback(() => void history.loadNewer(name), [history, name]);
+  const people = useCallback(() => session.mentionable(name), [session, name]);
+  const showOutcome = (outcome: Outcome): void =>
+    setProblem(outcome.kind === 'done' ? '' : say('notChangedWhy', { why: outcome.why }));
+  const subjectProps = useSubjectProps(subject, conversation.name, session, showOutcome);
+  const thread = useOpenThread();
+  const replyInThread = useCallback(
+    (line: ConversationLine): void =>
+      void threadRootOf(session, line).then(({ id }) => thread.open(id, { isToWrite: true })),
+    [session],
+  );
+  const { actions, sheet } = useMessageSheets({
+    conversation,
+    state,
+    session,
+    recentEmoji,
+    onReply: hasComments(state, name) ? replyInThread : subject.answer,
+    onEdit: subject.edit,
+    onThread: thread.open,
+    onOutcome: (outcome) => setProblem(outcome.kind === 'done' ? '' : outcome.why),
+  });
+  // Runs only on opening. A conversation that is marked as unread while it is open must stay unread.
+  useLayoutEffect(() => {
+    if (readPosition.isKnown) session.marks.setOpen(conversation);
+  }, [readPosition.isKnown]);
+  const toUnread = async (): Promise<void> => {
+    const here = location.hash;
+    const id = await history.findUnread(name);
+    if (id > 0 && location.hash === here) location.replace(lineAddress(name, id));
+  };
+  /** A link to a comment (a reply that appears only in its thread) opens the thread. The room then scrolls to `to` instead of `from`. */
+  const [redirect, setRedirect] = useState<{ readonly from: Route; readonly to: Route } | null>(null);
+  useEffect(() => {
+    let isWanted = true;
+    const show = async (id: number): Promise<void> => {
+      await history.open(name, id);
+      const line = loadedLine(session.state.value, name, id);
+      const first = line?.isComment === true ? await threadRootOf(session, line) : null;
+      if (first === null || !isWanted) return;
+      thread.open(first.id, { replyId: id });
+      setRedirect({
+        from: route,
+        to: { conversation: name, line: first.isComment === true ? null : first.id },
+      });
+      if (first.isComment !== true) await history.open(name, first.id);
+    };
+    if (route.line !== null) void show(route.line);
+    return () => {
+      isWanted = false;
+    };
+  }, [route]);
+  // An excerpt is a range of older history, which is shown instead of the newest lines after a jump.
+  const { pages } = conversation.excerpt ?? conversation;
+  const replies = useMemo(() => summarizeReplies(pages), [pages]);
+  useEffect(() => {
+    annotations.load(name);
+    void session.people.ensure(pages.flatMap(({ lines }) => lines.map(({ from }) => from)));
+  }, [session, name, pages, state.features]);
+  // After leaving the conversation, it opens with the newest lines again.
+  useEffect(() => () => history.showNewest(name), [history, name]);
+  const files = useFiles(conversation.name, session, state.features === 'all' && !isNonMember, setProblem);
+  const send = (text: string): void => {
+    history.showNewest(name);
+    subject.answer(null);
+    subject.stop('done');
+    const hasFiles = files.field?.hasFiles === true;
+    const replyTo = answering === null ? null : { id: answering.id, to: conversation.name };
+    if (hasFiles && (replyTo === null || state.hasVersion5))
+      return session.files.send(conversation.name, text, replyTo);
+    // Before version 5 of the rules, a file cannot be a reply. The text is then sent as the reply, and the files follow.
+    const isReply = replyTo !== null && text.trim() !== '';
+    if (!hasFiles || isReply) session.send({ to: conversation.name, text, about: replyTo?.id ?? 0 });
+    if (hasFiles) session.files.send(conversation.name, isReply ? '' : text);
+  };
+  const refusals: Refusals = {
+    all: state.refused.filter(({ to }) => keyOf(to) === keyOf(name)),
+    onRetry: (message) => {
+      session.dismiss(message);
+      session.send(message);
+    },
+    onEdit: (message) => {
+      session.dismiss(message);
+      const text = fileIn(message.text)?.caption ?? message.text;
+      // A refused comment returns to its thread's composer, whose draft key is `/` and the ID of the thread's first message.
+      const first = message.isComment === true ? message.about : 0;
+      drafts.restore(first > 0 ? `/${first}` : conversation.name, text);
+      if (first > 0) thread.open(first, { isToWrite: true });
+    },
+    onDismiss: (message) => session.dismiss(message),
+  };
+  /** Starts editing the user's last message, or the one before the message that is being edited. */
+  const editPrevious = (): void => {
+    const mine = linesOf(conversation).filter((line) => isCountable(line) && keyOf(line.from) === keyOf(me));
+    const earlier = mine.findLast(({ id }) => id < (editing?.id ?? Infinity));
+    if (earlier !== undefined) subject.edit(earlier);
+  };
+  const mayPin = isDirectOrGroup(state, name) || room?.rank === 'owner' || room?.rank === 'operator';
+  const unpin = ({ id }: ConversationLine): void => void session.command(`unpin|${id}`).then(showOutcome);
+
+  const panel = (
+    <section
+      class={`talk ${files.isDropping ? 'dropping' : ''} ${thread.first > 0 ? 'beside' : ''}`}
+      aria-label={say('talkWith', { name: conversationName(state, name) })}
+      data-talk={name}
+      data-drop={say('dropFiles')}
+      {...files.dropping}
+    >
+      <ConversationHeader
+        conversation={conversation}
+        state={state}
+        session={session}
+        onMore={isMember(room?.role) || isOtherPerson ? setDetailsTab : null}
+      />
+      {isNonMember ? (
+        <JoinRoom
+          name={name}
+          state={state}
+          session={session}
+          refusals={refusals}
+          draft={drafts.of(conversation.name)}
+          problem={problem}
+          onEnter={(command) => void enter(command)}
+        />
+      ) : (
+        <MessageActionsContext.Provider value={actions}>
+          <Pinned pins={conversation.pins} onUnpin={mayPin ? unpin : null} />
+          <Gallery lines={linesOf(conversation).filter(({ isComment }) => isComment !== true)}>
+            <RepliesContext.Provider value={replies}>
+              <Messages
+                conversation={conversation}
+                me={me}
+                readPos={readPosition}
+                waiting={unconfirmedIn(state, conversation).filter(({ isComment }) => isComment !== true)}
+                edits={changes}
+                refusals={refusals}
+                intro={<ConversationIntro name={name} state={state} />}
+                route={redirect?.from === route ? redirect.to : route}
+                quoted={state.quoted}
+                onMenu={actions.onMenu}
+                onOlder={onOlder}
+                onNewer={onNewer}
+                onNewest={() => history.showNewest(name)}
+                onSeen={onSeen}
+                onUnread={() => void toUnread()}
+                onReadAll={() => session.marks.readAll(name)}
+              />
+            </RepliesContext.Provider>
+          </Gallery>
+          <p class="problem" role="alert">
+            {problem}
+          </p>
+          {isReadOnly ? (
+            <ReadOnlyNotice room={room} draft={drafts.of(conversation.name)} />
+          ) : (
+            <Composer
+              draftKey={conversation.name}
+              room={isDirectOrGroup(state, name) ? null : conversation.name}
+              session={session}
+              label={say('messageTo', { name: conversationName(state, conversation.name) })}
+              drafts={drafts}
+              recentEmoji={recentEmoji}
+              people={people}
+              files={files.field}
+              {...subjectProps}
+              onSend={send}
+              onEarlier={editPrevious}
+            />
+          )}
+          {sheet}
+        </MessageActionsContext.Provider>
+      )}
+      {detailsTab !== null && isOtherPerson && (
+        <PersonDialog
+          conversation={conversation}
+          state={state}
+          session={session}
+          onClose={() => setDetailsTab(null)}
+        />
+      )}
+      {detailsTab !== null && room !== undefined && (
+        <RoomDialog
+          room={room}
+          conversation={conversation}
+          state={state}
+          session={session}
+          drafts={drafts}
+          section={detailsTab}
+          onClose={() => setDetailsTab(null)}
+        />
+      )}
+    </section>
+  );
+  return (
+    <>
+      {panel}
+      {thread.first > 0 && !isNonMember && (
+        <ThreadView
+          key={thread.first}
+          first={thread.first}
+          purpose={thread.purpose}
+          conversation={conversation}
+          state={state}
+          session={session}
+          drafts={drafts}
+          recentEmoji={recentEmoji}
+          refusals={refusals}
+          onClose={thread.close}
+        />
+      )}
+    </>
+  );
+}
+
+/** Whether the page came from a loopback address, which other people cannot open. */
+const isLoopback = /^(localhost|127\.|\[::1\])/.test(location.hostname);
+
+/** The introduction above the first message. It names the conversation, and suggests next steps while the user is alone. */
+function ConversationIntro({ name, state }: Pick<ConversationViewProps, 'name' | 'state'>): JSX.Element {
+  const isAlone = state.people.size < 2 && state.online.size < 2;
+  // Earlier lines may exist but be hidden, if the room does not show its history to new members.
+  const hasHidden = isRoom(name) && state.rooms.get(keyOf(name))?.past !== 'shown';
+  return (
+    <>
+      <strong dir="auto" aria-hidden="true">
+        {conversationName(state, name)}
+      </strong>
+      <p>
+        {!isAlone
+          ? say(hasHidden ? 'fromJoining' : 'noEarlier')
+          : isLoopback
+            ? say('tryAlone')
+            : sayWith('nobodyElse', { address: <b>{location.origin}</b> })}
+      </p>
+    </>
+  );
+}
+
+const isMember = (role: string | undefined): boolean => role === 'owner' || role === 'member';
+
+interface ConversationHeaderProps {
+  readonly conversation: Conversation;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  /** Opens the details dialog on the given tab; null if there is no such dialog. */
+  readonly onMore: ((of: 'about' | 'people') => void) | null;
+}
+
+/** The header of a conversation, with the name and status of the other person, or the name, member count and topic of the room. */
+function ConversationHeader({ conversation, state, session, onMore }: ConversationHeaderProps): JSX.Element {
+  const { name } = conversation;
+  const shown = conversationName(state, name);
+  const others = groupMembersOf(state, name);
+  // The account name is always shown beside the title.
+  const title = isRoom(name) ? shown : displayName(state.people, name);
+  const more = isRoom(name)
+    ? say(others === null ? 'aboutRoom' : 'aboutTalk')
+    : say('aboutPerson', { name: shown });
+  const isUnknown = useIsUnknownAccount(conversation, session);
+  const room = state.rooms.get(keyOf(name));
+  return (
+    <header>
+      <a class="back" href="#" aria-label={say('allTalks')}>
+        <Icon name="back" />
+      </a>
+      <Avatar
+        name={name}
+        shown={shown}
+        letters={groupInitials(state, name)}
+        presence={state.online.has(keyOf(name)) ? 'online' : 'offline'}
+      />
+      <div class="who">
+        <h2 dir="auto">
+          {title}
+          {others === null && room?.entry === 'invited' && <Lock />}
+          {title !== name && !isRoom(name) && <span class="soft"> {name}</span>}
+        </h2>
+        <p class="soft" dir="auto">
+          {room !== undefined && (
+            <button type="button" disabled={onMore === null} onClick={() => onMore?.('people')}>
+              {say('members', { n: room.members })}
+            </button>
+          )}
+          {isUnknown ? say('nobodyCalled') : subtitleOf(name, state)}
+        </p>
+      </div>
+      {onMore !== null && (
+        <button class="round" type="button" title={more} onClick={() => onMore('about')}>
+          <Icon name="more" />
+          <span class="for-readers">{more}</span>
+        </button>
+      )}
+    </header>
+  );
+}
+
+/** Returns the text below the title, which is a room's topic or a person's presence and status. */
+function subtitleOf(name: string, { account, rooms, people, online, blocked }: ChatState): string {
+  const key = keyOf(name);
+  const topic = rooms.get(key)?.topic ?? '';
+  if (isRoom(name)) return topic === '' ? '' : ` · ${topic}`;
+  if (key === keyOf(account?.name ?? '')) return say('notes');
+  if (blocked.has(key)) return say('youBlocked');
+  const { away = '', status = '' } = people.get(key) ?? {};
+  const presence = say(online.has(key) ? 'online' : 'offlineKept');
+  return [away === '' ? presence : say('away', { why: away }), status].filter(Boolean).join(' · ');
+}
+
+/** Whether no account has this name, because it was mistyped or the link is outdated. */
+function useIsUnknownAccount({ name, last }: Conversation, session: ChatSession): boolean {
+  const [isUnknown, setIsUnknown] = useState(false);
+  useEffect(() => {
+    let isWanted = true;
+    if (last > 0) setIsUnknown(false);
+    else if (!isRoom(name)) void session.exists(name).then((exists) => isWanted && setIsUnknown(!exists));
+    // Ignores a late result, for example if a message has arrived meanwhile.
+    return () => {
+      isWanted = false;
+    };
+  }, [name, last, session]);
+  return isUnknown;
+}
+
+export interface PinnedProps {
+  readonly pins: readonly ConversationLine[];
+  /** Null if the user may not unpin messages. */
+  readonly onUnpin: ((line: ConversationLine) => void) | null;
+}
+
+/** The bar above the conversation that shows the last pinned message. A click opens the list of all pins. */
+function Pinned({ pins, onUnpin }: PinnedProps): JSX.Element | null {
+  const [isOpen, setIsOpen] = useState(false);
+  const { shown } = useContext(NamesContext);
+  const last = pins.at(-1);
+  const textOf = useEmojiCodes([last]);
+  if (last === undefined) return null;
+  return (
+    <>
+      <button class="pinned" type="button" onClick={() => setIsOpen(true)}>
+        <Icon name="pin" />
+        <span class="for-readers">{say('pinnedLast', { n: pins.length })} </span>
+        <span class="said" dir="auto">
+          <strong>{shown(last.from)}</strong> {plainTextWithNames(textOf(last), shown)}
+        </span>
+        {pins.length > 1 && <span class="soft">{say('pinnedOf', { n: pins.length })}</span>}
+      </button>
+      {isOpen && <PinnedList pins={pins} onUnpin={onUnpin} onClose={() => setIsOpen(false)} />}
+    </>
+  );
+}

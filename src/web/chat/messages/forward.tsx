@@ -1,0 +1,94 @@
+import type { JSX } from 'preact';
+import { useContext, useEffect, useState } from 'preact/hooks';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { Button } from '../../shared/controls.tsx';
+import type { ChatState } from '../model/chat-state.ts';
+import { MAX_COMMENT, forwardedFiles, forwardedText } from '../model/forward.ts';
+import { findNames, groupInitials, conversationName } from '../model/names.ts';
+import { keyOf, listedConversations, conversationAddress } from '../model/conversation.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { Avatar, Dialog, Field } from '../ui/elements.tsx';
+import { normalizeAllMentions } from '../../../chat/text/all-mentions.ts';
+import { Quote } from './message.tsx';
+import { NamesContext } from './text.tsx';
+import { say } from '../i18n/say.ts';
+
+const MAX_SHOWN = 6;
+const DEBOUNCE_MS = 150;
+
+interface ForwardDialogProps {
+  readonly line: ConversationLine;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly onClose: () => void;
+}
+
+/** The dialog for forwarding a message. The user picks a conversation or a person, and that conversation opens after sending. */
+export function ForwardDialog({ line, state, session, onClose }: ForwardDialogProps): JSX.Element {
+  const { isPerson } = useContext(NamesContext);
+  const [typed, setTyped] = useState('');
+  const [chosen, setChosen] = useState('');
+  const [comment, setComment] = useState('');
+  const word = typed.trim().replace(/^[@#]/, '');
+  useEffect(() => {
+    // The search adds the people that it finds to the state.
+    const timer = setTimeout(() => void (word !== '' && session.findPeople(word)), DEBOUNCE_MS);
+    return () => clearTimeout(timer);
+  }, [word, session]);
+  const names = new Map(
+    [...listedConversations(state), ...state.people.values()].map(({ name }) => [keyOf(name), name]),
+  );
+  const targets = [...names]
+    .filter(([key]) => state.rooms.get(key)?.mayWrite !== false)
+    .map(([, name]) => ({ name, displayName: conversationName(state, name).replace(/^#/, '') }));
+  const shown = findNames(targets, word, MAX_SHOWN).map(({ name }) => name);
+  // Nothing is preselected until the user searches. Otherwise Enter would forward the message to whatever is listed first.
+  const to = shown.includes(chosen) ? chosen : word === '' ? undefined : shown[0];
+  const forward = (event: Event): void => {
+    event.preventDefault();
+    if (to === undefined) return;
+    const text = forwardedText(state, line, {
+      to,
+      comment: normalizeAllMentions(comment.trim(), isPerson),
+      origin: location.origin,
+    });
+    for (const one of [text, ...forwardedFiles(state, line, location.origin)])
+      session.send({ to, text: one, about: 0 });
+    onClose();
+    location.hash = conversationAddress(to);
+  };
+  return (
+    <Dialog title={say('forward')} onClose={onClose}>
+      <form class="stack forward" onSubmit={forward}>
+        <Quote line={line} />
+        <Field label={say('forwardTo')} autocomplete="off" value={typed} onInput={setTyped} />
+        <div class="targets" role="radiogroup" aria-label={say('talks')}>
+          {shown.map((name) => (
+            <label key={name}>
+              <input type="radio" name="to" checked={name === to} onChange={() => setChosen(name)} />
+              <Avatar
+                name={name}
+                shown={conversationName(state, name)}
+                letters={groupInitials(state, name)}
+              />
+              {conversationName(state, name)}
+            </label>
+          ))}
+          {shown.length === 0 && <p class="soft">{say('nothingCalled')}</p>}
+        </div>
+        <label class="field">
+          {say('forwardComment')}
+          <input
+            dir="auto"
+            maxLength={MAX_COMMENT}
+            value={comment}
+            onInput={({ currentTarget }) => setComment(currentTarget.value)}
+          />
+        </label>
+        <Button variant="primary" type="submit" disabled={to === undefined}>
+          {say('forward')}
+        </Button>
+      </form>
+    </Dialog>
+  );
+}

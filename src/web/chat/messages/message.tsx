@@ -1,0 +1,486 @@
+import { Fragment, createContext, type JSX } from 'preact';
+import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import type { Reaction } from '../../../client/messages.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import type { ReplySummaries, Page } from '../model/history.ts';
+import {
+  hasReacted,
+  isRoom,
+  isText,
+  keyOf,
+  lineAddress,
+  conversationAddress,
+  type Conversation,
+} from '../model/conversation.ts';
+import {
+  RawText,
+  ErrorBoundary,
+  NamesContext,
+  Text,
+  joinTexts,
+  formatTime,
+  dayName,
+  isSameDay,
+  continuesGroup,
+  shortDay,
+  plainTextWithNames,
+  type Names,
+} from './text.tsx';
+import {
+  captionOf,
+  isLineShown,
+  runsOf,
+  sharesQuote,
+  shownText,
+  type Run,
+  type WholeMessage,
+} from '../model/rows.ts';
+import { Avatar, Icon, tintOf } from '../ui/elements.tsx';
+import { firstGraphemes } from '../../../chat/text/letters.ts';
+import { fileIn } from '../../../chat/text/file-address.ts';
+import { FileTiles } from '../files/files.tsx';
+import { useEmojiCodes } from './emoji-codes.ts';
+import { EventText } from './event-text.tsx';
+import { formatList, say } from '../i18n/say.ts';
+
+/** Observes whether an element is near the viewport. Returns a function that stops observing. */
+export type Watch = (element: Element, onMove: (near: boolean, height: number) => void) => () => void;
+
+interface MessagePageProps {
+  readonly page: Page;
+  /** The line before the page's first line. */
+  readonly before: ConversationLine | undefined;
+  readonly me: string;
+  /** Messages up to this ID have been delivered. */
+  readonly receivedUpTo: number;
+  /** ID of the first line that was unread when the conversation was opened; 0 if none. */
+  readonly firstUnread: number;
+  /** ID of the line to scroll to; null once that is done. */
+  readonly targetId: number | null;
+  /** ID of a line that is shown even if it was deleted: the target of a link, or the start of a thread. */
+  readonly keptId: number | null;
+  /** Set in the thread panel. Comments (replies that were not also sent to the room) are shown only there. */
+  readonly isThread?: true;
+  readonly watch: Watch;
+  /** The messages that replies quote. */
+  readonly quoted: ChatState['quoted'];
+  /** The new texts of pending edits, by message ID. */
+  readonly edits: ReadonlyMap<number, string>;
+  readonly reactions: Conversation['reactions'];
+  /** Called when the row of `targetId` has been rendered. */
+  readonly onFound: (row: Element, line: ConversationLine) => void;
+}
+
+/** One page of a conversation's lines. While it is far from the viewport, only an empty placeholder of the same height is rendered. */
+export function MessagePage(props: MessagePageProps): JSX.Element {
+  const { page, before, me, receivedUpTo, firstUnread, targetId, watch, onFound } = props;
+  const { keptId, isThread, quoted, edits, reactions } = props;
+  const replies = useContext(RepliesContext);
+  const lines = page.lines.filter(
+    (line) => (isThread ?? line.isComment !== true) && (line.id === keptId || isLineShown(line, replies)),
+  );
+  const element = useRef<HTMLOListElement>(null);
+  /** The height of the placeholder; null while the rows are rendered. */
+  const [height, setHeight] = useState<number | null>(null);
+  useEffect(
+    () =>
+      element.current === null
+        ? undefined
+        : watch(element.current, (near, measured) => setHeight(near ? null : measured)),
+    [watch],
+  );
+  // A different preceding line changes the layout of the first row. The measured height is then stale, and would shift the viewport.
+  useLayoutEffect(() => setHeight(null), [before?.id]);
+  const last = page.lines.at(-1)?.id ?? 0;
+  const received = Math.min(receivedUpTo, last);
+  const unread = page.lines.some(({ id }) => id === firstUnread) ? firstUnread : 0;
+  const isFar = height !== null;
+  const { shown } = useContext(NamesContext);
+  const joinText = useMemo(() => joinTexts(page.lines, shown), [page.lines, shown]);
+  // Memoized rows let Preact skip diffing them.
+  const rows = useMemo(
+    () =>
+      isFar
+        ? null
+        : runsOf(lines, unread).map((run, position, runs) => (
+            <Row
+              key={run[0].id}
+              run={run}
+              before={runs[position - 1]?.at(-1) ?? before}
+              isFirstUnread={run[0].id === unread}
+              isFirstReply={isThread === true && position === 1}
+              joinText={joinText.get(run[0].id)}
+              shared={{ me, received, edits, quoted, reactions }}
+            />
+          )),
+    [isFar, page.lines, lines.length, before, me, received, unread, quoted, edits, reactions, joinText],
+  );
+  const targetLine = page.lines.find(({ id }) => id === targetId);
+  useLayoutEffect(() => {
+    if (targetLine === undefined) return;
+    const row = element.current?.querySelector(`[data-id="${targetLine.id}"]`) ?? null;
+    if (row === null) setHeight(null);
+    else onFound(row, targetLine);
+  }, [targetLine, isFar]);
+  return (
+    <ol class="lines" ref={element} style={height === null ? { height: '' } : { height: `${height}px` }}>
+      {rows}
+    </ol>
+  );
+}
+
+interface RowProps {
+  /** One message, or several files or pictures that are shown together as tiles. */
+  readonly run: Run;
+  readonly before: ConversationLine | undefined;
+  readonly isFirstUnread: boolean;
+  /** Whether this is a thread's first reply, which is never grouped with the message above it. */
+  readonly isFirstReply: boolean;
+  /** The text for a join event; null if it is merged into a later one, and undefined for other lines. */
+  readonly joinText: string | null | undefined;
+  readonly shared: Pick<MessagePageProps, 'me' | 'edits' | 'quoted' | 'reactions'> & {
+    /** Messages up to this ID have been delivered. */
+    readonly received: number;
+  };
+}
+
+function Row({ run, before, isFirstUnread, isFirstReply, joinText, shared }: RowProps): JSX.Element {
+  const [first] = run;
+  const isNewDay = before === undefined || !isSameDay(before.time, first.time);
+  const follows =
+    !isNewDay &&
+    !isFirstUnread &&
+    !isFirstReply &&
+    continuesGroup(before, first.from, Date.parse(first.time));
+  const by = keyOf(first.from) === keyOf(shared.me) ? 'me' : 'other';
+  const position = follows ? 'follows' : 'first';
+  const repeatsQuote = !isNewDay && !isFirstUnread && sharesQuote(before, first.about);
+  const caption = run.length > 1 ? (fileIn(shared.edits.get(first.id) ?? first.text)?.caption ?? '') : '';
+  const messages = run.map((line) => {
+    const change = shared.edits.get(line.id);
+    return (
+      <Message
+        key={line.id}
+        line={change === undefined ? line : { ...line, text: change }}
+        by={by}
+        position={run.length > 1 ? 'tile' : position}
+        state={change !== undefined ? 'sending' : line.id <= shared.received ? 'delivered' : 'saved'}
+        quoted={shared.quoted.get(line.about)}
+        repeatsQuote={repeatsQuote}
+        reactions={shared.reactions}
+      />
+    );
+  });
+  return (
+    <>
+      {isNewDay && (
+        <li class="day">
+          <span>{dayName(first.time)}</span>
+        </li>
+      )}
+      {isFirstUnread && (
+        <li class="day unread">
+          <span>{say('new')}</span>
+        </li>
+      )}
+      {run.length > 1 ? (
+        <li class={`tiles ${position}`}>
+          <Gutter line={first} position={position} />
+          <div class={first.about > 0 ? 'body reply' : 'body'}>
+            {position === 'first' && <MessageHeader line={first} isShown />}
+            {first.about > 0 && !repeatsQuote && <Quote line={shared.quoted.get(first.about)} />}
+            {caption !== '' && <Text text={caption} from={first.from} />}
+            <ol>{messages}</ol>
+          </div>
+        </li>
+      ) : joinText === undefined ? (
+        messages
+      ) : (
+        joinText !== null && <li class="event">{joinText}</li>
+      )}
+    </>
+  );
+}
+
+/** False on touch screens, where each message always shows the button for its menu. */
+const CAN_HOVER = matchMedia('(hover: hover)').matches;
+
+interface MessageProps {
+  readonly line: WholeMessage;
+  readonly by: 'me' | 'other';
+  /** `follows` omits the author, because the message above has the same one. A `tile` is shown in a grid with other files. */
+  readonly position: 'first' | 'follows' | 'tile';
+  readonly state: 'sending' | 'saved' | 'delivered';
+  /** The message that this one replies to; undefined while it is loading, and null if the account cannot see it. */
+  readonly quoted: ConversationLine | null | undefined;
+  /** Whether the message above replies to the same message, so that the quote is omitted. */
+  readonly repeatsQuote: boolean;
+  readonly reactions: Conversation['reactions'];
+}
+
+/** One line of a conversation. If rendering fails, the raw text is shown. */
+const Message = (props: MessageProps): JSX.Element => (
+  <ErrorBoundary
+    of={props.line}
+    fallback={
+      <li class="message other first" data-id={props.line.id}>
+        <span class="gutter" />
+        <div class="body">
+          <span class="author">{props.line.from}</span>
+          <RawText text={props.line.text} />
+        </div>
+      </li>
+    }
+  >
+    <Line {...props} />
+  </ErrorBoundary>
+);
+
+function Line({ line, by, position, state, quoted, repeatsQuote, reactions }: MessageProps): JSX.Element {
+  const [isHovered, setIsHovered] = useState(false);
+  const { shown } = useContext(NamesContext);
+  const textOf = useEmojiCodes([line]);
+  if (!isText(line) && line.kind !== 'deleted')
+    return (
+      <li class="event">
+        <EventText line={line} />
+      </li>
+    );
+  const inRoom = isRoom(line.conversation);
+  const isReply = line.about > 0 && line.kind !== 'deleted' && position !== 'tile';
+  const parts = [line, ...(line.further ?? [])];
+  const text = parts.length > 1 ? captionOf(parts) : shownText({ ...line, text: textOf(line) });
+  return (
+    <li
+      class={`message ${by} ${position}`}
+      data-id={line.id}
+      tabIndex={-1}
+      onMouseEnter={() => setIsHovered(CAN_HOVER)}
+      onMouseLeave={() => setIsHovered(false)}
+    >
+      {position !== 'tile' && <Gutter line={line} position={position} />}
+      <div class={isReply ? 'body reply' : 'body'}>
+        <MessageHeader line={line} isShown={position === 'first'} />
+        {isReply && !repeatsQuote && <Quote line={quoted} />}
+        {line.kind === 'deleted' ? (
+          <p class="text deleted">
+            {line.text === '' ? say('deletedMessage') : say('deletedBy', { name: shown(line.text) })}
+          </p>
+        ) : (
+          text !== '' && <Text text={text} from={line.from} />
+        )}
+        {parts.length > 1 && <FileTiles lines={parts} />}
+        {/* Each file is a line of its own, which other clients can react and reply to. */}
+        {parts.map((part) => (
+          <Fragment key={part.id}>
+            {part.kind !== 'deleted' && <Reactions line={part} reactions={reactions.get(part.id)} />}
+            <RepliesButton id={part.id} />
+          </Fragment>
+        ))}
+      </div>
+      <span class="meta">
+        {line.kind === 'edited' && <span>{say('edited')}</span>}
+        {by === 'me' && line.kind !== 'deleted' && (
+          // Rooms do not report when all members have received a message.
+          <MessageState name={inRoom && state === 'delivered' ? 'saved' : state} />
+        )}
+      </span>
+      {line.kind !== 'deleted' && (isHovered || !CAN_HOVER) && (
+        <MessageTools line={line} tier={CAN_HOVER ? 'everything' : 'menu'} />
+      )}
+    </li>
+  );
+}
+
+interface GutterProps extends Pick<MessageProps, 'line'> {
+  readonly position: 'first' | 'follows';
+}
+
+/** The gutter beside a message. It shows the author's avatar or, for follow-up messages, the time on hover. */
+function Gutter({ line: { from, time }, position }: GutterProps): JSX.Element {
+  const { shown } = useContext(NamesContext);
+  if (position === 'first') return <Avatar name={from} shown={shown(from)} />;
+  return (
+    <span class="gutter" aria-hidden="true">
+      {formatTime(time)}
+    </span>
+  );
+}
+
+/** The author and time of a message. Unless `isShown`, only screen readers get them. */
+function MessageHeader({
+  line: { from, time },
+  isShown,
+}: Pick<MessageProps, 'line'> & { readonly isShown: boolean }): JSX.Element {
+  const { shown, isBot } = useContext(NamesContext);
+  return (
+    <p class={isShown ? 'head' : 'for-readers'}>
+      <a
+        class="author"
+        href={conversationAddress(from)}
+        title={from}
+        // Not a tab stop, because the member list has the same links.
+        tabIndex={-1}
+      >
+        {shown(from)}
+        {isBot(from) && <span class="bot">{say('bot')}</span>}
+      </a>{' '}
+      <time dateTime={time}>{formatTime(time)}</time>
+    </p>
+  );
+}
+
+const MAX_CHARACTERS = 160;
+
+/** The quoted message, as a link to it. `line` is undefined while it is loading, and null if the account cannot see it. */
+export function Quote({ line }: { readonly line: ConversationLine | null | undefined }): JSX.Element {
+  const { shown } = useContext(NamesContext);
+  const textOf = useEmojiCodes([line]);
+  if (line === undefined) return <span class="quote soft">{say('loading')}</span>;
+  if (line === null) return <span class="quote soft">{say('hiddenMessage')}</span>;
+  return (
+    <a class={`quote tint-${tintOf(line.from)}`} href={lineAddress(line.conversation, line.id)}>
+      <span class="for-readers">{say('inReplyTo')} </span>
+      <span class="author">{shown(line.from)}</span>
+      <span class="for-readers">: </span>
+      <span class="said" dir="auto">
+        {line.kind === 'deleted'
+          ? say('deletedMessage')
+          : firstGraphemes(plainTextWithNames(textOf(line), shown), MAX_CHARACTERS)}
+      </span>
+    </a>
+  );
+}
+
+/** The reactions below a message. Pressing one adds or removes the user's own. */
+function Reactions({
+  line,
+  reactions,
+}: {
+  readonly line: ConversationLine;
+  readonly reactions: readonly Reaction[] | undefined;
+}): JSX.Element | null {
+  const names = useContext(NamesContext);
+  const { onReact } = useContext(MessageActionsContext);
+  if (reactions === undefined) return null;
+  return (
+    <span class="reactions">
+      {reactions.map((reaction) => (
+        <button
+          key={reaction.emoji}
+          type="button"
+          aria-pressed={hasReacted(reaction, names.me)}
+          title={reactorNames(reaction, names)}
+          onClick={() => onReact(line, reaction.emoji)}
+        >
+          <span class="emoji">{reaction.emoji}</span> {reaction.count}
+          <span class="for-readers">, {reactorNames(reaction, names)}</span>
+        </button>
+      ))}
+    </span>
+  );
+}
+
+function reactorNames({ by, count }: Reaction, { me, shown }: Names): string {
+  const names = by.map((name) => (keyOf(name) === keyOf(me) ? say('you') : shown(name)));
+  const others = count - names.length;
+  return formatList(others > 0 ? [...names, say('others', { n: others })] : names);
+}
+
+/** The reply summaries of the messages that are shown. */
+export const RepliesContext = createContext<ReplySummaries>(new Map());
+
+/** The button below a message that opens its replies. */
+function RepliesButton({ id }: Pick<ConversationLine, 'id'>): JSX.Element | null {
+  const replies = useContext(RepliesContext).get(id);
+  const { onThread } = useContext(MessageActionsContext);
+  if (replies === undefined) return null;
+  const { count, time } = replies;
+  return (
+    <button class="answered" type="button" onClick={() => onThread(id)}>
+      {isSameDay(time, new Date().toISOString())
+        ? say('answersToday', { n: count, time: formatTime(time) })
+        : say('answersOn', { n: count, day: shortDay(time) })}
+    </button>
+  );
+}
+
+/** What the user can do with a message. */
+export interface MessageActions {
+  /** `basics` if the cluster is too old for replies, reactions and pins. */
+  readonly tier: 'everything' | 'basics';
+  readonly onMenu: (line: ConversationLine, anchor: Element) => void;
+  /** Starts a reply; null if the user may not write here. */
+  readonly onReply: ((line: ConversationLine) => void) | null;
+  /** Opens the thread of a message. */
+  readonly onThread: (id: number) => void;
+  readonly onReact: (line: ConversationLine, emoji: string) => void;
+  readonly onPickEmoji: (line: ConversationLine, anchor: Element) => void;
+}
+
+const nothing = (): void => undefined;
+
+export const MessageActionsContext = createContext<MessageActions>({
+  tier: 'basics',
+  onMenu: nothing,
+  onReply: nothing,
+  onThread: nothing,
+  onReact: nothing,
+  onPickEmoji: nothing,
+});
+
+/** The toolbar with the most common actions, shown on hover. On touch screens, it has only the button for the menu. */
+function MessageTools({
+  line,
+  tier,
+}: {
+  readonly line: ConversationLine;
+  readonly tier: 'menu' | 'everything';
+}): JSX.Element {
+  const actions = useContext(MessageActionsContext);
+  return (
+    <span class="tools">
+      {tier === 'everything' && actions.tier === 'everything' && (
+        <>
+          <Tool icon="smile" label={say('react')} onClick={(anchor) => actions.onPickEmoji(line, anchor)} />
+          {actions.onReply !== null && (
+            <Tool icon="answer" label={say('reply')} onClick={() => actions.onReply?.(line)} />
+          )}
+        </>
+      )}
+      <Tool icon="more" label={say('more')} onClick={(anchor) => actions.onMenu(line, anchor)} />
+    </span>
+  );
+}
+
+interface ToolProps {
+  readonly icon: 'smile' | 'answer' | 'more';
+  readonly label: string;
+  readonly onClick: (anchor: Element) => void;
+}
+
+const Tool = ({ icon, label, onClick }: ToolProps): JSX.Element => (
+  <button
+    type="button"
+    // Not a tab stop, because Enter on the message opens a menu with the same actions.
+    tabIndex={-1}
+    title={label}
+    onClick={({ currentTarget }) => onClick(currentTarget)}
+  >
+    <Icon name={icon} />
+    <span class="for-readers">{label}</span>
+  </button>
+);
+
+const ICONS = { sending: 'clock', saved: 'saved', delivered: 'delivered' } as const;
+
+/** The icon that shows whether the user's own message is being sent, saved or delivered. */
+export function MessageState({ name }: { readonly name: keyof typeof ICONS }): JSX.Element {
+  return (
+    <span class={`state ${name}`} title={say(name)}>
+      <Icon name={ICONS[name]} />
+      <span class="for-readers">{say(name)}</span>
+    </span>
+  );
+}

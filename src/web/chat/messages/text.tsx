@@ -1,0 +1,431 @@
+/* Renders the markup of messages, and formats the names, times and previews around them. */
+
+import { Component, createContext, type ComponentChildren, type JSX } from 'preact';
+import { useContext, useMemo } from 'preact/hooks';
+import { ME, markup, plainText } from '../../../chat/text/markup.ts';
+import { formatList, locale, say } from '../i18n/say.ts';
+import { isText, keyOf, parseRoute, conversationAddress, type Conversation } from '../model/conversation.ts';
+import { clusterLinkHash } from '../session/connection.ts';
+import { HERE } from '../../../chat/text/links.ts';
+import { countOnlyEmoji } from '../../../chat/text/letters.ts';
+import { filesIn } from '../../../chat/text/file-address.ts';
+import { FileView } from '../files/files.tsx';
+import type { Markup } from '../../../chat/text/marks.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { GROUPING_MS } from '../model/rows.ts';
+import { roomLinker, type RoomLinker } from '../model/room-links.ts';
+import { roomTitle, shownName, type Mentionable } from '../model/names.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+
+const MENTIONED_NAME = /(^|[^\w.-])@(\w[\w.-]*)/g;
+
+/**
+ * Replaces the account names in mentions with display names.
+ * @param shown returns an account's display name.
+ */
+export const withNames = (text: string, shown: (name: string) => string): string =>
+  text.replaceAll(MENTIONED_NAME, (_, before: string, mentioned: string) => {
+    // Trailing dots and hyphens are punctuation, and not part of the name.
+    let end = mentioned.length;
+    while ('.-'.includes(mentioned.charAt(end - 1))) end -= 1;
+    return `${before}@${shown(mentioned.slice(0, end))}${mentioned.slice(end)}`;
+  });
+
+/** Returns a message as one line of plain text, with display names in its mentions. */
+export const plainTextWithNames = (text: string, shown: (name: string) => string): string =>
+  withNames(plainText(text).replaceAll(HERE, '@here'), shown);
+
+/** Returns the newest loaded message of a conversation. */
+function newestIn({ pages }: Conversation): ConversationLine | undefined {
+  for (const { lines } of pages.toReversed()) {
+    const line = lines.findLast((one) => isText(one) || one.kind === 'deleted');
+    if (line !== undefined) return line;
+  }
+  return undefined;
+}
+
+/** Returns the conversation's preview text for the sidebar. */
+export function previewOf(conversation: Conversation): string {
+  const line = newestIn(conversation);
+  if (line === undefined) return '';
+  return line.kind === 'deleted' ? say('deletedMessage') : plainText(line.text);
+}
+
+/** Returns the time of the newest message. Later events, such as invitations and edits, do not count. */
+export const lastMessageTime = (conversation: Conversation): string =>
+  newestIn(conversation)?.time ?? conversation.time;
+
+/** A message of more emoji than this is shown at normal size. */
+const MAX_LARGE_EMOJI = 3;
+
+interface TextProps {
+  readonly text: string;
+  /** The author's account, whose name begins a `/me` message. The default is the user. */
+  readonly from?: string | undefined;
+}
+
+/** A message's text with its markup. If rendering fails, the raw text is shown. */
+export const Text = ({ text, from }: TextProps): JSX.Element => (
+  <ErrorBoundary of={text} fallback={<RawText text={text} />}>
+    <FormattedText text={text} from={from} />
+  </ErrorBoundary>
+);
+
+export const RawText = ({ text }: { readonly text: string }): JSX.Element => (
+  <div class="text" dir="auto">
+    {text}
+  </div>
+);
+
+function FormattedText({ text: whole, from }: TextProps): JSX.Element {
+  const { caption: text, files } = useMemo(() => filesIn(whole), [whole]);
+  const isAction = text.startsWith(ME);
+  const parts = useMemo(() => markup(isAction ? text.slice(ME.length) : text), [text]);
+  const [file, second] = files;
+  if (file !== undefined)
+    return (
+      <>
+        {text !== '' && <FormattedText text={text} from={from} />}
+        {second === undefined ? (
+          <FileView file={{ ...file, caption: text }} />
+        ) : (
+          <ol class="file-tiles">
+            {files.map((one, at) => (
+              <li key={at} class="tile">
+                <FileView file={{ ...one, caption: '' }} />
+              </li>
+            ))}
+          </ol>
+        )}
+      </>
+    );
+  return (
+    // A browser's translator replaces the text nodes, so an edit needs a new element. The rest of the page opts out of translation.
+    <div
+      key={text}
+      translate
+      class={`text ${countOnlyEmoji(text.trim(), MAX_LARGE_EMOJI) > 0 ? 'only-emoji' : ''} ${isAction ? 'action' : ''}`}
+      dir="auto"
+    >
+      {isAction && <Actor name={from} />}
+      <Parts parts={parts} />
+    </div>
+  );
+}
+
+function Actor({ name }: { readonly name: string | undefined }): JSX.Element {
+  const { me, shown } = useContext(NamesContext);
+  return <b translate={false}>{shown(name ?? me)} </b>;
+}
+
+interface PartsProps {
+  readonly parts: readonly Markup[];
+}
+
+/** Renders parsed markup. Only text with a `#` subscribes to the list of rooms, so other text is not rendered again when that changes. */
+const Parts = ({ parts }: PartsProps): JSX.Element =>
+  parts.some((part) => part.type === 'room' || (part.type === 'words' && part.text.includes('#'))) ? (
+    <WithRoomLinks parts={parts} />
+  ) : (
+    <EachPart parts={parts} />
+  );
+
+const WithRoomLinks = ({ parts }: PartsProps): JSX.Element => (
+  <EachPart parts={useContext(NamesContext).linkRooms(parts)} />
+);
+
+const HERE_SUFFIX = HERE.slice('@all'.length);
+
+/** Turns `@all (here)`, the stored form of `@here`, back into one mention. The parser reads it as a mention of everyone, followed by words. */
+export function withHere(parts: readonly Markup[]): readonly Markup[] {
+  const isHere = (mention?: Markup, words?: Markup): boolean =>
+    mention?.type === 'mention' &&
+    mention.name === '@all' &&
+    words?.type === 'words' &&
+    words.text.startsWith(HERE_SUFFIX);
+  return parts.map((part, at) => {
+    if (isHere(part, parts[at + 1])) return { type: 'mention', name: HERE };
+    return part.type === 'words' && isHere(parts[at - 1], part)
+      ? { ...part, text: part.text.slice(HERE_SUFFIX.length) }
+      : part;
+  });
+}
+
+const EachPart = ({ parts }: PartsProps): JSX.Element => (
+  <>
+    {withHere(parts).map((part, index) => (
+      <Part key={index} part={part} />
+    ))}
+  </>
+);
+
+function Part({ part }: { readonly part: Markup }): JSX.Element {
+  switch (part.type) {
+    case 'words':
+      return <>{part.text}</>;
+    case 'code':
+      return <code>{part.text}</code>;
+    case 'block':
+      return (
+        // It may be wider than the message, so it can be scrolled with the keyboard.
+        <pre tabIndex={0} dir="ltr">
+          {part.text}
+        </pre>
+      );
+    case 'bold':
+      return (
+        <strong>
+          <Parts parts={part.content} />
+        </strong>
+      );
+    case 'italic':
+      return (
+        <em>
+          <Parts parts={part.content} />
+        </em>
+      );
+    case 'struck':
+      return (
+        <s>
+          <Parts parts={part.content} />
+        </s>
+      );
+    case 'heading':
+      return (
+        <p class="heading">
+          <Parts parts={part.content} />
+        </p>
+      );
+    case 'quote':
+      return (
+        <blockquote>
+          <Parts parts={part.content} />
+        </blockquote>
+      );
+    case 'list':
+      return (
+        <ul>
+          {part.items.map(({ number, content }, index) => (
+            <li key={index}>
+              <span class="bullet">{number === null ? '•' : `${number}.`}</span>
+              <div>
+                <Parts parts={content} />
+              </div>
+            </li>
+          ))}
+        </ul>
+      );
+    case 'table':
+      return <Table {...part} />;
+    case 'link':
+      return (
+        <a title={part.url} {...linkAttributes(part.url)}>
+          <EachPart parts={part.content} />
+        </a>
+      );
+    case 'mention':
+    case 'room':
+      return <Name name={part.name} />;
+    default:
+      return part satisfies never;
+  }
+}
+
+function Table({ columns, rows }: Extract<Markup, { readonly type: 'table' }>): JSX.Element {
+  const [header, ...body] = rows.map((cells, row) => {
+    const Cell = row === 0 ? 'th' : 'td';
+    return (
+      <tr key={row}>
+        {cells.map((cell, column) => (
+          <Cell key={column} style={{ textAlign: columns[column] ?? 'start' }}>
+            <Parts parts={cell} />
+          </Cell>
+        ))}
+      </tr>
+    );
+  });
+  return (
+    // Like a block of code, it can be scrolled with the keyboard.
+    <div class="table" tabIndex={0}>
+      <table>
+        <thead>{header}</thead>
+        <tbody>{body}</tbody>
+      </table>
+    </div>
+  );
+}
+
+/** Returns a link's attributes. A link to a conversation or message opens in this page even if it names another node, where the user may not be signed in. */
+function linkAttributes(url: string): {
+  readonly href: string;
+  readonly target?: string;
+  readonly rel?: string;
+} {
+  const hash = clusterLinkHash(url) ?? '';
+  const { conversation, line, displayName } = parseRoute(hash);
+  return conversation === null && line === null && displayName === undefined
+    ? { href: url, target: '_blank', rel: 'noopener noreferrer nofollow' }
+    : { href: hash };
+}
+
+/** Renders `@ann` or `#lobby` as a mention or link, if that account or room exists. */
+function Name({ name }: { readonly name: string }): JSX.Element {
+  const { me, shown, isPerson, isRoom, title } = useContext(NamesContext);
+  if (name.startsWith('#'))
+    return isRoom(name) ? <a href={conversationAddress(name)}>{title(name)}</a> : <>{name}</>;
+  const person = name.slice(1);
+  if (name === HERE || ['all', keyOf(me)].includes(keyOf(person)))
+    return (
+      <mark class="mention" translate={false}>
+        @{name === HERE ? 'here' : shown(person)}
+      </mark>
+    );
+  if (!isPerson(person)) return <>{name}</>;
+  return (
+    <a class="mention" translate={false} href={conversationAddress(person)} title={person}>
+      @{shown(person)}
+    </a>
+  );
+}
+
+interface ErrorBoundaryProps {
+  /** The value being rendered. Rendering is retried when it changes. */
+  readonly of: unknown;
+  /** What is shown in its place if it fails. */
+  readonly fallback: ComponentChildren;
+  readonly children: ComponentChildren;
+}
+
+interface ErrorBoundaryState {
+  readonly failed: readonly [of: unknown] | null;
+}
+
+/** Catches rendering errors of its children, so that the rest of the page keeps working. */
+export class ErrorBoundary extends Component<ErrorBoundaryProps, ErrorBoundaryState> {
+  override state: ErrorBoundaryState = { failed: null };
+
+  override componentDidCatch(): void {
+    this.setState({ failed: [this.props.of] });
+  }
+
+  override render({ of, fallback, children }: ErrorBoundaryProps): ComponentChildren {
+    const { failed } = this.state;
+    return failed !== null && failed[0] === of ? fallback : children;
+  }
+}
+
+/** The name lookups that rendering a message needs. */
+export interface Names {
+  /** The user's account. */
+  readonly me: string;
+  /** The display name of an account. */
+  readonly shown: (name: string) => string;
+  readonly isPerson: (name: string) => boolean;
+  readonly isBot: (name: string) => boolean;
+  readonly isRoom: (name: string) => boolean;
+  /** The display name of a room, with its `#`. */
+  readonly title: (room: string) => string;
+  readonly linkRooms: RoomLinker;
+  /** All rooms that the user can see, without the `#`. */
+  readonly rooms: readonly Mentionable[];
+}
+
+export const namesOf = ({ account, people, online, conversations, rooms }: ChatState): Names => ({
+  me: account?.name ?? '',
+  shown: (name) => shownName(people, name),
+  isPerson: (name) => people.has(keyOf(name)) || online.has(keyOf(name)) || conversations.has(keyOf(name)),
+  isBot: (name) => people.get(keyOf(name))?.isBot === true,
+  isRoom: (name) => rooms.has(keyOf(name)),
+  title: (name) => roomTitle(rooms.get(keyOf(name)) ?? { name }),
+  linkRooms: roomLinker(rooms.values()),
+  rooms: [...rooms.values()].flatMap(({ name, displayName = '', talk: groupMembers }) =>
+    groupMembers === null ? { name: name.slice(1), displayName } : [],
+  ),
+});
+
+export const NamesContext = createContext<Names>({
+  me: '',
+  shown: (name) => name,
+  isPerson: () => false,
+  isBot: () => false,
+  isRoom: () => false,
+  title: (name) => name,
+  linkRooms: (parts) => parts,
+  rooms: [],
+});
+
+/** Date and time formats for the user's region, in the page's language. */
+const CLOCK = new Intl.DateTimeFormat(locale, { hour: 'numeric', minute: '2-digit' });
+const WEEKDAY = new Intl.DateTimeFormat(locale, { weekday: 'long' });
+const DAY = new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' });
+const DAY_AND_YEAR = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long', year: 'numeric' });
+const SHORT_DAY = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'short' });
+const DAY_MS = 86_400_000;
+
+export const formatTime = (time: string): string => CLOCK.format(new Date(time));
+
+export const shortDay = (time: string): string => SHORT_DAY.format(new Date(time));
+
+/** Returns the number of calendar days between a time and now, in the user's time zone. */
+export const daysAgo = (time: string, now: Date): number =>
+  Math.round((startOfDay(now) - startOfDay(new Date(time))) / DAY_MS);
+
+const startOfDay = (date: Date): number =>
+  new Date(date.getFullYear(), date.getMonth(), date.getDate()).getTime();
+
+export const isSameDay = (a: string, b: string): boolean =>
+  startOfDay(new Date(a)) === startOfDay(new Date(b));
+
+/** Returns the date label above the first message of a day. */
+export function dayName(time: string, now = new Date()): string {
+  const ago = daysAgo(time, now);
+  if (ago === 0) return say('today');
+  if (ago === 1) return say('yesterday');
+  return (ago < 300 ? DAY : DAY_AND_YEAR).format(new Date(time));
+}
+
+/** Returns the sidebar's timestamp, which is the time for today, and otherwise the day. */
+export function shortTime(time: string): string {
+  if (time === '') return '';
+  const ago = daysAgo(time, new Date());
+  if (ago === 0) return formatTime(time);
+  if (ago === 1) return say('yesterday');
+  return ago < 7 ? WEEKDAY.format(new Date(time)) : shortDay(time);
+}
+
+/** Whether the previous line is a recent message by the same author, so that the name is not repeated. */
+export const continuesGroup = (before: ConversationLine | undefined, from: string, atMs: number): boolean =>
+  before !== undefined &&
+  isText(before) &&
+  keyOf(before.from) === keyOf(from) &&
+  atMs - Date.parse(before.time) < GROUPING_MS;
+
+const MAX_NAMED = 3;
+
+/**
+ * Merges consecutive joins on one day into one sentence, such as `ann, ben and carla joined`. Returns a map by line ID, with the sentence for the
+ * last line of each run and null for the others.
+ */
+export function joinTexts(
+  lines: readonly ConversationLine[],
+  shown: (name: string) => string = (name) => name,
+): ReadonlyMap<number, string | null> {
+  const texts = new Map<number, string | null>();
+  let names: string[] = [];
+  for (const [index, { id, kind, from, time }] of lines.entries()) {
+    if (kind !== 'joined') continue;
+    names.push(shown(from));
+    const next = lines[index + 1];
+    const isLast = next?.kind !== 'joined' || !isSameDay(next.time, time);
+    texts.set(id, isLast ? joinSentence(names) : null);
+    if (isLast) names = [];
+  }
+  return texts;
+}
+
+function joinSentence(names: readonly string[]): string {
+  const unique = [...new Set(names)];
+  const left = unique.length - MAX_NAMED;
+  const shown = left > 1 ? [...unique.slice(0, MAX_NAMED), say('others', { n: left })] : unique;
+  return say('joined', { n: unique.length, names: formatList(shown) });
+}

@@ -1,0 +1,335 @@
+import type { JSX } from 'preact';
+import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { parseConversationLine, type ConversationLine } from '../../../client/server-line.ts';
+import { useFiles } from '../files/file-field.tsx';
+import { pendingEdits, unconfirmedIn, type ChatState } from '../model/chat-state.ts';
+import type { Page } from '../model/history.ts';
+import { threadNow } from '../model/threads.ts';
+import { sharesQuote } from '../model/rows.ts';
+import { conversationName } from '../model/names.ts';
+import {
+  hasComments,
+  isDirectOrGroup,
+  isRoom,
+  isText,
+  keyOf,
+  loadedLine,
+  type Conversation,
+} from '../model/conversation.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { Drafts, RecentEmoji } from '../session/device-storage.ts';
+import { loadFurtherFiles } from '../session/related-lines.ts';
+import { hasUserFocus } from '../session/tab.ts';
+import { Composer, useSubject, useSubjectProps } from '../composer/composer.tsx';
+import { Icon, hasKeyboard } from '../ui/elements.tsx';
+import { RepliesContext, MessageActionsContext, MessagePage } from './message.tsx';
+import { highlight } from './messages.tsx';
+import { threadEntry, type ThreadPurpose } from './open-thread.ts';
+import { WaitingMessage } from './waiting-message.tsx';
+import { RefusedMessages, moveAmongMessages, rowOf, type Refusals } from './message-menu.tsx';
+import { MuteThread } from '../navigation/activity.tsx';
+import { ReadOnlyNotice } from '../navigation/join-room.tsx';
+import { Gallery, useMessageSheets } from './message-sheets.tsx';
+import { useVisibleRows } from './visible-rows.ts';
+import { NamesContext, continuesGroup } from './text.tsx';
+import { say } from '../i18n/say.ts';
+
+interface ThreadViewProps {
+  /** The ID of the thread's first message. */
+  readonly first: number;
+  readonly purpose: ThreadPurpose;
+  readonly conversation: Conversation;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly drafts: Drafts;
+  readonly recentEmoji: RecentEmoji;
+  readonly refusals: Refusals;
+  readonly onClose: () => void;
+}
+
+const NO_REPLIES = new Map();
+/** A `Watch` that does nothing. A thread is always rendered in full, because few threads are long. */
+const watchNothing = () => (): void => undefined;
+
+/** The thread panel beside the conversation. It shows a message, all its replies, and a composer. */
+export function ThreadView(props: ThreadViewProps): JSX.Element {
+  const { first, purpose, conversation, state, session, drafts, recentEmoji, refusals, onClose } = props;
+  const { shown, me } = useContext(NamesContext);
+  const { known, isLoaded } = useThread(first, conversation, state, session);
+  const { pages, excerpt } = conversation;
+  const lines = useMemo(
+    () => threadNow(known, [...(excerpt?.pages ?? []), ...pages]),
+    [known, pages, excerpt],
+  );
+  const page = useMemo(
+    (): Page => ({ key: -first, lines: lines.map((line) => withoutRootQuote(line, first)) }),
+    [lines],
+  );
+  const ids = new Set([first, ...lines.map(({ id }) => id)]);
+  const isInThread = ({ about }: { readonly about: number }): boolean => ids.has(about);
+  const changes = useMemo(() => pendingEdits(state), [state.outgoing]);
+  const [problem, setProblem] = useState('');
+  const showOutcome = (outcome: Outcome): void => setProblem(outcome.kind === 'done' ? '' : outcome.why);
+  // The thread has its own draft key, so that its draft and files are separate from the conversation's.
+  const draftKey = `/${first}`;
+  const subject = useSubject({ ...conversation, name: draftKey }, session, drafts);
+  const { answering } = subject;
+  const subjectProps = useSubjectProps(subject, conversation.name, session, showOutcome);
+  const files = useFiles(draftKey, session, state.hasVersion5, setProblem);
+  // Whether a reply is sent as a comment, which appears only in the thread. A checkbox also sends it to the room.
+  const staysInThread = useHasComments(first, conversation.name, state);
+  const [isToRoom, setIsToRoom] = useState(false);
+  const send = (text: string): void => {
+    const about = answering?.id ?? first;
+    const target = {
+      to: conversation.name,
+      ...(staysInThread && !isToRoom && ({ isComment: true } as const)),
+    };
+    if (files.field?.hasFiles === true) session.files.send(draftKey, text, { ...target, id: about });
+    else session.send({ ...target, text, about });
+    subject.answer(null);
+    setIsToRoom(false);
+    scroller.current?.scrollTo({ top: 0, behavior: 'instant' });
+  };
+  const editPrevious = (): void => {
+    const mine = lines.filter((line) => isText(line) && !line.isContinued && keyOf(line.from) === keyOf(me));
+    const earlier = mine.findLast(({ id }) => id < (subject.editing?.id ?? Infinity));
+    if (earlier !== undefined) subject.edit(earlier);
+  };
+  const room = state.rooms.get(keyOf(conversation.name));
+  const { actions, sheet } = useMessageSheets({
+    conversation,
+    state,
+    session,
+    recentEmoji,
+    onReply: subject.answer,
+    onEdit: subject.edit,
+    onThread: null,
+    onOutcome: showOutcome,
+  });
+  useEffect(() => {
+    // The reactions of a page are requested only once, so this waits until the whole thread is loaded.
+    if (isLoaded) session.annotations.loadPages(conversation.name, [page]);
+    void session.people.ensure(lines.map(({ from }) => from));
+  }, [session, page, isLoaded]);
+  const scroller = useRef<HTMLDivElement>(null);
+  // Marks the visible replies as seen in Activity. They stay unread in the room, whose read mark cannot skip other messages.
+  const visibleRows = useVisibleRows(scroller, true, ({ first: top, last }) => {
+    if (hasUserFocus()) session.activity.markRead(({ id }) => ids.has(id) && id >= top && id <= last);
+  });
+  useEffect(() => {
+    visibleRows.checkSoon();
+    addEventListener('focus', visibleRows.checkSoon);
+    return () => removeEventListener('focus', visibleRows.checkSoon);
+  }, [lines, state.activity?.lines]);
+  const card = useRef<HTMLElement>(null);
+  // Records the focused element before the field takes the focus, to restore it on closing.
+  const [before] = useState(() => document.activeElement);
+  useLayoutEffect(() => {
+    if (!hasKeyboard()) card.current?.focus();
+    return () => {
+      if (before instanceof HTMLElement) before.focus();
+    };
+  }, []);
+  useLayoutEffect(() => {
+    if (purpose.isToWrite === true) card.current?.querySelector('textarea')?.focus();
+  }, [purpose]);
+  /** The last `purpose` whose target reply has been scrolled to, so that it is scrolled to only once. */
+  const [scrolledFor, setScrolledFor] = useState<ThreadPurpose | null>(null);
+  const openMenu = (row: HTMLElement): void => {
+    const line = lines.find(({ id }) => id === Number(row.dataset['id']));
+    if (line !== undefined && line.kind !== 'deleted')
+      actions.onMenu(line, row.querySelector('.body') ?? row);
+  };
+  const author = lines[0] === undefined ? '' : shown(lines[0].from);
+  return (
+    <section
+      class={`talk thread ${files.isDropping ? 'dropping' : ''}`}
+      ref={card}
+      tabIndex={-1}
+      aria-label={say('answersTo', { name: author })}
+      data-drop={say('dropFiles')}
+      {...files.dropping}
+    >
+      <header>
+        <div class="who">
+          <h2 dir="auto">{say('answers')}</h2>
+          <p class="soft" dir="auto">
+            {say('toPerson', { name: author })}
+          </p>
+        </div>
+        {isRoom(conversation.name) && <MuteThread first={first} state={state} session={session} />}
+        <button class="round" type="button" title={say('closeAnswers')} onClick={onClose}>
+          <Icon name="close" />
+          <span class="for-readers">{say('closeAnswers')}</span>
+        </button>
+      </header>
+      <MessageActionsContext.Provider value={actions}>
+        <RepliesContext.Provider value={NO_REPLIES}>
+          <Gallery lines={lines}>
+            <div class="messages">
+              <div
+                class="scroller"
+                ref={scroller}
+                onScroll={visibleRows.checkSoon}
+                tabIndex={0}
+                role="region"
+                aria-label={say('answers')}
+                onKeyDown={(event) => {
+                  if (event.key === 'Escape') onClose();
+                  else moveAmongMessages(event, openMenu);
+                }}
+                onContextMenu={(event) => {
+                  const row = hasKeyboard() ? null : rowOf(event.target);
+                  if (row === null || getSelection()?.isCollapsed !== true) return;
+                  event.preventDefault();
+                  openMenu(row);
+                }}
+              >
+                <div class="content">
+                  <MessagePage
+                    page={page}
+                    before={undefined}
+                    me={me}
+                    receivedUpTo={conversation.receivedUpTo}
+                    firstUnread={0}
+                    targetId={isLoaded && scrolledFor !== purpose ? (purpose.replyId ?? null) : null}
+                    isThread
+                    keptId={first}
+                    watch={watchNothing}
+                    quoted={state.quoted}
+                    edits={changes}
+                    reactions={conversation.reactions}
+                    onFound={(row) => {
+                      highlight(row);
+                      setScrolledFor(purpose);
+                    }}
+                  />
+                  <ol class="lines">
+                    {unconfirmedIn(state, conversation)
+                      .filter(isInThread)
+                      .map(({ text, about }, at) => (
+                        // A direct reply to the first message does not quote it.
+                        <WaitingMessage
+                          key={at}
+                          text={text}
+                          quoted={about === first ? null : state.quoted.get(about)}
+                          repeatsQuote={at === 0 && sharesQuote(lines.at(-1), about)}
+                          follows={
+                            at > 0 ||
+                            (lines.at(-1)?.about !== 0 && continuesGroup(lines.at(-1), me, Date.now()))
+                          }
+                        />
+                      ))}
+                    <RefusedMessages refusals={{ ...refusals, all: refusals.all.filter(isInThread) }} />
+                  </ol>
+                </div>
+              </div>
+            </div>
+          </Gallery>
+        </RepliesContext.Provider>
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+        {room?.mayWrite === false ? (
+          <ReadOnlyNotice room={room} draft={drafts.of(draftKey)} />
+        ) : (
+          <Composer
+            draftKey={draftKey}
+            room={isDirectOrGroup(state, conversation.name) ? null : conversation.name}
+            session={session}
+            label={say('yourAnswer')}
+            drafts={drafts}
+            recentEmoji={recentEmoji}
+            people={() => session.mentionable(conversation.name)}
+            files={files.field}
+            {...subjectProps}
+            onSend={send}
+            onEarlier={editPrevious}
+          >
+            {staysInThread && subject.editing === null && (
+              <label class="also">
+                <input
+                  type="checkbox"
+                  checked={isToRoom}
+                  onChange={({ currentTarget }) => {
+                    setIsToRoom(currentTarget.checked);
+                    // After a click, Enter must still send the text.
+                    if (currentTarget.closest('.also:hover') !== null && hasKeyboard())
+                      card.current?.querySelector('textarea')?.focus();
+                  }}
+                />
+                {say('alsoSendTo', { room: conversationName(state, conversation.name) })}
+              </label>
+            )}
+          </Composer>
+        )}
+        {sheet}
+      </MessageActionsContext.Provider>
+    </section>
+  );
+}
+
+/** Removes the quote from a direct reply to the thread's first message. */
+const withoutRootQuote = (line: ConversationLine, first: number): ConversationLine =>
+  line.about === first ? { ...line, about: 0 } : line;
+
+/**
+ * Whether replies stay in this thread by default. The value is saved in `history.state`, so that a reply written offline after a reload does not go
+ * to the room.
+ */
+function useHasComments(first: number, name: string, state: ChatState): boolean {
+  const stored = state.rooms.has(keyOf(name)) ? undefined : threadEntry().hasComments;
+  const staysInThread = stored ?? hasComments(state, name);
+  useLayoutEffect(() => {
+    if (threadEntry().thread === first)
+      history.replaceState({ thread: first, hasComments: staysInThread }, '');
+  }, [staysInThread]);
+  return staysInThread;
+}
+
+/** Loads a thread from the cluster, page by page. Until then, returns its first message if that is loaded. */
+function useThread(
+  first: number,
+  conversation: Conversation,
+  state: ChatState,
+  session: ChatSession,
+): { readonly known: readonly ConversationLine[]; readonly isLoaded: boolean } {
+  const [loaded, setLoaded] = useState(() => [loadedLine(state, conversation.name, first) ?? []].flat());
+  const [isLoaded, setIsLoaded] = useState(false);
+  const isConnected = state.link.kind === 'connected';
+  useEffect(() => {
+    if (!isConnected) return undefined;
+    let isWanted = true;
+    const load = async (): Promise<void> => {
+      const lines: ConversationLine[] = [];
+      const track = (page: readonly ConversationLine[]): void => {
+        const tracked = page.map((line) => [line.id, line] as const);
+        session.state.change((now) => ({ ...now, quoted: new Map([...now.quoted, ...tracked]) }));
+        lines.push(...page);
+        setLoaded([...lines]);
+      };
+      for (let after: string | undefined = ''; after !== undefined;) {
+        const reply = await session.request(`thread|${first}${after}`);
+        if (reply.code !== 'ok' || !isWanted) return;
+        track(reply.lines.flatMap((fields) => parseConversationLine(fields) ?? []));
+        after = /^more(\|\d+)/.exec(reply.text)?.[1];
+      }
+      const further = lines[0] === undefined ? [] : await loadFurtherFiles(session, lines[0]);
+      if (!isWanted) return;
+      track(further);
+      setIsLoaded(true);
+    };
+    void load();
+    return () => {
+      isWanted = false;
+    };
+    // Reloads after a reconnection or a gap, because lines may have been missed.
+  }, [first, session, isConnected, conversation.gaps]);
+  // Prefers the copies in `state.quoted`, which receive edits and deletions even if the room has not loaded these lines.
+  const known = useMemo(
+    () => loaded.flatMap((line) => (state.quoted.has(line.id) ? (state.quoted.get(line.id) ?? []) : line)),
+    [loaded, state.quoted],
+  );
+  return { known, isLoaded };
+}

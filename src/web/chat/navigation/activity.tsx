@@ -1,0 +1,257 @@
+import { Fragment, type JSX } from 'preact';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { mentions } from '../../../chat/text/links.ts';
+import type { ConversationLine } from '../../../client/server-line.ts';
+import { Button } from '../../shared/controls.tsx';
+import { groupsOf, type Group } from '../model/activity-groups.ts';
+import { entriesOf, isUnreadEntry, newActivity, type Entry } from '../model/activity.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { shownName, conversationName } from '../model/names.ts';
+import { ACTIVITY_ADDRESS, keyOf, lineAddress, conversationAddress } from '../model/conversation.ts';
+import type { EntryPage } from '../session/activity-loader.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { Avatar, Icon } from '../ui/elements.tsx';
+import { useEmojiCodes } from '../messages/emoji-codes.ts';
+import { formatTime, dayName, isSameDay, plainTextWithNames } from '../messages/text.tsx';
+import { say, sayWith } from '../i18n/say.ts';
+import { formatList } from '../i18n/say.ts';
+
+interface ActivityEntryProps {
+  readonly state: ChatState;
+  readonly isOpen: boolean;
+}
+
+/** The sidebar's link to Activity, with the number of new entries. */
+export function ActivityEntry({ state, isOpen }: ActivityEntryProps): JSX.Element | null {
+  const { activity } = state;
+  if (activity === null) return null;
+  const { length } = newActivity(state);
+  // If all loaded entries are new and older ones exist, the count is only a lower bound.
+  const mayBeMore = activity.downTo > 0 && length === entriesOf(state).length && length > 0;
+  return (
+    <a
+      class={`entry room ${length > 0 ? 'unread' : ''}`}
+      href={`./${ACTIVITY_ADDRESS}`}
+      aria-current={isOpen ? 'page' : undefined}
+    >
+      <span class="sign">
+        <Icon name="bell" />
+      </span>
+      <span class="name">{say('activity')}</span>
+      {length > 0 && (
+        <span class="count calls">
+          {length}
+          {mayBeMore && '+'}
+          <span class="for-readers"> {say('unreadCounted')}</span>
+        </span>
+      )}
+    </a>
+  );
+}
+
+/** A row shows at most this many replies, the newest ones. */
+const MAX_REPLIES = 3;
+/** A row names at most this many authors. */
+const MAX_NAMED = 3;
+
+interface ActivityViewProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+}
+
+/** The user's mentions and thread replies from all rooms, by day. Users who have written in a thread can also list their threads. */
+export function ActivityView({ state, session }: ActivityViewProps): JSX.Element {
+  const { activity } = state;
+  const [view, setView] = useState<'activity' | 'threads'>('activity');
+  const threads = useThreads(state, session, view === 'threads');
+  const me = state.account?.name ?? '';
+  const isThreads = view === 'threads' && threads.lines.length > 0;
+  const groups = useMemo(() => {
+    const lines = isThreads ? threads.lines.filter(({ id, thread }) => id !== thread) : entriesOf(state);
+    // Sorts by time, because an import assigns IDs room by room.
+    const sorted = lines.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time) || b.id - a.id);
+    return groupsOf(sorted, isThreads ? null : me);
+  }, [isThreads, threads.lines, activity?.lines, activity?.muted, me]);
+  /** The message that a row quotes: the first of a thread, or the one that a mention answers. */
+  const quoteOf = ({ kind, newest }: Group): ConversationLine | null | undefined => {
+    const id = kind === 'replies' ? newest.thread : newest.about;
+    return state.quoted.get(id) ?? threads.lines.find((line) => line.id === id);
+  };
+  useEffect(() => {
+    void session.people.ensure(groups.flatMap(({ lines }) => lines.map(({ from }) => from)));
+    for (const { kind, newest } of isThreads ? [] : groups) {
+      const about = kind === 'replies' ? newest.thread : newest.about;
+      void session.annotations.loadQuote({ kind: 'text', about, conversation: newest.conversation });
+    }
+  }, [session, groups, state.features]);
+  return (
+    <section class="talk" aria-label={say('activity')}>
+      <header>
+        <a class="back" href="#" aria-label={say('allTalks')}>
+          <Icon name="back" />
+        </a>
+        <div class="who">
+          <h2>{say('activity')}</h2>
+          <p class="soft">{say(isThreads ? 'threadsAbout' : 'activityAbout')}</p>
+        </div>
+        {newActivity(state).length > 0 && (
+          <button class="as-link read-all" type="button" onClick={() => session.activity.readAll()}>
+            {say('activityReadAll')}
+          </button>
+        )}
+      </header>
+      <div class="activity">
+        {threads.lines.length > 0 && (
+          <div class="views">
+            <button type="button" aria-pressed={!isThreads} onClick={() => setView('activity')}>
+              {say('activityAll')}
+            </button>
+            <button type="button" aria-pressed={isThreads} onClick={() => setView('threads')}>
+              {say('yourThreads')}
+            </button>
+          </div>
+        )}
+        {activity === null && <p class="soft hint">{say('loading')}</p>}
+        {activity !== null && groups.length === 0 && <p class="soft hint">{say('activityEmpty')}</p>}
+        <ol>
+          {groups.map((group, at) => {
+            const { id, time, thread } = group.newest;
+            return (
+              <Fragment key={group.kind === 'replies' ? thread : -id}>
+                {!isSameDay(groups[at - 1]?.newest.time ?? '', time) && <li class="date">{dayName(time)}</li>}
+                <li>
+                  <ActivityRow group={group} quote={quoteOf(group)} state={state} session={session} />
+                  {group.kind === 'replies' && <MuteThread first={thread} state={state} session={session} />}
+                </li>
+              </Fragment>
+            );
+          })}
+        </ol>
+        {(isThreads ? threads.downTo : (activity?.downTo ?? 0)) > 0 && (
+          <Button onClick={() => void (isThreads ? threads.loadOlder() : session.activity.loadOlder())}>
+            {say('activityOlder')}
+          </Button>
+        )}
+      </div>
+    </section>
+  );
+}
+
+/** The user's threads. While they are shown, the newest are loaded again whenever Activity changes. */
+function useThreads(
+  { activity, link }: ChatState,
+  session: ChatSession,
+  isShown: boolean,
+): EntryPage & { readonly loadOlder: () => Promise<void> } {
+  const [threadPage, setThreadPage] = useState<EntryPage>({ lines: [], downTo: 0 });
+  const shouldLoad = isShown || threadPage.lines.length === 0;
+  useEffect(() => {
+    let isCurrent = shouldLoad;
+    if (isCurrent)
+      void session.activity.threads().then((found) => isCurrent && found && setThreadPage(found));
+    return () => {
+      isCurrent = false;
+    };
+  }, [session, isShown, link.kind, activity?.lines[0]?.id]);
+  const loadOlder = async (): Promise<void> => {
+    const older = await session.activity.threads(threadPage.downTo);
+    if (older !== null)
+      setThreadPage((now) =>
+        now === threadPage ? { ...older, lines: [...now.lines, ...older.lines] } : now,
+      );
+  };
+  return { ...threadPage, loadOlder };
+}
+
+interface ActivityRowProps extends ActivityViewProps {
+  readonly group: Group;
+  readonly quote: ConversationLine | null | undefined;
+}
+
+/** A row of Activity with author, room, time and quote. It links to the message in its room, or to the thread. */
+function ActivityRow({ group, quote, state, session }: ActivityRowProps): JSX.Element {
+  const { kind, newest, lines } = group;
+  const { id, conversation, from, time, text, thread } = newest;
+  const me = state.account?.name ?? '';
+  const shown = (name: string): string => shownName(state.people, name);
+  const isMe = (name: string): boolean => keyOf(name) === keyOf(me);
+  const isInRow = (line: Entry): boolean => (kind === 'mention' ? line.id === id : line.thread === thread);
+  const { activity } = state;
+  const isNew =
+    activity !== null && entriesOf(state).some((line) => isInRow(line) && isUnreadEntry(activity.done, line));
+  const textOf = useEmojiCodes([quote, ...lines]);
+  const withAuthor = (line: ConversationLine): string =>
+    say(isMe(line.from) ? 'youSaid' : 'someoneSaid', {
+      name: shown(line.from),
+      text: plainTextWithNames(textOf(line), shown),
+    });
+  const writers = [...new Set(lines.map((line) => line.from).toReversed())].filter((name) => !isMe(name));
+  const hasOneAuthor = lines.every((line) => line.from === from);
+  const others = writers.length - MAX_NAMED;
+  const names = writers.slice(0, MAX_NAMED).map(shown);
+  const name = (
+    <span class="name">{formatList(others > 0 ? [...names, say('others', { n: others })] : names)}</span>
+  );
+  const room = conversationName(state, conversation);
+  const open = (event: MouseEvent): void => {
+    session.activity.markRead(isInRow);
+    if (thread === 0 || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    openThread(newest);
+  };
+  return (
+    <a class={`entry ${isNew ? 'unread' : ''}`} href={`./${lineAddress(conversation, id)}`} onClick={open}>
+      <Avatar name={from} shown={shown(from)} />
+      <span class="about">
+        <span class="soft">
+          {kind === 'mention'
+            ? sayWith(mentions(text, me, { all: false }) ? 'mentionedYou' : 'mentionedAll', { name, room })
+            : writers.length === 0
+              ? say('youRepliedIn', { room })
+              : sayWith('repliedIn', { n: writers.length, name, room })}
+        </span>
+        {thread > 0 && (
+          <span class="quote" dir="auto">
+            {quote && (quote.kind === 'deleted' ? say('deletedMessage') : withAuthor(quote))}
+          </span>
+        )}
+        {lines.length > MAX_REPLIES && (
+          <span class="soft">{say('earlierReplies', { n: lines.length - MAX_REPLIES })}</span>
+        )}
+        {lines.slice(-MAX_REPLIES).map((line) => (
+          <span key={line.id} class="preview" dir="auto">
+            {hasOneAuthor ? plainTextWithNames(textOf(line), shown) : withAuthor(line)}
+          </span>
+        ))}
+      </span>
+      <time dateTime={time}>{formatTime(time)}</time>
+      {isNew && <span class="for-readers"> {say('unreadCounted')}</span>}
+    </a>
+  );
+}
+
+/** Opens a conversation with a thread beside it. `open-thread.ts` reads the thread's ID from the browser's history state. */
+function openThread({ conversation, id, thread, isComment }: Entry): void {
+  // The link to a comment opens its thread, even if the first message is hidden from the user.
+  location.hash = isComment === true ? lineAddress(conversation, id) : conversationAddress(conversation);
+  // On a narrow screen the thread covers the room (see thread.css), so Back returns to Activity.
+  if (matchMedia('(max-width: 68rem)').matches) history.replaceState({ thread }, '');
+  else if (isComment !== true) history.pushState({ thread }, '');
+}
+
+/** The button that mutes or unmutes a thread's Activity entries and notifications. Mentions in a muted thread still count. */
+export function MuteThread({
+  first,
+  state,
+  session,
+}: ActivityViewProps & { readonly first: number }): JSX.Element | null {
+  if (state.activity === null) return null;
+  const isMuted = state.activity.muted.includes(first);
+  const label = say(isMuted ? 'unmuteThread' : 'muteThread');
+  return (
+    <button class="round" type="button" title={label} onClick={() => session.activity.mute(first, !isMuted)}>
+      <Icon name={isMuted ? 'muted' : 'bell'} />
+      <span class="for-readers">{label}</span>
+    </button>
+  );
+}

@@ -1,0 +1,397 @@
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { ChatState } from '../model/chat-state.ts';
+import {
+  isDirectOrGroup,
+  isRoom,
+  keyOf,
+  lineAddress,
+  listedConversations,
+  groupMembersOf,
+  conversationAddress,
+  type Conversation,
+} from '../model/conversation.ts';
+import {
+  displayName,
+  findNames,
+  groupInitials,
+  roomTitle,
+  shownName,
+  conversationName,
+} from '../model/names.ts';
+import { folded } from '../../../chat/text/search-terms.ts';
+import { shortTime, plainTextWithNames } from '../messages/text.tsx';
+import { InviteColleague } from '../account/invite-colleague.tsx';
+import { search } from './search-dialog.tsx';
+import type { ChatSession } from '../session/chat-session.ts';
+import { Avatar, Dialog } from '../ui/elements.tsx';
+import { useEmojiCodes } from '../messages/emoji-codes.ts';
+import { Lock } from '../ui/badges.tsx';
+import type { Room } from '../../../client/rooms.ts';
+import { Button } from '../../shared/controls.tsx';
+import { say } from '../i18n/say.ts';
+import { sayWith } from '../i18n/say.ts';
+
+const DEBOUNCE_MS = 200;
+const MAX_SHOWN = 200;
+
+interface DirectoryProps {
+  readonly of: 'people' | 'rooms';
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly onClose: () => void;
+}
+
+/** The dialog that lists all people, including those who are offline, or all visible rooms. It filters by any part of a name. */
+export function Directory({ of, state, session, onClose }: DirectoryProps): JSX.Element {
+  const [query, setQuery] = useState('');
+  useEffect(() => void session.lists.load(), [session]);
+  useEffect(() => {
+    // Asks the cluster, because the page may not have loaded all profiles.
+    if (of === 'rooms' || query.trim() === '') return undefined;
+    const timer = setTimeout(() => void session.people.find(query.trim()), DEBOUNCE_MS);
+    return () => clearTimeout(timer);
+  }, [of, query, session]);
+  const label = say(of === 'people' ? 'findPeople' : 'findRooms');
+  const entries = of === 'people' ? peopleOf(state, query, onClose) : roomsOf(state, query, onClose);
+  return (
+    <Dialog title={say(of)} onClose={onClose}>
+      <label class="field">
+        {label}
+        <input
+          type="search"
+          autocapitalize="none"
+          value={query}
+          onInput={({ currentTarget }) => setQuery(currentTarget.value)}
+        />
+      </label>
+      <ul class="directory">{entries}</ul>
+      {entries.length === 0 && (
+        <p class="soft" role="status">
+          {say(state.isLoaded ? 'nothingCalled' : 'loading')}
+        </p>
+      )}
+      {of === 'people' && <InviteColleague session={session} />}
+    </Dialog>
+  );
+}
+
+function peopleOf(state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] {
+  const known = new Map([...state.online].map(([key, name]) => [key, { name, displayName: '' }]));
+  for (const [key, person] of state.people) known.set(key, person);
+  known.delete(keyOf(state.account?.name ?? ''));
+  const presenceRank = ({ name }: { readonly name: string }): number =>
+    state.online.has(keyOf(name)) ? 0 : 1;
+  const all = [...known.values()].sort(
+    (a, b) => presenceRank(a) - presenceRank(b) || nameOf(a).localeCompare(nameOf(b)),
+  );
+  return findNames(all, query.trim(), MAX_SHOWN).map(({ name }) => (
+    <li key={name}>
+      <PersonEntry
+        name={name}
+        state={state}
+        otherwise={say(presenceRank({ name }) === 0 ? 'online' : 'offlineNow')}
+        onOpen={onOpen}
+      />
+    </li>
+  ));
+}
+
+const nameOf = ({ name, displayName }: { readonly name: string; readonly displayName: string }): string =>
+  displayName === '' ? name : displayName;
+
+/** Ranks how exactly a query names a conversation: 0 if it differs at most in case, 1 if it differs in accents, and otherwise 2. */
+function exactness(state: Pick<ChatState, 'people' | 'rooms'>, name: string, query: string): number {
+  const shown = state.rooms.get(keyOf(name))?.displayName ?? displayName(state.people, name);
+  const [wanted = '', ...labels] = [query, name, shown].map((it) => it.replace(/^[#@]/, '').toLowerCase());
+  if (labels.includes(wanted)) return 0;
+  return labels.map(folded).includes(folded(wanted)) ? 1 : 2;
+}
+
+/** Finds rooms by name, display name or topic. An exact match comes first. */
+export function roomsMatching(state: ChatState, query: string): readonly Room[] {
+  // Lists invitations first and archived rooms last. Joined rooms come late, because the sidebar already lists them.
+  const rank = ({ writes, role }: Room): number =>
+    writes === 'nobody' ? 3 : role === 'invited' ? 0 : role === 'none' ? 1 : 2;
+  const rooms = [...state.rooms.values()]
+    .filter(({ name }) => !isDirectOrGroup(state, name))
+    .sort((a, b) => rank(a) - rank(b) || roomTitle(a).localeCompare(roomTitle(b)));
+  const wanted = query.trim().replace(/^#/, '');
+  const found = findNames(
+    rooms.map((room) => ({
+      room,
+      name: room.name.slice(1),
+      displayName: `${room.displayName ?? ''} ${room.topic}`.trim(),
+    })),
+    wanted,
+    rooms.length,
+  );
+  return found
+    .map(({ room }) => room)
+    .sort((a, b) => exactness(state, a.name, wanted) - exactness(state, b.name, wanted))
+    .slice(0, MAX_SHOWN);
+}
+
+const roomsOf = (state: ChatState, query: string, onOpen: () => void): readonly JSX.Element[] =>
+  roomsMatching(state, query).map((room) => (
+    <li key={room.name}>
+      <RoomEntry room={room} onOpen={onOpen} />
+    </li>
+  ));
+
+/** The shortest query for which people are searched. One letter would match too many. */
+const MIN_QUERY_LENGTH = 2;
+
+/** Sorts exact matches first and then prefix matches, because Enter opens the first result. A person comes before the group conversations that include them. */
+export function bestFirst(
+  state: Pick<ChatState, 'people' | 'rooms'>,
+  names: readonly string[],
+  query: string,
+): readonly string[] {
+  const wanted = folded(query.replace(/^[#@]/, ''));
+  const rank = (name: string): number => {
+    const words = [name, conversationName(state, name)].flatMap((label) => folded(label).split(/[\s_.#-]+/));
+    return (
+      (words.some((word) => word.startsWith(wanted)) ? 0 : 2) + (groupMembersOf(state, name) === null ? 0 : 1)
+    );
+  };
+  return names
+    .map((name) => ({ name, exact: exactness(state, name, query), rank: rank(name) }))
+    .sort((a, b) => a.exact - b.exact || a.rank - b.rank)
+    .map(({ name }) => name);
+}
+
+/** Returns the conversations and visible rooms whose names contain the query, the best match first. @param people accounts that are known to match. */
+export function conversationsMatching(
+  state: ChatState,
+  query: string,
+  people: readonly string[],
+): readonly string[] {
+  const matches = (name: string): boolean =>
+    [name, conversationName(state, name)].some((label) => folded(label).includes(folded(query)));
+  const names = new Map(
+    [...listedConversations(state), ...state.rooms.values()]
+      .map(({ name }) => name)
+      .filter(matches)
+      .concat(people)
+      .filter((name) => keyOf(name) !== keyOf(state.account?.name ?? ''))
+      .map((name) => [keyOf(name), name]),
+  );
+  return bestFirst(state, [...names.values()], query);
+}
+
+interface SearchResultsProps {
+  readonly query: string;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  /** True while the user views a result. The list stays mounted, so that the user can return to it. */
+  readonly isHidden: boolean;
+  readonly onOpen: () => void;
+  readonly onOpenMessage: () => void;
+}
+
+/** Lists the people, rooms and messages that match a query. */
+export function SearchResults(props: SearchResultsProps): JSX.Element {
+  const { query, state, session, isHidden, onOpen, onOpenMessage } = props;
+  const [people, setPeople] = useState<readonly string[]>([]);
+  const lines = state.found?.filter(({ kind }) => kind !== 'deleted') ?? null;
+  const textOf = useEmojiCodes(lines ?? []);
+  useEffect(() => {
+    let isCurrent = true;
+    const runSearch = async (): Promise<void> => {
+      const names = query.length >= MIN_QUERY_LENGTH ? await session.findPeople(query) : [];
+      const found = names.map(({ name }) => name);
+      if (isCurrent) setPeople(found);
+      if (isCurrent) await search(session, query);
+    };
+    const timer = setTimeout(() => void runSearch(), DEBOUNCE_MS);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
+  }, [query, session]);
+  useEffect(() => () => void search(session, ''), [session]);
+
+  return (
+    <div class="list" role="region" aria-label={say('searchResults')} hidden={isHidden}>
+      <ul>
+        {conversationsMatching(state, query, people).map((name) => (
+          <li key={name}>
+            <PersonEntry name={name} state={state} onOpen={onOpen} />
+          </li>
+        ))}
+      </ul>
+      <h2>{say('messages')}</h2>
+      {lines === null && <p class="soft hint">{say('searching')}</p>}
+      {lines?.length === 0 && <p class="soft hint">{say('nothingFound', { words: query })}</p>}
+      <ul>
+        {(lines ?? [])
+          .map((line) => ({ ...line, text: textOf(line) }))
+          .map(({ id, conversation, from, text, time }) => (
+            <li key={id}>
+              <a class="entry found" href={`./${lineAddress(conversation, id)}`} onClick={onOpenMessage}>
+                <span class="about">
+                  <span class="name">{conversationName(state, conversation)}</span>
+                  <span class="preview" dir="auto">
+                    {sayWith('someoneSaid', {
+                      name: shownName(state.people, from),
+                      text: (
+                        <HighlightedText
+                          text={plainTextWithNames(text, (name) => shownName(state.people, name))}
+                          query={query}
+                        />
+                      ),
+                    })}
+                  </span>
+                </span>
+                <span class="aside">
+                  <time dateTime={time}>{shortTime(time)}</time>
+                </span>
+              </a>
+            </li>
+          ))}
+      </ul>
+      {lines !== null && state.foundDownTo > 0 && (
+        <Button onClick={() => void search(session, query, state.foundDownTo)}>{say('searchOn')}</Button>
+      )}
+    </div>
+  );
+}
+
+/** Search filters, which are not highlighted in the results. */
+const FILTER = /^(?:from|in|after|before|has):/;
+/** A quoted phrase, or a word. `folded` has replaced all kinds of quotation marks. */
+const TERM = /"([^"]+)"|\S+/g;
+const SPECIAL = /[\\^$.*+?()[\]{}|]/g;
+/** If the first match lies beyond this offset, the text starts shortly before it, because only a few lines are shown. */
+const MAX_MATCH_OFFSET = 60;
+
+/** A text with the search terms highlighted. */
+function HighlightedText({ text, query }: { readonly text: string; readonly query: string }): JSX.Element {
+  const words = Array.from(folded(query).matchAll(TERM), ([word, phrase]) => phrase?.trim() ?? word).filter(
+    (word) => word !== '' && !FILTER.test(word),
+  );
+  const plain = folded(text);
+  // If folding changed the length, the offsets of matches do not apply to the original text.
+  if (words.length === 0 || plain.length !== text.length) return <>{text}</>;
+  const pattern = new RegExp(`(${words.map((word) => word.replaceAll(SPECIAL, '\\$&')).join('|')})`);
+  const first = plain.search(pattern);
+  const from = first > MAX_MATCH_OFFSET ? text.lastIndexOf(' ', first - MAX_MATCH_OFFSET / 2) + 1 : 0;
+  let at = from;
+  return (
+    <>
+      {from > 0 && '… '}
+      {plain
+        .slice(from)
+        .split(pattern)
+        .map((part, index) => {
+          const shown = text.slice(at, at + part.length);
+          at += part.length;
+          return index % 2 === 1 ? <mark key={index}>{shown}</mark> : shown;
+        })}
+    </>
+  );
+}
+
+const MAX_SUGGESTIONS = 6;
+
+/** For new users without conversations: people who are online, and open rooms. */
+export function Suggestions({
+  state,
+  conversations,
+}: {
+  readonly state: ChatState;
+  readonly conversations: readonly Conversation[];
+}): JSX.Element {
+  const known = new Set([...conversations.map(({ name }) => keyOf(name)), keyOf(state.account?.name ?? '')]);
+  const rooms = [...state.rooms.values()]
+    .filter(({ role, entry, writes }) => role === 'none' && entry === 'open' && writes !== 'nobody')
+    .slice(0, MAX_SUGGESTIONS);
+  const people = [...state.online.values()]
+    .filter((name) => !known.has(keyOf(name)))
+    .slice(0, MAX_SUGGESTIONS);
+  return (
+    <div class="suggestions">
+      {rooms.length > 0 && <h2>{say('openRooms')}</h2>}
+      <ul>
+        {rooms.map((room) => (
+          <li key={room.name}>
+            <RoomEntry room={room} />
+          </li>
+        ))}
+      </ul>
+      {people.length > 0 && <h2>{say('onlineNow')}</h2>}
+      <ul>
+        {people.map((name) => (
+          <li key={name}>
+            <PersonEntry name={name} state={state} otherwise={say('sayHello')} />
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+interface PersonEntryProps {
+  readonly name: string;
+  readonly state: ChatState;
+  /** The text to show if the person has no status. */
+  readonly otherwise?: string;
+  readonly onOpen?: () => void;
+}
+
+/** A list entry for a person, with names and status, or for a group conversation. */
+function PersonEntry({ name, state, otherwise = '', onOpen }: PersonEntryProps): JSX.Element {
+  const shown = isRoom(name) ? conversationName(state, name) : displayName(state.people, name);
+  const isOnline = state.online.has(keyOf(name));
+  const { away = '', status = '', isBot = false } = state.people.get(keyOf(name)) ?? {};
+  const about = [isBot ? say('isBot') : '', away === '' ? '' : say('away', { why: away }), status]
+    .filter(Boolean)
+    .join(' · ');
+  return (
+    <a class="entry" href={`./${conversationAddress(name)}`} onClick={onOpen}>
+      <Avatar
+        name={name}
+        shown={shown}
+        letters={groupInitials(state, name)}
+        presence={isOnline ? 'online' : 'offline'}
+      />
+      <span class="about">
+        <span class="name">
+          {shown}
+          {shown !== name && !isRoom(name) && <span class="soft"> {name}</span>}
+          {isOnline && <span class="for-readers">, {say('online')}</span>}
+        </span>
+        <span class="preview" dir="auto">
+          {about === '' ? otherwise : about}
+        </span>
+      </span>
+    </a>
+  );
+}
+
+/** A room in a list. */
+function RoomEntry({ room, onOpen }: { readonly room: Room; readonly onOpen?: () => void }): JSX.Element {
+  const { name, members, topic, role, writes } = room;
+  const isIn = role === 'owner' || role === 'member';
+  const about = [
+    writes === 'nobody' ? say('archived') : '',
+    isIn ? say('youAreInIt') : role === 'invited' ? say('youAreInvited') : '',
+    say('members', { n: members }),
+    topic,
+  ];
+  return (
+    <a class="entry" href={`./${conversationAddress(name)}`} onClick={onOpen}>
+      <Avatar name={name} />
+      <span class="about">
+        <span class="name">
+          {roomTitle(room)}
+          {room.entry === 'invited' && <Lock />}
+        </span>
+        <span class="preview" dir="auto">
+          {about.filter(Boolean).join(' · ')}
+        </span>
+      </span>
+    </a>
+  );
+}

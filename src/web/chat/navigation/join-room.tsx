@@ -1,0 +1,131 @@
+import type { JSX } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { firstGraphemes } from '../../../chat/text/letters.ts';
+import { nameFault } from '../../../chat/text/visible-text.ts';
+import type { Room } from '../../../client/rooms.ts';
+import { Button } from '../../shared/controls.tsx';
+import type { ChatState } from '../model/chat-state.ts';
+import { conversationAddress, keyOf } from '../model/conversation.ts';
+import { conversationName, shownName } from '../model/names.ts';
+import { findRoomByName, typedName } from '../model/room-name.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { RefusedMessages, type Refusals } from '../messages/message-menu.tsx';
+import { say } from '../i18n/say.ts';
+
+/** Replaces the composer in a read-only room. An earlier draft can still be copied. */
+export function ReadOnlyNotice({
+  room,
+  draft,
+}: {
+  readonly room: Room;
+  readonly draft: string;
+}): JSX.Element {
+  return (
+    <div class="silence soft">
+      <p role="status">{say(room.writes === 'nobody' ? 'archivedHere' : 'fewWriteHere')}</p>
+      {draft !== '' && <ReadOnlyDraft text={draft} />}
+    </div>
+  );
+}
+
+const ReadOnlyDraft = ({ text }: { readonly text: string }): JSX.Element => (
+  <label class="field">
+    {say('typedHere')}
+    <textarea readOnly rows={3} value={text} />
+  </label>
+);
+
+/**
+ * Looks for the room that an address names, and redirects to it if the address is its display name.
+ * @returns whether the list of rooms has been reloaded, which is needed because the room may be new.
+ */
+function useRoomLookup(typed: string, state: ChatState, session: ChatSession): boolean {
+  const [isListLoaded, setIsListLoaded] = useState(false);
+  useEffect(() => void session.lists.load().then(() => setIsListLoaded(true)), [session, typed]);
+  const found = findRoomByName(state, typed);
+  useLayoutEffect(() => {
+    if (found !== undefined && keyOf(found) !== keyOf(typed)) location.replace(conversationAddress(found));
+  }, [found, typed]);
+  return isListLoaded && state.isLoaded;
+}
+
+interface RoomByDisplayNameProps {
+  readonly typed: string;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+}
+
+/** The view of an address such as `/#%23Büro`, until its room is found. */
+export function RoomByDisplayName({ typed, state, session }: RoomByDisplayNameProps): JSX.Element {
+  const isMissing = useRoomLookup(typed, state, session) && findRoomByName(state, typed) === undefined;
+  // A display name has at most 64 characters, so a link cannot put a long text on the page.
+  const room = `#${firstGraphemes(typedName(typed), 64)}`;
+  return (
+    <div class="nobody">
+      <p role="status">{say(isMissing ? 'noSuchRoom' : 'lookingFor', { room })}</p>
+      <a href="#">{say('allTalks')}</a>
+    </div>
+  );
+}
+
+interface JoinRoomProps {
+  readonly name: string;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  /** The user's refused messages and draft for this room. They can be read and copied without being a member. */
+  readonly refusals: Refusals;
+  readonly draft: string;
+  /** Why the last attempt to join or create the room failed. */
+  readonly problem: string;
+  /** Sends the command that joins or creates the room. */
+  readonly onEnter: (command: string) => void;
+}
+
+/** The view of a room that the user is not in, reached through a link or an invitation. If the room is unknown, the user can create it. */
+export function JoinRoom(props: JoinRoomProps): JSX.Element {
+  const { name, state, session, refusals, draft, problem, onEnter } = props;
+  const isListLoaded = useRoomLookup(name, state, session);
+  const room = state.rooms.get(keyOf(name));
+  const title = conversationName(state, name);
+  const mayJoin = room?.rank !== 'banned' && (room?.entry === 'open' || room?.role === 'invited');
+  const mayCreate = isListLoaded && room === undefined && problem === '' && nameFault(name.slice(1)) === null;
+  const element = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (mayJoin) element.current?.querySelector('button')?.focus();
+  }, [mayJoin]);
+  const decline = (): void => {
+    // The invitation stays in the list if this fails.
+    void session.command(`leave|${name}`);
+    location.hash = '';
+  };
+  return (
+    <div class="doorstep" ref={element}>
+      <p>
+        {mayJoin
+          ? room.role === 'invited' && room.invitedBy !== undefined
+            ? say('invitedToBy', { name: shownName(state.people, room.invitedBy), room: title })
+            : say(room.role === 'invited' ? 'invitedTo' : 'notInYet', { room: title })
+          : room?.rank === 'banned'
+            ? say('bannedFrom', { room: title })
+            : say(isListLoaded ? 'noSuchRoom' : 'lookingFor', { room: title })}
+      </p>
+      {mayJoin && room.topic !== '' && <p dir="auto">{room.topic}</p>}
+      <div class="buttons">
+        {mayJoin && (
+          <Button variant="primary" onClick={() => onEnter(`join|${name}`)}>
+            {say('join', { room: title })}
+          </Button>
+        )}
+        {room?.role === 'invited' && <Button onClick={decline}>{say('noThanks')}</Button>}
+        {mayCreate && <Button onClick={() => onEnter(`create|${name}|all`)}>{say('createIt')}</Button>}
+      </div>
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+      <ol class="lines">
+        <RefusedMessages refusals={refusals} />
+      </ol>
+      {draft !== '' && <ReadOnlyDraft text={draft} />}
+    </div>
+  );
+}

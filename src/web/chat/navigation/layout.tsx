@@ -1,0 +1,233 @@
+import type { JSX } from 'preact';
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { unreadTotals, type ChatState, type UnreadTotals } from '../model/chat-state.ts';
+import {
+  ACTIVITY,
+  keyOf,
+  lineAddress,
+  listedConversations,
+  parseRoute,
+  conversationAddress,
+  type Route,
+} from '../model/conversation.ts';
+import { NamesContext, namesOf, plainTextWithNames } from '../messages/text.tsx';
+import { NOTHING_VISIBLE, type VisibleRange } from '../model/reading.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import type { Tab } from '../session/tab.ts';
+import { useStore } from '../session/store.ts';
+import { ActivityView } from './activity.tsx';
+import { ConnectionBanner } from './connection-banner.tsx';
+import { RoomByDisplayName } from './join-room.tsx';
+import { listenForShortcuts } from '../composer/completion.tsx';
+import { SettingsDialog } from '../account/settings-dialog.tsx';
+import { nextStatusEnd, withoutEndedStatuses } from '../model/schedules.ts';
+import { IsBotContext, PortraitContext } from '../ui/elements.tsx';
+import { Portrait } from '../ui/portrait.tsx';
+import { Sidebar } from './sidebar.tsx';
+import { ConversationView } from '../messages/conversation-view.tsx';
+import { say } from '../i18n/say.ts';
+
+export interface InsideProps {
+  readonly tab: Tab;
+  readonly state: ChatState;
+}
+
+/** The signed-in view, with the list of conversations and the open one. */
+export function Inside({ tab, state }: InsideProps): JSX.Element {
+  const { session } = tab;
+  useEffect(listenForShortcuts, []);
+  // The incoming message to announce to screen readers.
+  const announcement = useStore(tab.announced);
+  const hasStopped = useStore(tab.hasPushStopped);
+  const route = useRoute();
+  const open = route.conversation;
+  const showsActivity = route === ACTIVITY;
+  const [showsAccount, setShowsAccount] = useState(false);
+  const name = state.account?.name ?? '';
+  const drafts = useMemo(() => tab.draftsOf(name), [tab, name]);
+  const linkStatus = useMessageLink(route, session, state.account !== null);
+  // An address with a message ID is resolved by that ID.
+  const displayName = linkStatus === null ? route.displayName : undefined;
+  const showsList = open === null && linkStatus === null && displayName === undefined && !showsActivity;
+  const names = useMemo(() => namesOf(state), [state.account, state.people, state.online, state.rooms]);
+  const portrait = useCallback(
+    (account: string) => {
+      const id = state.people.get(keyOf(account))?.picture;
+      return id === undefined ? null : <Portrait key={id} id={id} />;
+    },
+    [state.people],
+  );
+
+  useStatusExpiry(state.people, session);
+  useUnreadBadge(unreadTotals(state));
+  // If the open room is renamed, the address follows.
+  const renamed = open === null ? undefined : state.renamed.get(keyOf(open));
+  useEffect(() => {
+    if (renamed !== undefined) location.replace(conversationAddress(renamed));
+  }, [renamed]);
+  // On a wide screen, the page reopens the last conversation, unless a link points elsewhere.
+  const hasBegun = useRef(false);
+  useEffect(() => {
+    if (!state.isLoaded || hasBegun.current) return;
+    hasBegun.current = true;
+    // Skips conversations marked as unread, which only the user should open.
+    const conversations = listedConversations(state).filter(({ unreadFrom }) => unreadFrom === 0);
+    const last =
+      conversations.find((conversation) => keyOf(conversation.name) === keyOf(tab.lastOpen ?? '')) ??
+      conversations[0];
+    const isWideScreen = matchMedia('(min-width: 46.01rem)').matches;
+    // Reads the current address, because the user may have just followed a link.
+    const now = parseRoute(location.hash);
+    if (
+      now !== ACTIVITY &&
+      now.conversation === null &&
+      now.line === null &&
+      now.displayName === undefined &&
+      last !== undefined &&
+      isWideScreen
+    )
+      location.replace(conversationAddress(last.name));
+  }, [state.isLoaded]);
+  // Reports which conversation is open. Its view then reports the visible lines through `onSeen`.
+  useLayoutEffect(() => tab.setView(open, NOTHING_VISIBLE), [tab, open]);
+  const onSeen = useCallback((seen: VisibleRange) => tab.setView(open, seen), [tab, open, state.isLoaded]);
+
+  const app = (
+    <div class={`app ${showsList ? 'shows-list' : 'shows-talk'}`}>
+      <ConnectionBanner link={state.link} waiting={state.outgoing.length} />
+      <Sidebar
+        state={state}
+        session={session}
+        open={open}
+        showsActivity={showsActivity}
+        drafts={drafts}
+        hasStopped={hasStopped}
+        onAccount={() => setShowsAccount(true)}
+      />
+      <main>
+        {showsActivity ? (
+          <ActivityView state={state} session={session} />
+        ) : displayName !== undefined ? (
+          <RoomByDisplayName key={displayName} typed={displayName} state={state} session={session} />
+        ) : open === null ? (
+          <div class="nobody">
+            <p role="status">{linkStatus ?? say('chooseTalk')}</p>
+            {linkStatus !== null && <a href="#">{say('allTalks')}</a>}
+          </div>
+        ) : (
+          <NamesContext.Provider value={names}>
+            <ConversationView
+              key={keyOf(open)}
+              name={open}
+              route={route}
+              state={state}
+              session={session}
+              drafts={drafts}
+              recentEmoji={tab.recentEmoji}
+              onSeen={onSeen}
+            />
+          </NamesContext.Provider>
+        )}
+      </main>
+      <p class="for-readers" aria-live="polite">
+        {announcement !== null && (
+          // A new key makes screen readers announce the same text again.
+          <span key={announcement.id}>
+            {say('someoneSaid', {
+              name: names.shown(announcement.from),
+              text: plainTextWithNames(announcement.text, names.shown),
+            })}
+          </span>
+        )}
+      </p>
+      {showsAccount && (
+        <SettingsDialog
+          state={state}
+          session={session}
+          notifier={tab.notifier}
+          push={tab.push}
+          drafts={drafts}
+          onSignOut={() => void tab.signOut()}
+          onClose={() => setShowsAccount(false)}
+        />
+      )}
+    </div>
+  );
+  return (
+    <IsBotContext.Provider value={names.isBot}>
+      <PortraitContext.Provider value={portrait}>{app}</PortraitContext.Provider>
+    </IsBotContext.Provider>
+  );
+}
+
+/** Timers stop while a device sleeps, so the clock is read at least this often. */
+const LONGEST_WAIT_MS = 30_000;
+
+/** Removes each user's status text when it expires. */
+function useStatusExpiry(people: ChatState['people'], session: ChatSession): void {
+  useEffect(() => {
+    const endMs = nextStatusEnd(people);
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const check = (): void => {
+      const nowMs = Date.now();
+      if (endMs <= nowMs) session.state.change((state) => withoutEndedStatuses(state, nowMs));
+      else timer = setTimeout(check, Math.min(endMs - nowMs, LONGEST_WAIT_MS));
+    };
+    if (endMs < Infinity) check();
+    return () => clearTimeout(timer);
+  }, [people, session]);
+}
+
+/**
+ * Resolves a link that has only a message ID, such as `/#/17`, and redirects to the message's conversation.
+ * @returns the text to show meanwhile, or null if the route is not such a link.
+ */
+function useMessageLink(
+  { conversation, line }: Route,
+  session: ChatSession,
+  isSignedIn: boolean,
+): string | null {
+  const [missing, setMissing] = useState<number | null>(null);
+  const id = conversation === null ? line : null;
+  useEffect(() => {
+    if (id === null || !isSignedIn) return undefined;
+    let isWanted = true;
+    void session.annotations.find(id).then((found) => {
+      if (!isWanted) return;
+      if (found === null) setMissing(id);
+      else location.replace(lineAddress(found.conversation, found.id));
+    });
+    return () => {
+      isWanted = false;
+    };
+  }, [id, session, isSignedIn]);
+  if (id === null) return null;
+  return say(missing === id ? 'messageGone' : 'messageSought');
+}
+
+/** Shows the number of unread messages in the tab's title and icon, and on the icon of an installed page. */
+function useUnreadBadge({ alerts, others }: UnreadTotals): void {
+  useEffect(() => {
+    document.title = alerts > 0 ? `(${alerts}) Conclave` : others > 0 ? '• Conclave' : 'Conclave';
+    const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
+    icon?.setAttribute('href', alerts > 0 ? '/icon-new.svg' : '/icon.svg');
+    // Not all browsers support app badges, and some reject the call in private windows.
+    if ('setAppBadge' in navigator) navigator.setAppBadge(alerts).catch(() => undefined);
+  }, [alerts, others]);
+}
+
+/** Returns the current route, as a new object whenever a link is followed. The route is kept in the URL, so that a phone's back button leads to the list. */
+function useRoute(): Route {
+  const [route, setRoute] = useState(() => parseRoute(location.hash));
+  useLayoutEffect(() => {
+    const onHashChange = (): void => setRoute(parseRoute(location.hash));
+    addEventListener('hashchange', onHashChange);
+    return () => removeEventListener('hashchange', onHashChange);
+  }, []);
+  useEffect(() => {
+    // Drops the line from the address, so that the same link works again and a reload shows the newest lines.
+    if (route.conversation !== null && route.line !== null)
+      history.replaceState(history.state, '', conversationAddress(route.conversation));
+  }, [route]);
+  return route;
+}

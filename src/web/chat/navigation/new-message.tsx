@@ -1,0 +1,132 @@
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { Button } from '../../shared/controls.tsx';
+import type { ChatState } from '../model/chat-state.ts';
+import { displayName } from '../model/names.ts';
+import { keyOf } from '../model/conversation.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import type { Drafts } from '../session/device-storage.ts';
+import { useEarlyText } from '../composer/early-text.tsx';
+import { Avatar, Dialog } from '../ui/elements.tsx';
+import { PersonField, resolvePerson } from '../rooms/person-field.tsx';
+import { say } from '../i18n/say.ts';
+
+interface NewMessageDialogProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly drafts: Drafts;
+  /** The recipients that are preselected. */
+  readonly members?: readonly string[];
+  readonly onClose: () => void;
+}
+
+/**
+ * Chooses the recipients of a new message. Several of them form a group conversation. Enter adds the typed name, or opens the conversation if the
+ * field is empty.
+ */
+export function NewMessageDialog(props: NewMessageDialogProps): JSX.Element {
+  const { state, session, drafts, members = [], onClose } = props;
+  const [typed, setTyped] = useState('');
+  const [chosen, setChosen] = useState(members);
+  const [problem, setProblem] = useState('');
+  const me = state.account?.name ?? '';
+  const add = (name: string): readonly string[] => {
+    const withName = (now: readonly string[]): readonly string[] =>
+      now.some((one) => keyOf(one) === keyOf(name)) ? now : [...now, name];
+    // Uses an updater, because the user may have picked another person from the list during the lookup.
+    setChosen(withName);
+    // The user may have started typing the next name during the lookup.
+    setTyped((now) => (now.startsWith(typed) ? now.slice(typed.length) : now));
+    return withName(chosen);
+  };
+  /** @returns all chosen people; null if the typed name does not identify one person. */
+  const addTyped = async (): Promise<readonly string[] | null> => {
+    if (typed.trim() === '') return chosen;
+    const named = await resolvePerson(session, typed);
+    setProblem(named.kind === 'unclear' ? named.why : '');
+    return named.kind === 'unclear' ? null : add(named.name);
+  };
+  /** Lets the user type the first message in this dialog, before the conversation is open. */
+  const early = useEarlyText(session, drafts, onClose);
+  /** Resolves with the name of the conversation to open; null if there is none. */
+  const prepare = async (hasMessage: () => boolean): Promise<string | null> => {
+    const all = await addTyped();
+    const others = all?.filter((name) => keyOf(name) !== keyOf(me)) ?? [];
+    if (others.length <= 1) return others[0] ?? all?.[0] ?? null;
+    // The others see a group conversation as soon as it exists, so it is created with its first message.
+    if (!hasMessage()) return groupOf(session.state.value, others);
+    const { code, lines, text } = await session.request(`talk|${others.join(',')}`);
+    if (code !== 'ok') {
+      setProblem(session.explain(text));
+      return null;
+    }
+    await session.lists.load();
+    return /^room=(.+)$/m.exec(lines.join('\n'))?.[1] ?? null;
+  };
+  const begin = (event: Event): void => {
+    event.preventDefault();
+    if (chosen.length > 0 || typed.trim() !== '') void early.open(prepare);
+  };
+  return (
+    <Dialog title={say('newMessage')} onClose={onClose}>
+      <form class="stack" onSubmit={begin}>
+        {members.length > 0 && <p class="soft">{say('addingStartsAnew')}</p>}
+        <div class="ask">
+          <PersonField
+            label={say('toWhom')}
+            typed={typed}
+            onType={(next) => {
+              setTyped(next);
+              setProblem('');
+            }}
+            session={session}
+            exclude={[me, ...chosen]}
+            onChoose={({ name }) => add(name)}
+            onEnter={typed.trim() === '' ? undefined : () => void addTyped()}
+          />
+          <Button
+            variant={early.field === null ? 'primary' : 'plain'}
+            type="submit"
+            disabled={chosen.length === 0 && typed.trim() === ''}
+          >
+            {say('writeToThem')}
+          </Button>
+        </div>
+        {chosen.length > 0 && (
+          <ul class="members">
+            {chosen.map((name) => (
+              <li key={name}>
+                <Avatar name={name} shown={displayName(state.people, name)} />
+                <span class="grows">{displayName(state.people, name)}</span>
+                <span class="answers">
+                  <button type="button" onClick={() => setChosen(chosen.filter((one) => one !== name))}>
+                    {say('remove')}
+                    <span class="for-readers"> {displayName(state.people, name)}</span>
+                  </button>
+                </span>
+              </li>
+            ))}
+          </ul>
+        )}
+        {early.field}
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+        {early.field !== null && (
+          <Button variant="primary" type="submit" onClick={early.send}>
+            {say('send')}
+          </Button>
+        )}
+      </form>
+    </Dialog>
+  );
+}
+
+/** Returns the name of the user's group conversation with exactly these people; null if there is none. */
+function groupOf({ rooms }: ChatState, others: readonly string[]): string | null {
+  const keysOf = (names: readonly string[]): string => names.map(keyOf).sort().join();
+  return (
+    [...rooms.values()].find(({ talk: members }) => members !== null && keysOf(members) === keysOf(others))
+      ?.name ?? null
+  );
+}

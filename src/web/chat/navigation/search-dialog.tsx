@@ -1,0 +1,245 @@
+import type { JSX } from 'preact';
+import { useId, useState } from 'preact/hooks';
+import { Button } from '../../shared/controls.tsx';
+import type { ChatState } from '../model/chat-state.ts';
+import { displayName, findNames, conversationName } from '../model/names.ts';
+import { keyOf, listedConversations } from '../model/conversation.ts';
+import { findRoomByName } from '../model/room-name.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { Dialog } from '../ui/elements.tsx';
+import { resolvePerson } from '../rooms/person-field.tsx';
+import { say } from '../i18n/say.ts';
+import { parseConversationLine } from '../../../client/server-line.ts';
+
+interface SearchDialogProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  /** The text of the search field. */
+  readonly query: string;
+  readonly onSearch: (typed: string) => void;
+  readonly onClose: () => void;
+}
+
+/** A form for the search filters, such as `from:ann`. It fills the search field, which shows users the syntax. */
+export function SearchDialog({
+  state,
+  session,
+  query: searchText,
+  onSearch,
+  onClose,
+}: SearchDialogProps): JSX.Element {
+  const initial = parseSearch(searchText);
+  const [fields, setFields] = useState<SearchFields>({
+    ...initial,
+    from: initial.from && displayName(state.people, initial.from),
+  });
+  const [problem, setProblem] = useState('');
+  const id = useId();
+  const set = (change: Partial<SearchFields>): void => {
+    setFields({ ...fields, ...change });
+    setProblem('');
+  };
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    const typed = fields.from.trim();
+    const author = typed === '' ? null : await resolvePerson(session, typed);
+    if (author?.kind === 'unclear') return setProblem(author.why);
+    const search = formatSearch({ ...fields, from: author?.name ?? '' });
+    if (search === '') return setProblem(say('fillInOne'));
+    onSearch(search);
+    onClose();
+  };
+  const people = [...state.people.values()].map(({ name }) => displayName(state.people, name));
+  return (
+    <Dialog title={say('findTitle')} onClose={onClose}>
+      <form class="stack" onSubmit={(event) => void submit(event)}>
+        <label class="field">
+          {say('withWords')}
+          <input
+            type="search"
+            dir="auto"
+            value={fields.words}
+            onInput={({ currentTarget }) => set({ words: currentTarget.value })}
+          />
+        </label>
+        <label class="field">
+          {say('writtenBy')}
+          <input
+            dir="auto"
+            list={id}
+            autocomplete="off"
+            autocapitalize="none"
+            spellcheck={false}
+            value={fields.from}
+            onInput={({ currentTarget }) => set({ from: currentTarget.value })}
+          />
+        </label>
+        <datalist id={id}>
+          {[...new Set(people)]
+            .sort((a, b) => a.localeCompare(b))
+            .map((name) => (
+              <option key={name} value={name} />
+            ))}
+        </datalist>
+        <label class="field">
+          {say('inTalk')}
+          <select
+            value={keyOf(fields.within)}
+            onChange={({ currentTarget }) => set({ within: currentTarget.value })}
+          >
+            <option value="">{say('allOfThem')}</option>
+            {listedConversations(state).map(({ name }) => (
+              <option key={name} value={keyOf(name)}>
+                {conversationName(state, name)}
+              </option>
+            ))}
+          </select>
+        </label>
+        <div class="days">
+          <label class="field">
+            {say('fromDay')}
+            <input
+              type="date"
+              value={fields.after}
+              onInput={({ currentTarget }) => set({ after: currentTarget.value })}
+            />
+          </label>
+          <label class="field">
+            {say('beforeDay')}
+            <input
+              type="date"
+              value={fields.before}
+              onInput={({ currentTarget }) => set({ before: currentTarget.value })}
+            />
+          </label>
+        </div>
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={fields.hasFile}
+            onChange={({ currentTarget }) => set({ hasFile: currentTarget.checked })}
+          />{' '}
+          {say('onlyFiles')}
+        </label>
+        <p class="problem" role="alert">
+          {problem}
+        </p>
+        <Button variant="primary" type="submit">
+          {say('search')}
+        </Button>
+      </form>
+    </Dialog>
+  );
+}
+
+/** The parts of a search. Empty ones are ignored. */
+interface SearchFields {
+  readonly words: string;
+  /** The name of an account. */
+  readonly from: string;
+  /** A room, or the other person of a direct conversation. */
+  readonly within: string;
+  /** The date range, as `2026-03-01`. The day `before` is excluded. */
+  readonly after: string;
+  readonly before: string;
+  readonly hasFile: boolean;
+}
+
+const FILTER = /^(from|in|after|before|has):(.+)$/i;
+const DAY = /^(\d{4})-(\d{1,2})-(\d{1,2})$/;
+
+/** Formats a search for the search field: `tea from:ann in:#lobby after:2026-03-01`. */
+export const formatSearch = ({ words, from, within, after, before, hasFile }: SearchFields): string =>
+  [
+    words.trim(),
+    from && `from:${from}`,
+    within && `in:${within}`,
+    after && `after:${after}`,
+    before && `before:${before}`,
+    hasFile && 'has:file',
+  ]
+    .filter(Boolean)
+    .join(' ');
+
+/** Parses the search field's text into its parts. Anything that is not a filter is a search word. */
+export function parseSearch(typed: string): SearchFields {
+  const found = { words: [] as string[], from: '', in: '', after: '', before: '', has: '' };
+  for (const word of typed.split(/\s+/)) {
+    const [, name = '', value = ''] = FILTER.exec(word) ?? [];
+    const key = name.toLowerCase() as 'from' | 'in' | 'after' | 'before' | 'has';
+    const isFilter =
+      name !== '' &&
+      found[key] === '' &&
+      (key === 'has' ? value === 'file' : !['after', 'before'].includes(key) || DAY.test(value));
+    if (isFilter) found[key] = value;
+    else found.words.push(word);
+  }
+  const { words, from, in: within, after, before, has } = found;
+  return { words: words.join(' ').trim(), from, within, after, before, hasFile: has !== '' };
+}
+
+type SearchState = Pick<ChatState, 'conversations' | 'people' | 'account' | 'rooms'>;
+
+/** Resolves `me`, `@ann`, or a part of a name that only one person has, to an account name. Anything else stays as typed. */
+function resolveAccount(typed: string, { people, account }: SearchState): string {
+  const name = typed.replace(/^@/, '');
+  if (keyOf(typed) === 'me' && account !== null) return account.name;
+  const [only, other] =
+    people.has(keyOf(name)) || name.startsWith('#') ? [] : findNames([...people.values()], name, 2);
+  return only !== undefined && other === undefined ? only.name : name;
+}
+
+/** Builds the arguments of the `search` request. Days begin in the user's time zone, and only existing conversations can be searched. */
+export function queryOf(typed: string, state: SearchState): string {
+  const { conversations } = state;
+  let within = '';
+  const terms = typed
+    .replaceAll('|', ' ')
+    .split(/\s+/)
+    .flatMap((term) => {
+      const [, name = '', value = ''] = FILTER.exec(term) ?? [];
+      const conversation =
+        name.toLowerCase() === 'in'
+          ? [value, findRoomByName(state, value) ?? `#${value}`, resolveAccount(value, state)]
+              .map((it) => conversations.get(keyOf(it)))
+              .find(Boolean)
+          : undefined;
+      if (conversation !== undefined && within === '') {
+        within = conversation.name;
+        return [];
+      }
+      if (name.toLowerCase() === 'from') return `from:${resolveAccount(value, state)}`;
+      const day = /^(after|before)$/i.test(name) ? DAY.exec(value) : null;
+      return day === null
+        ? term
+        : `${name}:${beginningOfDay(Number(day[1]), Number(day[2]), Number(day[3]))}`;
+    });
+  return within === '' ? terms.join(' ') : `${terms.join(' ')}|${within}`;
+}
+
+/** The text of the current search. */
+let currentSearch = '';
+
+/** Searches messages, and stores them in `found`, newest first. An empty text ends the search. @param below continues below this message ID. */
+export async function search({ state, request }: ChatSession, typed: string, below = 0): Promise<void> {
+  currentSearch = typed;
+  const set = (change: Partial<ChatState>): void => state.change((now) => ({ ...now, ...change }));
+  if (typed === '') return set({ found: null });
+  const query = queryOf(typed, state.value);
+  // The request is `search|words|conversation|below`, so an empty conversation field must be added before `below`.
+  const rest = below === 0 ? '' : `${query.includes('|') ? '' : '|'}|${below}`;
+  const { lines, text } = await request(`search|${query}${rest}`);
+  // Drops the reply if the user has started another search.
+  if (currentSearch !== typed) return;
+  const found = lines.flatMap((fields) => parseConversationLine(fields) ?? []);
+  const before = below === 0 ? [] : (state.value.found ?? []);
+  set({ found: [...before, ...found], foundDownTo: Number(/^more\|(\d+)/.exec(text)?.[1] ?? 0) });
+}
+
+/** Formats local midnight of a day with its UTC offset: `2026-03-01T00:00+01:00`. */
+function beginningOfDay(year: number, month: number, day: number): string {
+  const twoDigits = (number: number): string => String(number).padStart(2, '0');
+  const minutes = -new Date(year, month - 1, day).getTimezoneOffset();
+  const [hours, rest] = [Math.trunc(Math.abs(minutes) / 60), Math.abs(minutes) % 60];
+  return `${year}-${twoDigits(month)}-${twoDigits(day)}T00:00${minutes < 0 ? '-' : '+'}${twoDigits(hours)}:${twoDigits(rest)}`;
+}

@@ -1,0 +1,460 @@
+import type { ComponentChildren, JSX } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import {
+  isDirectOrGroup,
+  keyOf,
+  listedConversations,
+  conversationAddress,
+  type Conversation,
+} from '../model/conversation.ts';
+import { notifiedCount } from '../model/history.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { Avatar, Icon, hasKeyboard, isImeKey, type IconName } from '../ui/elements.tsx';
+import { ActivityEntry } from './activity.tsx';
+import { UnreadCount } from '../ui/badges.tsx';
+import { Directory, SearchResults, Suggestions } from './directory.tsx';
+import { NewMessageDialog } from './new-message.tsx';
+import { NewRoomDialog } from '../rooms/room-naming.tsx';
+import { SearchDialog } from './search-dialog.tsx';
+import { ShortcutList, Switcher, SwitcherButton } from './switcher.tsx';
+import { SsoReminder } from '../account/account-settings.tsx';
+import { groupInitials, shownName, conversationName } from '../model/names.ts';
+import { previewOf, lastMessageTime, shortTime, withNames } from '../messages/text.tsx';
+import { browserStorage, type Drafts } from '../session/device-storage.ts';
+import { QuietSign } from '../ui/quiet-sign.tsx';
+import { memo } from '../ui/memo.ts';
+import { locale, say } from '../i18n/say.ts';
+
+const BY_NAME = new Intl.Collator(locale);
+
+type SidebarDialog = 'new-room' | 'new-message' | 'rooms' | 'people' | 'search' | 'switcher' | 'shortcuts';
+
+interface SidebarProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly open: string | null;
+  readonly showsActivity: boolean;
+  readonly drafts: Drafts;
+  /** Whether push notifications have stopped working in this browser. */
+  readonly hasStopped: boolean;
+  readonly onAccount: () => void;
+}
+
+/** The list of conversations, with the search. New messages do not reorder the rooms. */
+export function Sidebar(props: SidebarProps): JSX.Element {
+  const { state, session, open, showsActivity, drafts, hasStopped, onAccount } = props;
+  const [query, setQuery] = useState('');
+  /** Whether the search results are hidden. That is the case after a click on a message, until the user returns to the search field. */
+  const [isSearchHidden, setIsSearchHidden] = useState(false);
+  const showsList = query.trim() === '' || isSearchHidden;
+  const changeQuery = (words: string): void => {
+    setQuery(words);
+    setIsSearchHidden(false);
+  };
+  const [dialog, setDialog] = useState<SidebarDialog | null>(null);
+  const visited = useVisited(open);
+  const conversations = listedConversations(state);
+  const isOpen = ({ name }: Conversation): boolean => open !== null && keyOf(open) === keyOf(name);
+  const mentioned = useMentioned(conversations, isOpen);
+  const others = conversations.filter((conversation) => !mentioned.includes(conversation));
+  const starred = others.filter(({ isStarred }) => isStarred);
+  const isArchived = ({ name }: Conversation): boolean => state.rooms.get(keyOf(name))?.writes === 'nobody';
+  const rooms = others
+    .filter(({ name, isStarred }) => !isDirectOrGroup(state, name) && !isStarred)
+    .sort((a, b) => BY_NAME.compare(conversationName(state, a.name), conversationName(state, b.name)));
+  const archived = rooms.filter(isArchived);
+  const people = others
+    .filter(({ name, isStarred }) => isDirectOrGroup(state, name) && !isStarred)
+    .sort(
+      (a, b) =>
+        Number(lastMessageTime(a) < lastMessageTime(b)) - Number(lastMessageTime(a) > lastMessageTime(b)),
+    );
+  const search = useRef<HTMLInputElement>(null);
+  const list = useRef<HTMLDivElement>(null);
+  const hasBegun = useRef(false);
+  useEffect(() => {
+    // At startup, the unread mentions at the top take priority over scrolling to the open conversation.
+    if (hasBegun.current || mentioned.length === 0)
+      list.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
+    hasBegun.current ||= state.isLoaded && open !== null;
+  }, [open, state.isLoaded]);
+  const hasDraft = (conversation: Conversation): boolean =>
+    !isOpen(conversation) && drafts.hasDraft(conversation.name);
+  const link = (conversation: Conversation): JSX.Element => (
+    <li key={keyOf(conversation.name)}>
+      {!isDirectOrGroup(state, conversation.name) ? (
+        <RoomLink
+          conversation={conversation}
+          shown={conversationName(state, conversation.name)}
+          isPrivate={state.rooms.get(keyOf(conversation.name))?.entry === 'invited'}
+          isOpen={isOpen(conversation)}
+          hasDraft={hasDraft(conversation)}
+        />
+      ) : (
+        <PersonLink
+          conversation={conversation}
+          shown={conversationName(state, conversation.name)}
+          letters={groupInitials(state, conversation.name)}
+          isOnline={state.online.has(keyOf(conversation.name))}
+          people={state.people}
+          isOpen={isOpen(conversation)}
+          hasDraft={hasDraft(conversation)}
+        />
+      )}
+    </li>
+  );
+  useLayoutEffect(() => {
+    if (open === null && !showsActivity && hasKeyboard()) search.current?.focus();
+  }, []);
+  const me = state.account?.name ?? '';
+  const close = (): void => setDialog(null);
+  return (
+    <>
+      <nav class="sidebar" aria-label={say('talks')} onKeyDown={moveInList}>
+        <header>
+          <h1>Conclave</h1>
+          <button class="account" type="button" onClick={onAccount}>
+            <Avatar name={me} shown={shownName(state.people, me)} />
+            <span class="for-readers">{say('yourAccount')} </span>
+            <span class="name">{shownName(state.people, me)}</span>
+            <QuietSign state={state} />
+          </button>
+        </header>
+        <div class="search">
+          <label>
+            <Icon name="search" />
+            <span class="for-readers">{say('searchAll')}</span>
+            <input
+              ref={search}
+              type="search"
+              placeholder={say('search')}
+              value={query}
+              onInput={({ currentTarget }) => changeQuery(currentTarget.value)}
+              onFocus={() => setIsSearchHidden(false)}
+            />
+          </label>
+          <SwitcherButton isShown={query === ''} onOpen={setDialog} />
+          <ListButton icon="filter" label={say('findMessages')} onClick={() => setDialog('search')} />
+        </div>
+        {showsList && (
+          <div class="above">
+            <ActivityEntry state={state} isOpen={showsActivity} />
+          </div>
+        )}
+        {showsList && (
+          <div class="list" ref={list}>
+            {hasStopped && (
+              <button class="notice" type="button" onClick={onAccount}>
+                {say('pushStopped')}
+              </button>
+            )}
+            <SsoReminder state={state} session={session} />
+            <Invitations state={state} />
+            {mentioned.length > 0 && (
+              <>
+                <h2>{say('forYou')}</h2>
+                <ul>{mentioned.map(link)}</ul>
+              </>
+            )}
+            {starred.length > 0 && (
+              <>
+                <h2>{say('favourites')}</h2>
+                <ul>{starred.map(link)}</ul>
+              </>
+            )}
+            <ConversationList
+              name="Rooms"
+              title={say('rooms')}
+              conversations={rooms.filter((room) => !isArchived(room))}
+              isOpen={isOpen}
+              link={link}
+            >
+              <ListButton icon="list" label={say('allRooms')} onClick={() => setDialog('rooms')} />
+              <ListButton icon="plus" label={say('newRoom')} onClick={() => setDialog('new-room')} />
+            </ConversationList>
+            <ConversationList
+              name="People"
+              title={say('people')}
+              conversations={people}
+              isOpen={isOpen}
+              link={link}
+            >
+              <ListButton icon="person" label={say('allPeople')} onClick={() => setDialog('people')} />
+              {state.hasVersion5 && (
+                <ListButton icon="plus" label={say('newMessage')} onClick={() => setDialog('new-message')} />
+              )}
+            </ConversationList>
+            {archived.length > 0 && (
+              <ConversationList
+                name="Archived"
+                title={say('archived')}
+                conversations={archived}
+                isOpen={isOpen}
+                link={link}
+              />
+            )}
+            {state.isLoaded && conversations.length < 4 && (
+              <Suggestions state={state} conversations={conversations} />
+            )}
+            {!state.isLoaded && conversations.length === 0 && <p class="soft hint">{say('loadingTalks')}</p>}
+          </div>
+        )}
+        {query.trim() !== '' && (
+          <SearchResults
+            query={query.trim()}
+            state={state}
+            session={session}
+            isHidden={isSearchHidden}
+            onOpen={() => changeQuery('')}
+            onOpenMessage={() => setIsSearchHidden(true)}
+          />
+        )}
+      </nav>
+      {dialog === 'search' && (
+        <SearchDialog state={state} session={session} query={query} onSearch={changeQuery} onClose={close} />
+      )}
+      {dialog === 'switcher' && (
+        <Switcher
+          state={state}
+          session={session}
+          visited={visited}
+          open={open}
+          onSearch={(words) => {
+            changeQuery(words);
+            // On a narrow screen, the conversation covers the results.
+            if (search.current?.offsetParent === null) location.hash = '';
+            search.current?.focus();
+          }}
+          onShortcuts={() => setDialog('shortcuts')}
+          onClose={() => setDialog((now) => (now === 'switcher' ? null : now))}
+        />
+      )}
+      {dialog === 'shortcuts' && <ShortcutList onClose={close} />}
+      {dialog === 'new-message' && (
+        <NewMessageDialog drafts={drafts} state={state} session={session} onClose={close} />
+      )}
+      {dialog === 'new-room' && (
+        <NewRoomDialog drafts={drafts} state={state} session={session} onClose={close} />
+      )}
+      {(dialog === 'rooms' || dialog === 'people') && (
+        <Directory of={dialog} state={state} session={session} onClose={close} />
+      )}
+    </>
+  );
+}
+
+/** The keys of the conversations that this tab has shown, the latest first. */
+function useVisited(open: string | null): readonly string[] {
+  const visited = useRef<readonly string[]>([]);
+  if (open !== null && keyOf(open) !== visited.current[0])
+    visited.current = [...new Set([keyOf(open), ...visited.current])];
+  return visited.current;
+}
+
+/** Returns the conversations for the "For you" section, which have unread mentions. The open one stays there until the user leaves it. */
+function useMentioned(
+  conversations: readonly Conversation[],
+  isOpen: (conversation: Conversation) => boolean,
+): readonly Conversation[] {
+  const before = useRef<ReadonlySet<string>>(new Set());
+  const mentioned = conversations.filter((conversation) =>
+    isOpen(conversation) ? before.current.has(keyOf(conversation.name)) : notifiedCount(conversation) > 0,
+  );
+  useEffect(() => {
+    before.current = new Set(mentioned.map(({ name }) => keyOf(name)));
+  });
+  return mentioned;
+}
+
+/** Moves from the search field through the list with the arrow keys. Enter in the search field opens the first result. */
+function moveInList(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
+  const { key, target, currentTarget } = event;
+  const stops = [
+    ...currentTarget.querySelectorAll<HTMLElement>('input, .list:not([hidden]) a.entry, .above a.entry'),
+  ];
+  const index = stops.indexOf(target as HTMLElement);
+  if (index === -1 || isImeKey(event)) return;
+  if (key === 'ArrowDown') stops[index + 1]?.focus();
+  else if (key === 'ArrowUp') stops[index - 1]?.focus();
+  else if (key === 'Enter' && index === 0 && stops[0]?.matches(':placeholder-shown') === false)
+    stops[1]?.click();
+  else return;
+  event.preventDefault();
+}
+
+function Invitations({ state }: { readonly state: ChatState }): JSX.Element | null {
+  const invitations = [...state.rooms.values()].filter(({ role }) => role === 'invited');
+  if (invitations.length === 0) return null;
+  return (
+    <ul class="invitations">
+      {invitations.map(({ name, invitedBy }) => (
+        <li key={name}>
+          <a class="entry" href={`./${conversationAddress(name)}`}>
+            <Avatar name={name} />
+            <span class="about">
+              <span class="name">{conversationName(state, name)}</span>
+              <span class="preview">
+                {invitedBy === undefined
+                  ? say('youAreInvited')
+                  : say('invitedBy', { name: shownName(state.people, invitedBy) })}
+              </span>
+            </span>
+          </a>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+const FOLDED = 'conclave.folded.';
+
+interface ConversationListProps {
+  /** The key under which the browser stores whether the list is collapsed. */
+  readonly name: 'Rooms' | 'People' | 'Archived';
+  readonly title: string;
+  readonly conversations: readonly Conversation[];
+  readonly isOpen: (conversation: Conversation) => boolean;
+  readonly link: (conversation: Conversation) => JSX.Element;
+  /** Buttons beside the title. */
+  readonly children?: ComponentChildren;
+}
+
+/** A collapsible section of the sidebar. While collapsed, it shows only the open conversation and the unread ones that are not muted. */
+function ConversationList({
+  name,
+  title,
+  conversations,
+  isOpen,
+  link,
+  children,
+}: ConversationListProps): JSX.Element {
+  const [isFolded, setIsFolded] = useState(
+    () =>
+      (browserStorage('localStorage').getItem(FOLDED + name) ?? (name === 'Archived' ? 'yes' : 'no')) ===
+      'yes',
+  );
+  const fold = (): void => {
+    browserStorage('localStorage').setItem(FOLDED + name, isFolded ? 'no' : 'yes');
+    setIsFolded(!isFolded);
+  };
+  const hasUnread = ({ unread, notify }: Conversation): boolean => unread > 0 && notify !== 'none';
+  const shown = isFolded
+    ? conversations.filter((conversation) => isOpen(conversation) || hasUnread(conversation))
+    : conversations;
+  return (
+    <>
+      <div class="heading">
+        <h2>
+          <button class="fold" type="button" aria-expanded={!isFolded} onClick={fold}>
+            <Icon name="fold" />
+            {title}
+          </button>
+        </h2>
+        {children}
+      </div>
+      <ul>{shown.map(link)}</ul>
+    </>
+  );
+}
+
+interface ListButtonProps {
+  readonly icon: IconName;
+  readonly label: string;
+  readonly onClick: () => void;
+}
+
+const ListButton = ({ icon, label, onClick }: ListButtonProps): JSX.Element => (
+  <button class="round" type="button" title={label} onClick={onClick}>
+    <Icon name={icon} />
+    <span class="for-readers">{label}</span>
+  </button>
+);
+
+interface RoomLinkProps {
+  readonly conversation: Conversation;
+  /** The display name. */
+  readonly shown: string;
+  readonly isOpen: boolean;
+  /** Whether the conversation has an unsent draft. */
+  readonly hasDraft: boolean;
+}
+
+/** A room in the list. It takes only one line, so that many rooms fit on the screen. */
+const RoomLink = memo(
+  ({
+    conversation,
+    shown,
+    isPrivate,
+    isOpen,
+    hasDraft,
+  }: RoomLinkProps & { readonly isPrivate: boolean }): JSX.Element => {
+    const { name } = conversation;
+    return (
+      <a
+        class={`entry room ${stateOf(conversation)}`}
+        href={`./${conversationAddress(name)}`}
+        aria-current={isOpen ? 'page' : undefined}
+      >
+        <span class="sign" aria-hidden="true">
+          {isPrivate ? <Icon name="lock" /> : '#'}
+        </span>
+        <span class="name">{shown.slice(1)}</span>
+        {isPrivate && <span class="for-readers">, {say('private')}</span>}
+        {hasDraft && <DraftSign />}
+        <UnreadCount conversation={conversation} />
+      </a>
+    );
+  },
+);
+
+interface PersonLinkProps extends RoomLinkProps {
+  /** The initials for a group conversation; empty for a person. */
+  readonly letters: string;
+  readonly isOnline: boolean;
+  readonly people: ChatState['people'];
+}
+
+/** A person in the list, with a preview of the last message. */
+const PersonLink = memo(
+  ({ conversation, shown, letters, isOnline, people, isOpen, hasDraft }: PersonLinkProps): JSX.Element => {
+    const { name } = conversation;
+    const preview = previewOf(conversation);
+    const time = lastMessageTime(conversation);
+    return (
+      <a
+        class={`entry person ${stateOf(conversation)}`}
+        href={`./${conversationAddress(name)}`}
+        aria-current={isOpen ? 'page' : undefined}
+      >
+        <Avatar name={name} shown={shown} letters={letters} presence={isOnline ? 'online' : 'offline'} />
+        <span class="about">
+          <span class="name">{shown}</span>
+          {isOnline && <span class="for-readers">, {say('online')}</span>}
+          {/* Reserves the space until the preview is loaded. */}
+          {(preview !== '' || conversation.older === 'unknown') && (
+            <span class="preview" dir="auto">
+              {withNames(preview, (name) => shownName(people, name))}
+            </span>
+          )}
+        </span>
+        {hasDraft && <DraftSign />}
+        <span class="aside">
+          <time dateTime={time}>{shortTime(time)}</time>
+          <UnreadCount conversation={conversation} />
+        </span>
+      </a>
+    );
+  },
+);
+
+/** Marks a conversation that has an unsent draft. */
+const DraftSign = (): JSX.Element => (
+  <span class="draft" title={say('draft')}>
+    <Icon name="edit" />
+    <span class="for-readers">, {say('draft')}</span>
+  </span>
+);
+
+const stateOf = ({ unread, notify }: Conversation): string =>
+  notify === 'none' ? 'muted' : unread > 0 ? 'unread' : '';

@@ -1,0 +1,207 @@
+import type { JSX } from 'preact';
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import type { ChatState } from '../model/chat-state.ts';
+import { findNames, groupInitials, conversationName } from '../model/names.ts';
+import { keyOf, listedConversations } from '../model/conversation.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { openConversation } from '../composer/early-text.tsx';
+import { Avatar, Dialog, Icon, hasKeyboard, isImeKey } from '../ui/elements.tsx';
+import { UnreadCount } from '../ui/badges.tsx';
+import { say } from '../i18n/say.ts';
+import { conversationsMatching } from './directory.tsx';
+
+const MAX_SHOWN = 8;
+const DEBOUNCE_MS = 200;
+
+const isApple = (): boolean => /Mac|iPhone|iPad/.test(navigator.userAgent);
+
+/** Rewrites key names as they are labelled on the user's keyboard. */
+const keyLabel = (text: string): string =>
+  text
+    .replaceAll('Ctrl', isApple() ? '⌘' : say('ctrlKey'))
+    .replaceAll('Alt', isApple() ? '⌥' : 'Alt')
+    .replaceAll('Shift', say('shiftKey'))
+    .replaceAll('Enter', say('enterKey'));
+
+interface SwitcherButtonProps {
+  readonly isShown: boolean;
+  readonly onOpen: (dialog: 'switcher' | 'shortcuts') => void;
+}
+
+/** The hint in the search field. It also listens for Ctrl+K and Ctrl+/. */
+export function SwitcherButton({ isShown, onOpen }: SwitcherButtonProps): JSX.Element | null {
+  useEffect(() => {
+    const press = (event: KeyboardEvent): void => {
+      const key = event.ctrlKey || event.metaKey ? event.key.toLowerCase() : '';
+      if ((key !== 'k' && key !== '/') || event.altKey) return;
+      event.preventDefault();
+      if (document.querySelector('dialog[open]') === null) onOpen(key === 'k' ? 'switcher' : 'shortcuts');
+      else document.querySelector<HTMLInputElement>('.switcher input')?.select();
+    };
+    addEventListener('keydown', press);
+    return () => removeEventListener('keydown', press);
+  }, [onOpen]);
+  if (!isShown || !hasKeyboard()) return null;
+  return (
+    <button
+      class="key-hint"
+      type="button"
+      tabIndex={-1}
+      title={say('goTo')}
+      onClick={() => onOpen('switcher')}
+    >
+      {keyLabel('Ctrl+K')}
+    </button>
+  );
+}
+
+/** The conversations that the user visited last, then those with the newest messages. The open one is left out, so Enter returns to the previous one. */
+export function recentConversations(
+  state: ChatState,
+  visited: readonly string[],
+  open: string | null,
+): readonly string[] {
+  const names = new Map(listedConversations(state).map(({ name }) => [keyOf(name), name]));
+  return [...new Set([...visited, ...names.keys()])].flatMap((key) =>
+    key === keyOf(open ?? '') ? [] : (names.get(key) ?? []),
+  );
+}
+
+interface SwitcherProps {
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  /** The keys of the conversations that were open, the latest first. */
+  readonly visited: readonly string[];
+  readonly open: string | null;
+  readonly onSearch: (words: string) => void;
+  readonly onShortcuts: () => void;
+  readonly onClose: () => void;
+}
+
+/** Ctrl+K: opens a recent conversation, or any room or person by name. The last option searches the messages. */
+export function Switcher(props: SwitcherProps): JSX.Element {
+  const { state, session, visited, open, onSearch, onShortcuts, onClose } = props;
+  const [typed, setTyped] = useState('');
+  const [selected, setSelected] = useState(0);
+  const id = useId();
+  const list = useRef<HTMLUListElement>(null);
+  const field = useRef<HTMLInputElement>(null);
+  // Focuses the field even on a tablet, because the user has just used a keyboard.
+  useEffect(() => field.current?.focus(), []);
+  // The list is computed once, so that a new message cannot reorder it just before the user presses Enter.
+  const [recent] = useState(() => recentConversations(state, visited, open));
+  const query = typed.trim();
+  useEffect(() => {
+    // Asks the cluster, because the page may not have loaded all profiles.
+    if (query === '') return undefined;
+    const timer = setTimeout(() => void session.findPeople(query), DEBOUNCE_MS);
+    return () => clearTimeout(timer);
+  }, [query, session]);
+  useEffect(() => list.current?.children[selected]?.scrollIntoView({ block: 'nearest' }), [selected]);
+  const people = findNames([...state.people.values()], query.replace(/^@/, ''), MAX_SHOWN).map(
+    (it) => it.name,
+  );
+  const names = (query === '' ? recent : conversationsMatching(state, query, people)).slice(0, MAX_SHOWN);
+  const options = names.length + (query === '' ? 0 : 1);
+  const choose = (index: number): void => {
+    const name = names[index];
+    // The page behind an open dialog cannot take the focus.
+    list.current?.closest('dialog')?.close();
+    onClose();
+    if (name !== undefined) openConversation(name);
+    else if (query !== '') onSearch(query);
+  };
+  const press = (event: KeyboardEvent): void => {
+    if (isImeKey(event) || options === 0) return;
+    if (event.key === 'Enter') choose(selected);
+    else if (event.key === 'ArrowDown') setSelected((selected + 1) % options);
+    else if (event.key === 'ArrowUp') setSelected((selected + options - 1) % options);
+    else return;
+    event.preventDefault();
+  };
+  const option = (index: number) =>
+    ({
+      id: `${id}-${index}`,
+      role: 'option',
+      'aria-selected': index === selected,
+      onClick: () => choose(index),
+    }) as const;
+  return (
+    <Dialog title={say('goTo')} onClose={onClose}>
+      <label class="field switcher">
+        <span class="for-readers">{say('goTo')}</span>
+        <input
+          ref={field}
+          dir="auto"
+          role="combobox"
+          autocomplete="off"
+          autocapitalize="none"
+          spellcheck={false}
+          placeholder={say('roomOrPerson')}
+          aria-expanded
+          aria-controls={id}
+          aria-activedescendant={`${id}-${selected}`}
+          value={typed}
+          onInput={({ currentTarget }) => {
+            setTyped(currentTarget.value);
+            setSelected(0);
+          }}
+          onKeyDown={press}
+        />
+      </label>
+      <ul ref={list} id={id} class="meant destinations" role="listbox" aria-label={say('talks')}>
+        {names.map((name, index) => {
+          const conversation = state.conversations.get(keyOf(name));
+          const shown = conversationName(state, name);
+          return (
+            <li key={name} {...option(index)}>
+              <Avatar name={name} shown={shown} letters={groupInitials(state, name)} />
+              <span class="name">{shown}</span>
+              {conversation !== undefined && <UnreadCount conversation={conversation} />}
+            </li>
+          );
+        })}
+        {query !== '' && (
+          <li {...option(names.length)}>
+            <Icon name="search" />
+            <span class="name">{say('searchFor', { words: query })}</span>
+          </li>
+        )}
+      </ul>
+      <button class="as-link" type="button" onClick={onShortcuts}>
+        {say('shortcuts')}
+      </button>
+    </Dialog>
+  );
+}
+
+const SHORTCUTS = [
+  ['goTo', 'Ctrl+K'],
+  ['keyNextTalk', 'Alt+↑', 'Alt+↓'],
+  ['keyNextUnread', 'Alt+Shift+↑', 'Alt+Shift+↓'],
+  ['send', 'Enter'],
+  ['keyNewLine', 'Shift+Enter'],
+  ['keyFormat', 'Ctrl+B', 'Ctrl+I', 'Ctrl+E'],
+  ['keyEditLast', '↑'],
+  ['keySelect', 'Esc', '↑', '↓'],
+  ['keyMenu', 'Enter'],
+  ['shortcuts', 'Ctrl+/'],
+] as const;
+
+/** The dialog that lists all keyboard shortcuts. Ctrl+/ opens it. */
+export const ShortcutList = ({ onClose }: { readonly onClose: () => void }): JSX.Element => (
+  <Dialog title={say('shortcuts')} onClose={onClose}>
+    <dl class="shortcuts">
+      {SHORTCUTS.map(([action, ...all]) => (
+        <div key={action}>
+          <dt>{say(action)}</dt>
+          <dd>
+            {all.map((one) => (
+              <kbd key={one}>{keyLabel(one)}</kbd>
+            ))}
+          </dd>
+        </div>
+      ))}
+    </dl>
+  </Dialog>
+);

@@ -1,0 +1,432 @@
+import type { JSX } from 'preact';
+import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
+import { escapeText } from '../../../chat/text/visible-text.ts';
+import { readHook, type Hook, type NotifyLevel, type Room } from '../../../client/rooms.ts';
+import type { ChatState } from '../model/chat-state.ts';
+import { isRoom, keyOf, conversationAddress, type Conversation } from '../model/conversation.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { Drafts } from '../session/device-storage.ts';
+import { Avatar, Dialog } from '../ui/elements.tsx';
+import { NamesContext } from '../messages/text.tsx';
+import { NewMessageDialog } from '../navigation/new-message.tsx';
+import { RoomPeople } from './room-people.tsx';
+import {
+  FieldForm,
+  ConfirmButton,
+  Copyable,
+  RadioGroup,
+  Sections,
+  type Section,
+} from '../ui/dialog-parts.tsx';
+import { randomName } from '../session/connection.ts';
+import { Button } from '../../shared/controls.tsx';
+import { RoomNameSettings } from './room-naming.tsx';
+import { statusText } from '../account/schedules.tsx';
+import { roomTitle, shownName, conversationName } from '../model/names.ts';
+import { say } from '../i18n/say.ts';
+import { locale } from '../i18n/say.ts';
+
+interface RoomDialogProps {
+  readonly room: Room;
+  readonly conversation: Conversation;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly drafts: Drafts;
+  readonly onClose: () => void;
+  /** Which section is shown first. */
+  readonly section: 'about' | 'people';
+}
+
+/** The details dialog of a room or group conversation. Room operators also get tabs for settings and webhooks. */
+export function RoomDialog(props: RoomDialogProps): JSX.Element {
+  const { room, conversation, state, session, drafts, section, onClose } = props;
+  const [isAdding, setIsAdding] = useState(false);
+  // `room.talk` lists the members of a group conversation, and is null for a named room. Adding people starts a new group conversation.
+  if (isAdding)
+    return <NewMessageDialog {...{ state, session, drafts, onClose }} members={room.talk ?? []} />;
+  const me = state.account?.name ?? '';
+  const tier = state.features === 'all' ? 'everything' : 'basics';
+  const isOperator = isOperatorIn(room);
+  const sections: Section[] = [
+    {
+      title: say('about'),
+      content: (
+        <RoomAbout
+          room={room}
+          conversation={conversation}
+          session={session}
+          tier={tier}
+          hasStars={state.hasVersion5}
+          onClose={onClose}
+        />
+      ),
+    },
+    {
+      title: say('people'),
+      content: (
+        <RoomPeople room={room} me={me} session={session} onAdd={() => setIsAdding(true)} onClose={onClose} />
+      ),
+    },
+  ];
+  if (isOperator && tier === 'everything')
+    sections.push(
+      {
+        title: say('settings'),
+        content: <RoomSettings room={room} session={session} hasWriters={state.hasVersion5} />,
+      },
+      { title: say('webhooks'), content: <RoomHooks room={room} session={session} /> },
+    );
+  return (
+    <Dialog title={conversationName(state, room.name)} onClose={onClose}>
+      <Sections sections={sections} first={section === 'people' ? 1 : 0} />
+    </Dialog>
+  );
+}
+
+const isOperatorIn = ({ rank }: Room): boolean => rank === 'owner' || rank === 'operator';
+
+interface RoomAboutProps {
+  readonly room: Room;
+  readonly conversation: Conversation;
+  readonly session: ChatSession;
+  /** `basics` if the cluster is too old for notification levels. */
+  readonly tier: 'everything' | 'basics';
+  /** Whether the cluster supports favourites. */
+  readonly hasStars: boolean;
+  readonly onClose: () => void;
+}
+
+/** The About tab, with the room's topic and link, the user's preferences for the room, and the button for leaving it. */
+function RoomAbout({ room, conversation, session, tier, hasStars, onClose }: RoomAboutProps): JSX.Element {
+  const { name, topic } = room;
+  const [problem, setProblem] = useState('');
+  const leave = async (): Promise<void> => {
+    const outcome = await session.command(`leave|${name}`);
+    if (outcome.kind === 'refused') return setProblem(outcome.why);
+    location.hash = '';
+    onClose();
+  };
+  return (
+    <>
+      {(room.topics === 'all' && room.mayWrite) || isOperatorIn(room) ? (
+        <FieldForm
+          label={say('topic')}
+          button={say('set')}
+          scope={name}
+          value={topic}
+          empty="allowed"
+          maxLength={250}
+          onSubmit={(text) => session.command(`topic|${name}|${escapeText(text)}`)}
+        />
+      ) : (
+        topic !== '' && <p dir="auto">{topic}</p>
+      )}
+      {hasStars && <StarChoice conversation={conversation} session={session} />}
+      {tier === 'everything' && <NotifyChoice conversation={conversation} session={session} />}
+      {Boolean(room.displayName) && <p class="soft">{say('shortNameIs', { room: name })}</p>}
+      {room.entry === 'open' && (
+        <p class="soft address">
+          {say('leads')}{' '}
+          <a href={conversationAddress(name)}>
+            {location.origin + location.pathname + conversationAddress(name)}
+          </a>
+        </p>
+      )}
+      <ConfirmButton
+        variant="button danger"
+        question={room.talk === null ? leaveWarning(room) : say('leavingTalk')}
+        yes={say('leave')}
+        no={say('stay')}
+        onYes={() => void leave()}
+      >
+        {room.talk === null ? say('leaveRoom', { room: roomTitle(room) }) : say('leaveTalk')}
+      </ConfirmButton>
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+    </>
+  );
+}
+
+/** Returns the warning that the user must confirm before leaving a room. */
+export function leaveWarning(room: Room): string {
+  const { members, entry, role, past } = room;
+  const name = roomTitle(room);
+  if (members === 1) return say('leavingAlone', { room: name });
+  return [
+    past === 'shown' ? say('leavingShown', { room: name }) : say('leavingHidden'),
+    entry === 'open' ? '' : say('leavingClosed'),
+    role === 'owner' ? say('leavingOwner') : '',
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+interface RoomSettingsProps {
+  readonly room: Room;
+  readonly session: ChatSession;
+  /** Whether the cluster lets room operators restrict who may write. */
+  readonly hasWriters: boolean;
+}
+
+/** The protocol's names for who may join, whether new members see earlier history, who may write, and who may set the topic. */
+type Setting = 'entry' | 'shows' | 'writes' | 'topics';
+const NO_PROBLEM = { entry: '', shows: '', writes: '', topics: '' };
+
+/** The Settings tab, where the owner and room operators change the room's name and permissions. */
+function RoomSettings({ room, session, hasWriters }: RoomSettingsProps): JSX.Element {
+  const { name, entry, past } = room;
+  const [problem, setProblem] = useState(NO_PROBLEM);
+  const change = async (setting: Setting, value: string): Promise<void> => {
+    const outcome = await session.command(`room|${name}|${setting}|${value}`);
+    setProblem({ ...NO_PROBLEM, [setting]: outcome.kind === 'done' ? '' : outcome.why });
+  };
+  return (
+    <>
+      <RoomNameSettings room={room} session={session} />
+      <RadioGroup
+        legend={say('whoMayJoin')}
+        chosen={entry}
+        options={[
+          ['open', say('everybody')],
+          ['invited', say('onlyInvited')],
+        ]}
+        problem={problem.entry}
+        onChoose={(value) => void change('entry', value)}
+      />
+      <RadioGroup
+        legend={say('whatMayTheyRead')}
+        chosen={past === 'shown' ? 'all' : 'joining'}
+        options={[
+          ['all', say('earlierToo')],
+          ['joining', say('onlyLater')],
+        ]}
+        problem={problem.shows}
+        onChoose={(value) => void change('shows', value)}
+      />
+      <p class="soft">{say('staysClosed')}</p>
+      {hasWriters && (
+        <>
+          <RadioGroup
+            legend={say('whoWrites')}
+            chosen={room.writes}
+            options={[
+              ['all', say('everybodyInIt')],
+              ['operators', say('operatorsWrite')],
+              ['nobody', say('nobodyWrites')],
+            ]}
+            problem={problem.writes}
+            onChoose={(value) => void change('writes', value)}
+          />
+          <RadioGroup
+            legend={say('whoSetsTopic')}
+            chosen={room.topics}
+            options={[
+              ['all', say('everybodyInIt')],
+              ['operators', say('onlyOperators')],
+            ]}
+            problem={problem.topics}
+            onChoose={(value) => void change('topics', value)}
+          />
+        </>
+      )}
+    </>
+  );
+}
+
+interface RoomHooksProps {
+  readonly room: Room;
+  readonly session: ChatSession;
+}
+
+/** Manages a room's webhooks. For its owner and operators. */
+function RoomHooks({ room, session }: RoomHooksProps): JSX.Element {
+  const { shown } = useContext(NamesContext);
+  const [hooks, setHooks] = useState<readonly Hook[] | null>(null);
+  const [created, setCreated] = useState<{ readonly name: string; readonly address: string } | null>(null);
+  const [problem, setProblem] = useState('');
+  const load = useCallback(async () => {
+    setHooks(((await session.linesOf(`hooks|${room.name}`)) ?? []).map(readHook));
+  }, [session, room.name]);
+  useEffect(() => void load(), [load]);
+  const change = async (line: string): Promise<Outcome> => {
+    const outcome = await session.command(line);
+    setProblem(outcome.kind === 'done' ? '' : outcome.why);
+    await load();
+    return outcome;
+  };
+  /** Creates a webhook with a random secret code. For an existing name, the new code replaces the old one. */
+  const createHook = async (name: string): Promise<Outcome> => {
+    const code = randomName();
+    const outcome = await change(`hook|${room.name}|${name}|${code}`);
+    setCreated(outcome.kind === 'done' ? { name, address: `${location.origin}/hooks/${code}` } : null);
+    return outcome;
+  };
+  return (
+    <>
+      <p class="soft">{say('hookAbout')}</p>
+      <FieldForm
+        label={say('programName')}
+        button={say('make')}
+        scope={room.name}
+        maxLength={28}
+        onSubmit={(name) => createHook(name.replaceAll(' ', '-'))}
+      />
+      {created !== null && <NewWebhookUrl key={created.address} {...created} />}
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+      <ul class="members webhooks">
+        {hooks?.map((hook) => (
+          <li key={hook.name}>
+            <span class="grows">{hook.name}</span>
+            <span class="soft">
+              {hook.used === null
+                ? say('hookNeverUsed', { by: shown(hook.by) })
+                : say('hookLastUsed', { by: shown(hook.by), time: formatDateTime(hook.used) })}
+            </span>
+            <span class="answers">
+              <ConfirmButton
+                variant=""
+                question={say('hookReplaceAsk', { name: hook.name })}
+                yes={say('hookReplaceYes')}
+                onYes={() => void createHook(hook.name)}
+              >
+                {say('hookReplace')}
+                <span class="for-readers"> {hook.name}</span>
+              </ConfirmButton>
+              <ConfirmButton
+                question={say('endHookAsk', { name: hook.name })}
+                yes={say('endHook')}
+                onYes={() => void change(`unhook|${room.name}|${hook.name}`)}
+              >
+                {say('end')}
+                <span class="for-readers"> {hook.name}</span>
+              </ConfirmButton>
+            </span>
+          </li>
+        ))}
+      </ul>
+      {hooks?.length === 0 && <p class="soft">{say('noHooks')}</p>}
+    </>
+  );
+}
+
+const formatDateTime = (time: string): string =>
+  new Date(time).toLocaleString(locale, { dateStyle: 'medium', timeStyle: 'short' });
+
+/** Shows a new webhook's URL, which cannot be retrieved later. */
+function NewWebhookUrl({ name, address }: { readonly name: string; readonly address: string }): JSX.Element {
+  return (
+    <div class="new-address" role="status">
+      <Copyable label={say('addressFor', { name })} text={address} />
+      <p class="soft">{say('tryIt')}</p>
+      <pre>{`curl -d 'Hello' ${address}`}</pre>
+    </div>
+  );
+}
+
+interface PersonDialogProps {
+  readonly conversation: Conversation;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly onClose: () => void;
+}
+
+/** The details dialog of a direct conversation. It shows the other person's profile, and the user's preferences for them. */
+export function PersonDialog({ conversation, state, session, onClose }: PersonDialogProps): JSX.Element {
+  const { name } = conversation;
+  const [problem, setProblem] = useState('');
+  const isBlocked = state.blocked.has(keyOf(name));
+  const person = state.people.get(keyOf(name));
+  const shown = shownName(state.people, name);
+  const change = async (): Promise<void> => {
+    const outcome = await session.command(`${isBlocked ? 'unblock' : 'block'}|${name}`);
+    setProblem(outcome.kind === 'done' ? '' : outcome.why);
+  };
+  return (
+    <Dialog title={shown} onClose={onClose}>
+      {person?.picture !== undefined && (
+        <div class="portrait">
+          <Avatar name={name} shown={shown} />
+        </div>
+      )}
+      {person !== undefined && (
+        <p class="soft" dir="auto">
+          {[
+            say('accountIs', { name }),
+            person.isBot ? say('aBot') : '',
+            person.away && say('awayAs', { why: person.away }),
+            statusText(person),
+          ]
+            .filter(Boolean)
+            .join(' · ')}
+        </p>
+      )}
+      {state.hasVersion5 && <StarChoice conversation={conversation} session={session} />}
+      {state.features === 'all' && <NotifyChoice conversation={conversation} session={session} />}
+      <p class="soft" role="status">
+        {say(isBlocked ? 'blockedNow' : 'blockMeans', { name: shown })}
+      </p>
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+      <Button variant={isBlocked ? 'plain' : 'danger'} onClick={() => void change()}>
+        {say(isBlocked ? 'unblock' : 'block', { name: shown })}
+      </Button>
+    </Dialog>
+  );
+}
+
+/** Sets whether the conversation is a favourite, shown at the top of the list on all devices. */
+function StarChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
+  const [problem, setProblem] = useState('');
+  /** The optimistic value, until the cluster replies. */
+  const [chosen, setChosen] = useState<boolean | null>(null);
+  const choose = async (isStarred: boolean): Promise<void> => {
+    setChosen(isStarred);
+    const outcome = await session.command(`star|${conversation.name}|${isStarred ? 'yes' : 'no'}`);
+    setProblem(outcome.kind === 'done' ? '' : outcome.why);
+    setChosen(null);
+  };
+  return (
+    <label class="check">
+      <input
+        type="checkbox"
+        checked={chosen ?? conversation.isStarred}
+        onChange={({ currentTarget }) => void choose(currentTarget.checked)}
+      />
+      {say('keepAtTop')}
+      <span class="problem" role="alert">
+        {problem}
+      </span>
+    </label>
+  );
+}
+
+interface NotifyChoiceProps {
+  readonly conversation: Conversation;
+  readonly session: ChatSession;
+}
+
+/** Sets the notification level of a conversation, for all of the user's devices. */
+function NotifyChoice({ conversation, session }: NotifyChoiceProps): JSX.Element {
+  const [problem, setProblem] = useState('');
+  const choose = async (level: NotifyLevel): Promise<void> => {
+    const outcome = await session.command(`notify|${conversation.name}|${level}`);
+    setProblem(outcome.kind === 'done' ? '' : outcome.why);
+  };
+  return (
+    <RadioGroup
+      legend={say('notifyMeOf')}
+      chosen={conversation.notify}
+      options={[
+        ['all', say('everyMessage')],
+        ['mentions', say(isRoom(conversation.name) ? 'myNameAndAll' : 'myName')],
+        ['none', say('nothing')],
+      ]}
+      problem={problem}
+      onChoose={(level) => void choose(level)}
+    />
+  );
+}

@@ -1,0 +1,222 @@
+import type { JSX } from 'preact';
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { Button } from '../../shared/controls.tsx';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import { matchPerson } from '../model/match-person.ts';
+import { findNames, type Mentionable } from '../model/names.ts';
+import { Avatar, isImeKey } from '../ui/elements.tsx';
+import { useDraftText } from '../ui/dialog-parts.tsx';
+import { say } from '../i18n/say.ts';
+
+const MAX_SHOWN = 6;
+const DEBOUNCE_MS = 150;
+
+interface PersonFieldProps {
+  readonly label: string;
+  readonly typed: string;
+  /** The part of the text for which people are suggested, if it is not all of it. */
+  readonly current?: string;
+  readonly onType: (typed: string) => void;
+  readonly session: ChatSession;
+  /** People who are not suggested. */
+  readonly exclude: readonly string[];
+  /** Called when a suggestion is chosen. The second argument is the display name if that is unique, and otherwise the account name. */
+  readonly onChoose: (person: Mentionable, uniqueName: string) => void;
+  /** Called on Enter if no suggestion is highlighted, and the text is a full name or matches nobody. Without it, the form is submitted. */
+  readonly onEnter?: (() => void) | undefined;
+}
+
+/** A field for a person's account name or display name, with suggestions below it. */
+export function PersonField(props: PersonFieldProps): JSX.Element {
+  const { label, typed, current = typed, onType, session, exclude, onChoose, onEnter } = props;
+  const [people, setPeople] = useState<readonly Mentionable[]>([]);
+  const [highlighted, setHighlighted] = useState(-1);
+  const [isOpen, setIsOpen] = useState(false);
+  const id = useId();
+  const word = wordIn(current);
+  useEffect(() => {
+    if (word === '') return setPeople([]);
+    let isWanted = true;
+    const timer = setTimeout(
+      () => void session.findPeople(word).then((found) => isWanted && setPeople(found)),
+      DEBOUNCE_MS,
+    );
+    return () => {
+      isWanted = false;
+      clearTimeout(timer);
+    };
+  }, [word, session]);
+  const shown =
+    isOpen && word !== ''
+      ? findNames(
+          people.filter(({ name }) => !exclude.includes(name)),
+          word,
+          MAX_SHOWN,
+        )
+      : [];
+  /** The suggestion that Enter chooses if none is highlighted. There is none if the text is already somebody's full name. */
+  const best = onEnter !== undefined && matchPerson(people, word).kind === 'nobody' ? shown[0] : undefined;
+  const choose = (person: Mentionable): void => {
+    // Two people may have the same display name.
+    const isUnique = matchPerson(people, person.displayName).kind === 'one';
+    setIsOpen(false);
+    onChoose(person, person.displayName !== '' && isUnique ? person.displayName : person.name);
+  };
+  const press = (event: KeyboardEvent): void => {
+    if (isImeKey(event)) return;
+    const { key } = event;
+    const person = shown[highlighted] ?? (key === 'Enter' ? best : undefined);
+    if (key === 'Enter' && person !== undefined) choose(person);
+    else if (key === 'Enter' && onEnter !== undefined) onEnter();
+    else if (shown.length === 0) return;
+    else if (key === 'ArrowDown') setHighlighted((highlighted + 1) % shown.length);
+    else if (key === 'ArrowUp') setHighlighted((Math.max(highlighted, 0) + shown.length - 1) % shown.length);
+    else if (key === 'Escape') setIsOpen(false);
+    else return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  return (
+    <>
+      <label class="field">
+        {label}
+        <input
+          dir="auto"
+          role="combobox"
+          autocomplete="off"
+          autocapitalize="none"
+          spellcheck={false}
+          aria-autocomplete="list"
+          aria-expanded={shown.length > 0}
+          aria-controls={id}
+          aria-activedescendant={shown[highlighted] === undefined ? undefined : `${id}-${highlighted}`}
+          value={typed}
+          onInput={({ currentTarget }) => {
+            onType(currentTarget.value);
+            setHighlighted(-1);
+            setIsOpen(true);
+          }}
+          onKeyDown={press}
+        />
+      </label>
+      <ul id={id} class="meant" role="listbox" aria-label={say('peopleCalled')} hidden={shown.length === 0}>
+        {shown.map((person, index) => (
+          <li
+            key={person.name}
+            id={`${id}-${index}`}
+            role="option"
+            aria-selected={index === highlighted}
+            // Keeps the focus in the field.
+            onMouseDown={(event) => event.preventDefault()}
+            onClick={() => choose(person)}
+          >
+            <Avatar name={person.name} shown={person.displayName || person.name} />
+            <span class="name">{person.displayName || person.name}</span>
+            {person.displayName !== '' && <span class="soft">{person.name}</span>}
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+/** Returns the typed text without a leading `@`. */
+const wordIn = (typed: string): string => typed.trim().replace(/^@/, '');
+
+/** The person that a typed name resolves to. `one` is an exact match, and `perhaps` a partial one. */
+type ResolvedPerson =
+  | { readonly kind: 'one' | 'perhaps'; readonly name: string; readonly shown: string }
+  | { readonly kind: 'unclear'; readonly why: string };
+
+/** Resolves a typed account name or display name to an account. */
+export async function resolvePerson(session: ChatSession, typed: string): Promise<ResolvedPerson> {
+  const word = wordIn(typed);
+  const people = await session.findPeople(word);
+  const match = matchPerson(people, word);
+  if (match.kind === 'several')
+    return { kind: 'unclear', why: say('severalCalled', { name: word, names: match.names.join(', ') }) };
+  if (match.kind === 'one') return { ...match, shown: word };
+  const [only, other] = people;
+  if (only !== undefined && other === undefined)
+    return { kind: 'perhaps', name: only.name, shown: only.displayName || only.name };
+  // The account may exist although the search did not return it.
+  if (await session.exists(word)) return { kind: 'one', name: word, shown: word };
+  const names = people
+    .slice(0, MAX_SHOWN)
+    .map(({ name }) => name)
+    .join(', ');
+  return {
+    kind: 'unclear',
+    why: say(names === '' ? 'nobodyIsCalled' : 'severalCalled', { name: word, names }),
+  };
+}
+
+interface PersonFormProps extends Pick<PersonFieldProps, 'label' | 'session' | 'exclude'> {
+  readonly button: string;
+  /** The room's name, which is part of the key for the field's unsent text. */
+  readonly scope: string;
+  /** Whether the field accepts one name, or several separated by commas. */
+  readonly takes: 'one' | 'several';
+  /** Called with the account name of each person. */
+  readonly onSubmit: (name: string) => Promise<Outcome>;
+  /** Called after all names have been processed. */
+  readonly onDone: () => void;
+}
+
+/** A form that runs a command for each person named in its field. Refused names stay in the field. A partial name is completed, and must be submitted again. */
+export function PersonForm(props: PersonFormProps): JSX.Element {
+  const { label, button, scope, takes, session, exclude, onSubmit, onDone } = props;
+  const [typed, setTyped] = useDraftText(`${scope} ${label}`, '');
+  const [result, setResult] = useState<Outcome | null>(null);
+  const { current: form } = useRef({ typed, isBusy: false });
+  form.typed = typed;
+  const parts = takes === 'one' ? [typed] : typed.split(',').map((part) => part.trim());
+  // A display name with a comma would be split, so the list uses the account name instead.
+  const inList = (shown: string, name: string): string => (shown.includes(',') ? name : shown);
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    const wanted = [...new Set(parts.map(wordIn))].filter((part) => part !== '');
+    if (wanted.length === 0 || form.isBusy) return;
+    form.isBusy = true;
+    const remaining: string[] = [];
+    const problems: string[] = [];
+    for (const part of wanted) {
+      const named = await resolvePerson(session, part);
+      const outcome = named.kind === 'one' ? await onSubmit(named.name) : named;
+      if (outcome.kind === 'done') continue;
+      remaining.push('why' in outcome ? part : inList(outcome.shown, outcome.name));
+      if ('why' in outcome) problems.push(outcome.why);
+    }
+    form.isBusy = false;
+    // The user may have begun another name meanwhile.
+    const since = form.typed.startsWith(typed) ? form.typed.slice(typed.length) : form.typed;
+    setTyped([...remaining, since].filter((part) => part !== '').join(', '));
+    if (problems.length > 0) setResult({ kind: 'refused', why: problems.join(' ') });
+    else setResult(remaining.length === 0 ? { kind: 'done' } : null);
+    onDone();
+  };
+  return (
+    <form class="ask" onSubmit={(event) => void submit(event)}>
+      <PersonField
+        label={label}
+        typed={typed}
+        current={parts.at(-1) ?? ''}
+        onType={(next) => {
+          setTyped(next);
+          setResult(null);
+        }}
+        session={session}
+        exclude={exclude}
+        onChoose={({ name }, uniqueName) =>
+          setTyped(
+            takes === 'one' ? uniqueName : [...parts.slice(0, -1), inList(uniqueName, name), ''].join(', '),
+          )
+        }
+      />
+      <Button type="submit">{button}</Button>
+      <p class={result?.kind === 'refused' ? 'problem' : 'soft'} role="status">
+        {result === null ? '' : result.kind === 'done' ? say('done') : result.why}
+      </p>
+    </form>
+  );
+}

@@ -1,0 +1,175 @@
+/*
+ * Creating and renaming rooms. A room has a restricted name, such as `#sales-eu`. Since version 6 of the rules, it can also have a display name.
+ * The form then shows the restricted name in a second field, which this file calls the address.
+ */
+
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { nameFault } from '../../../chat/text/visible-text.ts';
+import { fieldReader, type Room } from '../../../client/rooms.ts';
+import { withCommandApplied, type ChatState } from '../model/chat-state.ts';
+import { conversationAddress } from '../model/conversation.ts';
+import { MAX_NAME, roomName, suggestedName, typedName } from '../model/room-name.ts';
+import type { ChatSession, Outcome } from '../session/chat-session.ts';
+import type { Drafts } from '../session/device-storage.ts';
+import { say } from '../i18n/say.ts';
+import { answerText } from '../i18n/say.ts';
+import { FieldForm, RadioGroup } from '../ui/dialog-parts.tsx';
+import { useEarlyText } from '../composer/early-text.tsx';
+import { Dialog, Field } from '../ui/elements.tsx';
+
+/** The maximum length of a display name, including the `#`. */
+const MAX_DISPLAY_NAME = 65;
+
+/** Returns a hint if the typed text is invalid as a room name, or will be changed to become one. Used where display names do not apply. */
+function nameHint(typed: string): string {
+  const room = roomName(typed);
+  if (nameFault(room.slice(1)) !== null) return room === '#' ? '' : (answerText('bad-room-name') ?? '');
+  return [room, room.slice(1)].includes(typed.trim()) ? '' : say('roomWillBe', { room });
+}
+
+/** Names a reserved character in a display name; empty if it has none. The node checks the length and invisible characters. */
+function displayNameProblem(typed: string): string {
+  const name = typedName(typed);
+  if (name.includes('~')) return say('noTilde');
+  return name.includes('|') ? (answerText('profile-bar') ?? '') : '';
+}
+
+/** Validates a display name, and returns a refusal or null. The page must check it, because a `|` would end the field in the command. */
+function refusalOf(typed: string): Outcome | null {
+  const why = typedName(typed) === '' ? say('nameMissing') : displayNameProblem(typed);
+  return why === '' ? null : { kind: 'refused', why };
+}
+
+interface NewRoomDialogProps {
+  readonly drafts: Drafts;
+  readonly state: ChatState;
+  readonly session: ChatSession;
+  readonly onClose: () => void;
+}
+
+/** Creates a room, and opens it. New members can read the earlier history. */
+export function NewRoomDialog({ state, session, drafts, onClose }: NewRoomDialogProps): JSX.Element {
+  const { hasVersion6 } = state;
+  const [entry, setEntry] = useState<Room['entry']>('open');
+  const early = useEarlyText(session, drafts, onClose);
+  /** The address that the user has typed; null while it follows the display name. */
+  const [address, setAddress] = useState<string | null>(null);
+  /** The content of the address field; null if the typed name is its own address. */
+  const addressFor = (typed: string): string | null =>
+    hasVersion6 && typedName(typed) !== '' && nameFault(typedName(typed)) !== null
+      ? (address ?? suggestedName(typed))
+      : null;
+  const addressField = (typed: string): JSX.Element | null => {
+    const value = addressFor(typed);
+    return value === null ? null : (
+      <Field
+        label={say('shortName')}
+        autocomplete="off"
+        required={displayNameProblem(typed) === ''}
+        maxLength={MAX_NAME}
+        value={value}
+        onInput={setAddress}
+      />
+    );
+  };
+  const create = async (typed: string): Promise<Outcome> => {
+    const refusal = hasVersion6 ? refusalOf(typed) : null;
+    if (refusal !== null) return refusal;
+    const wanted = hasVersion6 ? `#${typedName(typed)}` : roomName(typed);
+    const option = entry === 'open' ? 'all' : 'invited|all';
+    const chosen = addressFor(typed);
+    const nameOption = chosen === null ? '' : `|name=${roomName(chosen)}`;
+    let outcome: Outcome = { kind: 'refused', why: '' };
+    await early.open(async () => {
+      const { code, text, lines } = await session.request(`create|${wanted}|${option}${nameOption}`);
+      outcome = code === 'ok' ? { kind: 'done' } : { kind: 'refused', why: session.explain(text) };
+      if (code !== 'ok') return null;
+      // The cluster adds a suffix to an address that is taken.
+      const name = fieldReader(lines[0] ?? '')('room') || wanted;
+      // Updates the state at once, as if these commands had succeeded.
+      const equivalentCommands = [
+        `create|${name}|${option}`,
+        `room|${name}|display|${name === wanted ? '' : wanted.slice(1)}`,
+      ];
+      session.state.change((now) => equivalentCommands.reduce(withCommandApplied, now));
+      void session.lists.load();
+      return name;
+    });
+    return outcome;
+  };
+  return (
+    <Dialog title={say('newRoom')} onClose={onClose}>
+      <FieldForm
+        label={say('name')}
+        button={say('create')}
+        maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
+        hintFor={hasVersion6 ? displayNameProblem : nameHint}
+        fieldFor={addressField}
+        onSubmit={create}
+      >
+        <RadioGroup
+          legend={say('whoMayJoin')}
+          chosen={entry}
+          options={[
+            ['open', say('everybodyReads')],
+            ['invited', say('invitedRead')],
+          ]}
+          onChoose={setEntry}
+        />
+        {early.field}
+      </FieldForm>
+    </Dialog>
+  );
+}
+
+interface RoomNameSettingsProps {
+  readonly room: Room;
+  readonly session: ChatSession;
+}
+
+/** Renames a room. A text that is not a valid name becomes the display name, and the name then gets a field of its own. */
+export function RoomNameSettings({ room, session }: RoomNameSettingsProps): JSX.Element {
+  const { name, displayName = '' } = room;
+  const { hasVersion6 } = session.state.value;
+  /** @param keptDisplayName the display name to set again, because a rename clears it. */
+  const rename = async (next: string, keptDisplayName = ''): Promise<Outcome> => {
+    const outcome = await session.command(`room|${name}|name|${next}`);
+    if (outcome.kind === 'refused') return outcome;
+    location.replace(conversationAddress(next));
+    return keptDisplayName === '' ? outcome : session.command(`room|${next}|display|${keptDisplayName}`);
+  };
+  const setName = async (typed: string): Promise<Outcome> => {
+    if (!hasVersion6) return rename(roomName(typed));
+    const next = typedName(typed);
+    if (`#${next}` === name) return session.command(`room|${name}|display|`);
+    if (nameFault(next) === null) return rename(`#${next}`);
+    return refusalOf(typed) ?? session.command(`room|${name}|display|${next}`);
+  };
+  return (
+    <>
+      <FieldForm
+        label={say('name')}
+        button={say('rename')}
+        scope={name}
+        value={displayName === '' ? name : `#${displayName}`}
+        maxLength={hasVersion6 ? MAX_DISPLAY_NAME : MAX_NAME}
+        empty="allowed"
+        hintFor={hasVersion6 ? displayNameProblem : nameHint}
+        onSubmit={setName}
+      />
+      {displayName !== '' && (
+        <FieldForm
+          label={say('shortName')}
+          button={say('change')}
+          scope={name}
+          value={name}
+          maxLength={MAX_NAME}
+          empty="allowed"
+          hintFor={nameHint}
+          onSubmit={(typed) => rename(roomName(typed), displayName)}
+        />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,230 @@
+import type { JSX } from 'preact';
+import { useCallback, useContext, useEffect, useState } from 'preact/hooks';
+import type { Member, Outsider, Room } from '../../../client/rooms.ts';
+import { Button } from '../../shared/controls.tsx';
+import { findNames, roomTitle } from '../model/names.ts';
+import type { ChatSession } from '../session/chat-session.ts';
+import { ConfirmButton } from '../ui/dialog-parts.tsx';
+import { PersonForm } from './person-field.tsx';
+import { NamesContext } from '../messages/text.tsx';
+import { keyOf, conversationAddress } from '../model/conversation.ts';
+import { Avatar } from '../ui/elements.tsx';
+import { say } from '../i18n/say.ts';
+
+/** A search field is shown if the room has more members than this. */
+const MANY = 15;
+const MAX_SHOWN = 100;
+
+interface RoomPeopleProps {
+  readonly room: Room;
+  /** Starts a new group conversation with more people. Not used for named rooms. */
+  readonly onAdd: () => void;
+  readonly me: string;
+  readonly session: ChatSession;
+  readonly onClose: () => void;
+}
+
+/** Bots count as members, as they do in the header and in the list of rooms. */
+function memberCountText(members: readonly Member[], isBot: (name: string) => boolean): string {
+  const bots = members.filter(({ name }) => isBot(name)).length;
+  const all = say('members', { n: members.length });
+  return bots === 0 ? all : say('membersAndBots', { members: all, bots: say('bots', { n: bots }) });
+}
+
+/** The People tab of a room's dialog. It lists the members, and the outsiders (people who are invited, removed or banned). */
+export function RoomPeople({ room, onAdd, me, session, onClose }: RoomPeopleProps): JSX.Element {
+  const { name, rank } = room;
+  const { shown, isBot } = useContext(NamesContext);
+  const [members, setMembers] = useState<readonly Member[] | null>(null);
+  const [outsiders, setOutsiders] = useState<readonly Outsider[]>([]);
+  const [query, setQuery] = useState('');
+  const [problem, setProblem] = useState('');
+  const load = useCallback(async () => {
+    setMembers(await session.members(name));
+    setOutsiders(await session.outsiders(name));
+  }, [session, name]);
+  useEffect(() => void load(), [load, room.members]);
+  const change = async (line: string): Promise<void> => {
+    const outcome = await session.command(line);
+    setProblem(outcome.kind === 'done' ? '' : outcome.why);
+    await load();
+  };
+  const isOperator = rank === 'owner' || rank === 'operator';
+  const found = findNames(members ?? [], query.trim(), MAX_SHOWN);
+  // Loads the profiles of listed members who have a picture. In a large cluster, not all profiles are loaded in advance.
+  useEffect(
+    () => void session.people.ensure(found.flatMap((it) => (it.picture === undefined ? [] : it.name))),
+    [session, members, query],
+  );
+  return (
+    <>
+      {room.talk !== null ? (
+        <Button onClick={onAdd}>{say('addPeople')}</Button>
+      ) : (
+        <PersonForm
+          takes="several"
+          label={say('invitePerson')}
+          button={say('invite')}
+          scope={name}
+          session={session}
+          exclude={[me, ...(members ?? []).map((member) => member.name)]}
+          onSubmit={(who) => session.command(`invite|${name}|${who}`)}
+          onDone={() => void load()}
+        />
+      )}
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+      <h3>{members === null ? say('loading') : memberCountText(members, isBot)}</h3>
+      {(members?.length ?? 0) > MANY && (
+        <label class="field">
+          {say('findMember')}
+          <input type="search" value={query} onInput={({ currentTarget }) => setQuery(currentTarget.value)} />
+        </label>
+      )}
+      <ul class="members">
+        {found.map((member) => (
+          <MemberRow
+            key={member.name}
+            member={member}
+            room={room}
+            me={me}
+            onChange={(line) => void change(line)}
+            onOpen={onClose}
+          />
+        ))}
+      </ul>
+      {outsiders.length > 0 && <h3>{say('notInRoom')}</h3>}
+      <ul class="members">
+        {outsiders.map((outsider) => (
+          <li key={outsider.name}>
+            <span class="grows">{shown(outsider.name)}</span>
+            <span class="soft">
+              {outsider.invitedBy === undefined
+                ? say(outsider.is === 'removed' ? 'isRemoved' : outsider.is)
+                : say('isInvitedBy', { name: shown(outsider.invitedBy) })}
+            </span>
+            {(outsider.is === 'invited' || isOperator) && (
+              <span class="answers">
+                <button type="button" onClick={() => void change(`rank|${name}|${outsider.name}|none`)}>
+                  {say(outsider.is === 'invited' ? 'withdraw' : 'letBack')}
+                  <span class="for-readers"> {shown(outsider.name)}</span>
+                </button>
+              </span>
+            )}
+          </li>
+        ))}
+      </ul>
+      {isOperator && (
+        <PersonForm
+          takes="one"
+          label={say('banPerson')}
+          button={say('ban')}
+          scope={name}
+          session={session}
+          exclude={[me]}
+          onSubmit={(who) => session.command(`rank|${name}|${who}|banned`)}
+          onDone={() => void load()}
+        />
+      )}
+    </>
+  );
+}
+
+interface MemberRowProps {
+  readonly member: Member;
+  readonly room: Room;
+  readonly me: string;
+  /** Sends a command that concerns this member. */
+  readonly onChange: (line: string) => void;
+  readonly onOpen: () => void;
+}
+
+/** A member of a room, with the actions for its owner and operators. */
+function MemberRow({ member, room, me, onChange, onOpen }: MemberRowProps): JSX.Element {
+  const { name, displayName, rank, isOnline } = member;
+  const [isOpen, setIsOpen] = useState(false);
+  const mayManage =
+    keyOf(name) !== keyOf(me) && (room.rank === 'owner' || (room.rank === 'operator' && rank === 'member'));
+  const { isBot } = useContext(NamesContext);
+  const labels = [
+    isBot(name) ? say('bot') : '',
+    displayName === '' ? '' : name,
+    rank === 'member' ? (member.isSpeaker && room.writes === 'operators' ? say('speaker') : '') : say(rank),
+    isOnline ? say('online').toLowerCase() : '',
+  ];
+  return (
+    <li>
+      <Avatar name={name} shown={displayName || name} presence={isOnline ? 'online' : 'offline'} />
+      <a href={conversationAddress(name)} onClick={onOpen}>
+        {displayName || name}
+      </a>
+      <span class="soft">{labels.filter(Boolean).join(', ')}</span>
+      {mayManage && (
+        <span class="answers">
+          <button type="button" aria-expanded={isOpen} onClick={() => setIsOpen(!isOpen)}>
+            {say(isOpen ? 'close' : 'change')}
+            <span class="for-readers"> {displayName || name}</span>
+          </button>
+        </span>
+      )}
+      {isOpen && <MemberActions member={member} room={room} onChange={onChange} />}
+    </li>
+  );
+}
+
+/** The buttons that change a member's rank, or remove or ban them. A speaker may write in a room where otherwise only operators can. */
+function MemberActions({
+  member,
+  room,
+  onChange,
+}: Pick<MemberRowProps, 'member' | 'room' | 'onChange'>): JSX.Element {
+  const { name, rank } = member;
+  const shown = member.displayName || name;
+  return (
+    <div class="answers deeds">
+      {room.writes === 'operators' && rank === 'member' && (
+        <button
+          type="button"
+          onClick={() => onChange(`rank|${room.name}|${name}|${member.isSpeaker ? 'member' : 'speaker'}`)}
+        >
+          {say(member.isSpeaker ? 'noLongerSpeaks' : 'letSpeak')}
+        </button>
+      )}
+      {room.rank === 'owner' && (
+        <>
+          <button
+            type="button"
+            onClick={() =>
+              onChange(`rank|${room.name}|${name}|${rank === 'operator' ? 'member' : 'operator'}`)
+            }
+          >
+            {say(rank === 'operator' ? 'makeMember' : 'makeOperator')}
+          </button>
+          <ConfirmButton
+            variant=""
+            question={say('makeOwnerAsk', { name: shown, room: roomTitle(room) })}
+            yes={say('makeOwner')}
+            onYes={() => onChange(`owner|${room.name}|${name}`)}
+          >
+            {say('makeOwner')}
+          </ConfirmButton>
+        </>
+      )}
+      <ConfirmButton
+        question={say('removeAsk', { name: shown, room: roomTitle(room) })}
+        yes={say('remove')}
+        onYes={() => onChange(`remove|${room.name}|${name}`)}
+      >
+        {say('remove')}
+      </ConfirmButton>
+      <ConfirmButton
+        question={say('banAsk', { name: shown, room: roomTitle(room) })}
+        yes={say('ban')}
+        onYes={() => onChange(`rank|${room.name}|${name}|banned`)}
+      >
+        {say('ban')}
+      </ConfirmButton>
+    </div>
+  );
+}

@@ -1,0 +1,343 @@
+/* Controls that the chat page's dialogs share: a confirmation button, a one-field form, radio buttons, tabs and a popup. */
+
+import type { ComponentChildren, JSX } from 'preact';
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { Button } from '../../shared/controls.tsx';
+import type { Outcome } from '../session/chat-session.ts';
+import { TEXT_FIELD_SELECTOR, hasKeyboard } from './elements.tsx';
+import { useModal } from './elements.tsx';
+import { say } from '../i18n/say.ts';
+
+interface ConfirmButtonProps {
+  /** The content of the button before it is pressed. */
+  readonly children: ComponentChildren;
+  /** The confirmation prompt, which explains the effect. */
+  readonly question: string;
+  /** The label of the button that confirms. */
+  readonly yes: string;
+  /** The label of the button that cancels. */
+  readonly no?: string;
+  /** The CSS class of the button before it is pressed. */
+  readonly variant?: string;
+  readonly onYes: () => void;
+}
+
+/** A button for something that cannot be undone. It explains the effect, and asks for confirmation. */
+export function ConfirmButton(props: ConfirmButtonProps): JSX.Element {
+  const { children, question, yes, no = say('cancel'), variant = 'danger', onYes } = props;
+  const [isConfirming, setIsConfirming] = useState(false);
+  const button = useRef<HTMLButtonElement>(null);
+  const cancelButton = useRef<HTMLButtonElement>(null);
+  const wasConfirming = useRef(false);
+  useEffect(() => {
+    // The focused button has just been replaced, so the focus must be moved.
+    if (isConfirming) cancelButton.current?.focus();
+    else if (wasConfirming.current) button.current?.focus();
+    wasConfirming.current ||= isConfirming;
+  }, [isConfirming]);
+  if (!isConfirming)
+    return (
+      <button ref={button} type="button" class={variant} onClick={() => setIsConfirming(true)}>
+        {children}
+      </button>
+    );
+  return (
+    <div class="ask-first" role="group" aria-label={question}>
+      <p>{question}</p>
+      <button
+        type="button"
+        class="button danger"
+        onClick={() => {
+          setIsConfirming(false);
+          onYes();
+        }}
+      >
+        {yes}
+      </button>
+      <button ref={cancelButton} type="button" class="button plain" onClick={() => setIsConfirming(false)}>
+        {no}
+      </button>
+    </div>
+  );
+}
+
+interface FieldFormProps {
+  readonly label: string;
+  readonly button: string;
+  readonly value?: string;
+  /** Distinguishes this field from others with the same label. */
+  readonly scope?: string;
+  /** Whether an empty field is allowed. */
+  readonly empty?: 'allowed' | 'not-sent';
+  readonly maxLength?: number;
+  /** Returns a hint to show while the user types, or an empty string for none. */
+  readonly hintFor?: (text: string) => string;
+  /** Returns a second field that depends on the text. */
+  readonly fieldFor?: (text: string) => ComponentChildren;
+  readonly onSubmit: (text: string) => Promise<Outcome>;
+  /** Further controls, shown above the button. With them, the button is styled as the dialog's main action. */
+  readonly children?: ComponentChildren;
+}
+
+/** A form with one text field and a submit button. It shows whether the command succeeded. */
+export function FieldForm({
+  label,
+  button,
+  value = '',
+  scope = '',
+  empty = 'not-sent',
+  maxLength,
+  hintFor,
+  fieldFor,
+  onSubmit,
+  children,
+}: FieldFormProps): JSX.Element {
+  const [text, setText, forget] = useDraftText(`${scope} ${label}`, value);
+  const [outcome, setOutcome] = useState<Outcome | null>(null);
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    if (text.trim() === '' && empty === 'not-sent') return;
+    const answer = await onSubmit(text.trim());
+    setOutcome(answer);
+    if (answer.kind === 'refused') return;
+    forget();
+    if (empty === 'not-sent') setText('');
+  };
+  return (
+    <form class="ask" onSubmit={(event) => void submit(event)}>
+      <label class="field">
+        {label}
+        <input
+          dir="auto"
+          value={text}
+          maxLength={maxLength}
+          autocapitalize="none"
+          onInput={({ currentTarget }) => {
+            setText(currentTarget.value);
+            setOutcome(null);
+          }}
+        />
+      </label>
+      {hintFor !== undefined && (
+        <p class="soft name-hint" role="status">
+          {outcome === null ? hintFor(text) : ''}
+        </p>
+      )}
+      {fieldFor?.(text)}
+      {children}
+      <Button variant={children === undefined ? 'plain' : 'primary'} type="submit">
+        {button}
+      </Button>
+      <p class={outcome?.kind === 'refused' ? 'problem' : 'soft'} role="status">
+        {outcome === null ? '' : outcome.kind === 'done' ? say('done') : outcome.why}
+      </p>
+    </form>
+  );
+}
+
+/** A link or a secret to pass on, with a button that copies it. */
+export function Copyable({ label, text }: { readonly label: string; readonly text: string }): JSX.Element {
+  const [copied, setCopied] = useState('');
+  return (
+    <>
+      <label class="field">
+        {label}
+        <input readOnly value={text} onFocus={({ currentTarget }) => currentTarget.select()} />
+      </label>
+      {/* The Clipboard API is only available over HTTPS or from localhost. */}
+      {'clipboard' in navigator && (
+        <Button onClick={() => void navigator.clipboard.writeText(text).then(() => setCopied(text))}>
+          {say(copied === text ? 'copied' : 'copy')}
+        </Button>
+      )}
+    </>
+  );
+}
+
+/** The unsent text of dialog fields, by field key. */
+const draftTexts = new Map<string, string>();
+
+/**
+ * Text state that survives closing and reopening its dialog.
+ * @param name a key that is unique among all fields.
+ * @returns the text, its setter, and a function that discards the saved copy.
+ */
+export function useDraftText(
+  name: string,
+  value: string,
+): readonly [string, (text: string) => void, () => void] {
+  const [text, setText] = useState(draftTexts.get(name) ?? value);
+  const type = (typed: string): void => {
+    setText(typed);
+    if (typed === value) draftTexts.delete(name);
+    else draftTexts.set(name, typed);
+  };
+  return [text, type, () => void draftTexts.delete(name)];
+}
+
+interface RadioGroupProps<Value extends string> {
+  readonly legend: string;
+  readonly chosen: Value;
+  readonly options: readonly (readonly [value: Value, says: string])[];
+  /** The error from the last attempt to change the value; empty if there was none. */
+  readonly problem?: string;
+  readonly onChoose: (value: Value) => void;
+}
+
+/** A group of radio buttons. */
+export function RadioGroup<Value extends string>(props: RadioGroupProps<Value>): JSX.Element {
+  const { legend, chosen, options, problem = '', onChoose } = props;
+  const name = useId();
+  return (
+    <fieldset class="options">
+      <legend>{legend}</legend>
+      {options.map(([value, says]) => (
+        <label key={value}>
+          <input type="radio" name={name} checked={value === chosen} onChange={() => onChoose(value)} />{' '}
+          {says}
+        </label>
+      ))}
+      <p class="problem" role="alert">
+        {problem}
+      </p>
+    </fieldset>
+  );
+}
+
+export interface Section {
+  readonly title: string;
+  readonly content: JSX.Element;
+}
+
+/** The tabs of a dialog. The arrow keys switch between them. */
+export function Sections({
+  sections,
+  first = 0,
+}: {
+  readonly sections: readonly Section[];
+  readonly first?: number;
+}): JSX.Element {
+  const [chosen, setChosen] = useState(sections[first]?.title);
+  const id = useId();
+  const open = sections.find(({ title }) => title === chosen) ?? sections[0];
+  const panel = useRef<HTMLDivElement>(null);
+  const isByMouse = useRef(false);
+  useEffect(() => {
+    // For keyboard users, the focus stays on the tabs.
+    if (isByMouse.current && hasKeyboard())
+      panel.current?.querySelector<HTMLElement>(TEXT_FIELD_SELECTOR)?.focus();
+  }, [chosen]);
+  const move = (event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void => {
+    const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
+    if (step === undefined || open === undefined) return;
+    const next = (sections.indexOf(open) + step + sections.length) % sections.length;
+    setChosen(sections[next]?.title);
+    event.currentTarget.querySelectorAll('button')[next]?.focus();
+  };
+  return (
+    <>
+      <div class="choice" role="tablist" onKeyDown={move}>
+        {sections.map(({ title }) => (
+          <button
+            key={title}
+            type="button"
+            role="tab"
+            id={`${id}-${title}`}
+            aria-selected={title === open?.title}
+            aria-controls={id}
+            tabIndex={title === open?.title ? 0 : -1}
+            onClick={({ detail }) => {
+              setChosen(title);
+              isByMouse.current = detail > 0;
+            }}
+          >
+            {title}
+          </button>
+        ))}
+      </div>
+      <div
+        ref={panel}
+        class="section"
+        role="tabpanel"
+        id={id}
+        aria-labelledby={`${id}-${open?.title}`}
+        key={open?.title}
+      >
+        {open?.content}
+      </div>
+    </>
+  );
+}
+
+const MARGIN_PX = 8;
+
+interface PopupProps {
+  readonly label: string;
+  /** The element beside which it opens. On a phone it opens at the bottom of the screen. */
+  readonly anchor: Element;
+  readonly onClose: () => void;
+  readonly children: ComponentChildren;
+}
+
+/** A small popup for one choice. The browser traps the focus and restores it afterwards. Escape or a click outside closes it. */
+export function Popup({ label, anchor, onClose, children }: PopupProps): JSX.Element {
+  const element = useModal(onClose);
+  useEffect(() => {
+    const popup = element.current;
+    if (popup === null) return;
+    const [at, popupBox] = [anchor.getBoundingClientRect(), popup.getBoundingClientRect()];
+    const isAbove = at.bottom + popupBox.height + MARGIN_PX > innerHeight;
+    const top = isAbove ? at.top - popupBox.height - 4 : at.bottom + 4;
+    const left = at.left + at.width / 2 > innerWidth / 2 ? at.right - popupBox.width : at.left;
+    const clamp = (position: number, size: number, available: number): string =>
+      `${Math.max(MARGIN_PX, Math.min(position, available - size - MARGIN_PX))}px`;
+    popup.style.setProperty('--top', clamp(top, popupBox.height, innerHeight));
+    popup.style.setProperty('--left', clamp(left, popupBox.width, innerWidth));
+  }, []);
+  return (
+    <dialog
+      ref={element}
+      class="popup"
+      aria-label={label}
+      onClick={({ target }) => {
+        if (target === element.current) element.current?.close();
+      }}
+    >
+      {children}
+    </dialog>
+  );
+}
+
+/** Moves the focus with the arrow keys through a grid of buttons and the field above it. */
+export function moveInGrid(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
+  const { key, target, currentTarget } = event;
+  const stops = [...currentTarget.querySelectorAll<HTMLElement>('input, button')];
+  const at = stops.indexOf(target as HTMLElement);
+  const from = stops[at];
+  if (from === undefined || (from.tagName === 'INPUT' && key !== 'ArrowDown')) return;
+  const next = nextStop(stops, at, from, key);
+  if (next === undefined) return;
+  event.preventDefault();
+  next.focus();
+}
+
+/** Returns the element that an arrow key moves to. Up and down choose the horizontally nearest element of the adjacent row. */
+function nextStop(
+  stops: readonly HTMLElement[],
+  at: number,
+  from: HTMLElement,
+  key: string,
+): HTMLElement | undefined {
+  if (key === 'ArrowRight') return stops[at + 1];
+  if (key === 'ArrowLeft') return stops[at - 1];
+  const here = from.getBoundingClientRect();
+  const rows =
+    key === 'ArrowDown' ? stops.slice(at + 1) : key === 'ArrowUp' ? stops.slice(0, at).toReversed() : [];
+  const isInOtherRow = (stop: HTMLElement): boolean =>
+    Math.abs(stop.getBoundingClientRect().top - here.top) > here.height / 2;
+  const first = rows.findIndex(isInOtherRow);
+  const row = rows[first]?.getBoundingClientRect().top;
+  const inRow = rows.slice(first).filter((stop) => stop.getBoundingClientRect().top === row);
+  const distance = (stop: HTMLElement): number => Math.abs(stop.getBoundingClientRect().left - here.left);
+  return inRow.sort((a, b) => distance(a) - distance(b))[0];
+}

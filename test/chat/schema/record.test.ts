@@ -1,0 +1,116 @@
+import { expect, it } from 'vitest';
+import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
+import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
+import { optional, text, whole, type ValueOf } from '../../../src/chat/schema/field.ts';
+import { addedWithDefault } from '../../../src/chat/schema/group.ts';
+import { derived, notInHash, initially, record, notInItem } from '../../../src/chat/schema/record.ts';
+import { StoredTables } from '../../../src/chat/state/containers/stored-tables.ts';
+import { StateHash } from '../../../src/chat/schema/state-hash.ts';
+
+const released = { number: whole, topic: initially('', text) };
+
+/** As it was released, and with what came later. */
+const Old = record('old', { item: 201, fact: 201, bytes: 10 }, released);
+const Thing = record(
+  'thing',
+  { item: 200, fact: 200, bytes: 10 },
+  {
+    ...released,
+    members: derived(() => 0),
+    session: notInItem<string | null>(null, optional(text).hash),
+    ordinal: notInHash(0, whole),
+    pinned: addedWithDefault(0, whole),
+    status: addedWithDefault<string | null>(null, optional(text)),
+  },
+);
+type Thing = ValueOf<typeof Thing>;
+
+const thing: Thing = Thing.create({ number: 7 });
+
+function bytesOf(
+  it: Thing,
+  kind: { readonly write: (writer: ByteWriter, it: Thing) => void } = Thing,
+): string {
+  const writer = new ByteWriter();
+  kind.write(writer, it);
+  return Buffer.from(writer.take()).toString('hex');
+}
+
+const read = (hex: string): Thing => Thing.read(new ByteReader(Buffer.from(hex, 'hex')));
+const hashOf = (it: Thing): string => {
+  const { low, high } = Thing.fact(it);
+  return `${low} ${high}`;
+};
+
+it('a new record has what it was given, and what its fields begin with', () => {
+  expect(thing).toEqual({
+    number: 7,
+    topic: '',
+    members: 0,
+    session: null,
+    ordinal: 0,
+    pinned: 0,
+    status: null,
+  });
+  expect(Thing.copy(thing)).toEqual(thing);
+});
+
+it('a later field is in no snapshot and not in the hash until it is set', () => {
+  expect(bytesOf(thing)).toBe('070000');
+  expect(bytesOf({ ...thing, status: 'away' })).toBe('07000003010461776179');
+  const set = { ...thing, pinned: 5, status: 'away' };
+  expect(read(bytesOf(set))).toEqual(set);
+  expect(read('070000')).toEqual(thing);
+  expect(hashOf(set)).not.toBe(hashOf(thing));
+  expect(() => read('07000009')).toThrowError('There is no field with the code 9.');
+  // Older programs cannot read it, so all must agree that nobody can.
+  expect(() => read('0700000200')).toThrowError('The field pinned is there, and is not set.');
+});
+
+it.each([
+  ['topic', 'x', true, true],
+  ['members', 1, false, false],
+  ['session', 'n1', false, true],
+  ['ordinal', 1, true, false],
+  ['pinned', 1, true, true],
+  ['status', 'x', true, true],
+] as const)('the field %s is where it is declared to be', (name, value, isWritten, isHashed) => {
+  const changed = { ...thing, [name]: value };
+  expect(bytesOf(changed) !== bytesOf(thing), 'in snapshots').toBe(isWritten);
+  expect(hashOf(changed) !== hashOf(thing), 'in the hash').toBe(isHashed);
+});
+
+it('two things cannot have the same code, and the order of a hash leaves no field out', () => {
+  expect(() => record('other', { item: 200, fact: 202, bytes: 0 }, released)).toThrowError(
+    'thing and other have the same item: 200.',
+  );
+  expect(() => record('short', { item: 203, fact: 203, bytes: 0 }, released, ['number'])).toThrowError(
+    'The order of the hash leaves out topic.',
+  );
+});
+
+it('a table keeps the hash in step, and its records come back from their items', () => {
+  const hash = new StateHash();
+  const tables = new StoredTables(hash);
+  const table = tables.of(Old, (it) => it.number);
+  const empty = hash.toHex();
+  table.set({ number: 1, topic: 'one' });
+  table.set({ number: 2, topic: 'two' });
+  table.set({ number: 1, topic: 'three' });
+  const copied = new StateHash();
+  const copies = new StoredTables(copied);
+  const copy = copies.of(Old, (it) => it.number);
+  const writer = new ByteWriter();
+  for (const frozen of tables.freeze())
+    for (const _ of frozen.writeItems(writer)) {
+      const reader = new ByteReader(writer.view().slice());
+      copies.withItem(reader.byte())?.read(reader);
+    }
+  expect(copy.ascending()).toEqual([
+    { number: 1, topic: 'three' },
+    { number: 2, topic: 'two' },
+  ]);
+  expect(copied.toHex()).toBe(hash.toHex());
+  for (const number of [1, 2]) table.delete(number);
+  expect(hash.toHex()).toBe(empty);
+});

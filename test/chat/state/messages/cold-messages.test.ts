@@ -1,0 +1,268 @@
+import * as fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
+import { LOGGED } from '../../../../src/chat/commands/index.ts';
+import { accountIndex, messageId, type AccountIndex } from '../../../../src/chat/ids.ts';
+import { recomputeBytes } from '../../../../src/chat/state/chat-state.ts';
+import type { Line } from '../../../../src/chat/views/conversation-types.ts';
+import { HistoryReadError } from '../../../../src/disk/history-file.ts';
+import { seededRandom } from '../../../../src/raft/core/random.ts';
+import { SmallHistory } from '../../../support/history-in-file.ts';
+import { NEXT, NEXT_RULES } from '../../../support/next-rules.ts';
+import { randomRuns } from '../../../support/random-runs.ts';
+import { AllCommands } from '../../all-commands.ts';
+import { Chat, collect, textsOf } from '../../harness.ts';
+import { take } from '../../random-log.ts';
+import { piecesOf, restore } from '../../snapshot/carry.ts';
+
+const ANN = accountIndex(1);
+
+/** Searches as the command does. */
+function search(machine: ChatMachine, history: SmallHistory, account: AccountIndex, word: string): Line[] {
+  const views = machine.conversations()!;
+  const found: Line[] = [];
+  for (let below = Infinity; below !== 0;) {
+    const query = { conversation: null, words: [word], below };
+    const shortlist = history.finish(views.shortlist(account, query));
+    const step = views.search(account, { ...query, shortlist }, 500);
+    if (typeof step === 'string') break;
+    found.push(...step.found);
+    below = step.below;
+  }
+  return found;
+}
+
+/** Ann writes in #tea, on a node with a history file. */
+class Room {
+  readonly history: SmallHistory;
+  readonly chat: Chat;
+  readonly ann;
+
+  constructor(history = new SmallHistory({ slabBytes: 2_000, cachedPages: 512 })) {
+    this.history = history;
+    this.chat = new Chat({ storedMessages: 10_000 }, new ChatMachine({ cold: history.file }));
+    this.chat.machine.behaviourChanged(5);
+    this.ann = this.chat.person('ann');
+    this.chat.do(this.ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
+  }
+
+  say(text: string): number {
+    this.chat.do(this.ann, { kind: 'send', to: '#tea', text, wallTimeMs: 0 });
+    this.history.raw.settle();
+    return this.chat.machine.conversations()!.last;
+  }
+
+  fill(lines: number): void {
+    for (let at = 0; at < lines; at++) this.say(`filler ${at}`);
+  }
+
+  idle(hours = 0): void {
+    this.history.idle(this.chat.machine, hours);
+  }
+
+  find(word: string): readonly string[] {
+    return search(this.chat.machine, this.history, ANN, word).map(({ text }) => text);
+  }
+}
+
+describe('messages in the history file', () => {
+  const LIMITS = {
+    mailboxMessages: 30,
+    storedMessages: 400,
+    accounts: 8,
+    clientsPerAccount: 3,
+    clientsWithoutAccount: 3,
+    outstandingPerClient: 50,
+    stateBytes: 500_000,
+  };
+  const BY_NODES = new Set(LOGGED.flatMap(({ kind, by }) => (by === 'node' ? [kind] : [])));
+
+  /** What each account finds, reads and has not read. */
+  function everythingSeen(machine: ChatMachine, history: SmallHistory): unknown {
+    const views = machine.conversations();
+    if (views === null) return null;
+    return Array.from({ length: 12 }, (_, at) => {
+      const account = accountIndex(at + 1);
+      const searches = ['x', 'ann', 'text', '✓', 'zzz'].map((it) => search(machine, history, account, it));
+      // Each node caches what was received, also for messages that are gone.
+      const chats = views.chats(account).map((it) => ({ ...it, receivedUpTo: 0 }));
+      return { searches, lines: views.linesAfter(account, 0, Infinity, 'all'), chats };
+    });
+  }
+
+  it('give the same results, hashes, views and snapshots as messages in memory', () => {
+    let reads = 0;
+    fc.assert(
+      fc.property(fc.nat(), (seed) => {
+        const random = seededRandom(seed);
+        const history = new SmallHistory({ slabBytes: random.below(2) === 0 ? 300 : 1_500 });
+        const machineWith = ({ file }: SmallHistory) => new ChatMachine({ rules: NEXT_RULES, cold: file });
+        const plain = new Chat(LIMITS, new ChatMachine({ rules: NEXT_RULES, cold: null }));
+        let cold = new Chat(LIMITS, machineWith(history));
+        const commands = new AllCommands(plain, random, BY_NODES);
+        /** A snapshot that is written while commands are applied. */
+        let slow: { of: Iterator<Uint8Array, undefined>; hash: string; pieces: Uint8Array[] } | null = null;
+        const version = 1 + random.below(NEXT);
+        for (let at = 0; at < 800; at += 1) {
+          for (const { machine } of [plain, cold]) machine.behaviourChanged(at < 200 ? version : NEXT);
+          const step = commands.next();
+          expect(take(cold, step), JSON.stringify(step)).toEqual(take(plain, step));
+          expect(cold.machine.stateHash(), JSON.stringify(step)).toBe(plain.machine.stateHash());
+          if (random.below(40) === 0) history.raw.isFull = !history.raw.isFull;
+          if (random.below(10) === 0) history.idle(cold.machine, slow === null ? 6 : 0);
+          if (slow === null && random.below(50) === 0)
+            slow = { of: cold.machine.takeSnapshot(), hash: plain.machine.stateHash(), pieces: [] };
+          else if (slow !== null) {
+            const next = slow.of.next();
+            if (next.done !== true) slow.pieces.push(next.value.slice());
+            else {
+              const copy = machineWith(new SmallHistory());
+              restore(copy, slow.pieces);
+              expect(copy.recomputeHash()).toBe(slow.hash);
+              slow = null;
+            }
+          }
+          if (random.below(100) > 0) continue;
+          expect(everythingSeen(cold.machine, history)).toEqual(everythingSeen(plain.machine, history));
+          const copy = machineWith(history);
+          restore(copy, piecesOf(cold.machine));
+          cold = plain.with(copy);
+        }
+        expect(cold.machine.recomputeHash()).toBe(plain.machine.stateHash());
+        expect(recomputeBytes(cold.machine.freeze())).toBe(recomputeBytes(plain.machine.freeze()));
+        reads += history.file.status.reads;
+        expect(history.failures).toEqual([]);
+      }),
+      { numRuns: randomRuns(20), endOnFailure: true },
+    );
+    expect(reads).toBeGreaterThan(0);
+  });
+
+  it('are found at any time, with and without search texts', () => {
+    const room = new Room();
+    for (let at = 1; at <= 200; at += 1) {
+      room.say(`Grüße ${at}`);
+      if (at % 60 === 0) room.idle();
+      expect(room.find('grusse')).toHaveLength(at);
+    }
+  });
+
+  it('are found by their new text after an edit, and by the text that a removed file leaves', () => {
+    const room = new Room();
+    const message = messageId(room.say('the old word'));
+    room.say(`/files/${'a'.repeat(32)}/plan.pdf?bytes=1`);
+    room.fill(200);
+    room.idle();
+    room.chat.do(room.ann, { kind: 'edit', message, text: 'the new word' });
+    room.fill(200);
+    room.idle();
+    expect(room.find('old')).toEqual([]);
+    expect(room.find('new')).toEqual(['the new word']);
+    expect(room.find('gone=yes')).toHaveLength(1);
+  });
+
+  it('are not read one by one in a search for a rare word', () => {
+    const room = new Room();
+    room.say('needle');
+    room.fill(2_000);
+    room.idle();
+    const views = room.chat.machine.conversations()!;
+    const query = { conversation: null, words: ['needle'], below: 300 };
+    expect(room.history.finish(views.shortlist(ANN, query))?.ids.length).toBeLessThan(20);
+    expect(room.find('needle')).toEqual(['needle']);
+  });
+
+  it('are overwritten within a day of their deletion, and their neighbours stay', () => {
+    const room = new Room();
+    const deleted = messageId(room.say('first secret'));
+    const edited = messageId(room.say('second secret'));
+    room.say('neighbour');
+    room.fill(200);
+    room.idle();
+    room.chat.do(room.ann, { kind: 'erase', message: deleted });
+    room.chat.do(room.ann, { kind: 'edit', message: edited, text: 'harmless' });
+    expect(room.history.raw.bytes.includes('secret')).toBe(true);
+    room.idle(14);
+    expect(room.history.raw.bytes.includes('secret')).toBe(false);
+    expect(room.find('neighbour')).toEqual(['neighbour']);
+    expect(room.chat.machine.recomputeHash()).toBe(room.chat.machine.stateHash());
+  });
+
+  it('stay readable for a snapshot that stalls for days', () => {
+    const room = new Room();
+    const { chat, history } = room;
+    const { machine } = chat;
+    room.fill(200);
+    const hash = machine.stateHash();
+    const stalled = machine.takeSnapshot();
+    // The state that follows shares no bytes with the snapshot.
+    restore(machine, piecesOf(machine));
+    history.idle(machine, 48, true);
+    const copy = new ChatMachine();
+    restore(
+      copy,
+      Array.from({ [Symbol.iterator]: () => stalled }, (piece) => piece.slice()),
+    );
+    expect([copy.stateHash(), history.failures]).toEqual([hash, []]);
+  });
+
+  it('never reach the file if they are deleted while they are in memory', () => {
+    const room = new Room();
+    room.chat.do(room.ann, { kind: 'erase', message: messageId(room.say('a secret')) });
+    room.fill(200);
+    expect(room.history.raw.bytes.includes('filler 0')).toBe(true);
+    expect(room.history.raw.bytes.includes('secret')).toBe(false);
+  });
+
+  it('stay as they are in a result that holds them, although the memory of slabs is reused', () => {
+    const room = new Room();
+    const ben = room.chat.person('ben');
+    room.chat.do(ben, { kind: 'logout' });
+    room.chat.do(room.ann, { kind: 'send', to: 'ben', text: 'for ben', wallTimeMs: 0 });
+    const result = room.chat.do(ben, collect('ben123'));
+    room.fill(500);
+    expect(textsOf(result)).toEqual(['for ben']);
+  });
+
+  it('interrupt a command if they cannot be read, and a poisoned machine shows nothing any more', () => {
+    const room = new Room();
+    const message = messageId(room.say('hello'));
+    room.fill(200);
+    room.history.raw.misread = () => 'flipped-bit';
+    const { machine } = room.chat;
+    expect(() => room.chat.do(room.ann, { kind: 'edit', message, text: 'x' })).toThrow(HistoryReadError);
+    machine.poison(room.history.failures[0]!);
+    for (const look of [
+      () => machine.conversations(),
+      () => machine.stateHash(),
+      () => machine.takeSnapshot(),
+    ])
+      expect(look).toThrow(HistoryReadError);
+  });
+});
+
+describe('loading a snapshot with interleaved mailboxes', () => {
+  it('reads each page of the history file once', () => {
+    const chat = new Chat({ storedMessages: 10_000, mailboxMessages: 1_000, accounts: 100 });
+    chat.machine.behaviourChanged(5);
+    const names = Array.from({ length: 20 }, (_, at) => `box${at}x`);
+    for (const name of names) chat.do(chat.person(name), { kind: 'logout' });
+    const ann = chat.person('ann');
+    for (let at = 0; at < 1_000; at += 1)
+      chat.do(ann, { kind: 'send', to: names[at % names.length]!, text: `line ${at}`, wallTimeMs: 0 });
+    const pageBytes = 1_024;
+    const history = new SmallHistory({ slabBytes: 2_048, pageBytes, cachedPages: 4 });
+    const machine = new ChatMachine({ cold: history.file });
+    const restoring = machine.beginRestore();
+    for (const piece of piecesOf(chat.machine))
+      for (let at = 0; at < piece.length; at += 64) {
+        restoring.add(piece.subarray(at, at + 64));
+        history.raw.settle();
+      }
+    restoring.finish();
+    expect(machine.people()?.byName('ann')).toEqual(chat.machine.people()?.byName('ann'));
+    const { reads, fileBytes } = history.file.status;
+    expect(reads).toBeGreaterThan(0);
+    expect(reads).toBeLessThanOrEqual(Math.ceil(fileBytes / pageBytes));
+  });
+});

@@ -1,0 +1,38 @@
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { backupFiles } from '../../../src/cli/admin/backup.ts';
+import { PLAIN } from '../../../src/secrets/cluster-keys.ts';
+
+const ID = 'a'.repeat(32);
+const server = createServer((_request, response) => response.writeHead(status).end('{}'));
+let status: number;
+let folder: string;
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'conclave-backup-'));
+  mkdirSync(join(folder, 'a.backup.files'));
+  writeFileSync(join(folder, 'a.backup.files', ID), 'a picture');
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+});
+afterEach(async () => {
+  rmSync(folder, { recursive: true });
+  await new Promise((resolve) => server.close(resolve));
+});
+
+const backup = (): Promise<unknown> =>
+  backupFiles(`127.0.0.1:${(server.address() as AddressInfo).port}`, join(folder, 'a.backup'), PLAIN);
+
+it('an earlier backup keeps its files when a node does not say which there are', async () => {
+  status = 503;
+  await expect(backup()).rejects.toThrow('were not: 127.0.0.1');
+  expect(readdirSync(join(folder, 'a.backup.files'))).toEqual([ID]);
+});
+
+it('a node of a release without files has none', async () => {
+  status = 404;
+  expect(await backup()).toMatchObject({ copied: 0, missing: [] });
+});

@@ -1,0 +1,28 @@
+import { describe, expect, it } from 'vitest';
+import { describeReplaced } from '../../../src/cli/admin/restore.ts';
+import { resolveConfig } from '../../../src/config/load-config.ts';
+
+const NODE = { id: 'n1', peer: '127.0.0.1:7001', client: '127.0.0.1:6666', http: '127.0.0.1:8001' };
+const config = resolveConfig(JSON.stringify({ nodes: [NODE], dataDir: '/x/my data' }), '/x/new.json');
+
+describe('the report of restore on shared settings', () => {
+  it('is empty if the file replaced nothing', () => {
+    expect(describeReplaced([], config, {})).toEqual([]);
+  });
+
+  it('lists each replaced value, and a quoted command that omits nodes which the new cluster lacks', () => {
+    const replaced = [
+      { name: 'publicUrl', before: '', after: 'https://chat.example' },
+      { name: 'n1.publicUrl', before: 'http://[::1]:8001', after: '' },
+      { name: 'n4.publicUrl', before: 'https://n4.example', after: '' },
+    ];
+    expect(describeReplaced(replaced, config, { data: '/x/my data' })).toEqual([
+      '/x/new.json has replaced these settings of the backup:',
+      '  publicUrl is now https://chat.example (backup: not set)',
+      '  n1.publicUrl is now not set (backup: http://[::1]:8001)',
+      '  n4.publicUrl is now not set (backup: https://n4.example)',
+      "To get the backup's values back, run this once all nodes have started:",
+      "  npx --no conclave settings publicUrl= 'n1.publicUrl=http://[::1]:8001' --config /x/new.json --data '/x/my data'",
+    ]);
+  });
+});

@@ -1,0 +1,17 @@
+import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
+import type { NodeStatus } from '../../../src/status/node-status.ts';
+import { statusWith } from '../../transport/http/statuses.ts';
+
+export function up(node: string, changes: Partial<NodeStatus> = {}): NodeAnswer {
+  return { kind: 'up', node: nodeId(node), status: statusWith({ node, ...changes }) };
+}
+
+export function unproved(node: string): NodeAnswer {
+  const why = "127.0.0.1:8003 rejected this command's key";
+  return { kind: 'down', node: nodeId(node), why, isUnproved: true };
+}
+
+export function down(node: string): NodeAnswer {
+  return { kind: 'down', node: nodeId(node), why: '127.0.0.1:8003 refuses connections' };
+}

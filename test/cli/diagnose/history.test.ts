@@ -1,0 +1,82 @@
+import { describe, expect, it } from 'vitest';
+import {
+  historyFull,
+  historyRetention,
+  historySize,
+  keepChanges,
+} from '../../../src/cli/diagnose/history.ts';
+import { KEEP_HISTORY } from '../../../src/config/limits-schema.ts';
+import type { HistoryStatus, NodeStatus } from '../../../src/status/node-status.ts';
+import { up } from './answers.ts';
+
+const HISTORY: HistoryStatus = {
+  lines: 412_345,
+  linesLeft: 456_789,
+  limitedBy: 'memoryMB',
+  historyDays: 36_500,
+  historyLines: 1_000_000,
+  fullConversations: 0,
+  addedPerDay: 2_000,
+  deletedPerDay: 0,
+  fileBytes: 80_000_000,
+  unwrittenBytes: 0,
+  unpreparedBytes: 0,
+  reads: 0,
+  blockingReads: 0,
+};
+
+function nodes(history: Partial<HistoryStatus> | null): readonly NodeStatus[] {
+  const room = { usedBytes: 90 * 2 ** 20, limitBytes: 360 * 2 ** 20 };
+  const answer = up('n1', { room, ...(history && { history: { ...HISTORY, ...history } }) });
+  return answer.kind === 'up' ? [answer.status] : [];
+}
+
+describe('what operators read about history', () => {
+  it('is its size alone if everything is kept', () => {
+    expect(historySize(nodes({}))).toEqual([
+      'History: 412,345 lines, space for about 460,000 more; memory limit 25 % used; history file 80 MB (not shown by du)',
+    ]);
+    expect([...historyRetention(nodes({})), ...historyFull(nodes({}))]).toEqual([]);
+  });
+
+  it('is nothing if the nodes run an earlier release', () => {
+    for (const report of [historySize, historyRetention, historyFull])
+      expect(report(nodes(null))).toEqual([]);
+  });
+
+  it('names what an earlier chat deletes, how much a day, and the command that stops it', () => {
+    const earlier = { historyDays: 365, historyLines: 20_000, fullConversations: 2, deletedPerDay: 437 };
+    expect(historyRetention(nodes(earlier))).toEqual([
+      'Messages are deleted after 365 days and beyond 20,000 lines in a conversation (reached by 2): about 440 a day. To keep them: npx --no conclave limits history=keep',
+    ]);
+  });
+
+  it('names a higher limit if a conversation has reached that of history=keep', () => {
+    expect(historyRetention(nodes({ fullConversations: 1 }))[0]).toMatch(/limits historyLines=2000000$/);
+  });
+
+  it('warns eight weeks before the memory is full, unless as much is deleted as is added', () => {
+    expect(historyFull(nodes({ linesLeft: 100_000 }))[0]).toMatch(
+      /reach memoryMB in about 50 days.*memoryMB=720$/,
+    );
+    expect(historyFull(nodes({ linesLeft: 100_000, deletedPerDay: 2_100 }))).toEqual([]);
+    expect(historyFull(nodes({ linesLeft: 100_000, addedPerDay: null }))).toEqual([]);
+  });
+
+  it('reports deletions for lack of space even where no forecast is wanted', () => {
+    const full = nodes({ linesLeft: 0, limitedBy: 'storedMessages', deletedPerDay: 2_000 });
+    expect(historyFull(full, 0)[0]).toMatch(/oldest messages are deleted: about 2,000 a day.*history=keep$/);
+  });
+});
+
+describe('limits history=keep', () => {
+  it('raises the limits to those of a new chat, lowers none, and skips those that old rules cannot change', () => {
+    expect(keepChanges({ historyDays: 365, historyLines: 20_000, storedMessages: 2e6, rooms: 5 })).toEqual(
+      KEEP_HISTORY,
+    );
+    expect(keepChanges({ historyDays: 30, historyLines: 3e6 })).toEqual({
+      historyDays: 36_500,
+      historyLines: 3e6,
+    });
+  });
+});

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { redacted } from '../../../src/cli/diagnose/bundle.ts';
+import { newSecret } from '../../../src/secrets/cluster-keys.ts';
+import { RECENT_LINES, RecentLog } from '../../../src/node/monitoring/recent-log.ts';
+
+it.each([
+  ['smtp://ann:p@ss@mail.example.com:587', 'smtp://[removed]@mail.example.com:587'],
+  ['GET /login/done?code=abc&state=d failed', 'GET /login/done?[removed] failed'],
+  [`cannot read /etc/conclave/${newSecret()}.`, 'cannot read /etc/conclave/[removed].'],
+  ['POST /people/ann/ban, /hooks/k7mq', 'POST /people/[removed] /hooks/[removed]'],
+  ['an email to <ann.b+c@example.co.uk> failed', 'an email to <[email]> failed'],
+  ['conclave@n1.service at 192.0.2.11:8001', 'conclave@n1.service at 192.0.2.11:8001'],
+])('a bundle hides what may be private: case %#', (text, shown) => {
+  expect(redacted(text)).toBe(shown);
+});
+
+it('a node remembers its last lines, and neither debug lines nor those about clients', () => {
+  const recent = new RecentLog();
+  for (let at = 0; at <= RECENT_LINES; at++) recent.add(`{"level":30,"msg":"${at}"}\n`);
+  recent.add('{"level":20,"msg":"applied"}\n');
+  recent.add('{"level":40,"event":"login-failed","account":"ann"}\n');
+  expect([recent.lines.length, recent.lines.at(-1)]).toEqual([
+    RECENT_LINES,
+    `{"level":30,"msg":"${RECENT_LINES}"}`,
+  ]);
+});

@@ -1,0 +1,60 @@
+import { expect, it } from 'vitest';
+import { withoutColours } from '../../../src/cli/output.ts';
+import { restartCommandLine, renderBanner } from '../../../src/cli/local/up.ts';
+import { resolveConfig } from '../../../src/config/load-config.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
+import { soundFile } from '../../config/config-files.ts';
+
+const config = resolveConfig(JSON.stringify(soundFile()), '/home/ann/five.json');
+const nodes = config.nodes.map(({ id, peer, client, http }, place) => ({
+  id,
+  pid: 4711 + place,
+  addresses: { peer, client, http },
+}));
+
+const clusterPage = 'http://localhost:41777/cluster#secret';
+
+it('the banner says who leads, how to chat, how to kill each node, and where the data lie', () => {
+  const verdict = 'leader n2, term 1, can lose 1 more node';
+  expect(
+    `${renderBanner({ config, nodes, outsiders: [], verdict, clusterPage, folder: '/home/ann' }, withoutColours)}\n`,
+  ).toBe(
+    `Conclave is up: leader n2, term 1, can lose 1 more node.
+
+  chat           http://localhost:8001/
+  cluster page   http://localhost:41777/cluster#secret
+
+  terminal chat  cd /home/ann && npx --no conclave chat --config ./five.json
+  netcat         nc localhost 6666
+  status         cd /home/ann && npx --no conclave status --config ./five.json
+
+  n1  clients 127.0.0.1:6666  http 127.0.0.1:8001  kill it: kill -9 4711
+  n2  clients 127.0.0.1:6667  http 127.0.0.1:8002  kill it: kill -9 4712
+  n3  clients 127.0.0.1:6668  http 127.0.0.1:8003  kill it: kill -9 4713
+
+  Data is stored in ./data. To start clean, stop the nodes and run rm -r ./data.
+  Ctrl-C stops all nodes.
+`,
+  );
+});
+
+it('a node that does not belong to the cluster is named with what to do, and not among those to talk to', () => {
+  const facts = { config, nodes: nodes.slice(0, 1), verdict: 'leader n1', clusterPage, folder: '/home/ann' };
+  const outsiders = [
+    { id: nodeId('n2'), past: 'removed' },
+    { id: nodeId('n3'), past: 'unknown' },
+  ] as const;
+  expect(renderBanner({ ...facts, outsiders }, withoutColours)).toContain(
+    `
+  n1  clients 127.0.0.1:6666  http 127.0.0.1:8001  kill it: kill -9 4711
+  n2  is no longer in the cluster: remove it from ./five.json
+  n3  is not a member of the cluster: remove it from ./five.json, or add it: cd /home/ann && npx --no conclave members add n3 --peer 127.0.0.1:7003 --client 127.0.0.1:6668 --http 127.0.0.1:8003 --config ./five.json
+`,
+  );
+});
+
+it('the line that brings a node back names the configuration if it must', () => {
+  expect(restartCommandLine(config, 'n2', '/home/ann')).toBe(
+    'cd /home/ann && npx --no conclave node n2 --config ./five.json',
+  );
+});

@@ -1,0 +1,102 @@
+import { describe, expect, it } from 'vitest';
+import { buildButtonsApp } from '../../../src/cli/local/buttons-server.ts';
+import { LinkTokens, type ControlAnswer } from '../../../src/cli/local/node-controls.ts';
+
+const headers = { host: 'localhost:4000', origin: 'http://localhost:4000' };
+
+function server(answer: ControlAnswer = { kind: 'done' }) {
+  let made = 0;
+  const tokens = new LinkTokens(() => `secret-${(made += 1)}`);
+  const done: string[] = [];
+  const app = buildButtonsApp({
+    tokens,
+    controls: {
+      nodes: [],
+      onChange: () => () => undefined,
+      act: async (node, action) => {
+        done.push(`${action} ${node}`);
+        return answer;
+      },
+    },
+    streams: () => [],
+    replay: async () => '<p>the election</p>',
+    findSite: async () => ({ pages: new Map([['/cluster', '<p>the page</p>']]), files: new Map() }),
+    onLinkUsed: () => done.push('opened'),
+  });
+  const session = async (
+    token: string,
+  ): Promise<{ statusCode: number; session?: string; replay?: string }> => {
+    const reply = await app.inject({ method: 'POST', url: '/session', headers, payload: { token } });
+    return { statusCode: reply.statusCode, ...reply.json<{ session?: string }>() };
+  };
+  const press = async (url: string, authorization?: string) => {
+    const reply = await app.inject({
+      method: 'POST',
+      url,
+      headers: { ...headers, ...(authorization === undefined ? {} : { authorization }) },
+    });
+    return { status: reply.statusCode, ...reply.json<{ code: string; message?: string }>() };
+  };
+  return { app, tokens, done, session, press };
+}
+
+describe('the server of the buttons', () => {
+  it('serves the replay only at the address that comes with a session', async () => {
+    const { app, tokens, session } = server();
+    const { replay = '' } = await session(tokens.newToken());
+    expect((await app.inject({ url: replay, headers })).body).toBe('<p>the election</p>');
+    expect((await app.inject({ url: '/replay/guessed', headers })).statusCode).toBe(404);
+  });
+
+  it('exchanges a token for a session once, and the session presses buttons', async () => {
+    const { tokens, done, session, press } = server();
+    const token = tokens.newToken();
+    const { session: first } = await session(token);
+    expect(await press('/nodes/n2/kill', `Bearer ${first}`)).toEqual({ status: 200, code: 'done' });
+    expect(done).toEqual(['opened', 'kill n2']);
+    expect((await session(token)).statusCode).toBe(403);
+    expect(done).toEqual(['opened', 'kill n2']);
+  });
+
+  it('does nothing without a session, and nothing that it does not know', async () => {
+    const { tokens, done, session, press } = server();
+    const token = tokens.newToken();
+    for (const wrong of [undefined, '', 'Bearer ', `Bearer ${token}`, 'Bearer secret-2'])
+      expect(await press('/nodes/n2/kill', wrong)).toMatchObject({ status: 401, code: 'no-session' });
+    const { session: good } = await session(token);
+    expect((await press('/nodes/n2/explode', `Bearer ${good}`)).status).toBe(404);
+    expect(done).toEqual(['opened']);
+  });
+
+  it('says why nothing was done', async () => {
+    const why = 'n2 is already running.';
+    const { tokens, session, press } = server({ kind: 'refused', why });
+    const { session: good } = await session(tokens.newToken());
+    expect(await press('/nodes/n2/bring-back', `Bearer ${good}`)).toEqual({
+      status: 409,
+      code: 'refused',
+      message: why,
+    });
+  });
+
+  it('answers no other page and no rebound name, whatever they ask for', async () => {
+    const { app, tokens, done } = server();
+    const token = tokens.newToken();
+    for (const strange of [
+      { host: 'evil.example' },
+      { host: 'localhost:4000', origin: 'http://localhost:8001' },
+    ])
+      for (const [method, url] of [
+        ['GET', '/cluster'],
+        ['GET', '/events'],
+        ['POST', '/session'],
+      ] as const)
+        expect((await app.inject({ method, url, headers: strange, payload: { token } })).statusCode).toBe(
+          403,
+        );
+    expect(done).toEqual([]);
+    expect((await app.inject({ url: '/cluster', headers: { host: headers.host } })).body).toContain(
+      'the page',
+    );
+  });
+});

@@ -1,0 +1,103 @@
+import { beforeEach, describe, expect, it } from 'vitest';
+import { NodeControls } from '../../../src/cli/local/node-controls.ts';
+import type { NodeProcess } from '../../../src/cli/local/local-cluster.ts';
+import { nodeId } from '../../../src/base/ordered-log.ts';
+
+const address = { host: '127.0.0.1', port: 1 };
+const n1 = { id: nodeId('n1'), peer: address, client: address, http: address };
+
+/** A process that notes what is done to it. */
+class FakeProcess {
+  readonly done: string[] = [];
+  hasExited = false;
+  readonly pid: number;
+
+  constructor(pid: number) {
+    this.pid = pid;
+  }
+
+  signal(signal: string): void {
+    this.done.push(signal);
+    if (signal === 'SIGKILL') this.hasExited = true;
+  }
+
+  send({ state }: { readonly state: string }): void {
+    this.done.push(state);
+  }
+}
+
+let process: FakeProcess;
+let elsewhere: 'up' | 'down';
+let controls: NodeControls;
+
+beforeEach(() => {
+  process = new FakeProcess(1);
+  elsewhere = 'down';
+  controls = new NodeControls({
+    nodes: [n1],
+    cluster: {
+      process: () => process as unknown as NodeProcess,
+      start: () => {
+        process = new FakeProcess(process.pid + 1);
+        return process as unknown as NodeProcess;
+      },
+    },
+    isUp: async () => elsewhere === 'up',
+    report: () => undefined,
+  });
+});
+
+const states = () => controls.nodes.map(({ pid, state }) => `${pid} ${state}`);
+
+describe('what can be done to a node', () => {
+  it('is paused and goes on, is cut off and connected again', async () => {
+    for (const [action, state] of [
+      ['pause', '1 paused'],
+      ['bring-back', '1 running'],
+      ['cut-off', '1 cut-off'],
+      ['bring-back', '1 running'],
+    ] as const) {
+      expect(await controls.act('n1', action)).toEqual({ kind: 'done' });
+      expect(states()).toEqual([state]);
+    }
+    expect(process.done).toEqual(['SIGSTOP', 'SIGCONT', 'off', 'on']);
+  });
+
+  it('is killed, also while it is paused, and starts again as another process', async () => {
+    await controls.act('n1', 'pause');
+    const first = process;
+    await controls.act('n1', 'kill');
+    expect(states()).toEqual(['1 ended']);
+    expect(controls.hasKilled(first as unknown as NodeProcess)).toBe(true);
+    expect(await controls.act('n1', 'pause')).toMatchObject({ kind: 'refused' });
+    await controls.act('n1', 'bring-back');
+    expect(states()).toEqual(['2 running']);
+  });
+
+  it('two clicks start one process', async () => {
+    await controls.act('n1', 'kill');
+    const answers = await Promise.all([controls.act('n1', 'bring-back'), controls.act('n1', 'bring-back')]);
+    expect(answers.map(({ kind }) => kind)).toEqual(['done', 'refused']);
+    expect(states()).toEqual(['2 running']);
+  });
+
+  it('is not started twice if somebody has brought it back in another terminal', async () => {
+    await controls.act('n1', 'kill');
+    elsewhere = 'up';
+    expect(await controls.act('n1', 'bring-back')).toEqual({
+      kind: 'refused',
+      why: 'n1 is already running in another terminal.',
+    });
+  });
+
+  it('a node that nobody started here is left alone', async () => {
+    expect(await controls.act('n9', 'kill')).toMatchObject({ kind: 'refused' });
+    expect(process.done).toEqual([]);
+  });
+
+  it('lets a paused and a cut off node go when all are to stop', async () => {
+    await controls.act('n1', 'pause');
+    controls.clearFaults();
+    expect(process.done).toEqual(['SIGSTOP', 'SIGCONT']);
+  });
+});

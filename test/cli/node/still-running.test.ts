@@ -1,0 +1,60 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, it } from 'vitest';
+import { howToStop, stillRunning } from '../../../src/cli/node/preflight.ts';
+import { resolveConfig } from '../../../src/config/load-config.ts';
+import { statusWith } from '../../transport/http/statuses.ts';
+
+it('whoever starts nodes that run already is told their processes, and what to type', () => {
+  expect(howToStop([{ id: 'n2', pid: 71 }])).toBe(
+    'n2 is still running (process 71), perhaps in another terminal. To stop it, press Ctrl-C there, or run: kill 71',
+  );
+  expect(
+    howToStop([
+      { id: 'n1', pid: 70 },
+      { id: 'n2', pid: 71 },
+      { id: 'n3', pid: 72 },
+    ]),
+  ).toBe(
+    'n1, n2 and n3 are still running (processes 70, 71 and 72), perhaps in another terminal. To stop them, press Ctrl-C there, or run: kill 70 71 72',
+  );
+});
+
+it('and where systemd runs them, what stops them there', () => {
+  expect(howToStop([{ id: 'n2', pid: 71, unit: 'conclave@n2.service' }])).toBe(
+    'n2 is still running. To stop it, run: systemctl stop conclave@n2',
+  );
+});
+
+/** Which of the nodes on these hosts are found to run here, if all answer. */
+async function foundOn(hosts: readonly string[]): Promise<readonly string[]> {
+  const servers = hosts.map((_, place) =>
+    createServer((_request, reply) =>
+      reply.end(JSON.stringify(statusWith({ node: `n${place + 1}`, pid: 70 }))),
+    ),
+  );
+  const ports: number[] = [];
+  for (const server of servers) {
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    ports.push((server.address() as AddressInfo).port);
+  }
+  const nodes = hosts.map((host, place) => ({
+    id: `n${place + 1}`,
+    peer: `${host}:7001`,
+    client: `${host}:6666`,
+    http: `127.0.0.1:${ports[place]}`,
+  }));
+  const config = resolveConfig(JSON.stringify({ nodes }), '/c.json');
+  const running = await stillRunning(config.nodes);
+  for (const server of servers) server.close();
+  return running.map(({ id, pid }) => `${id} ${pid}`);
+}
+
+it('nobody is told to end a process by the number that it has on another machine', async () => {
+  expect(await foundOn(['127.0.0.1', '192.0.2.12'])).toEqual(['n1 70']);
+});
+
+it.each(['0.0.0.0', '[::]', '127.0.0.2'])('a node on %s runs on this machine', async (host) => {
+  expect(await foundOn([host])).toEqual(['n1 70']);
+});

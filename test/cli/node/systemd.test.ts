@@ -1,0 +1,120 @@
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { feedWatchdog, journalPrefix, notifyReady } from '../../../src/cli/node/systemd.ts';
+import type { NodeStatus } from '../../../src/status/node-status.ts';
+import { until } from '../../support/until.ts';
+import { statusWith } from '../../transport/http/statuses.ts';
+
+let folder: string;
+let notified: string;
+const logger = { error: vi.fn() };
+const VOTING = { standing: 'voting', leader: 'n2', incarnation: 1 } as const;
+const NO_TIMEOUT = Infinity;
+
+/** Puts a stand-in for `systemd-notify` on the path. */
+const install = (script: string): void =>
+  writeFileSync(join(folder, 'systemd-notify'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+const nodeWith = (changes: Partial<NodeStatus>) => ({ status: () => statusWith(changes) });
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'conclave-systemd-'));
+  notified = join(folder, 'notified');
+  install(`echo "$@" > '${notified}'`);
+  vi.stubEnv('PATH', folder);
+  vi.stubEnv('NOTIFY_SOCKET', join(folder, 'socket'));
+  logger.error.mockClear();
+});
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(folder, { recursive: true });
+});
+
+describe('a node tells systemd that it is ready', () => {
+  it('only once it votes, knows a leader and has caught up', async () => {
+    const stages: Partial<NodeStatus>[] = [
+      { standing: 'recovering' },
+      { leader: null },
+      { incarnation: null },
+      {},
+    ];
+    const status = (): NodeStatus => statusWith({ ...VOTING, ...stages.shift() });
+    await notifyReady({ status }, logger, NO_TIMEOUT);
+    expect([stages, readFileSync(notified, 'utf8')]).toEqual([[], '--ready\n']);
+  });
+
+  it('immediately while a new cluster waits for its other nodes', async () => {
+    await notifyReady(nodeWith({ standing: 'starting', leader: null }), logger, NO_TIMEOUT);
+    expect(existsSync(notified)).toBe(true);
+  });
+
+  it('after a timeout if it finds no majority', async () => {
+    await notifyReady(nodeWith({ ...VOTING, leader: null }), logger, 0);
+    expect(existsSync(notified)).toBe(true);
+  });
+
+  it.each([undefined, ''])('not at all if NOTIFY_SOCKET is %j', async (socket) => {
+    vi.stubEnv('NOTIFY_SOCKET', socket);
+    await notifyReady(nodeWith(VOTING), logger);
+    expect(existsSync(notified)).toBe(false);
+  });
+});
+
+it('a node logs an error if systemd-notify fails or is missing', async () => {
+  install('exit 1');
+  await notifyReady(nodeWith(VOTING), logger);
+  rmSync(join(folder, 'systemd-notify'));
+  await notifyReady(nodeWith(VOTING), logger);
+  expect(logger.error).toHaveBeenCalledTimes(2);
+});
+
+describe('the watchdog', () => {
+  afterEach(() => void vi.useRealTimers());
+
+  it('gets four keep-alives within its timeout, and none after the node has begun to stop', async () => {
+    install(`echo "$@" >> '${notified}'`);
+    vi.stubEnv('WATCHDOG_USEC', '60000000');
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    const stop = feedWatchdog(logger);
+    vi.advanceTimersByTime(60_000);
+    stop();
+    expect(vi.getTimerCount()).toBe(0);
+    const expected = 'WATCHDOG=1\n'.repeat(4);
+    await until(
+      'all have arrived',
+      () => existsSync(notified) && readFileSync(notified, 'utf8') === expected,
+    );
+  });
+
+  it.each([undefined, '', '0', 'soon'])('gets none if WATCHDOG_USEC is %j', (timeout) => {
+    vi.stubEnv('WATCHDOG_USEC', timeout);
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    feedWatchdog(logger);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+});
+
+it('log lines get a priority only if they go to the journal', () => {
+  const fd = openSync(notified, 'w');
+  const { dev, ino } = fstatSync(fd);
+  const prefixes = (): readonly string[] =>
+    [20, 30, 40, 50, 60, NaN].map((level) => journalPrefix(level, fd));
+  vi.stubEnv('JOURNAL_STREAM', `${dev}:${ino}`);
+  expect(prefixes()).toEqual(['<7>', '<6>', '<4>', '<3>', '<2>', '<6>']);
+  vi.stubEnv('JOURNAL_STREAM', `${dev}:0`);
+  expect(prefixes().join('')).toBe('');
+  vi.stubEnv('JOURNAL_STREAM', undefined);
+  expect(prefixes().join('')).toBe('');
+  closeSync(fd);
+});

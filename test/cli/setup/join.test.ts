@@ -1,0 +1,180 @@
+import { fileURLToPath } from 'node:url';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import type { ClusterAnswers } from '../../../src/cli/api/query-cluster.ts';
+import { planNode, type JoinOptions } from '../../../src/cli/setup/join.ts';
+import { entryOf, nextId, nodeLike, withNode } from '../../../src/cli/setup/new-node.ts';
+import type { ClusterConfig, NodeConfig } from '../../../src/config/cluster-config.ts';
+import { resolveConfig } from '../../../src/config/load-config.ts';
+import { statusWith } from '../../transport/http/statuses.ts';
+
+const FILE = '/etc/conclave/cluster.config.json';
+const pem = (name: string): string =>
+  fileURLToPath(new URL(`../../support/certificates/${name}.pem`, import.meta.url));
+/** For localhost and 127.0.0.1. */
+const TLS = { certFile: pem('first'), keyFile: pem('first.key') };
+
+const entryAt = (id: string, host: string) => ({
+  id,
+  peer: `${host}:7001`,
+  client: `${host}:6666`,
+  http: `${host}:8001`,
+});
+
+/** Three nodes at 198.51.100.1 to 198.51.100.3. */
+function configWith(more: (host: string) => object = () => ({}), tls?: object): ClusterConfig {
+  const nodes = [1, 2, 3].map((n) => ({
+    ...entryAt(`n${n}`, `198.51.100.${n}`),
+    ...more(`198.51.100.${n}`),
+  }));
+  return resolveConfig(JSON.stringify({ dataDir: '/var/lib/conclave', nodes, tls }), FILE);
+}
+/** @param address of the TLS port of n3. */
+const withTls = (tls: object = TLS, address?: string): ClusterConfig =>
+  configWith(
+    (own) => ({ clientTls: own === '198.51.100.3' && address !== undefined ? address : `${own}:6696` }),
+    tls,
+  );
+
+/** n3 is down. */
+const clusterOf = ({ nodes }: ClusterConfig): ClusterAnswers => ({
+  answers: nodes.map(({ id }) =>
+    id === 'n3'
+      ? { kind: 'down', node: id, why: '' }
+      : { kind: 'up', node: id, status: statusWith({ node: id }) },
+  ),
+  members: nodes.map(({ id }) => ({
+    id,
+    role: 'voter',
+    folderId: '',
+    peer: '',
+    client: '',
+    http: '',
+    promote: false,
+    replaces: null,
+  })),
+  credentials: [],
+});
+
+const plan = async (options: JoinOptions, config = configWith()) =>
+  entryOf(await planNode('127.0.0.1', config, clusterOf(config), options));
+
+afterEach(() => void vi.useRealTimers());
+
+describe('the node of a joining machine', () => {
+  it('gets the next id, and the address from which it reaches the cluster', async () => {
+    expect(await plan({ replace: 'n3' })).toEqual(entryAt('n4', '127.0.0.1'));
+    expect(await plan({ id: 'east', address: '2001:db8::4' })).toEqual(entryAt('east', '[2001:db8::4]'));
+    expect([nextId(['n1', 'n7', 'n1']), nextId(['a', 'b', 'c', 'a'])]).toEqual(['n8', 'n4']);
+  });
+
+  it('keeps the id of the old node if it has its address', async () => {
+    expect(await plan({ replace: 'n3', address: '198.51.100.3' })).toEqual(entryAt('n3', '198.51.100.3'));
+  });
+
+  it('keeps loopback addresses and the URL of a proxy, but not the URL of the old machine', async () => {
+    const shared = { irc: '127.0.0.1:6667', publicUrl: 'https://chat.example.com' };
+    const options = { replace: 'n3', address: '198.51.100.4' };
+    expect(
+      await plan(
+        options,
+        configWith(() => shared),
+      ),
+    ).toEqual({ ...entryAt('n4', '198.51.100.4'), ...shared });
+    expect(
+      await plan(
+        options,
+        configWith((host) => ({ publicUrl: `http://${host}:8001` })),
+      ),
+    ).toMatchObject({ publicUrl: 'http://198.51.100.4:8001' });
+  });
+
+  it.each([
+    [{ replace: 'n9' }, 'unknown node n9 (nodes: n1, n2, n3).'],
+    [{ replace: 'n2', address: '198.51.100.2' }, 'this machine already runs n2'],
+    [{ replace: 'n3', address: '198.51.100.2' }, 'this machine already runs n2'],
+    [
+      { replace: 'n1', address: '198.51.100.3' },
+      'this machine has the address of n3, so it cannot replace n1',
+    ],
+    [{ id: 'n2' }, 'another node has this id'],
+    [{ id: 'n5', address: '198.51.100.3' }, 'lists this machine as n3'],
+    [{ id: 'N 5' }, 'invalid node id'],
+    [{ address: '198.51.100.4:7001' }, 'without a port'],
+  ])('is refused with %j', async (options, message) => {
+    await expect(plan(options)).rejects.toThrow(message);
+  });
+});
+
+describe('the certificate of a joining machine', () => {
+  it('supplies the name of its TLS ports', async () => {
+    expect(await plan({ replace: 'n3' }, withTls())).toMatchObject({
+      peer: '127.0.0.1:7001',
+      clientTls: 'localhost:6696',
+    });
+    expect(await plan({ tlsName: '127.0.0.1' }, withTls())).toMatchObject({ clientTls: '127.0.0.1:6696' });
+  });
+
+  it.each([
+    [
+      'names no address of it',
+      { address: '198.51.100.4' },
+      withTls(),
+      'is for localhost and 127.0.0.1, not for this machine (198.51.100.4)',
+    ],
+    [
+      'names none, and its entry listens on all addresses',
+      { address: '198.51.100.3' },
+      withTls(TLS, '0.0.0.0:6000'),
+      'not for this machine',
+    ],
+    [
+      'lacks the name of the old machine at the same address',
+      { address: '198.51.100.3' },
+      withTls(),
+      'not for 198.51.100.3',
+    ],
+    [
+      'lacks the name after --tls-name',
+      { tlsName: 'chat4.example.com' },
+      withTls(),
+      'not for chat4.example.com',
+    ],
+    ['is missing', {}, withTls({ ...TLS, certFile: pem('none') }), 'needs its own certificate first'],
+    ['has another key', {}, withTls({ ...TLS, keyFile: pem('second.key') }), 'is not the private key'],
+  ])('is refused if it %s', async (_case, options, config, message) => {
+    await expect(plan({ replace: 'n3', ...options }, config)).rejects.toThrow(message);
+  });
+
+  it('is refused if it has expired', async () => {
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.UTC(2200, 0) });
+    await expect(plan({}, withTls())).rejects.toThrow('has expired');
+  });
+});
+
+describe('the configuration after a join', () => {
+  const entries = [1, 2, 3].map((n) => JSON.stringify(entryAt(`n${n}`, `198.51.100.${n}`)));
+  const text = `// ours\n{\n  "dataDir": "/srv", // large\n  "nodes": [\n    ${entries.join(',\n    ')},\n  ],\n}\n`;
+  const n4 = nodeLike(resolveConfig(text, FILE).nodes[0] as NodeConfig, 'n4', '198.51.100.4');
+  const idsIn = (json: string): string =>
+    resolveConfig(json, FILE)
+      .nodes.map(({ id }) => id)
+      .join();
+
+  it.each([
+    ['n2', 'n1,n4,n3'],
+    ['n3', 'n1,n2,n4'],
+    [undefined, 'n1,n2,n3,n4'],
+  ])('lists the new node in place of %s, keeps its comments, and is not changed twice', (old, ids) => {
+    const changed = withNode(text, n4, old);
+    expect(idsIn(changed)).toBe(ids);
+    expect(changed).toMatch(/^\/\/ ours\n[^]*\/\/ large\n/);
+    expect(withNode(changed, n4, old)).toBe(changed);
+  });
+
+  it.each([
+    ['n1', 'n2,n3,n4'],
+    ['n3', 'n1,n2,n4'],
+  ])('loses %s if the operator has added the new node already', (old, ids) => {
+    expect(idsIn(withNode(withNode(text, n4, undefined), n4, old))).toBe(ids);
+  });
+});

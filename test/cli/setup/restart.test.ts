@@ -1,0 +1,172 @@
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { nodeId } from '../../../src/base/ordered-log.ts';
+import type { NodeAnswer } from '../../../src/cli/api/query-node.ts';
+import { tryGetRestartPermit, type RestartCluster } from '../../../src/cli/setup/restart.ts';
+import { DO_NOT_RESTART } from '../../../src/node/settings/start-check.ts';
+import { buildHttpApp } from '../../../src/transport/http/http-server.ts';
+import type { NodeStatus } from '../../../src/status/node-status.ts';
+import { PERMIT_MS } from '../../../src/transport/http/admin/restart-routes.ts';
+import { adminSourceWith } from '../../transport/http/admin/admin-source.ts';
+import { statusWith } from '../../transport/http/statuses.ts';
+
+/** A cluster whose leader answers with the real routes. */
+class Cluster implements RestartCluster {
+  leader = 'n1';
+  term = 1;
+  readonly down = new Set<string>();
+  readonly changes = new Map<string, Partial<NodeStatus>>();
+  /** Runs after each response of the leader. */
+  meanwhile = (): unknown => undefined;
+  readonly #ids: readonly string[];
+  readonly #app = buildHttpApp({
+    address: { host: '127.0.0.1', port: 0 },
+    source: { status: () => this.#status(this.leader), ready: () => ({ ready: true, why: '' }) },
+    admin: adminSourceWith({
+      administer: (_transfer, done) => {
+        [this.leader, this.term] = ['n2', this.term + 1];
+        done({ kind: 'done', what: '' });
+      },
+    }),
+  });
+
+  constructor(size = 3) {
+    this.#ids = Array.from({ length: size }, (_, place) => `n${place + 1}`);
+  }
+
+  queryNodes = async (): Promise<readonly NodeAnswer[]> =>
+    this.#ids.map((id) =>
+      this.down.has(id)
+        ? { kind: 'down', node: nodeId(id), why: '' }
+        : { kind: 'up', node: nodeId(id), status: this.#status(id) },
+    );
+
+  tell: RestartCluster['tell'] = async (_answers, { method, path }) => {
+    const reply = await this.#app.inject({ method, url: path });
+    this.meanwhile();
+    return reply.json();
+  };
+
+  turnOf = (id: string, waitedMs = 0): Promise<string | null> => tryGetRestartPermit(id, this, waitedMs);
+
+  release = (id: string) => this.tell([], { method: 'DELETE', path: `/members/${id}/restart` });
+
+  #status(node: string): NodeStatus {
+    const { leader, term } = this;
+    const members = this.#ids.map(
+      (id) =>
+        ({
+          id,
+          role: 'voter',
+          folderId: '',
+          peer: '',
+          client: '',
+          http: '',
+          promote: false,
+          replaces: null,
+        }) as const,
+    );
+    const role = node === leader ? 'leader' : 'follower';
+    return statusWith({ node, leader, term, members, role, ...this.changes.get(node) });
+  }
+}
+
+afterEach(() => void vi.useRealTimers());
+
+describe('the restart permit', () => {
+  it('goes to one of two nodes that ask at once, and to the other once it is returned', async () => {
+    const cluster = new Cluster();
+    expect(await Promise.all(['n2', 'n3'].map((id) => cluster.turnOf(id)))).toEqual([
+      null,
+      'n2 is restarting.',
+    ]);
+    await cluster.release('n3');
+    expect(await cluster.turnOf('n3')).toBe('n2 is restarting.');
+    await cluster.release('n2');
+    expect(await cluster.turnOf('n3')).toBeNull();
+  });
+
+  it('expires if its holder never returns it', async () => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    const cluster = new Cluster();
+    await cluster.turnOf('n2');
+    vi.advanceTimersByTime(PERMIT_MS - 1);
+    expect(await cluster.turnOf('n3')).toBe('n2 is restarting.');
+    vi.advanceTimersByTime(1);
+    expect(await cluster.turnOf('n3')).toBeNull();
+  });
+
+  it('is refused by a follower, and for an invalid id', async () => {
+    const cluster = new Cluster();
+    expect(await cluster.tell([], { method: 'POST', path: '/members/N!/restart' })).toMatchObject({
+      code: 'bad-request',
+    });
+    cluster.changes.set('n1', { role: 'follower' });
+    expect(await cluster.tell([], { method: 'POST', path: '/members/n2/restart' })).toMatchObject({
+      code: 'refused',
+    });
+  });
+});
+
+describe('conclave restart', () => {
+  it('transfers leadership first, and then asks the new leader', async () => {
+    const cluster = new Cluster();
+    expect([await cluster.turnOf('n1'), cluster.leader]).toEqual(['It has transferred leadership.', 'n2']);
+    expect(await cluster.turnOf('n1')).toBeNull();
+  });
+
+  it('keeps leadership while another node holds the permit', async () => {
+    const cluster = new Cluster();
+    await cluster.turnOf('n3');
+    expect([await cluster.turnOf('n1'), cluster.leader]).toEqual(['n3 is restarting.', 'n1']);
+  });
+
+  it('waits while another node is down or recovering, but restarts that node', async () => {
+    const [withDown, withRecovering] = [new Cluster(), new Cluster()];
+    withDown.down.add('n3');
+    withRecovering.changes.set('n3', { standing: 'recovering' });
+    for (const cluster of [withDown, withRecovering]) {
+      expect(await cluster.turnOf('n2')).toContain('The cluster needs it');
+      expect(await cluster.turnOf('n3')).toBeNull();
+    }
+  });
+
+  it('restarts one of five nodes while another is down', async () => {
+    const cluster = new Cluster(5);
+    cluster.down.add('n5');
+    expect(await cluster.turnOf('n2')).toBeNull();
+  });
+
+  it('checks the cluster again after it has got the permit', async () => {
+    const [failing, electing] = [new Cluster(), new Cluster()];
+    failing.meanwhile = () => failing.down.add('n3');
+    electing.meanwhile = () => (electing.term += 1);
+    expect(await failing.turnOf('n2')).toContain('The cluster needs it');
+    expect(await electing.turnOf('n2')).toBe('The leader has changed.');
+  });
+
+  it('waits if no node responds', async () => {
+    const cluster = new Cluster();
+    for (const id of ['n1', 'n2', 'n3']) cluster.down.add(id);
+    expect(await cluster.turnOf('n2')).toContain('The cluster needs it');
+  });
+
+  it.each([1, 2])('does not wait in a cluster of %i, which can never spare a node', async (size) => {
+    expect(await new Cluster(size).turnOf('n1')).toBeNull();
+  });
+
+  it('takes turns by time if the leader is too old for permits', async () => {
+    const cluster = new Cluster();
+    cluster.tell = async () => ({ code: 'not-found', message: '' });
+    const whoGoesAfter = (ms: number) =>
+      Promise.all(['n1', 'n2', 'n3'].map(async (id) => (await cluster.turnOf(id, ms)) === null));
+    expect(await whoGoesAfter(0)).toEqual([true, false, false]);
+    expect(await whoGoesAfter(10_000)).toEqual([true, true, false]);
+  });
+
+  it('refuses an unknown node, and one that would not start again', async () => {
+    const cluster = new Cluster();
+    await expect(cluster.turnOf('n9')).rejects.toThrow('unknown node n9 (nodes: n1, n2, n3).');
+    cluster.changes.set('n2', { alarms: [`${DO_NOT_RESTART}: dataDir changed`] });
+    await expect(cluster.turnOf('n2')).rejects.toThrow('dataDir changed');
+  });
+});

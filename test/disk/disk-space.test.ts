@@ -1,0 +1,31 @@
+import { mkdtempSync, rmSync, statfsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { diskSpace } from '../../src/disk/disk-space.ts';
+
+/** What virtiofs reports, without `frsize`. */
+const VIRTIOFS = { bavail: 10, blocks: 100, bsize: 2 ** 20 };
+
+describe('diskSpace', () => {
+  it('counts blocks in units of frsize', () => {
+    expect(diskSpace('.', { ...VIRTIOFS, frsize: 512 })).toEqual({ freeBytes: 5_120, sizeBytes: 51_200 });
+  });
+
+  it.runIf(process.platform === 'linux')('asks stat once for the unit if Node.js lacks frsize', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-space-'));
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const { bsize, frsize = bsize } = statfsSync(folder) as { bsize: number; frsize?: number };
+    expect(diskSpace(folder, VIRTIOFS).freeBytes).toBe(10 * frsize);
+    rmSync(folder, { recursive: true });
+    expect(diskSpace(folder, VIRTIOFS).freeBytes).toBe(10 * frsize);
+  });
+
+  it('falls back to bsize if stat fails', () => {
+    expect(diskSpace(join(import.meta.dirname, 'missing'), VIRTIOFS).freeBytes).toBe(10 * 2 ** 20);
+  });
+
+  it('does not take a file system that reports no size for full', () => {
+    expect(diskSpace('.', { bavail: 0, blocks: 0, bsize: 4_096 }).freeBytes).toBe(Infinity);
+  });
+});

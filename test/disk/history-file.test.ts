@@ -1,0 +1,142 @@
+import * as fc from 'fast-check';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { HistoryFile, HistoryReadError } from '../../src/disk/history-file.ts';
+import { UnnamedFile } from '../../src/disk/unnamed-file.ts';
+import { PendingReads, type ColdBytes } from '../../src/base/cold-store.ts';
+import { SmallHistory } from '../support/history-in-file.ts';
+
+const bytesOf = (length: number, seed = 1): Uint8Array =>
+  Uint8Array.from({ length }, (_, at) => 1 + ((at * 7 + seed) % 251));
+
+function windowOf(cold: ColdBytes, at: number, length: number): Uint8Array {
+  const { view, start } = cold.window(at, length);
+  return new Uint8Array(view.buffer, view.byteOffset + start, length);
+}
+
+function written(length: number): SmallHistory & { readonly cold: ColdBytes } {
+  const history = new SmallHistory();
+  const cold = history.file.put(bytesOf(length));
+  history.raw.settle();
+  return Object.assign(history, { cold });
+}
+
+function sweep({ file, raw }: SmallHistory, times: number, retained?: ColdBytes): void {
+  for (let done = 0; done < times; done++) {
+    retained?.retain();
+    file.sweep();
+    raw.settle();
+  }
+}
+
+describe('the history file', () => {
+  it('returns any window of what was put, before and after the write', () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 1_000 }), fc.nat(), fc.nat(), (length, a, b) => {
+        const { file, raw } = new SmallHistory();
+        const bytes = bytesOf(length);
+        const cold = file.put(bytes);
+        const at = a % length;
+        const count = 1 + (b % (length - at));
+        expect(windowOf(cold, at, count)).toEqual(bytes.subarray(at, at + count));
+        raw.settle();
+        expect(file.status.unwrittenBytes).toBe(0);
+        expect(windowOf(cold, at, count)).toEqual(bytes.subarray(at, at + count));
+        expect(cold.readAllSync()).toEqual(bytes);
+      }),
+    );
+  });
+
+  it('does not block for a window that was prefetched', () => {
+    const { file, raw, cold } = written(1_000);
+    const pending = new PendingReads();
+    expect(cold.prefetch(100, 400, pending)).toBe(false);
+    const done = vi.fn<() => void>();
+    pending.whenDone(done);
+    expect(done).not.toHaveBeenCalled();
+    raw.settle();
+    expect(done).toHaveBeenCalledOnce();
+    expect(windowOf(cold, 100, 400)).toEqual(bytesOf(1_000).subarray(100, 500));
+    expect(file.status.blockingReads).toBe(0);
+  });
+
+  describe.each(['error', 'flipped-bit', 'stale', 'misdirected'] as const)(
+    'after a read that is %s',
+    (how) => {
+      it('reports the failure before a blocking read throws', () => {
+        const { raw, cold, failures } = written(1_000);
+        raw.misread = () => how;
+        expect(() => cold.window(0, 10)).toThrow(HistoryReadError);
+        expect(failures).toMatchObject([{ code: 'HISTORY_UNREADABLE' }]);
+      });
+
+      it('reports the failure, and never hands the bytes to a waiting reader', () => {
+        const { raw, cold, failures } = written(1_000);
+        raw.misread = () => how;
+        const pending = new PendingReads();
+        cold.prefetch(0, 10, pending);
+        raw.settle();
+        expect(failures).toHaveLength(1);
+        expect(pending.isDone).toBe(false);
+      });
+    },
+  );
+
+  it('keeps bytes in memory while the disk is full, and writes them on a retry', () => {
+    const { file, raw } = new SmallHistory();
+    raw.isFull = true;
+    const all = Array.from({ length: 50 }, (_, seed) => file.put(bytesOf(300, seed)));
+    file.retry();
+    raw.settle();
+    expect(file.status).toMatchObject({ writeError: expect.stringMatching(/ENOSPC/) });
+    expect(file.status.unwrittenBytes).toBeGreaterThan(14_000);
+    expect(all[7]?.readAllSync()).toEqual(bytesOf(300, 7));
+    raw.isFull = false;
+    file.retry();
+    raw.settle();
+    expect(file.status).toMatchObject({ unwrittenBytes: 0, writeError: null });
+    for (const [seed, cold] of all.entries()) expect(cold.readAllSync()).toEqual(bytesOf(300, seed));
+  });
+
+  it('bounds the bytes that wait for a slow disk', () => {
+    const { file } = new SmallHistory();
+    for (let count = 0; count < 500; count++) file.put(bytesOf(100));
+    expect(file.status.unwrittenBytes).toBeLessThan(4_000);
+  });
+
+  it('overwrites bytes that are no longer retained, and reuses their space', () => {
+    const history = written(300);
+    const { file, raw, cold } = history;
+    sweep(history, 20, cold);
+    expect(windowOf(cold, 0, 300)).toEqual(bytesOf(300));
+    sweep(history, 6);
+    expect(raw.bytes.every((byte) => byte === 0)).toBe(true);
+    const next = file.put(bytesOf(290, 9));
+    raw.settle();
+    expect(file.status.fileBytes).toBe(300);
+    expect(windowOf(next, 0, 290)).toEqual(bytesOf(290, 9));
+    expect(() => cold.window(0, 10)).toThrow(/released/);
+  });
+});
+
+describe('the history file on a real disk', () => {
+  it('has no name, and is created once its folder can be written', async () => {
+    const parent = mkdtempSync(join(tmpdir(), 'history-'));
+    const folder = join(parent, 'missing');
+    const file = new HistoryFile(new UnnamedFile(join(folder, 'history.tmp')), () => undefined);
+    onTestFinished(async () => {
+      await file.close();
+      rmSync(parent, { recursive: true });
+    });
+    const cold = file.put(bytesOf(40_000));
+    await vi.waitFor(() => expect(file.status.writeError).toMatch(/ENOENT/), 60_000);
+    mkdirSync(folder);
+    file.retry();
+    await vi.waitFor(() => expect(file.status.unwrittenBytes).toBe(0), 60_000);
+    expect(readdirSync(folder)).toEqual([]);
+    expect(windowOf(cold, 16_000, 1_000)).toEqual(bytesOf(40_000).subarray(16_000, 17_000));
+    expect(await new Promise((resolve) => cold.readAll(resolve))).toEqual(bytesOf(40_000));
+  });
+});

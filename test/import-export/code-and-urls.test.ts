@@ -1,0 +1,121 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { Names } from '../../src/import-export/archive.ts';
+import { openArchive } from '../../src/import-export/survey.ts';
+import { codeIn } from '../../src/chat/text/links.ts';
+import {
+  READ_BYTES,
+  Workplace,
+  linesIn,
+  mattermostText,
+  mattermostWith,
+  slackWith,
+  type Contents,
+} from './made-archives.ts';
+
+let place: Workplace;
+beforeEach(() => (place = new Workplace()));
+afterEach(() => place.remove());
+
+const NAMES: Names = { person: (id) => `${id}2`, room: () => 'lobby' };
+
+async function textOf(contents: Contents): Promise<string> {
+  const archive = await openArchive(place.unpacked('export', contents), READ_BYTES);
+  return (await linesIn(archive, NAMES)).map(({ text }) => text).join('');
+}
+
+const fromMattermost = (message: string): Promise<string> => textOf(mattermostWith({ message }));
+const fromSlack = (text: string): Promise<string> =>
+  textOf(slackWith({ 'general/2020-09-13.json': [{ user: 'U1', ts: '1600000000.1', text }] }));
+
+describe('text of a Mattermost post', () => {
+  const CODE = 'app:lock:1 ~docs @ann';
+
+  it.each([
+    'https://example.org/~docs/a',
+    'https://example.org/?q=user:id:7&by=@ann',
+    'redis://db/app:lock:1',
+    'www.example.org?q=user:id:7',
+    'example.org/?q=user:id:7',
+    '/home/~docs',
+    '[page](/search?q=user:id:7)',
+    '<mailto:ann@example.org?subject=a:id:7>',
+    `\`${CODE}\``,
+    `\`\`a \` ${CODE}\`\``,
+    `\`a\n${CODE}\``,
+    `run\`${CODE}\``,
+    `don\`t\n\`${CODE}\``,
+    `see \`\`\`a\n\n${CODE}\`\`\``,
+    `\`\`\`sh\n${CODE}\n\`\`\``,
+    `\`\`\`\n${CODE}\`\`\``,
+    `\`\`\`\`\n\`\`\`\n${CODE}\n\`\`\`\n\`\`\`\``,
+    `~~~\n${CODE}\n~~~`,
+    `~~~ text\n\`\`\`\n  | ~~~\n     ~~~\n\n${CODE}\n~~~~`,
+    `> ~~~\n> ${CODE}\n> ~~~`,
+    `- ~~~\n  ${CODE}\n  ~~~`,
+    `    ${CODE}\n\n    - ${CODE}`,
+    `try:\n\t${CODE}`,
+    `>     ${CODE}`,
+    `1. run\n\n       ${CODE}`,
+  ])('keeps %j unchanged, and converts the prose around it', async (verbatim) => {
+    const text = await fromMattermost(`:tada:\n${verbatim}\n:tada: ~docs @ann`);
+    expect(text).toBe(`🎉\n${verbatim}\n🎉 #lobby @ann2`);
+  });
+
+  it.each(['```', '~~~'])('keeps code unchanged if its fence %s is never closed', async (fence) => {
+    expect(await fromMattermost(`${fence}\n${CODE}`)).toBe(`${fence}\n${CODE}`);
+  });
+
+  it('recognizes fences in a text with CRLF', async () => {
+    expect(await fromMattermost(`~~~\r\n${CODE}\r\n~~~\r\n:tada:`)).toBe(`~~~\n${CODE}\n~~~\n🎉`);
+  });
+
+  it.each(['- a\n    - ', '[a](https://example.org) ', '~~gone~~ ', '```a``` ', 'don`t\n\nwon`t '])(
+    'converts prose after %j',
+    async (before) => {
+      expect(await fromMattermost(`${before}:tada:`)).toBe(`${before}🎉`);
+    },
+  );
+
+  it('leaves no remains of terminal colors', async () => {
+    expect(await fromMattermost('\u001b[1;31mFAILED\u001b[0m a[1m]')).toBe('FAILED a[1m]');
+  });
+
+  it('keeps the code of an attachment unchanged', async () => {
+    const text = `~~~\nls *a* &amp; ${CODE}\n~~~`;
+    expect(await textOf(mattermostWith({ props: { attachments: [{ text }] } }))).toBe(text);
+  });
+
+  it.each(['`', '` ``', '`a\n', '> ', '- ', ' ', '~', '](', 'a.b', '://', '1'])(
+    'is read if it has the maximum length and consists of %j',
+    async (unit) => {
+      expect(await fromMattermost(`${unit.repeat(99_000 / unit.length)}x`)).toMatch(/x$/);
+    },
+  );
+});
+
+describe('text of a Conclave export', () => {
+  it('renames mentioned people only outside code and URLs', async () => {
+    const text = mattermostText({ message: '@ann `@ann` https://example.org/?by=@ann' });
+    const ours = text.replace('"version":1', '"version":1,"info":{"generator":"conclave"}');
+    expect(await textOf({ 'import.jsonl': ours })).toBe('@ann2 `@ann` https://example.org/?by=@ann');
+  });
+});
+
+describe('text of a Slack message', () => {
+  it.each(['SELECT\n  name FROM users', '---\na: 1', 'json\n{}', 'a b\nc', 'one'])(
+    'shows every line of the code block %j',
+    async (code) => {
+      expect(codeIn(await fromSlack(`\`\`\`${code}\`\`\``))).toMatchObject([{ text: code }]);
+    },
+  );
+
+  it.each([
+    ['https://example.org/?q=user:id:7&amp;a=-*b*-~c~/', 'https://example.org/?q=user:id:7&a=-*b*-~c~/'],
+    ['*see https://example.org/a:id:7*', '**see https://example.org/a:id:7**'],
+    ['<https://example.org/a:id:7|`abc`>', '[`abc`](https://example.org/a:id:7)'],
+    ['*run `a:id:7` now*', '**run `a:id:7` now**'],
+    ['``a:id:7 *b*``', '``a:id:7 *b*``'],
+  ])('keeps the URL or code in %j', async (theirs, ours) => {
+    expect(await fromSlack(theirs)).toBe(ours);
+  });
+});

@@ -1,0 +1,68 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { openArchive } from '../../src/import-export/survey.ts';
+import { nextChat } from '../chat/harness.ts';
+import { importInto } from './import-target.ts';
+import { READ_BYTES, Workplace, linesIn, mattermostText, slackWith, type Contents } from './made-archives.ts';
+
+let place: Workplace;
+beforeEach(() => (place = new Workplace()));
+afterEach(() => place.remove());
+
+type Encode = (text: string) => Buffer;
+
+const DAY = 'general/2020-09-13.json';
+const slack = (encode: Encode, text: string): Contents => {
+  const files = Object.entries(slackWith({ [DAY]: [{ user: 'U1', ts: '1600000000.1', text }] }));
+  return Object.fromEntries(files.map(([name, content]) => [name, encode(JSON.stringify(content))]));
+};
+const mattermost = (encode: Encode, message: string): Contents => ({
+  'import.jsonl': encode(mattermostText({ message }).replaceAll('\n', '\r\n')),
+});
+
+async function textsIn(contents: Contents): Promise<readonly string[]> {
+  const archive = await openArchive(place.unpacked('export', contents), READ_BYTES);
+  return (await linesIn(archive)).map(({ text }) => text);
+}
+
+const utf32: Encode = (text) => Buffer.from(Uint32Array.from(text, (it) => it.codePointAt(0) ?? 0).buffer);
+
+describe.each([
+  ['Slack', slack, DAY],
+  ['Mattermost', mattermost, 'import.jsonl, line 4'],
+])('encoding of a %s export', (_, exportOf, where) => {
+  it.each<[string, Encode]>([
+    ['UTF-8 with a byte order mark', (text) => Buffer.from(`\ufeff${text}`)],
+    ['UTF-16LE with a byte order mark', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
+    ['UTF-16BE with a byte order mark', (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
+    ['UTF-16LE', (text) => Buffer.from(text, 'utf16le')],
+    ['UTF-16BE', (text) => Buffer.from(text, 'utf16le').swap16()],
+  ])('is decoded if it is %s', async (_name, encode) => {
+    // 上 contains the byte of a line feed in UTF-16, and the text crosses the boundary of a read.
+    const text = `Grüße上\ufffd${'🎉'.repeat(18_000)}`;
+    expect((await textsIn(exportOf(encode, text))).join('')).toBe(text);
+  });
+
+  it.each<[string, Encode, string]>([
+    ['Windows-1252', (text) => Buffer.from(text, 'latin1'), `${where} is not UTF-8.*iconv -f WINDOWS-1252`],
+    ['UTF-32LE', (text) => utf32(`\ufeff${text}`), 'is UTF-32.*iconv -f UTF-32LE'],
+    ['UTF-32BE', (text) => utf32(text).swap32(), 'is UTF-32.*iconv -f UTF-32BE'],
+  ])('is refused before anything is stored if it is %s', async (_name, encode, message) => {
+    const chat = nextChat();
+    const hash = chat.machine.stateHash();
+    const path = place.unpacked('export', exportOf(encode, 'Grüße'));
+    await expect(importInto(chat, path)).rejects.toThrow(new RegExp(message));
+    expect(chat.machine.stateHash()).toBe(hash);
+  });
+});
+
+describe('lines of a Mattermost export', () => {
+  it('are read if each has a byte order mark, as in joined files', async () => {
+    const text = mattermostText({ message: 'hi' }).replaceAll(/^/gm, '\ufeff');
+    expect(await textsIn({ 'import.jsonl': text })).toEqual(['hi']);
+  });
+
+  it('are read up to a cut in the middle of a character', async () => {
+    const bytes = Buffer.from(mattermostText({ message: 'hi' }, { message: '🎉' }));
+    expect(await textsIn({ 'import.jsonl': bytes.subarray(0, -5) })).toEqual(['hi']);
+  });
+});

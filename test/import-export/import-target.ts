@@ -1,0 +1,143 @@
+import { createHash } from 'node:crypto';
+import type { Archive } from '../../src/import-export/archive.ts';
+import {
+  ImportRun,
+  type Batch,
+  type ImportResult,
+  type ImportTarget,
+} from '../../src/import-export/import-run.ts';
+import { accessReport } from '../../src/import-export/access-report.ts';
+import { reviewAccess } from '../../src/import-export/access.ts';
+import { afterRevoking, findLostRights, revokeLostRights } from '../../src/import-export/lost-rights.ts';
+import { findGaps, withEarlierOrigin, withReusedNames } from '../../src/import-export/earlier-import.ts';
+import { findNewMembers } from '../../src/import-export/new-members.ts';
+import { originOf, planFor } from '../../src/import-export/plan.ts';
+import { openArchive, survey } from '../../src/import-export/survey.ts';
+import type { CommandBody } from '../../src/chat/commands/index.ts';
+import { accountIndex } from '../../src/chat/ids.ts';
+import type { ChatLimits } from '../../src/chat/state/records.ts';
+import { Chat, n1, type Seat } from '../chat/harness.ts';
+import { READ_BYTES } from './made-archives.ts';
+
+const NODE: Seat = { node: n1, number: 0 };
+
+export interface ImportChoices {
+  readonly same?: readonly string[] | null;
+  readonly guests?: readonly string[];
+  /** It stops taking lines after so many batches. */
+  readonly mostBatches?: number;
+  /** Is called before each batch is applied. */
+  readonly beforeBatch?: () => void;
+  /** Is given the IDs of files. */
+  readonly uploaded?: string[];
+}
+
+/** A cluster of one machine. */
+const clusterOf = (
+  chat: Chat,
+  archive: Archive,
+  { mostBatches = Infinity, uploaded = [], beforeBatch }: ImportChoices,
+): ImportTarget => {
+  let batches = 0;
+  return {
+    facts: async () => chat.machine.whole().facts(),
+    linesOf: linesOf(chat),
+    async createAccounts(people, from) {
+      const coming = people.map(({ source, name, status, hasSharedMail }) => ({
+        origin: originOf(archive, source),
+        account: accountIndex(
+          status === 'same'
+            ? (chat.machine
+                .whole()
+                .facts()
+                .people.find((it) => it.name === name)?.account ?? 0)
+            : 0,
+        ),
+        name,
+        displayName: source.displayName,
+        mail: hasSharedMail === true ? '' : source.mail,
+        passwordHash: 'x',
+        forMs: 1,
+      }));
+      chat.do(NODE, { kind: 'bring-people', by: 'root', from, people: coming });
+    },
+    async importBatch(batch: Batch) {
+      batches += 1;
+      if (batches > mostBatches) throw new Error('the cable is out');
+      beforeBatch?.();
+      const result = chat.do(NODE, { kind: 'bring', ...batch } as unknown as CommandBody);
+      if (result.kind === 'done') return { kind: 'done', lastMs: result.wallTimeMs };
+      return { kind: result.kind === 'full' ? 'full' : 'taken' };
+    },
+    upload: async ({ id, name, bytes }) => {
+      uploaded.push(id);
+      const made = createHash('sha256').update(id).digest('hex').slice(0, 32);
+      return { id: made, name, bytes, type: 'image/png', checksum: 'c', width: null, height: null };
+    },
+  };
+};
+
+const linesOf = (chat: Chat) => async (origin: string) => chat.machine.whole().importedLines(origin, 0);
+
+/** What a dry run prints about access and earlier imports. */
+export async function dryRunIn(chat: Chat, path: string): Promise<string> {
+  const whole = chat.machine.whole();
+  const facts = whole.facts();
+  const archive = withEarlierOrigin(await openArchive(path, READ_BYTES), facts);
+  const plan = planFor(archive, facts, { same: null, takeNames: false });
+  const found = await survey(archive, plan, () => undefined);
+  const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));
+  const after = afterRevoking(facts, lost);
+  const review = reviewAccess(archive, plan, after);
+  const gaps = await findGaps(archive, found, after, review, linesOf(chat));
+  found.lines.close();
+  const joined = new Map(facts.rooms.map(({ origin }) => [origin, whole.importedLines(origin, 0).joined]));
+  const commands = {
+    cluster: (words: string, name = '') => `$ ${words} ${name}`,
+    again: (more: string) => `$ import ${more}`,
+  };
+  const newMembers = findNewMembers(archive, found, plan, after, review);
+  return accessReport(archive, plan, { review, gaps, lost, newMembers, joined }, commands).join('\n');
+}
+
+/** A chat under the last rules by which an import takes nothing away. */
+export function chatOfVersion5(limits: Partial<ChatLimits>): Chat {
+  const chat = new Chat(limits);
+  chat.machine.behaviourChanged(5);
+  return chat;
+}
+
+/** Brings an archive into a chat. */
+export async function importInto(
+  chat: Chat,
+  path: string,
+  choices: ImportChoices = {},
+): Promise<ImportResult> {
+  const facts = chat.machine.whole().facts();
+  const { same = null, guests = [] } = choices;
+  const archive = withReusedNames(
+    withEarlierOrigin(await openArchive(path, READ_BYTES), facts),
+    facts,
+    same ?? [],
+  );
+  const plan = planFor(archive, facts, { same, guests, takeNames: false });
+  const found = await survey(archive, plan, () => undefined);
+  try {
+    const lost = await findLostRights(archive, found, plan, facts, linesOf(chat));
+    await revokeLostRights(lost, archive.format, {
+      revoke: async (it) => void chat.do(NODE, { kind: 'revoke-imported', by: 'root', ...it } as CommandBody),
+      ban: async (name, note) =>
+        void chat.do(NODE, { kind: 'operate', by: 'root', order: { kind: 'ban', name, note } }),
+    });
+    return await new ImportRun(
+      archive,
+      found,
+      plan,
+      clusterOf(chat, archive, choices),
+      () => undefined,
+    ).run();
+  } finally {
+    found.lines.close();
+    await archive.close();
+  }
+}

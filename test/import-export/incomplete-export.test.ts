@@ -1,0 +1,118 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { planFor } from '../../src/import-export/plan.ts';
+import { reportOn } from '../../src/import-export/report.ts';
+import { openArchive, survey } from '../../src/import-export/survey.ts';
+import { n1, nextChat, type Chat } from '../chat/harness.ts';
+import { chatOfVersion5, importInto } from './import-target.ts';
+import { READ_BYTES, Workplace, mattermostWith, slackWith, type Contents } from './made-archives.ts';
+
+let place: Workplace;
+beforeEach(() => (place = new Workplace()));
+afterEach(() => place.remove());
+
+async function reportFor(contents: Contents, chat: Chat = nextChat()): Promise<string> {
+  const archive = await openArchive(await place.zip('export.zip', contents), READ_BYTES);
+  const facts = chat.machine.whole().facts();
+  const plan = planFor(archive, facts, { same: null, takeNames: false });
+  const found = await survey(archive, plan, () => undefined);
+  const lines = reportOn(archive, found, plan, facts, 0);
+  found.lines.close();
+  await archive.close();
+  return lines.join('\n');
+}
+
+const said = (second: number, user: string, text: string, more: object = {}): object => ({
+  user,
+  text,
+  ts: `${1_600_000_000 + second}.1`,
+  ...more,
+});
+
+describe('import report', () => {
+  it('names channels without a folder, and folders without a channel', async () => {
+    const report = await reportFor(slackWith({ 'channels.json': [{ id: 'C1', name: 'renamed' }] }));
+    expect(report).toMatch(/empty +The export has no messages for #renamed\./);
+    expect(report).toContain('the folder general belongs to no room');
+  });
+
+  it.each([
+    ['NFC', 'NFD'],
+    ['NFD', 'NFC'],
+  ])('counts the messages of a katakana channel in %s whose folder is in %s', async (listed, filed) => {
+    const report = await reportFor({
+      'channels.json': [{ id: 'C1', name: 'プロジェクト'.normalize(listed) }],
+      [`${'プロジェクト'.normalize(filed)}/2020-09-13.json`]: [said(1, 'U1', 'hi')],
+    });
+    expect(report).toMatch(/1 room, 1 message/);
+    expect(report).not.toMatch(/empty|unreadable/);
+  });
+
+  it('names a day file that holds no list', async () => {
+    const report = await reportFor(slackWith({ 'general/2020-09-14.json': said(1, 'U1', 'alone') }));
+    expect(report).toContain('general/2020-09-14.json is not a JSON list');
+  });
+
+  it('names an empty day file, and counts records of an unknown type', async () => {
+    const unknown = [said(1, 'U1', 'hi', { type: 'post' })];
+    const report = await reportFor(
+      slackWith({ 'general/2020-09-14.json': '', 'general/2020-09-15.json': unknown }),
+    );
+    expect(report).toContain('general/2020-09-14.json is empty');
+    expect(report).toContain('records that are not messages: 1');
+  });
+
+  it('names a second Mattermost file, but no attachment', async () => {
+    const report = await reportFor({ ...mattermostWith(), 'import2.jsonl': '', 'data/a/log.jsonl': '' });
+    expect(report).toMatch(/1 record is skipped\.\n.*import2\.jsonl is another export/);
+  });
+
+  it('counts messages that are cut', async () => {
+    const report = await reportFor(mattermostWith({ message: 'x'.repeat(100_001) }));
+    expect(report).toContain('ends of messages above 100,000 characters: 1');
+  });
+
+  it('warns that threads become replies only under version 5', async () => {
+    const replies = [{ user: 'ann', message: 'yes', create_at: 1_600_000_000_001 }];
+    const contents = mattermostWith({ message: 'lunch?', replies });
+    expect(await reportFor(contents)).not.toContain('Threads');
+    expect(await reportFor(contents, chatOfVersion5({}))).toMatch(/Threads become replies.*conclave upgrade/);
+  });
+});
+
+describe('a Slack user whom users.json lacks', () => {
+  async function imported(contents: Contents) {
+    const chat = nextChat();
+    chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: Date.now() });
+    await importInto(chat, place.unpacked('export', slackWith(contents)), { guests: ['all'] });
+    const whole = chat.machine.whole();
+    const general = whole.rooms().find(({ name }) => name === '#general')!;
+    const lines = Array.from(whole.textsIn(general.index), ({ from, text }) => `${from}: ${text}`);
+    return { lines, topics: whole.rooms().map(({ topic }) => topic), accounts: chat.names() };
+  }
+
+  it('has the name from any message everywhere, and gets no account', async () => {
+    const { lines, topics, accounts } = await imported({
+      'general/2020-09-13.json': [
+        said(1, 'U9', 'hi'),
+        said(2, 'U8', 'hi <@U9> <@U7>'),
+        said(3, 'U8', '<@U8|yan> has joined', { subtype: 'channel_join' }),
+      ],
+      'dms.json': [{ id: 'D1', members: ['U1', 'U9'] }],
+      'D1/2020-09-14.json': [said(4, 'U9', 'psst', { user_profile: { name: 'zoe' } })],
+    });
+    expect(lines).toEqual(['zoe~: hi', 'yan~: hi @zoe @U7']);
+    expect(topics).toContain('from Slack, with zoe~');
+    expect(accounts).toEqual(['ann', 'ben']);
+  });
+
+  it('is not mistaken for a listed person of the same name', async () => {
+    const { lines } = await imported({
+      'general/2020-09-13.json': [
+        said(1, 'U9', 'hi', { user_profile: { name: 'ann' } }),
+        said(2, 'U8', '<@U9>', { user_profile: { name: 'cem' } }),
+        said(3, 'U3', 'bye'),
+      ],
+    });
+    expect(lines).toEqual(['ann~: hi', 'cem2~: @ann~', 'cem~: bye']);
+  });
+});

@@ -1,0 +1,124 @@
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { openFiles, readText } from '../../src/import-export/archive-files.ts';
+import { writeMattermost, type ExportSummary } from '../../src/import-export/mattermost-writer.ts';
+import { Typed } from '../chat/conversations/typed.ts';
+import { importInto } from './import-target.ts';
+import { READ_BYTES, Workplace } from './made-archives.ts';
+
+interface User {
+  readonly username: string;
+  readonly email: string;
+  readonly delete_at: number;
+  readonly teams: readonly { readonly channels: readonly { readonly name: string }[] }[];
+}
+interface Post {
+  readonly user: string;
+  readonly message: string;
+  readonly create_at: number;
+  readonly channel: string;
+  readonly replies: readonly Post[];
+  readonly reactions: readonly { readonly user: string; readonly emoji_name: string }[];
+}
+interface Line {
+  readonly user?: User;
+  readonly post?: Post;
+  readonly channel?: { readonly name: string; readonly type: string };
+}
+
+const place = new Workplace();
+afterAll(() => place.remove());
+
+let exported: ExportSummary;
+let lines: readonly Line[];
+let users: ReadonlyMap<string, User>;
+let posts: readonly Post[];
+
+beforeAll(async () => {
+  const talk = new Typed('Ann', 'system', 'troll', 'quiet', 'spammer', 'j..r');
+  talk.node({ kind: 'clock', wallTimeMs: Date.now() });
+  const former = ['olga', 'otto', 'ann'];
+  const path = place.unpacked('slack', {
+    'users.json': [
+      { id: 'U1', name: 'mara', profile: { email: 'mara@example.org' } },
+      ...former.map((name) => ({ id: name, name, deleted: true })),
+    ],
+    'channels.json': [{ id: 'C1', name: 'plans', members: ['U1'] }],
+    'plans/2020-09-13.json': former.map((user, at) => ({ user, text: `by ${user}`, ts: `160000000${at}.1` })),
+  });
+  await importInto(talk.chat, path);
+  talk.all(
+    'Ann',
+    'create|#town-square|invited',
+    'create|#lobby|all',
+    '3|#lobby|hello',
+    'rank|#lobby|troll|banned',
+  );
+  const hello = talk.views.linesAfter(talk.account('Ann'), 0, 100, 'all').find((it) => it.text === 'hello');
+  talk.all('quiet', 'join|#lobby', `react|${hello?.id}|👍🏽`);
+  talk.all('troll', 'create|#odd|all', '3|#odd|+1', '3|#odd|+1', `3|#odd|${'word '.repeat(8_000)}word`);
+  const odd = talk.views.linesAfter(talk.account('troll'), 0, 100, 'all').find((it) => it.text === '+1');
+  talk.all('troll', `reply|${odd?.id}|ok`, `reply|${odd?.id}|ok`, `react|${odd?.id}|🧑🏼‍🦼‍➡️`);
+  talk.do('quiet', { kind: 'delete', id: 'quiet123' });
+  talk.node({ kind: 'operate', by: 'root', order: { kind: 'ban', name: 'spammer', note: '' } });
+
+  const zip = join(place.folder, 'out.zip');
+  const source = { chat: talk.chat.machine.whole(), identity: 'f00d', version: '1', files: '' };
+  exported = await writeMattermost({ ...source, existingFileIds: new Set() }, zip);
+  const files = await openFiles(zip);
+  const text = await readText(files, 'import.jsonl', READ_BYTES);
+  files.close();
+  lines = text
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as Line);
+  users = new Map(lines.flatMap(({ user }) => (user === undefined ? [] : [[user.username, user]])));
+  posts = lines.flatMap(({ post }) => post ?? []);
+});
+
+it('exports each author without an account as a deactivated user of their own', () => {
+  const authors = posts.filter(({ message }) => message.startsWith('by ')).map(({ user }) => user);
+  expect(authors).toEqual(['olga', 'otto', 'ann-2']);
+  for (const name of authors) expect(users.get(name)?.delete_at).toBeGreaterThan(0);
+});
+
+it('writes users that Mattermost accepts: lowercase, not reserved, and in at least one channel', () => {
+  for (const { username, teams } of users.values()) {
+    expect(username).toMatch(/^(?!system$)[a-z0-9._-]{1,64}$/);
+    expect(teams[0]?.channels[0]?.name).toBe('town-square');
+  }
+  expect(users.get('mara')?.email).toBe('mara@example.org');
+});
+
+it('lists the deleted user of a reaction, and keeps the skin tone', () => {
+  const [reaction] = posts.filter(({ channel }) => channel === 'lobby').flatMap(({ reactions }) => reactions);
+  expect(reaction?.emoji_name).toBe('+1_medium_skin_tone');
+  expect(users.has(reaction?.user ?? '')).toBe(true);
+});
+
+it('deactivates banned accounts, and closes a room from which somebody is banned', () => {
+  expect([users.get('spammer')?.delete_at === 0, users.get('troll')?.delete_at === 0]).toEqual([false, true]);
+  expect(lines.find(({ channel }) => channel?.name === 'lobby')?.channel?.type).toBe('P');
+  expect(exported).toMatchObject({ closed: ['#lobby'], withHiddenHistory: ['#town-square'] });
+});
+
+it('does not merge a private #town-square into the channel that everybody is in', () => {
+  expect(lines.map(({ channel }) => channel?.name)).not.toContain('town-square');
+});
+
+it('gives each message of a channel its own time, in order, because Mattermost merges equal posts', () => {
+  const [first, ...others] = posts.filter(({ channel }) => channel === 'odd');
+  const times = [first!, ...others, ...first!.replies].map((it) => it.create_at);
+  expect(first?.replies).toHaveLength(2);
+  expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
+});
+
+it('stays within the limits at which Mattermost ends an import', () => {
+  const parts = posts.filter(({ message }) => message.startsWith('word')).map(({ message }) => message);
+  expect(parts.join(' ')).toBe(`${'word '.repeat(8_000)}word`);
+  for (const { length } of parts) expect(length).toBeLessThanOrEqual(16_383);
+  const names = posts.flatMap(({ reactions }) => reactions.map((it) => it.emoji_name));
+  expect(names).toHaveLength(2);
+  for (const name of names) expect(name).toMatch(/^[\w+-]{1,64}$/);
+  expect(users.get('j..r')?.email).toBe('j++r@conclave.invalid');
+});

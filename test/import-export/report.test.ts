@@ -1,0 +1,40 @@
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { planFor } from '../../src/import-export/plan.ts';
+import { reportOn } from '../../src/import-export/report.ts';
+import { openArchive, survey, type Survey } from '../../src/import-export/survey.ts';
+import { nextChat } from '../chat/harness.ts';
+import { READ_BYTES, Workplace, slackWith } from './made-archives.ts';
+
+let place: Workplace;
+beforeEach(() => {
+  place = new Workplace();
+});
+afterEach(() => place.remove());
+
+/** What is said of an export with two messages. */
+async function reportFor(storedMessages: number, size: Partial<Survey> = {}): Promise<string> {
+  const archive = await openArchive(await place.zip('a.zip', slackWith()), READ_BYTES);
+  const facts = nextChat({ storedMessages }).machine.whole().facts();
+  const plan = planFor(archive, facts, { same: null, takeNames: false });
+  const found = await survey(archive, plan, () => undefined);
+  const lines = reportOn(archive, { ...found, ...size }, plan, facts, 0);
+  found.lines.close();
+  await archive.close();
+  return lines.join('\n');
+}
+
+it('names a limit that leaves space for what people will write, once the old one is reached', async () => {
+  expect(await reportFor(2)).toMatch(
+    /2 messages, and the cluster has space for 1\. The oldest are skipped\.\n.*storedMessages=6/,
+  );
+  expect(await reportFor(4)).toContain('will soon displace the oldest');
+  expect(await reportFor(6)).not.toContain('storedMessages');
+});
+
+it('names the disk space of a large import, and the command that keeps its messages', async () => {
+  const report = await reportFor(100, { textBytes: 2 ** 30 });
+  expect(report).toMatch(/needs +up to 7(\.\d)? GB of disk space on each node/);
+  expect(report).toMatch(/kept for 365 days.*\n.*limits history=keep/);
+  expect(report).not.toContain('memoryMB');
+  expect(await reportFor(100)).not.toContain('disk space');
+});

@@ -1,0 +1,393 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { Archive } from '../../src/import-export/archive.ts';
+import { openArchive } from '../../src/import-export/survey.ts';
+import {
+  READ_BYTES,
+  SLACK_PEOPLE,
+  Workplace,
+  linesIn,
+  slackWith,
+  type Contents,
+  type ReadLine,
+} from './made-archives.ts';
+
+let place: Workplace;
+let open: Archive | undefined;
+beforeEach(() => (place = new Workplace()));
+afterEach(async () => {
+  await open?.close();
+  open = undefined;
+  place.remove();
+});
+
+const opened = async (changes: Contents = {}): Promise<Archive> =>
+  (open = await openArchive(await place.zip('slack.zip', slackWith(changes)), READ_BYTES));
+
+/** What becomes of messages in #general, on one day. */
+async function linesOf(...messages: readonly object[]): Promise<readonly ReadLine[]> {
+  const timed = messages.map((it, at) => ({
+    type: 'message',
+    user: 'U1',
+    ts: `160000000${at}.000100`,
+    ...it,
+  }));
+  return linesIn(await opened({ 'general/2020-09-13.json': timed }));
+}
+
+const textsOf = async (...messages: readonly object[]): Promise<readonly string[]> =>
+  (await linesOf(...messages)).map(({ text }) => text);
+
+describe("Slack's export", () => {
+  it('has people and rooms, the owner first', async () => {
+    const { people, rooms, origin } = await opened({
+      'groups.json': [{ id: 'G1', name: 'den', members: ['U1'], is_archived: true }],
+      'mpims.json': [{ id: 'G2', name: 'mpdm-ann--ben--cem-1', members: ['U1', 'U2', 'U3'] }],
+      'dms.json': [{ id: 'D1', members: ['U1', 'U2'] }],
+    });
+    expect(origin).toBe('slack T0001');
+    expect(people).toMatchObject([
+      { id: 'U1', name: 'ann', displayName: 'ann there', mail: 'ann@example.org', standing: 'here' },
+      { id: 'U2', standing: 'here' },
+      { id: 'U3', standing: 'left' },
+      { id: 'B9', standing: 'bot' },
+    ]);
+    expect(rooms).toMatchObject([
+      { kind: 'open', name: 'general', topic: 'Everything', members: ['U2', 'U1'] },
+      { kind: 'invited', name: 'den', writes: 'nobody' },
+      { kind: 'group', name: '' },
+      { kind: 'direct', name: '', members: ['U1', 'U2'] },
+    ]);
+  });
+
+  it('has messages with their times, authors and pins', async () => {
+    expect(await linesIn(await opened())).toMatchObject([
+      { atMs: 1_600_000_000_000, by: 'U1', from: 'ann', kind: 'text', text: 'hello', isPinned: true },
+      { atMs: 1_600_000_001_000, by: 'U2', text: 'hi @U1', isPinned: false },
+    ]);
+  });
+
+  it('has direct messages in folders that have their ID for a name', async () => {
+    const archive = await opened({
+      'dms.json': [{ id: 'D1', members: ['U1', 'U2'] }],
+      'D1/2020-09-13.json': [{ user: 'U1', text: 'psst', ts: '1600000000.1' }],
+    });
+    expect((await linesIn(archive)).at(-1)).toMatchObject({ room: 'D1', text: 'psst' });
+  });
+
+  it('makes threads answers, also over days, and loses only the link if the first message is gone', async () => {
+    const archive = await opened({
+      'general/2020-09-13.json': [
+        { user: 'U1', text: 'lunch?', ts: '1600000000.000100', thread_ts: '1600000000.000100' },
+        { user: 'U2', text: 'gone', ts: '1600000002.000100', thread_ts: '1500000000.000100' },
+        { user: 'U2', text: 'between', ts: '1600000001.000100' },
+      ],
+      'general/2020-09-14.json': [
+        {
+          user: 'U2',
+          text: 'yes',
+          ts: '1600090000.000100',
+          thread_ts: '1600000000.000100',
+          subtype: 'thread_broadcast',
+        },
+      ],
+    });
+    expect((await linesIn(archive)).map(({ text, replyToMs }) => [text, replyToMs])).toEqual([
+      ['lunch?', 0],
+      ['between', 0],
+      ['gone', 0],
+      ['yes', 1_600_000_000_000],
+    ]);
+  });
+
+  it('has reactions by the names of emoji, with tones, and counts what a team has drawn itself', async () => {
+    const users = ['U1', 'U2'];
+    const [first] = await linesOf({
+      text: 'done',
+      reactions: [
+        { name: '+1', users },
+        { name: 'clap::skin-tone-2', users: ['U2'] },
+        { name: 'party-parrot', users },
+      ],
+    });
+    expect(first?.reactions).toEqual([
+      { emoji: '👍', by: users },
+      { emoji: '👏🏻', by: ['U2'] },
+    ]);
+    expect(open?.notes.unsupported).toEqual(new Map([['reactions with custom emoji', 1]]));
+  });
+
+  it('tells uploads within one second apart, and drops a repeated one', async () => {
+    const upload = (id: string): object => ({
+      text: '',
+      ts: '1600000000',
+      files: [{ id, name: `${id}.png`, size: 5, url_private: `https://files.example/${id}.png` }],
+    });
+    const lines = await linesOf(upload('F1'), upload('F2'), upload('F1'));
+    expect(lines.map(({ file }) => file?.name)).toEqual(['F1.png', 'F2.png']);
+  });
+
+  it('has files on its server or in the archive, and says which it no longer has', async () => {
+    const url = 'https://files.example/F1/plan.pdf?t=xoxe-1';
+    const file = { id: 'F1', name: 'plan.pdf', size: 81_234, mode: 'hosted', url_private_download: url };
+    const lines = await linesIn(
+      await opened({
+        '__uploads/F22222/cat.png': 'a cat',
+        'general/2020-09-13.json': [
+          { user: 'U1', text: 'the plan', ts: '1600000000.1', files: [file] },
+          {
+            user: 'U1',
+            text: 'two',
+            ts: '1600000001.1',
+            files: [file, { ...file, id: 'F22222', name: 'cat.png', size: 5 }],
+          },
+          { user: 'U1', text: '', ts: '1600000002.1', files: [{ id: 'F3', mode: 'tombstone' }] },
+          { user: 'U1', text: '', ts: '1600000003.1', files: [{ ...file, file_access: 'file_not_found' }] },
+          {
+            user: 'U1',
+            text: 'see',
+            ts: '1600000004.1',
+            files: [{ id: 'F4', mode: 'external', title: 'Budget', url_private: 'https://docs.example/1' }],
+          },
+        ],
+      }),
+    );
+    expect(lines.map(({ text, file }) => [text, file?.from, file?.at])).toEqual([
+      ['the plan', 'web', url],
+      ['two', undefined, undefined],
+      ['', 'web', url],
+      ['', 'archive', '__uploads/F22222/cat.png'],
+      ['see\nBudget https://docs.example/1', undefined, undefined],
+    ]);
+    expect(open?.notes.unsupported).toEqual(new Map([['files that Slack no longer has', 2]]));
+    expect(open?.notes.malformedCount).toBe(0);
+  });
+
+  it('has notices of programs, with what stands in their attachments', async () => {
+    const lines = await linesOf(
+      { subtype: 'bot_message', user: undefined, username: 'Build', text: 'ok' },
+      { bot_id: 'B1', user: 'B9', text: '', attachments: [{ title: 'Disk full', text: 'on db1' }] },
+    );
+    expect(lines).toMatchObject([
+      { kind: 'notice', by: '', from: 'Build', text: 'ok' },
+      { kind: 'notice', by: '', from: 'ticker', text: 'Disk full\non db1' },
+    ]);
+  });
+
+  it('leaves out what Slack says of rooms, and what it hides', async () => {
+    const texts = await textsOf(
+      { subtype: 'channel_join', text: '<@U1> has joined' },
+      { subtype: 'tombstone', text: 'This message was deleted.' },
+      { user: 'U00', text: 'hidden' },
+      { subtype: 'me_message', text: 'waves' },
+      { text: 'corrected', edited: { user: 'U1', ts: '1600000009.1' } },
+      { subtype: 'channel_leave', text: '<@U1> has left' },
+    );
+    expect(texts).toEqual(['/me waves', 'corrected']);
+  });
+
+  it('names who said something of a file, as it was written until 2018', async () => {
+    const comment = { user: 'U2', comment: 'nice' };
+    const lines = await linesOf({ subtype: 'file_comment', user: undefined, text: 'nice', comment });
+    expect(lines).toMatchObject([{ by: 'U2', from: 'ben' }]);
+  });
+
+  it('names people by their messages when it lists none', async () => {
+    const archive = await opened({
+      'users.json': '',
+      'general/2020-09-13.json': [
+        { user: 'U1', text: 'hello', ts: '1600000000.1', user_profile: { name: 'ann', real_name: 'Ann' } },
+      ],
+    });
+    expect(archive.people).toEqual([]);
+    expect(await linesIn(archive)).toMatchObject([{ by: 'U1', from: 'ann' }]);
+  });
+
+  it('counts odd records, and goes on', async () => {
+    const archive = await opened({
+      'users.json': [...SLACK_PEOPLE, null, { name: 'nobody' }],
+      'general/2020-09-12.json': '[{"text": "cut off',
+      'general/2020-09-13.json': [
+        7,
+        { user: 'U1', text: 'no time' },
+        { user: 'U1', text: '', ts: '1600000000.1' },
+        { user: 'U1', text: 'fine', ts: '1600000001.1' },
+      ],
+      'old-name/2020-09-13.json': [{ user: 'U1', text: 'lost', ts: '1600000001.1' }],
+    });
+    expect((await linesIn(archive)).map(({ text }) => text)).toEqual(['fine']);
+    expect(archive.notes.malformedSamples).toEqual([
+      'users.json, person 5 has no ID or no name',
+      'users.json, person 6 has no ID or no name',
+      'the folder old-name belongs to no room of the export',
+      'general/2020-09-12.json is not valid JSON',
+      'general/2020-09-13.json, message 1 has no time',
+      'general/2020-09-13.json, message 2 has no time',
+      'general/2020-09-13.json, message 3 is empty',
+    ]);
+  });
+
+  const section = (text: string): object => ({ type: 'section', text: { type: 'mrkdwn', text } });
+  const rich = (...elements: readonly object[]): object => ({
+    type: 'rich_text',
+    elements: [{ type: 'rich_text_section', elements }],
+  });
+
+  it.each([
+    [
+      'a placeholder',
+      { text: "This content can't be displayed.", blocks: [section('*Disk* full')] },
+      '**Disk** full',
+    ],
+    ['a summary', { text: 'Alert', blocks: [section('Disk full')] }, 'Alert\nDisk full'],
+    [
+      'a generated text',
+      {
+        text: 'Disk full on db7, with interactive elements',
+        blocks: [section('Disk full'), section('on db7')],
+      },
+      'Disk full\non db7',
+    ],
+    [
+      'typed text',
+      { text: '*hi*', blocks: [rich({ type: 'text', text: 'hi', style: { bold: true } })] },
+      '**hi**',
+    ],
+    [
+      'an attachment',
+      { text: 'New ticket', attachments: [{ title: '#441', text: 'The door' }] },
+      'New ticket\n#441\nThe door',
+    ],
+    [
+      'a forwarded message',
+      {
+        text: 'see',
+        attachments: [{ is_share: true, from_url: 'https://a.example', author_name: 'Ben', text: 'Friday' }],
+      },
+      'see\n> Ben\n> Friday',
+    ],
+    [
+      'a link preview',
+      { text: '<https://a.example>', attachments: [{ from_url: 'https://a.example', title: 'Ad' }] },
+      'https://a.example',
+    ],
+    [
+      'the summary of a bot',
+      { bot_id: 'B1', text: 'Build failed', blocks: [rich({ type: 'text', text: 'Step 3 timed out' })] },
+      'Build failed\nStep 3 timed out',
+    ],
+    [
+      'the plain text of a bot',
+      {
+        bot_id: 'B1',
+        text: '<https://a.example|Build> *ok*',
+        blocks: [
+          rich({ type: 'link', url: 'https://a.example', text: 'Build' }, { type: 'text', text: ' ok' }),
+        ],
+      },
+      '[Build](https://a.example) **ok**',
+    ],
+  ])('reads blocks and attachments beside %s', async (_, message, text) => {
+    expect(await textsOf(message)).toEqual([text]);
+  });
+
+  it('resolves mentions and emoji in blocks', async () => {
+    const blocks = [
+      rich(
+        { type: 'user', user_id: 'U2' },
+        { type: 'channel', channel_id: 'C1' },
+        { type: 'emoji', name: 'tada' },
+      ),
+    ];
+    const archive = await opened({ 'general/2020-09-13.json': [{ user: 'U1', ts: '1600000000.1', blocks }] });
+    expect(await linesIn(archive, { person: () => 'ben', room: () => 'lobby' })).toMatchObject([
+      { text: '@ben#lobby🎉' },
+    ]);
+  });
+
+  it('imports a file from before 2018 once, with its comments as replies', async () => {
+    const file = { id: 'F1', name: 'plan.txt', url_private: 'https://files.example/plan.txt' };
+    const lines = await linesOf(
+      {
+        subtype: 'file_share',
+        file,
+        text: '<@U1> uploaded a file: <https://a.example|plan.txt> and commented: here',
+      },
+      {
+        subtype: 'file_comment',
+        file,
+        user: undefined,
+        text: '<@U2> commented…',
+        comment: { user: 'U2', comment: 'nice' },
+      },
+    );
+    expect(lines).toMatchObject([
+      { text: 'here', file: { id: 'F1' } },
+      { text: 'nice', by: 'U2', file: null, replyToMs: lines[0]?.atMs },
+    ]);
+  });
+
+  it('keeps different messages of one second, and names Slackbot', async () => {
+    const ts = '1600000000';
+    const lines = await linesOf(
+      { ts, text: 'one' },
+      { ts, text: 'two' },
+      { ts, text: 'two', user: 'USLACKBOT' },
+    );
+    expect(lines.map(({ from, text }) => `${from} ${text}`)).toEqual(['ann one', 'ann two', 'slackbot two']);
+  });
+
+  it('continues a long code block in the next line', async () => {
+    const texts = await textsOf({ text: `\`\`\`\n${'let a = 1;\n'.repeat(1_000)}\`\`\`` });
+    expect(texts.map((text) => /^```\n(?:let a = 1;\n)+```$/.test(text))).toEqual([true, true]);
+  });
+
+  it.each([
+    ['営業', 'ëcï╞'],
+    ['büro', 'b├╝ro'],
+    ['büro', 'bÃ¼ro'],
+  ])('finds the folder of %s under the garbled name %s', async (name, folder) => {
+    const archive = await opened({
+      'channels.json': [{ id: 'C9', name }],
+      [`${folder}/2020-09-13.json`]: [{ user: 'U1', text: 'found', ts: '1600000000.1' }],
+    });
+    expect(await linesIn(archive)).toMatchObject([{ room: name, text: 'found' }]);
+  });
+
+  it('may have a day twice', async () => {
+    const day = { user: 'U1', text: 'once', ts: '1600000000.1' };
+    expect(await textsOf(day, day)).toEqual(['once']);
+  });
+
+  it('has texts that are longer than a line, which become several', async () => {
+    const words = 'word '.repeat(3_000).trim();
+    const texts = await textsOf({ text: words }, { text: 'short' });
+    expect(texts).toHaveLength(3);
+    expect(texts.slice(0, 2).join(' ')).toBe(words);
+  });
+});
+
+describe("Slack's marks", () => {
+  it.each([
+    ['*bold* and _italic_ and ~gone~', '**bold** and _italic_ and ~~gone~~'],
+    ['2*3*4 and a * b * c', '2*3*4 and a * b * c'],
+    ['<https://example.org/a_b|the *page*>', '[the *page*](https://example.org/a_b)'],
+    ['<https://example.org/a?b=1&amp;c=2>', 'https://example.org/a?b=1&c=2'],
+    ['<mailto:ann@example.org|ann@example.org>', 'ann@example.org'],
+    ['<!here> <!subteam^S1|@crew> <!date^1^{date}|yesterday>', '@all @crew yesterday'],
+    ['<#C1|general> and <#C77|other>', '#lobby and #other'],
+    ['<@U1>, <@U77|zoe> and <@U78>', '@anna, @zoe and @U78'],
+    [':tada: :party-parrot: 10:30:45', '🎉 :party-parrot: 10:30:45'],
+    ['`*a* :tada: &lt;b&gt;` *c*', '`*a* :tada: <b>` **c**'],
+    ['```\n*a* <https://example.org|x>\n``` *b*', '```\n*a* x\n``` **b**'],
+    ['&lt;b&gt; &amp;amp;', '<b> &amp;'],
+  ])('%s', async (theirs, ours) => {
+    const archive = await opened({
+      'general/2020-09-13.json': [{ user: 'U1', text: theirs, ts: '1600000000.1' }],
+    });
+    const names = {
+      person: (id: string) => (id === 'U1' ? 'anna' : undefined),
+      room: (id: string) => (id === 'C1' ? 'lobby' : undefined),
+    };
+    expect((await linesIn(archive, names)).map(({ text }) => text)).toEqual([ours]);
+  });
+});

@@ -1,0 +1,38 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { HistoryFailures } from '../../../src/node/history/history-failures.ts';
+
+const DAY_MS = 24 * 3_600_000;
+
+describe('HistoryFailures', () => {
+  let folder: string;
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'conclave-failures-'));
+    mkdirSync(join(folder, 'notes'));
+  });
+
+  afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+  it('warns after a restart, for seven days after each failure', () => {
+    expect(new HistoryFailures(folder).warnings(0)).toEqual([]);
+    for (const day of [0, 3]) new HistoryFailures(folder).record(day * DAY_MS);
+    const failures = new HistoryFailures(folder);
+    expect(failures.warnings(6 * DAY_MS).join()).toMatch(/stopped 2 times .*last at 1970-01-04T/);
+    expect(failures.warnings(8 * DAY_MS).join()).toContain('stopped once');
+    expect(failures.warnings(10 * DAY_MS)).toEqual([]);
+  });
+
+  it('stops warning when the operator deletes the file that the warning names', () => {
+    new HistoryFailures(folder).record(0);
+    const failures = new HistoryFailures(folder);
+    rmSync(failures.warnings(0).join().split(' delete ')[1]!);
+    expect(failures.warnings(0)).toEqual([]);
+  });
+
+  it('does not throw if the failure cannot be recorded', () => {
+    expect(() => new HistoryFailures(join(folder, 'missing')).record(0)).not.toThrow();
+  });
+});

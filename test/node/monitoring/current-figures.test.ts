@@ -1,0 +1,51 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { NodeHistory } from '../../../src/node/history/node-history.ts';
+import { Alarms } from '../../../src/node/monitoring/operator-log.ts';
+import { DiskWatch } from '../../../src/node/monitoring/process-and-disk.ts';
+import { Chat, send } from '../../chat/harness.ts';
+
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-figures-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
+describe('the figures in the status of a node', () => {
+  it('count the lines of a large chat again after a second, and no more often', () => {
+    const chat = new Chat();
+    chat.machine.behaviourChanged(6);
+    const ann = chat.person('ann');
+    chat.do(ann, { kind: 'found', room: '#tea', entry: 'open', shows: 'all' });
+    vi.spyOn(chat.machine, 'counts').mockReturnValue({ ...chat.machine.counts(), messages: 1_000_000 });
+    const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+    onTestFinished(() => now.mockRestore());
+    const history = new NodeHistory({
+      folderPath: newFolder(),
+      machine: () => chat.machine,
+      isSnapshotOpen: () => false,
+      alarms: new Alarms(pino({ enabled: false })),
+      halt: () => undefined,
+    });
+    onTestFinished(() => history.close());
+    expect(history.status?.lines).toBe(1);
+    chat.do(ann, send('#tea', 'hello'));
+    expect(history.status?.lines).toBe(1);
+    now.mockReturnValue(1_000);
+    expect(history.status?.lines).toBe(2);
+  });
+
+  it('measure the disk again after a second', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const watch = new DiskWatch(newFolder());
+    onTestFinished(() => watch.close());
+    while (watch.status === null) await new Promise(setImmediate);
+    vi.advanceTimersByTime(1_000);
+    // The next timer is set only when the measurement has ended.
+    expect(vi.getTimerCount()).toBe(0);
+  });
+});

@@ -1,0 +1,55 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import {
+  DiskWatch,
+  diskStatusOf,
+  withSample,
+  type DiskSample,
+} from '../../../src/node/monitoring/process-and-disk.ts';
+import { until } from '../../support/until.ts';
+
+const MINUTE_MS = 60_000;
+const DAY_MS = 1_440 * MINUTE_MS;
+
+describe('the room on a disk', () => {
+  it('shrinks by what is gone since the first look, for a day', () => {
+    let looks: readonly DiskSample[] = [];
+    let newest: DiskSample = { atMs: 0, freeBytes: 10_000, sizeBytes: 20_000 };
+    const untilMs = (endMs: number): void => {
+      for (
+        ;
+        newest.atMs < endMs;
+        newest = { ...newest, atMs: newest.atMs + MINUTE_MS, freeBytes: newest.freeBytes - 1 }
+      )
+        looks = withSample(looks, newest);
+    };
+    untilMs(60 * MINUTE_MS);
+    expect(diskStatusOf(looks, newest)).toEqual({
+      freeBytes: 9_940,
+      sizeBytes: 20_000,
+      shrunk: { bytes: 60, inMs: 60 * MINUTE_MS },
+    });
+    untilMs(3 * DAY_MS);
+    const { shrunk } = diskStatusOf(looks, newest);
+    expect(shrunk.inMs / MINUTE_MS).toBe(shrunk.bytes);
+    expect(Math.abs(shrunk.inMs - DAY_MS)).toBeLessThanOrEqual(10 * MINUTE_MS);
+    expect(looks.length).toBeLessThanOrEqual(145);
+  });
+
+  it('is asked of the system, and so is the size of the folder', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'conclave-disk-'));
+    writeFileSync(join(folder, 'log'), 'twelve bytes');
+    const watch = new DiskWatch(folder);
+    try {
+      const room = await until('the disk was looked at', () => watch.status ?? undefined);
+      expect(room.sizeBytes).toBeGreaterThan(room.freeBytes);
+      expect(await watch.folderBytes()).toBe(12);
+    } finally {
+      await watch.close();
+      rmSync(folder, { recursive: true });
+    }
+    expect(await watch.folderBytes()).toBeNull();
+  });
+});

@@ -1,0 +1,218 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import pino from 'pino';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { nodeId } from '../../../src/base/ordered-log.ts';
+import { queryCluster } from '../../../src/cli/api/query-cluster.ts';
+import {
+  differentSettings,
+  redundantSettings,
+  settingsOfNodes,
+} from '../../../src/cli/diagnose/compare-settings.ts';
+import { examine } from '../../../src/cli/diagnose/doctor.ts';
+import { sendOrder } from '../../../src/cli/admin/people.ts';
+import { findFreePorts } from '../../../src/cli/node/preflight.ts';
+import { parseChanges } from '../../../src/cli/admin/settings.ts';
+import { loadConfig } from '../../../src/config/load-config.ts';
+import { THIS_RELEASE } from '../../../src/node/release.ts';
+import { startNode, type RunningNode } from '../../../src/node/start-node.ts';
+import { Command } from '../../support/command.ts';
+import { until } from '../../support/until.ts';
+
+const IDS = ['n1', 'n2', 'n3'];
+const OUTDATED =
+  'Remove publicUrl from the files of n1, n2 and n3. The cluster uses other values, and a restore would bring back those in the files';
+
+let folder: string;
+let config: string;
+let ports: readonly number[];
+const running = new Map<string, RunningNode>();
+const warnings: string[] = [];
+
+function writeConfig(ofNodes: object, more: object): void {
+  const nodes = IDS.map((id, at) => {
+    const [peer, client, http] = ports.slice(3 * at).map((port) => `127.0.0.1:${port}`);
+    return { id, peer, client, http, ...ofNodes };
+  });
+  writeFileSync(config, JSON.stringify({ nodes, dataDir: folder, ...more }));
+}
+
+async function start(id: string, file = config): Promise<void> {
+  const logger = pino({ level: 'warn' }, { write: (line) => warnings.push(line) });
+  running.set(
+    id,
+    await startNode({ config: loadConfig(file), nodeId: nodeId(id), logger, release: THIS_RELEASE }),
+  );
+}
+
+async function stopAll(): Promise<void> {
+  await Promise.all([...running.values()].map((node) => node.stop()));
+  running.clear();
+}
+
+/** Whether a node answers browsers under this host name. */
+const answersTo = (id: string, host: string): Promise<boolean> =>
+  new Promise((resolve, reject) => {
+    const { port } = running.get(id)!.addresses.http;
+    request({ host: '127.0.0.1', port, path: '/healthz', headers: { host }, agent: false }, (reply) =>
+      resolve(reply.resume().statusCode === 200),
+    )
+      .on('error', reject)
+      .end();
+  });
+
+const allAnswerTo = (host: string): Promise<true> =>
+  until(`all nodes answer to ${host}`, async () =>
+    (await Promise.all(IDS.map((id) => answersTo(id, host)))).every(Boolean),
+  );
+
+/** A busy machine may be in an election. Repeating a change is harmless. */
+async function change(...changes: readonly string[]) {
+  let answer = { code: '', message: '' };
+  await until('the cluster answers', async () => {
+    answer = await sendOrder({ config }, { method: 'POST', path: '/settings', body: parseChanges(changes) });
+    return answer.code === 'done' || answer.code === 'bad-request';
+  });
+  return answer;
+}
+
+async function reports(isReady: (settings: Record<string, unknown>) => boolean) {
+  let all: Awaited<ReturnType<typeof settingsOfNodes>> = [];
+  await until('all nodes report it', async () => {
+    all = await settingsOfNodes(await queryCluster({ config }), null);
+    return all.length === IDS.length && all.every(({ settings }) => isReady(settings as never));
+  });
+  return all;
+}
+
+/** The warnings of all nodes about shared settings. */
+const warningsInStatus = async (): Promise<readonly string[]> =>
+  (await queryCluster({ config })).answers
+    .flatMap((answer) => (answer.kind === 'up' ? answer.status.alarms : []))
+    .filter((alarm) => alarm.includes('has no effect'));
+
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'conclave-shared-settings-'));
+  config = join(folder, 'cluster.config.json');
+  ports = await findFreePorts(9);
+  writeConfig({ publicUrl: 'https://old.example' }, { strangers: { httpProxies: ['10.0.0.5'] } });
+  await Promise.all(IDS.map((id) => start(id)));
+});
+
+afterAll(async () => {
+  await stopAll();
+  rmSync(folder, { recursive: true });
+});
+
+it('moves the shared settings of the files into the log', async () => {
+  const all = await reports(({ shared }) => shared !== undefined);
+  expect(all[0]?.settings).toMatchObject({
+    shared: { publicUrl: 'https://old.example', 'strangers.httpProxies': ['10.0.0.5'] },
+  });
+  expect(all[0]?.settings, 'a node that joins copies none').toHaveProperty('strangers', {});
+  expect(differentSettings(all, [])).toEqual([]);
+  expect(redundantSettings(all)).toEqual([
+    expect.stringContaining('remove publicUrl and strangers.httpProxies from the files of n1, n2 and n3'),
+  ]);
+  expect(await warningsInStatus()).toEqual([]);
+  await allAnswerTo('old.example');
+});
+
+it('applies a change on all nodes without a restart, and reports the files that it overrides', async () => {
+  expect((await change('publicUrl=https://new.example')).message).toMatch(
+    /^Set publicUrl to https:\/\/new\.example\.\nTo undo: .* settings publicUrl=https:/,
+  );
+  await allAnswerTo('new.example');
+  expect(await answersTo('n2', 'old.example')).toBe(false);
+  expect(await warningsInStatus()).toEqual([]);
+  const { toDo, known } = examine({
+    ...(await queryCluster({ config })),
+    config: null,
+    settings: await reports(() => true),
+    nowMs: Date.now(),
+  });
+  expect(toDo.join()).not.toContain('publicUrl');
+  expect(known).toContain(OUTDATED);
+});
+
+it('names the outdated keys on standard error when conclave settings lists or changes settings', async () => {
+  for (const changes of [[], ['publicUrl=https://new.example']]) {
+    const { stdout, stderr } = await until('the cluster answers', async () => {
+      const result = await Command.run(['settings', ...changes], folder);
+      return result.code === 0 && result;
+    });
+    expect(stdout).toContain('https://new.example');
+    expect(stderr).toBe(`note: ${OUTDATED}.\n`);
+  }
+});
+
+it('changes nothing if one of several values is wrong', async () => {
+  expect(await change('openAccounts=nowhere', 'n9.publicUrl=https://a.example')).toEqual({
+    code: 'bad-request',
+    message: 'Unknown node n9 (nodes: n1, n2, n3).',
+  });
+  const [first] = await reports(() => true);
+  expect(first?.settings).not.toHaveProperty('shared.openAccounts');
+});
+
+it('still takes commands of operators under the strictest settings', async () => {
+  const strictest = [
+    'limits.connections=1',
+    'limits.connectionsPerAddress=1',
+    'limits.commandsPerSecond=1',
+    'limits.lineBytes=256',
+    'strangers.commandsPerSecond=1',
+    'strangers.trustedProxies=0.0.0.0/0',
+    'strangers.httpProxies=127.0.0.1,0.0.0.0/0',
+  ];
+  await change(...strictest, 'publicUrl=http://127.0.0.1', 'n1.publicUrl=https://strict.example');
+  await until('they are in force', () => answersTo('n1', 'strict.example'));
+  const reset = strictest.map((it) => it.replace(/=.*/, '='));
+  expect((await change(...reset, 'publicUrl=https://new.example', 'n1.publicUrl=')).code).toBe('done');
+  await allAnswerTo('new.example');
+});
+
+it('ignores an edit of the file, and says in the log and the status what to run', async () => {
+  writeConfig({}, { openAccounts: 'everywhere' });
+  await until('all nodes warn of this key alone', async () => {
+    const all = await warningsInStatus();
+    return all.length === IDS.length && all.every((it) => it.includes('settings openAccounts=everywhere'));
+  });
+  expect(warnings.join()).toContain('settings openAccounts=everywhere');
+  await allAnswerTo('new.example');
+});
+
+it('logs that a key stays in force when it is removed from the file', async () => {
+  writeConfig({ publicUrl: 'https://new.example' }, {});
+  await until('no node warns', async () => (await warningsInStatus()).length === 0);
+  writeConfig({}, {});
+  await until('a node has read the file', () =>
+    warnings.some((line) => /publicUrl was removed from .* but stays https:..new.example/.test(line)),
+  );
+});
+
+it('starts with the last shared settings while there is no majority', async () => {
+  await stopAll();
+  await start('n3');
+  expect(await answersTo('n3', 'new.example')).toBe(true);
+});
+
+it('keeps the URL that each node of a new cluster has only in its own file', async () => {
+  await stopAll();
+  const fileOf = (id: string): string => join(folder, `${id}.config.json`);
+  for (const id of IDS) {
+    writeConfig({}, { dataDir: join(folder, 'second') });
+    const written = JSON.parse(readFileSync(config, 'utf8')) as { nodes: { id: string }[] };
+    const nodes = written.nodes.map((it) =>
+      it.id === id ? { ...it, publicUrl: `https://${id}.example` } : it,
+    );
+    writeFileSync(fileOf(id), JSON.stringify({ ...written, nodes }));
+  }
+  await Promise.all(IDS.map((id) => start(id, fileOf(id))));
+  for (const id of IDS) expect(await answersTo(id, `${id}.example`)).toBe(true);
+  await reports(({ shared }) => Object.keys(shared ?? {}).length === IDS.length);
+  for (const id of IDS) await allAnswerTo(`${id}.example`);
+  expect(await warningsInStatus()).toEqual([]);
+});

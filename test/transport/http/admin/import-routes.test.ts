@@ -1,0 +1,95 @@
+import { fastify } from 'fastify';
+import { expect, it } from 'vitest';
+import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
+import { requestHttp } from '../../../../src/cli/api/query-node.ts';
+import {
+  holderKey,
+  newSecret,
+  operatorFinder,
+  credentialsFor,
+} from '../../../../src/secrets/cluster-keys.ts';
+import { startHttpServer } from '../../../../src/transport/http/http-server.ts';
+import { addImportRoutes } from '../../../../src/transport/http/admin/import-routes.ts';
+import { NEXT_RULES } from '../../../support/next-rules.ts';
+import { adminSourceWith } from './admin-source.ts';
+import { statusWith } from '../statuses.ts';
+
+it('an import hears what the cluster has only from a node that has all of it', async () => {
+  const secret = newSecret();
+  let isCurrent = false;
+  const { imports } = adminSourceWith();
+  const server = await startHttpServer({
+    address: { host: '127.0.0.1', port: 0 },
+    source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+    admin: adminSourceWith({ imports: { ...imports, isCurrentWithin: async () => isCurrent } }),
+    findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
+    maxConnections: 8,
+  });
+  const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+  const ask = () =>
+    requestHttp(`127.0.0.1:${server.address.port}`, '/import', { timeoutMs: 10_000, credentials });
+  const behind = await ask();
+  expect([behind.status, behind.json()]).toMatchObject([503, { code: 'no-leader' }]);
+  isCurrent = true;
+  const facts = await ask();
+  expect([facts.status, facts.json()]).toMatchObject([200, { people: [], rooms: [] }]);
+  await server.close();
+});
+
+const BATCH = {
+  origin: 'slack C1',
+  beginning: { kind: 'room', name: '#old', topic: '', aside: '' },
+  after: 0,
+  authors: [],
+  lines: [],
+  opening: null,
+};
+
+it('a batch is validated in a later turn than it is parsed', async () => {
+  const app = fastify();
+  const events: string[] = [];
+  app.addHook('preHandler', (_request, _reply, done) => {
+    setImmediate(() => events.push('the turn has ended'));
+    done();
+  });
+  const source = adminSourceWith();
+  const whole = (): ReturnType<typeof source.imports.whole> => (
+    events.push('validated'),
+    source.imports.whole()
+  );
+  addImportRoutes(app, { ...source.imports, whole }, source);
+  await app.inject({ method: 'POST', url: '/import', body: BATCH });
+  await app.close();
+  expect(events.slice(0, 2)).toEqual(['the turn has ended', 'validated']);
+});
+
+it.each([
+  [5, '/import', BATCH, 503],
+  [5, '/import', { ...BATCH, isLate: true }, 409],
+  [5, '/import', { ...BATCH, displayName: 'Büro' }, 409],
+  [5, '/import', { ...BATCH, comments: [0] }, 409],
+  [5, '/import/revoke', { origin: 'slack C1', members: [], closes: true, archives: false }, 409],
+  [6, '/import', { ...BATCH, displayName: 'Büro', isLate: true, comments: [0] }, 503],
+  [6, '/import', { ...BATCH, displayName: 'ann-ben~17' }, 400],
+])(
+  'only what version %i of the rules can read reaches the log: %s %j',
+  async (version, path, body, status) => {
+    const secret = newSecret();
+    const machine = new ChatMachine({ rules: NEXT_RULES });
+    machine.behaviourChanged(version);
+    const { imports } = adminSourceWith();
+    const server = await startHttpServer({
+      address: { host: '127.0.0.1', port: 0 },
+      source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+      admin: adminSourceWith({ imports: { ...imports, whole: () => machine.whole() } }),
+      findOperator: operatorFinder({ secrets: [secret], plainPeers: 'refused', operators: [] }),
+      maxConnections: 8,
+    });
+    const credentials = credentialsFor([holderKey(secret, 'root', 'oslo')], 'refused');
+    const options = { method: 'POST', body, timeoutMs: 10_000, credentials } as const;
+    const answer = await requestHttp(`127.0.0.1:${server.address.port}`, path, options);
+    await server.close();
+    // This node has no majority, so 503 means that it submitted the command.
+    expect(answer.status).toBe(status);
+  },
+);

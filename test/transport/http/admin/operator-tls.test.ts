@@ -1,0 +1,128 @@
+import { connect } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { requestHttp } from '../../../../src/cli/api/query-node.ts';
+import {
+  holderKey,
+  newSecret,
+  operatorFinder,
+  operatorKey,
+  credentialsFor,
+  type ClusterKeys,
+  type Operator,
+  type SharedKey,
+} from '../../../../src/secrets/cluster-keys.ts';
+import { startHttpServer, type HttpServer } from '../../../../src/transport/http/http-server.ts';
+import { statusWith } from '../statuses.ts';
+import { adminSourceWith } from './admin-source.ts';
+
+const secret = newSecret();
+const anna: Operator = { name: 'anna', id: '0123456789abcdef', since: '2026-01-31' };
+
+let keys: ClusterKeys;
+let server: HttpServer;
+let noted: string[];
+let at: string;
+
+beforeEach(async () => {
+  keys = { secrets: [secret], plainPeers: 'refused', operators: [anna] };
+  noted = [];
+  server = await startHttpServer({
+    address: { host: '127.0.0.1', port: 0 },
+    source: { status: () => statusWith({}), ready: () => ({ ready: true, why: '' }) },
+    admin: adminSourceWith({
+      administer: (_wish, done) => done({ kind: 'done', what: 'It is done.' }),
+      note: (operator, request) => noted.push(`${operator} ${request}`),
+    }),
+    findOperator: (identity) => operatorFinder(keys)(identity),
+    maxConnections: 8,
+  });
+  at = `127.0.0.1:${server.address.port}`;
+});
+
+afterEach(() => server.close());
+
+const transfer = (key?: SharedKey) =>
+  requestHttp(at, '/transfer', {
+    method: 'POST',
+    body: {},
+    timeoutMs: 10_000,
+    ...(key === undefined ? {} : { credentials: credentialsFor([key], 'refused') }),
+  });
+
+describe('a node of a cluster with a secret', () => {
+  it('takes commands from operators, and notes who they are', async () => {
+    expect((await transfer(operatorKey(secret, anna))).status).toBe(200);
+    expect((await transfer(holderKey(secret, 'root', 'oslo'))).status).toBe(200);
+    expect(noted).toEqual(['anna POST /transfer', 'root@oslo POST /transfer']);
+  });
+
+  it('refuses the same without a key, on its own machine too, and answers everything else', async () => {
+    const refused = await transfer();
+    expect(refused.status).toBe(403);
+    expect(JSON.stringify(refused.json())).toContain('CONCLAVE_KEY');
+    expect((await requestHttp(at, '/healthz', { timeoutMs: 10_000 })).status).toBe(200);
+    expect(noted).toEqual([]);
+  });
+
+  it.each([
+    ['of another cluster', () => operatorKey(newSecret(), anna)],
+    ['that was guessed', () => ({ ...operatorKey(secret, anna), key: Buffer.alloc(32) })],
+    ['of a name without a key', () => operatorKey(secret, { ...anna, name: 'ben' })],
+    [
+      'that was revoked, though the name has a new one',
+      () => operatorKey(secret, { ...anna, id: 'f'.repeat(16) }),
+    ],
+  ])('tells nothing to whoever comes with a key %s', async (_, key) => {
+    await expect(transfer(key())).rejects.toThrow("rejected this command's key");
+    expect(noted).toEqual([]);
+  });
+
+  it('takes a key no longer that is revoked while its connection stands', async () => {
+    const find = operatorFinder(keys);
+    expect(find(operatorKey(secret, anna).identity)?.name).toBe('anna');
+    keys = { ...keys, operators: [] };
+    await expect(transfer(operatorKey(secret, anna))).rejects.toThrow("rejected this command's key");
+  });
+
+  it('is not fooled by TLS without a key, and closes whoever begins with nothing', async () => {
+    const why = await new Promise<string>((resolve) => {
+      connectTls({ host: '127.0.0.1', port: server.address.port, rejectUnauthorized: false })
+        .on('secureConnect', () => resolve('let in'))
+        .on('error', ({ message }) => resolve(message));
+    });
+    expect(why).toContain('handshake failure');
+    const silent = connect(server.address.port, '127.0.0.1').on('error', () => undefined);
+    await new Promise((resolve) => silent.once('connect', resolve));
+    const ended = new Promise((resolve) => silent.once('close', resolve));
+    await server.close();
+    await ended;
+  });
+});
+
+describe('a server that does not hold the key', () => {
+  it('learns nothing from an operator', async () => {
+    const { createServer } = await import('node:net');
+    const heard: Buffer[] = [];
+    const impostor = createServer((socket) => {
+      socket
+        .on('error', () => undefined)
+        .on('data', (bytes: Buffer) => {
+          heard.push(bytes);
+          socket.end('HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}');
+        });
+    });
+    await new Promise<void>((resolve) => impostor.listen(0, '127.0.0.1', resolve));
+    const { port } = impostor.address() as { port: number };
+    const key = operatorKey(secret, anna);
+    const asked = requestHttp(`127.0.0.1:${port}`, '/transfer', {
+      method: 'POST',
+      timeoutMs: 10_000,
+      credentials: credentialsFor([key], 'refused'),
+    });
+    await expect(asked).rejects.toThrow("rejected this command's key");
+    const all = Buffer.concat(heard);
+    expect([all.includes('transfer'), all.includes(key.key)]).toEqual([false, false]);
+    impostor.close();
+  });
+});

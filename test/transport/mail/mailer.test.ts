@@ -1,0 +1,157 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { Mailer, failureOf } from '../../../src/transport/mail/mailer.ts';
+import { TestMailServer } from '../../support/mail-server.ts';
+
+const open: TestMailServer[] = [];
+afterEach(() => {
+  for (const it of open.splice(0)) it.close();
+});
+
+async function serverWith(password: string | null = null): Promise<TestMailServer> {
+  const server = await TestMailServer.open(password);
+  open.push(server);
+  return server;
+}
+
+const letter = { to: 'ann@example.com', subject: 'Grüße', text: 'Zoë wrote to you twice' };
+const from = 'chat@example.com';
+
+test('a letter reaches the server as it was written, over TLS', async () => {
+  const server = await serverWith('hush');
+  const ends = 'https://chat.example.com/mail/end?ticket=x';
+  await new Mailer(server.ca).send(
+    { server: server.address, from, user: 'chat', password: 'hush' },
+    { ...letter, unsubscribeUrl: ends },
+  );
+  const [mail] = server.mails;
+  expect(mail).toMatchObject({
+    from,
+    to: ['ann@example.com'],
+    user: 'chat',
+    isSecure: true,
+    text: letter.text,
+  });
+  expect(mail?.headers.get('list-unsubscribe')).toBe(`<${ends}>`);
+  expect(mail?.headers.get('list-unsubscribe-post')).toBe('List-Unsubscribe=One-Click');
+  expect(mail?.headers.get('auto-submitted')).toBe('auto-generated');
+});
+
+test('a server that wants no password gets none', async () => {
+  const server = await serverWith();
+  await new Mailer(server.ca).send({ server: server.address, from, user: '', password: '' }, letter);
+  expect(server.mails).toHaveLength(1);
+});
+
+test('a server that nobody vouches for gets nothing, and neither does one that refuses', async () => {
+  const server = await serverWith('hush');
+  const at = { server: server.address, from, user: 'chat', password: 'hush' };
+  await expect(new Mailer().send(at, letter)).rejects.toThrow(/certificate/);
+  await expect(new Mailer(server.ca).send({ ...at, password: 'wrong' }, letter)).rejects.toThrow(
+    /Invalid login|wrong/,
+  );
+  server.refuses = 'no such mailbox';
+  await expect(new Mailer(server.ca).send(at, letter)).rejects.toThrow(/no such mailbox/);
+  server.close();
+  await expect(new Mailer(server.ca).send(at, letter)).rejects.toThrow(/ECONNREFUSED/);
+  expect(server.mails).toEqual([]);
+});
+
+test('nothing in an address or a subject becomes another header', async () => {
+  const server = await serverWith();
+  await new Mailer(server.ca).send(
+    { server: server.address, from, user: '', password: '' },
+    { to: 'ann@example.com', subject: 'Hi\r\nBcc: eve@example.com', text: '.\r\nQUIT\r\n.' },
+  );
+  const [mail] = server.mails;
+  expect(mail?.to).toEqual(['ann@example.com']);
+  expect(mail?.headers.has('bcc')).toBe(false);
+  expect(mail?.text).toBe('.\nQUIT\n.');
+});
+
+const without = ({ address }: TestMailServer) => ({ server: address, from, user: '', password: '' });
+
+test('a server on the same machine that gets no password may have a self-signed certificate', async () => {
+  const server = await serverWith();
+  await new Mailer().send(without(server), letter);
+  expect(server.mails).toMatchObject([{ isSecure: true }]);
+});
+
+test.each([
+  ['https://chat.example.org:8443', 'chat.example.org'],
+  ['http://n1:8080', 'example.com'],
+  ['https://192.0.2.1', 'example.com'],
+  ['https://[2001:db8::1]', 'example.com'],
+])('a node at %s greets as %s', async (site, greeting) => {
+  const server = await serverWith();
+  await new Mailer(server.ca, () => site).send(without(server), letter);
+  expect(server.mails).toMatchObject([{ greeting }]);
+});
+
+test('one-click unsubscribe is offered only over HTTPS', async () => {
+  const server = await serverWith();
+  await new Mailer(server.ca).send(without(server), {
+    ...letter,
+    unsubscribeUrl: 'http://chat.example.com/mail/end',
+  });
+  expect([...(server.mails[0]?.headers.keys() ?? [])].filter((it) => it.startsWith('list-'))).toEqual([
+    'list-unsubscribe',
+  ]);
+});
+
+test('an email whose claim fails is not delivered', async () => {
+  const server = await serverWith();
+  const sending = new Mailer(server.ca).send(without(server), letter, { claim: async () => false });
+  expect(await sending.catch(failureOf)).toBe('temporary');
+  expect(server.mails).toEqual([]);
+});
+
+test('a server has ten minutes to confirm an email, which is then in doubt', async () => {
+  const server = await serverWith();
+  server.confirms = false;
+  const timers = vi.spyOn(globalThis, 'setTimeout');
+  try {
+    const sending = new Mailer(server.ca).send(without(server), letter).catch(failureOf);
+    await expect.poll(() => server.mails, { timeout: 30_000 }).toHaveLength(1);
+    timers.mock.calls.find(([, ms]) => ms === 600_000)?.[0]();
+    expect(await sending).toBe('in-doubt');
+  } finally {
+    timers.mockRestore();
+  }
+});
+
+test.each([
+  [
+    'final',
+    'RCPT TO',
+    '550 5.1.1 <sender@example.com>: Recipient address rejected: User unknown in relay recipient table',
+  ],
+  ['final', 'RCPT TO', '550-5.2.1 The account is disabled'],
+  ['final', 'RCPT TO', '556 5.1.10 Domain does not accept mail'],
+  ['final', 'RCPT TO', '550 Unrouteable address <author@relay.example>'],
+  ['final', 'DATA', '552 5.3.4 Message too big'],
+  ['final', 'DATA', '554 5.6.0 Invalid content'],
+  ['temporary', 'RCPT TO', '554 5.7.1 <ann@example.com>: Relay access denied'],
+  ['temporary', 'RCPT TO', '550 5.1.0 <chat@example.com>: Sender address rejected: User unknown'],
+  ['temporary', 'RCPT TO', '553 5.1.8 Domain not found'],
+  ['temporary', 'RCPT TO', '504 5.5.2 <n1>: Helo command rejected'],
+  ['temporary', 'RCPT TO', '450 4.2.0 Greylisted'],
+  ['temporary', 'RCPT TO', '550 relay not permitted'],
+  ['temporary', 'RCPT TO', '530 Log in first'],
+  ['temporary', 'DATA', '550 5.4.5 Daily user sending limit exceeded'],
+  ['temporary', 'DATA', '554 5.2.252 SendAsDenied'],
+  ['temporary', 'DATA', '554 Message rejected: Email address is not verified.'],
+  ['temporary', 'DATA', '554 5.6.0 The domain is not verified'],
+  ['temporary', 'DATA', '554 Message rejected: Sending paused for this account.'],
+  ['temporary', 'DATA', '550 Domain example.com is not allowed to send'],
+  ['final', 'DATA', '554 Message rejected: Message contains a virus.'],
+  ['temporary', 'MAIL FROM', '550 5.1.1 Unknown'],
+  ['temporary', 'AUTH PLAIN', '535 5.7.8 Wrong password'],
+])('a refusal is %s at %s with "%s"', (failure, command, response) => {
+  const details = {
+    command,
+    response,
+    responseCode: Number.parseInt(response, 10),
+    isTransmitted: command === 'DATA',
+  };
+  expect(failureOf(Object.assign(new Error('refused'), details))).toBe(failure);
+});

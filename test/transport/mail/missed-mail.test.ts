@@ -1,0 +1,77 @@
+import { setImmediate } from 'node:timers/promises';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { RULES } from '../../../src/chat/versions.ts';
+import { MissedMail, type MissedParts } from '../../../src/transport/mail/missed-mail.ts';
+import { PipeHarness } from '../pipe/pipe-harness.ts';
+
+const MINUTE_MS = 60_000;
+const NOON_MS = Date.UTC(2026, 0, 31, 12);
+
+let chat: PipeHarness;
+
+beforeEach(() => {
+  chat = new PipeHarness({}, {}, RULES);
+  chat.connect().says('1|ann|secret', 'bye');
+  const { account } = chat.cluster.machine.people()!.byName('ann')!;
+  chat.n2.service.nodeCommands.submit(
+    { kind: 'set-mail', account, mail: 'ann@example.com' },
+    () => undefined,
+  );
+  chat.settle();
+});
+
+/** Starts the reminders at noon. Returns a function that lets minutes pass. */
+function reminders(send: MissedParts['send']): (minutes: number) => Promise<void> {
+  let nowMs = NOON_MS;
+  const missed = new MissedMail({
+    views: chat.cluster.machine,
+    recordMailed: (account, upTo, done) => {
+      chat.n2.service.nodeCommands.submit({ kind: 'mailed', account, upTo }, done);
+      chat.settle();
+    },
+    send,
+    unsubscribeUrlOf: () => 'https://chat.example.com/mail/end',
+    site: () => 'https://chat.example.com',
+    nowMs: () => nowMs,
+    wallTimeMs: () => nowMs,
+  });
+  return async (minutes) => {
+    for (let left = minutes; left > 0; left -= 1) {
+      nowMs += MINUTE_MS;
+      missed.poll();
+      missed.poll();
+      await setImmediate();
+    }
+  };
+}
+
+describe('MissedMail with quiet hours', () => {
+  it('retries a temporarily rejected reminder after quiet hours that began meanwhile', async () => {
+    chat.connect().says('0|ann123|secret', 'profile|hours|13:05-15:00 UTC', 'bye');
+    chat.person('bob').says('3|ann|hello');
+    const claimed: boolean[] = [];
+    const pass = reminders(async (_, claim) => (claimed.push(await claim()) < 2 ? 'not-now' : 'taken'));
+    await pass(179);
+    expect(claimed).toEqual([true]);
+    await pass(120);
+    expect(claimed).toEqual([true, true]);
+  });
+
+  it('counts a mention before many other messages, and a message before a deleted one', async () => {
+    const bob = chat.person('bob');
+    bob.says('create|#open');
+    chat.connect().says('0|ann123|secret', 'join|#open', 'profile|hours|11:00-14:00 UTC', 'bye');
+    bob.says('3|#open|@ann the disk is full', '3|ann|call me', '3|ann|oops');
+    bob.says(`delete|${chat.cluster.machine.conversations()!.last}`);
+    for (let count = 0; count < 120; count += 1) bob.says('3|#open|good night');
+    const texts: string[] = [];
+    const pass = reminders(async ({ text }) => {
+      texts.push(text);
+      return 'taken';
+    });
+    await pass(120);
+    expect(texts).toEqual([]);
+    await pass(61);
+    expect(texts).toEqual([expect.stringMatching(/mentioned once in #open\n- bob wrote to you once/)]);
+  });
+});

@@ -1,0 +1,68 @@
+import { scryptSync } from 'node:crypto';
+import { describe, expect, it } from 'vitest';
+import { PasswordHasher } from '../../../../src/transport/pipe/passwords/password-hasher.ts';
+import type { PasswordAnswer } from '../../../../src/transport/pipe/pipe-context.ts';
+
+const hash = (hasher: PasswordHasher, password: string): Promise<PasswordAnswer> =>
+  new Promise((resolve) => hasher.hash(password, resolve));
+const check = (hasher: PasswordHasher, password: string, stored: string): Promise<PasswordAnswer> =>
+  new Promise((resolve) => hasher.check(password, stored, resolve));
+
+describe('passwords', () => {
+  it('are stored as scrypt with their parameters, under a salt of their own', async () => {
+    const hasher = new PasswordHasher();
+    const [a, b] = await Promise.all([hash(hasher, 'secret'), hash(hasher, 'secret')]);
+    expect(a).toMatchObject({
+      kind: 'hashed',
+      passwordHash: expect.stringMatching(/^\$scrypt\$ln=15,r=8,p=3\$[^$]{22}\$[^$]{43}$/),
+    });
+    expect(a).not.toEqual(b);
+  });
+
+  it('are told from others, and are the same whether a device writes an accented letter as one character or as two', async () => {
+    const hasher = new PasswordHasher();
+    const answer = await hash(hasher, 'se\u0301cret');
+    if (answer.kind !== 'hashed') throw new Error('not hashed');
+    for (const typed of ['s\u00e9cret', 'se\u0301cret'])
+      expect(await check(hasher, typed, answer.passwordHash)).toEqual({ kind: 'checked', matches: true });
+    expect(await check(hasher, 'secret', answer.passwordHash)).toEqual({ kind: 'checked', matches: false });
+  });
+
+  it.each(['s\u00e9cret', 'se\u0301cret'])(
+    'hashed as %j was typed, as 0.1.0 did, are right from both devices too',
+    async (typed) => {
+      const stored = `$scrypt$ln=4,r=1,p=1$c2FsdHNhbHQ$${scryptSync(typed, 'saltsalt', 32, { N: 16, r: 1, p: 1 }).toString('base64').replaceAll('=', '')}`;
+      const hasher = new PasswordHasher();
+      for (const again of ['s\u00e9cret', 'se\u0301cret'])
+        expect(await check(hasher, again, stored)).toEqual({ kind: 'checked', matches: true });
+      expect(await check(hasher, 'secret', stored)).toEqual({ kind: 'checked', matches: false });
+    },
+  );
+
+  it('are checked by the parameters of their own hash', async () => {
+    const weaker = '$scrypt$ln=4,r=1,p=1$c2FsdHNhbHRzYWx0c2FsdA$AAAA';
+    expect(await check(new PasswordHasher(), 'x', weaker)).toEqual({ kind: 'checked', matches: false });
+  });
+
+  it('that were right are known for half a day, and those that were wrong never', async () => {
+    let nowMs = 0;
+    const hasher = new PasswordHasher(() => nowMs);
+    const answer = await hash(hasher, 'secret');
+    const { passwordHash } = answer as Extract<PasswordAnswer, { kind: 'hashed' }>;
+    const other = new PasswordHasher(() => nowMs);
+    expect([hasher, other].map((it) => it.isCached('secret', passwordHash))).toEqual([true, false]);
+    expect(await check(other, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
+    expect(await check(other, 'secret', passwordHash)).toEqual({ kind: 'checked', matches: true });
+    expect(['secret', 'wrong'].map((it) => other.isCached(it, passwordHash))).toEqual([true, false]);
+    expect(await check(other, 'wrong', passwordHash)).toEqual({ kind: 'checked', matches: false });
+    nowMs = 12 * 60 * 60_000;
+    expect(other.isCached('secret', passwordHash)).toBe(false);
+  });
+
+  it.each(['', 'x', '$scrypt$ln=40,r=8,p=1$AAAA$AAAA', '$argon2id$v=19$AAAA$AAAA'])(
+    'refuses the stored hash %j',
+    async (stored) => {
+      expect(await check(new PasswordHasher(), 'x', stored)).toMatchObject({ kind: 'refused' });
+    },
+  );
+});

@@ -1,0 +1,56 @@
+import { describe, expect, it } from 'vitest';
+import { RULES } from '../../../../src/chat/versions.ts';
+import { invitationKeyOf } from '../../../../src/transport/pipe/client-identity.ts';
+import { PipeHarness } from '../pipe-harness.ts';
+
+const LOGGED_IN = 'user : ann is now logged in';
+const CODE = 'a-code-that-nobody-can-guess';
+
+const newChat = (): PipeHarness => new PipeHarness({ freeGuesses: Infinity }, {}, RULES);
+
+function chatWithOneTimePassword(): PipeHarness {
+  const chat = newChat();
+  const order = { kind: 'add', name: 'ann', passwordHash: 'hash of k7mq-2vxt-9rhd', forMs: 1e6 } as const;
+  chat.n1.service.nodeCommands.operate('operator', order, () => undefined);
+  chat.settle();
+  return chat;
+}
+
+describe('a pasted secret with white space around it', () => {
+  it('is accepted as a one-time password, and the chosen password keeps its spaces', () => {
+    const chat = chatWithOneTimePassword();
+    expect(chat.connect().says('0|ann123|k7mq-2vxt-9rhd ').join()).toContain('lets you choose your own');
+    expect(chat.connect().says('0|ann123| k7mq-2vxt-9rhd\u00a0| my own ')).toEqual([LOGGED_IN]);
+    expect(chat.connect().says('0|ann123| my own ')).toEqual([LOGGED_IN]);
+    for (const other of ['my own', ' my own  '])
+      expect(chat.connect().says(`0|ann123|${other}`).join()).toContain('not recognized');
+  });
+
+  it('is checked once', () => {
+    const chat = chatWithOneTimePassword();
+    chat.n1.passwords = 'by-hand';
+    chat.n1.connect().says('0|ann123|wrong ');
+    expect(chat.n1.output.passwords.map(({ password }) => password)).toEqual(['wrong']);
+    chat.n1.answerPasswords();
+    chat.settle();
+    expect(chat.n1.output.passwords).toEqual([]);
+  });
+
+  it('is accepted as an app password', () => {
+    const chat = newChat();
+    chat.connect().says('1|ann|secret', `app|irssi|${CODE}`);
+    expect(chat.connect().says(`0|ann123|${CODE} `)).toEqual([LOGGED_IN]);
+  });
+
+  it('is accepted as an invitation code', () => {
+    const chat = newChat();
+    for (const order of [
+      { kind: 'registration', registration: 'invited' },
+      { kind: 'invite', key: invitationKeyOf(CODE), uses: 1, forMs: 1e6, note: '' },
+    ] as const)
+      chat.n1.service.nodeCommands.operate('operator', order, () => undefined);
+    chat.settle();
+    expect(chat.connect().says('register|wrong|ann|secret').join()).not.toContain('ann123');
+    expect(chat.connect().says(`register|${CODE} |ann|secret`).join()).toContain('ann123');
+  });
+});

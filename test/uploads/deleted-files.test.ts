@@ -1,0 +1,53 @@
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { DeletedFiles, MAX_DELETED } from '../../src/uploads/deleted-files.ts';
+import { FileFolder } from '../../src/uploads/file-folder.ts';
+
+const DAY_MS = 24 * 3_600_000;
+const idOf = (number: number): string => number.toString(16).padStart(32, '0');
+
+describe('DeletedFiles', () => {
+  let parent: string;
+  const open = (): DeletedFiles => new DeletedFiles(new FileFolder(join(parent, 'files'), 0));
+  const path = (): string => join(parent, 'files/deleted');
+
+  beforeEach(() => {
+    parent = mkdtempSync(join(tmpdir(), 'conclave-deleted-'));
+    vi.useFakeTimers({ toFake: ['Date'], now: Date.now() });
+  });
+  afterEach(() => {
+    vi.useRealTimers();
+    rmSync(parent, { recursive: true });
+  });
+
+  it('keeps the entries before and after a torn line', async () => {
+    await open().add([idOf(1), idOf(2), idOf(3)]);
+    appendFileSync(path(), '\n00000');
+    await open().add([idOf(4)]);
+    expect([1, 3, 4, 5].map((it) => open().has(idOf(it)))).toEqual([true, true, true, false]);
+  });
+
+  it('forgets a deletion after a day, also on disk', async () => {
+    const deleted = open();
+    await deleted.add([idOf(1), idOf(2), idOf(3)]);
+    vi.setSystemTime(Date.now() + DAY_MS);
+    expect(deleted.has(idOf(1))).toBe(false);
+    await deleted.add([idOf(4)]);
+    expect(readFileSync(path(), 'utf8')).toBe(`\n${idOf(4)} ${Date.now()}`);
+  });
+
+  it('rejects tickets from before a deletion that a flood has displaced, also after a restart', async () => {
+    const deleted = open();
+    const issuedAtMs = Date.now() - 1;
+    await deleted.add([idOf(0)]);
+    expect(deleted.isCompleteSince(issuedAtMs)).toBe(true);
+    vi.setSystemTime(Date.now() + 1_000);
+    await deleted.add(Array.from({ length: MAX_DELETED }, (_, at) => idOf(at + 1)));
+    for (const it of [deleted, open()]) {
+      expect([it.has(idOf(0)), it.has(idOf(1))]).toEqual([false, true]);
+      expect([it.isCompleteSince(issuedAtMs), it.isCompleteSince(Date.now() + 1)]).toEqual([false, true]);
+    }
+  });
+});

@@ -1,0 +1,169 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { FileFolder } from '../../src/uploads/file-folder.ts';
+import type { FilePeers, NamedFile, Upload } from '../../src/uploads/upload.ts';
+import { inspectBytes } from '../../src/uploads/file-look.ts';
+import { FileStore } from '../../src/uploads/file-store.ts';
+import { nodeId, type NodeId } from '../../src/base/ordered-log.ts';
+
+const MAX_BYTES = 25 * 2 ** 20;
+
+interface Node {
+  readonly id: NodeId;
+  readonly folder: string;
+  store: FileStore;
+  isReached: boolean;
+  asked: number;
+  news: 'everything' | { added: string[]; removed: string[] };
+}
+
+/** The file stores of some nodes, with real folders, and one log for all. What they send each other goes through no socket. */
+export class Stores {
+  readonly warnings: string[] = [];
+  readonly #folder = mkdtempSync(join(tmpdir(), 'conclave-stores-'));
+  readonly #nodes: readonly Node[];
+  readonly #named = new Map<string, NamedFile>();
+  readonly #sentMs = new Map<string, number>();
+
+  private constructor(count: number) {
+    this.#nodes = Array.from({ length: count }, (_, place) => {
+      const id = nodeId(`n${place + 1}`);
+      const folder = join(this.#folder, id);
+      return { id, folder, store: this.#make(id, folder), isReached: true, asked: 0, news: 'everything' };
+    });
+  }
+
+  static async open(count: number): Promise<Stores> {
+    const stores = new Stores(count);
+    for (const { store } of stores.#nodes) await store.begin();
+    return stores;
+  }
+
+  at(id: string): FileStore {
+    return this.#node(id).store;
+  }
+
+  pathAt(id: string, file = ''): string {
+    return join(this.#node(id).folder, file);
+  }
+
+  /** Whether the others reach it. */
+  connect(id: string, isReached: boolean): void {
+    this.#node(id).isReached = isReached;
+  }
+
+  /** How often the others wanted something of it. */
+  asked(id: string): number {
+    return this.#node(id).asked;
+  }
+
+  async restart(id: string): Promise<void> {
+    const node = this.#node(id);
+    await node.store.close();
+    node.store = this.#make(node.id, node.folder);
+    node.news = 'everything';
+    await node.store.begin();
+  }
+
+  /** A client uploads a file. */
+  upload(
+    at: string,
+    id: string,
+    body: AsyncIterable<Uint8Array>,
+    account = 1,
+    issuedAtMs = Date.now(),
+  ): Promise<Upload> {
+    return this.at(at).receive({
+      id,
+      account,
+      issuedAtMs,
+      name: 'a.bin',
+      body,
+      expectedBytes: 0,
+      mostBytes: MAX_BYTES,
+    });
+  }
+
+  /** The log says that a message has it. */
+  name(file: NamedFile, sentMs = 0): void {
+    this.#named.set(file.id, file);
+    this.#sentMs.set(file.id, sentMs);
+    for (const { news } of this.#nodes) if (news !== 'everything') news.added.push(file.id);
+  }
+
+  /** The log says that the file's message was deleted. @param missedBy nodes that skip this entry, as after a restart. */
+  unname(id: string, ...missedBy: readonly string[]): void {
+    this.#named.delete(id);
+    for (const { id: node, news } of this.#nodes) {
+      if (news === 'everything') continue;
+      news.added = news.added.filter((it) => it !== id);
+      if (!missedBy.includes(node)) news.removed.push(id);
+    }
+  }
+
+  /** The node installs a snapshot, and so gets no list of changes. */
+  skipAhead(id: string): void {
+    this.#node(id).news = 'everything';
+  }
+
+  async close(): Promise<void> {
+    for (const { store } of this.#nodes) await store.close();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  #node(id: string): Node {
+    const node = this.#nodes.find((it) => it.id === id);
+    if (node === undefined) throw new Error(`there is no ${id}`);
+    return node;
+  }
+
+  #make(self: NodeId, folder: string): FileStore {
+    return new FileStore({
+      self,
+      folder: new FileFolder(folder, 0),
+      peers: this.#peersOf(self),
+      named: () => ({
+        find: (id) => this.#named.get(id) ?? null,
+        all: () => this.#named.values(),
+        sentMs: (id) => this.#sentMs.get(id) ?? 0,
+        takeChanges: () => {
+          const node = this.#node(self);
+          const { news } = node;
+          node.news = { added: [], removed: [] };
+          return news === 'everything' ? { kind: 'everything' } : { kind: 'some', ...news };
+        },
+      }),
+      members: () => this.#nodes.map(({ id }) => ({ id, role: 'voter' })),
+      isCurrent: () => true,
+      inspect: async (path) => inspectBytes(readFileSync(path)),
+      warn: (sentence) => this.warnings.push(sentence),
+    });
+  }
+
+  #peersOf(self: NodeId): FilePeers {
+    const reached = (id: NodeId): FileStore => {
+      const node = this.#node(id);
+      const { store, isReached } = node;
+      node.asked += 1;
+      if (!isReached || !this.#node(self).isReached) throw new Error(`${id} cannot be reached`);
+      return store;
+    };
+    return {
+      send: async (to, id, source) => {
+        let known: Upload | null = null;
+        const pass = async function* (): AsyncGenerator<Uint8Array, void> {
+          for (let next = await source.next(); ; next = await source.next()) {
+            if (next.done === true) return void (known = next.value);
+            yield next.value;
+          }
+        };
+        await reached(to).receiveCopy(id, pass(), () => known);
+      },
+      holdsUnsent: async (at, id, checksum) => reached(at).holdsUnsent(id, checksum),
+      fetch: async (from, id) => {
+        return reached(from).open(id);
+      },
+    };
+  }
+}

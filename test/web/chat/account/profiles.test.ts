@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest';
+import { readPerson } from '../../../../src/client/people.ts';
+import { expiryTime } from '../../../../src/web/chat/account/schedules.tsx';
+import { emptyState } from '../../../../src/web/chat/model/chat-state.ts';
+import { dragged, largestCrop, moveCrop, sideOf } from '../../../../src/web/chat/model/crop.ts';
+import { nextStatusEnd, withoutEndedStatuses } from '../../../../src/web/chat/model/schedules.ts';
+
+it.each([
+  ['after30Minutes', 23, new Date(2026, 11, 23, 12, 30)],
+  ['afterToday', 31, new Date(2027, 0, 1)],
+  ['afterThisWeek', 21, new Date(2026, 11, 28)],
+  ['afterThisWeek', 27, new Date(2026, 11, 28)],
+] as const)('a status that ends %s, set at noon on December %i, ends at %s', (end, day, time) => {
+  expect(expiryTime(end, '', new Date(2026, 11, day, 12))).toBe(time.toISOString());
+});
+
+it('statuses are removed in the order of their ends, and others stay', () => {
+  const lines = ['ann|until=2026-12-21T13:00Z||lunch|', 'ben|until=2026-12-21T12:00Z||call|', 'cem|||here|'];
+  let state = { ...emptyState, people: new Map(lines.map(readPerson).map((it) => [it.name, it])) };
+  const expire = (): readonly string[] => {
+    state = { ...state, people: new Map(withoutEndedStatuses(state, nextStatusEnd(state.people)).people) };
+    return [...state.people.values()].map(({ status }) => status);
+  };
+  expect(expire()).toEqual(['lunch', '', 'here']);
+  expect(expire()).toEqual(['', '', 'here']);
+  expect(nextStatusEnd(state.people)).toBe(Infinity);
+});
+
+it('the square of a picture stays within it when it is moved or zoomed out', () => {
+  const size = { width: 400, height: 200 };
+  expect(moveCrop(largestCrop(size), size, 9, 9)).toEqual({ x: 300, y: 100, zoom: 1 });
+  const corner = moveCrop({ ...largestCrop(size), zoom: 4 }, size, -9, -9);
+  expect([corner.x, corner.y, sideOf(corner, size)]).toEqual([25, 25, 50]);
+  expect(moveCrop({ ...corner, zoom: 1 }, size)).toEqual({ x: 100, y: 100, zoom: 1 });
+});
+
+it('one finger moves a picture, and two fingers zoom it within the limits', () => {
+  const size = { width: 400, height: 200 };
+  const drag = (from: number, to: number, other?: { x: number; y: number }) =>
+    dragged(largestCrop(size), size, { x: from, y: 0 }, { x: to, y: 0 }, other);
+  const thumb = { x: 0, y: 0 };
+  expect(drag(0.25, 0.5)).toEqual({ x: 150, y: 100, zoom: 1 });
+  expect(drag(0.25, 0.5, thumb)).toEqual({ x: 187.5, y: 100, zoom: 2 });
+  expect(drag(0.01, 1, thumb).zoom).toBe(4);
+  expect(drag(0.5, 0, thumb).zoom).toBe(1);
+  expect(drag(0, 0, thumb)).toEqual(largestCrop(size));
+});

@@ -1,0 +1,114 @@
+import { expect, it } from 'vitest';
+import {
+  completed,
+  findMentions,
+  findOutsiders,
+  isPrefixMatch,
+  partialWordAt,
+} from '../../../../src/web/chat/composer/completion.tsx';
+import { readPerson } from '../../../../src/client/people.ts';
+import { readRoom } from '../../../../src/client/rooms.ts';
+import { emptyState, type ChatState } from '../../../../src/web/chat/model/chat-state.ts';
+import { findNames } from '../../../../src/web/chat/model/names.ts';
+
+it.each([
+  ['hi @an', 'person an'],
+  ['@', 'person '],
+  ['(@Mül', 'person Mül'],
+  ['mail@an', null],
+  ['see #lob', 'room lob'],
+  ['(#a-b', 'room a-b'],
+  ['#', null],
+  ['# lob', null],
+  ['fixes #17', null],
+  ['owner/name#lob', null],
+  ['https://example.com/#lob', null],
+  ['@ann is', null],
+  ['nice :ta', 'emoji ta'],
+  ['nice :t', null],
+  ['at 10:30', null],
+  ['(:ta', 'emoji ta'],
+  ['🎉:ta', 'emoji ta'],
+  ['好:ta', 'emoji ta'],
+  [':+1', 'emoji +1'],
+  [':-1', 'emoji -1'],
+  ['Re:ta', null],
+  ['für:ta', null],
+  ['std::ta', null],
+  ['https://example.com/a:80', null],
+])('behind %j one looks for %s', (typed, sought) => {
+  const found = partialWordAt(`${typed} and more`, typed.length);
+  expect(found && `${found.kind} ${found.word}`).toBe(sought);
+});
+
+it.each([':D', ':DD', ':DDD', ':P', ':-D', ':-P', ':-p', ':xD', ':XD', ':oO', ':Oo', ':oo', ':pp', ':33'])(
+  '%s is a smiley, and no search',
+  (smiley) => {
+    for (const typed of [smiley, `Well done ${smiley}`])
+      expect(partialWordAt(typed, typed.length)).toBeNull();
+  },
+);
+
+it.each([
+  [':ta', ['tada'], true],
+  [':dd', ['middle_finger'], false],
+  [':ddl', ['middle_finger'], false],
+  [':fing', ['middle_finger'], false],
+  ['@an', ['johanna', ''], false],
+  ['@an', ['x17', 'Mia Anders'], true],
+  ['meet @', ['ann', ''], false],
+  ['@5', ['x5', ''], false],
+])('behind %s Enter takes %j: %s', (typed, names, isTaken) => {
+  const unfinished = partialWordAt(typed, typed.length);
+  expect(unfinished !== null && isPrefixMatch(unfinished, names)).toBe(isTaken);
+});
+
+it('writes what was chosen, with one space behind it', () => {
+  const unfinished = partialWordAt('hi @an, you', 6);
+  expect(unfinished && completed('hi @an, you', unfinished, '@anna')).toEqual({
+    text: 'hi @anna , you',
+    caret: 9,
+  });
+  expect(unfinished && completed('hi @an you', unfinished, '@anna').text).toBe('hi @anna you');
+});
+
+it('finds people by any part of either name, the beginning first', () => {
+  const people = [
+    { name: 'johanna', displayName: '' },
+    { name: 'x17', displayName: 'Mia Anders' },
+    { name: 'ann', displayName: 'Zoe' },
+    { name: 'ben', displayName: '' },
+  ];
+  expect(findNames(people, 'AN', 5).map(({ name }) => name)).toEqual(['ann', 'x17', 'johanna']);
+});
+
+it('suggests @here and @channel after people, and only where @all exists', () => {
+  const people = ['charles', 'everyone'].map((name) => ({ name, displayName: '' }));
+  const room = [...people, { name: 'all', displayName: 'Everyone in this room' }];
+  const found = (word: string, names = room): readonly string[] =>
+    findMentions(names, word).map(({ name }) => name);
+  expect(found('He')).toEqual(['here']);
+  expect(found('cha')).toEqual(['charles', 'channel']);
+  expect(found('every')).toEqual(['everyone', 'all']);
+  expect(found('')).toEqual(['charles', 'everyone', 'all']);
+  expect(found('he', people)).toEqual([]);
+});
+
+it('suggests people outside a conversation, but no bots, and nobody until its members are known', () => {
+  const person = (name: string) => ({ ...readPerson(''), name, displayName: '', isBot: name === 'alerts' });
+  const state: ChatState = {
+    ...emptyState,
+    account: { name: 'ann', id: 'ann123' },
+    people: new Map(['ann', 'Anton', 'anke', 'alerts', 'ben'].map((it) => [it.toLowerCase(), person(it)])),
+    rooms: new Map([
+      ['#den', readRoom('#den|members=2|')],
+      ['#alone', readRoom('#alone|members=1|')],
+    ]),
+  };
+  const found = (conversation: string, ...members: readonly string[]): readonly string[] =>
+    findOutsiders(state, conversation, members.map(person), 'a').map(({ name }) => name);
+  expect(found('#den', 'anton', 'all')).toEqual(['anke']);
+  expect(found('#alone', 'all')).toEqual(['Anton', 'anke']);
+  expect(found('anke', 'anke')).toEqual(['Anton']);
+  expect([found('#den'), found('#den', 'all'), found('anke')]).toEqual([[], [], []]);
+});

@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest';
+import { currentFile } from '../../../../src/web/chat/files/attached.tsx';
+
+it('the list of attached files shows a failure, or else the running upload, or else the newest file', () => {
+  const uploaded = { state: { kind: 'uploaded', id: 'a' } } as const;
+  const running = { state: { kind: 'on-its-way', part: 0 } } as const;
+  const waiting = { state: { kind: 'waiting' } } as const;
+  const failed = { state: { kind: 'failed', why: '', isFinal: false } } as const;
+  const ready = { state: { kind: 'ready' } } as const;
+  expect(currentFile([uploaded, running, failed, ready])).toBe(failed);
+  expect(currentFile([uploaded, running, waiting, ready])).toBe(running);
+  expect(currentFile([uploaded, ready])).toBe(ready);
+});

@@ -1,0 +1,121 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, vi } from 'vitest';
+import { passwordFault } from '../../../../src/chat/protocol/names-and-passwords.ts';
+import { invalidReply } from '../../../../src/chat/protocol/replies.ts';
+import { REFUSALS, refusalText } from '../../../../src/chat/text/refusals.ts';
+import { refusalSentence } from '../../../../src/web/chat/model/conversation.ts';
+import { roomEventText } from '../../../../src/web/chat/i18n/room-events.ts';
+import * as de from '../../../../src/web/chat/i18n/de.ts';
+import { answers as englishAnswers, texts as english } from '../../../../src/web/chat/i18n/en.ts';
+import * as es from '../../../../src/web/chat/i18n/es.ts';
+import * as fr from '../../../../src/web/chat/i18n/fr.ts';
+import { formatList, say } from '../../../../src/web/chat/i18n/say.ts';
+
+const LANGUAGES = { de, es, fr };
+
+/** Which places a text has, in any order. `n` chooses a form, and need not stand in it. */
+const placesOf = (text: string): readonly string[] =>
+  [...new Set(Array.from(text.matchAll(/\{(\w+)\}/g), ([, name = '']) => name))]
+    .filter((name) => name !== 'n')
+    .sort();
+
+it.each(Object.entries(LANGUAGES))('each text has the places of the English one (%s)', (_, language) => {
+  for (const [name, text] of Object.entries(language.texts)) {
+    const original = english[name as keyof typeof english] ?? name;
+    const expected = placesOf(typeof original === 'string' ? original : original.other);
+    for (const form of typeof text === 'string' ? [text] : Object.values(text ?? {}))
+      expect([name, ...placesOf(form)]).toEqual([name, ...expected]);
+  }
+});
+
+const PAGE = join(import.meta.dirname, '../../../src/web/chat');
+const source = readdirSync(PAGE, { recursive: true, encoding: 'utf8' })
+  .filter((name) => /\.tsx?$/.test(name))
+  .map((name) => readFileSync(join(PAGE, name), 'utf8'))
+  .join('\n');
+/** Texts that stand in English where they are said. */
+const unnamed = new Set(
+  Array.from(source.matchAll(/\bsay\(\s*(['"])([A-Z].*?)\1/g), ([, , text = '']) => text),
+);
+
+describe.each(Object.entries(LANGUAGES))('a text without a name (%s)', (code, { texts }) => {
+  it('is translated as long as the page says it', () => {
+    const translated = Object.keys(texts).filter((name) => /^[A-Z]/.test(name));
+    expect(translated.filter((text) => !unnamed.has(text))).toEqual([]);
+  });
+  // They are listed with the results, for whoever speaks the language.
+  for (const text of unnamed) if (!Object.hasOwn(texts, text)) it.todo(`${code}.ts: translate "${text}"`);
+});
+
+it.each(Object.entries(LANGUAGES))('every form that a number can need is there (%s)', (code, language) => {
+  const rules = new Intl.PluralRules(code);
+  const needed = new Set(Array.from({ length: 1_001 }, (_, n) => rules.select(n)));
+  for (const text of Object.values(language.texts))
+    if (typeof text !== 'string')
+      expect(Object.keys(text ?? {})).toEqual(expect.arrayContaining([...needed]));
+});
+
+it.each(Object.entries(LANGUAGES))(
+  'each refusal has the places of the English one (%s)',
+  (_, { answers: own }) => {
+    for (const [reason, text] of Object.entries(englishAnswers))
+      expect([reason, placesOf(own[reason as 'banned'])]).toEqual([reason, placesOf(text)]);
+  },
+);
+
+it('each text of a refusal belongs to a reason, and uses only the places that the node fills', () => {
+  for (const [reason, text] of Object.entries(englishAnswers).filter(([key]) => /^[a-z]/.test(key))) {
+    const original = Object.hasOwn(REFUSALS, reason)
+      ? REFUSALS[reason as 'banned'][1]
+      : refusalText(reason as 'too-long', { subject: '{subject}', limit: '{limit}' });
+    expect(placesOf(original), reason).toEqual(expect.arrayContaining([...placesOf(text)]));
+  }
+});
+
+it("a refusal is shown by its reason, and an unknown one in the node's words", () => {
+  expect(refusalSentence(invalidReply(passwordFault('abc', 'ann') ?? '').text)).toBe(
+    'A password needs at least 6 characters.',
+  );
+  expect(refusalSentence('[an operator has closed this account]')).toBe(
+    'An operator has closed this account.',
+  );
+  expect(refusalSentence('[the moon is full]')).toBe('The moon is full.');
+});
+
+it('a refusal names people by their display names, and repeats other names as they were typed', () => {
+  const shown = (): string => 'Ben Yılmaz';
+  expect(refusalSentence('[ben has blocked you, nothing was sent]', shown)).toBe(
+    'Ben Yılmaz has blocked you.',
+  );
+  expect(refusalSentence('[ben is the name of another account]', shown)).toBe(
+    'ben is the name of another account.',
+  );
+});
+
+it.each([[['en-US@posix']], [['C', 'de-AT']], [[]], [['x', 'i-klingon', '*']]])(
+  'a browser may say anything of its languages: %j',
+  async (languages) => {
+    vi.resetModules();
+    vi.stubGlobal('navigator', { languages });
+    const { locale } = await import('../../../../src/web/chat/i18n/say.ts');
+    expect(locale).toBe(languages.includes('de-AT') ? 'de-AT' : 'en');
+    vi.unstubAllGlobals();
+  },
+);
+
+it('a text without a name is said as it stands there, with its places filled', () => {
+  expect(say('Copy for {name}', { name: 'ann' })).toBe('Copy for ann');
+});
+
+it('sentences are filled in, with numbers, lists and what was done to a room', () => {
+  expect(say('members', { n: 1 })).toBe('1 member');
+  expect(say('members', { n: 1200 })).toBe('1,200 members');
+  expect(say('joined', { n: 3, names: formatList(['ann', 'ben', 'carla']) })).toBe(
+    'ann, ben and carla joined',
+  );
+  const event = (text: string): string => roomEventText('Ann', text, (name) => name.toUpperCase());
+  expect(event('renamed #a to #b')).toBe('Ann renamed #a to #b');
+  expect(event('made ben an operator')).toBe('Ann made BEN an operator');
+  expect(event('painted the room')).toBe('Ann painted the room');
+});

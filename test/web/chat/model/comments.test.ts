@@ -1,0 +1,166 @@
+import { describe, expect, it } from 'vitest';
+import type { ClientReply } from '../../../../src/client/client-types.ts';
+import type { ConversationLine } from '../../../../src/client/server-line.ts';
+import { initialReadEntries } from '../../../../src/web/chat/model/activity.ts';
+import {
+  emptyState,
+  withConversation,
+  withNewLine,
+  type ChatState,
+} from '../../../../src/web/chat/model/chat-state.ts';
+import { furtherFiles } from '../../../../src/web/chat/model/forward.ts';
+import type { Conversation } from '../../../../src/web/chat/model/conversation.ts';
+import { summarizeReplies, withExcerpt, withHistory } from '../../../../src/web/chat/model/history.ts';
+import { runsOf } from '../../../../src/web/chat/model/rows.ts';
+import { threadNow } from '../../../../src/web/chat/model/threads.ts';
+import { AnnotationLoader } from '../../../../src/web/chat/session/annotation-loader.ts';
+import { HistoryLoader } from '../../../../src/web/chat/session/loaders.ts';
+import { ReadMarks } from '../../../../src/web/chat/session/read-marks.ts';
+import { threadRootOf } from '../../../../src/web/chat/session/related-lines.ts';
+import { Store } from '../../../../src/web/chat/session/store.ts';
+
+const TIME = '2026-12-21T02:00:00.000Z';
+const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLine => ({
+  id,
+  time: TIME,
+  conversation: '#g',
+  from: 'ben',
+  kind: 'text',
+  about: 0,
+  text: `line ${id}`,
+  ...more,
+});
+const comment = (id: number, about: number): ConversationLine => line(id, { about, isComment: true });
+const continued = (id: number): ConversationLine => line(id, { isContinued: true });
+const deletion = (id: number, about: number): ConversationLine => line(id, { kind: 'deletion', about });
+
+/** Ann has read #g up to line 10, and these lines arrive while she looks elsewhere. */
+function after(...lines: readonly ConversationLine[]): ChatState {
+  const account = { name: 'ann', id: 'ann123' };
+  const start = withConversation(
+    { ...emptyState, isLoaded: true, hasVersion6: true, account },
+    '#g',
+    (talk) => withHistory({ ...talk, last: 10, readUpTo: 10 }, [line(10)], 'more'),
+  );
+  return lines.reduce((state, one) => withNewLine(state, one, 'elsewhere'), start);
+}
+const roomIn = ({ conversations: talks }: ChatState): Conversation => talks.get('#g') as Conversation;
+
+/** A node that replies at once. `lines` returns null for a refusal. */
+function node(lines: (request: string) => readonly string[] | null, text = '') {
+  const asked: string[] = [];
+  const ask = async (request: string): Promise<ClientReply> => {
+    asked.push(request);
+    const found = lines(request);
+    const code = found === null ? 'not-found' : 'ok';
+    return { ticket: null, number: null, line: request, code, lines: found ?? [], text };
+  };
+  return { asked, ask };
+}
+
+describe('a comment', () => {
+  it('is not unread in its room, even with a mention, and its deletion changes no count', () => {
+    const lines = [line(11), { ...comment(12, 10), text: '@ann' }];
+    expect(roomIn(after(...lines))).toMatchObject({ unread: 1, mentions: 0 });
+    expect(roomIn(after(...lines, deletion(13, 12))).unread).toBe(1);
+    expect(roomIn(after(...lines, deletion(13, 11))).unread).toBe(0);
+  });
+
+  it('does not hold up the read mark', () => {
+    const { asked, ask } = node(() => []);
+    const marks = new ReadMarks(new Store(after(comment(11, 10), line(12))), ask, async () => undefined);
+    marks.markRead('#g', { first: 12, from: 12, last: 12, isAtEnd: true });
+    expect(asked).toEqual(['read|#g|12']);
+  });
+
+  it('stays new in Activity although the room is read', () => {
+    expect(initialReadEntries(after(), [comment(9, 5)])).toEqual({ upTo: 8, also: [] });
+  });
+
+  it('is read in Activity at the first visit if the room is read, as after an import', () => {
+    expect(initialReadEntries(after(), [comment(9, 5)], 0, true)).toEqual({ upTo: 9, also: [] });
+    expect(initialReadEntries(after(), [], 0, true)).toEqual({ upTo: 1, also: [] });
+  });
+
+  it('is counted below its first message, even alone, and below a deleted comment', () => {
+    const counts = (...lines: readonly ConversationLine[]) =>
+      [...summarizeReplies(roomIn(after(...lines)).pages)].map(([id, { count }]) => [id, count]);
+    expect(counts(comment(11, 10))).toEqual([[10, 1]]);
+    expect(counts(comment(11, 10), { ...comment(12, 10), isContinued: true })).toEqual([[10, 1]]);
+    expect(counts(comment(11, 10), comment(12, 11), deletion(13, 11))).toEqual([[10, 1]]);
+  });
+
+  it('leads to the first message of its thread, or to the first one that the user can see', async () => {
+    const { asked, ask } = node((request) =>
+      request === 'show|5' ? [`5|#g|ben|${TIME}|text|3|five`] : null,
+    );
+    const state = new Store(after(comment(11, 10)));
+    const session = { state, annotations: new AnnotationLoader(state, ask) };
+    expect((await threadRootOf(session, comment(12, 11))).id).toBe(10);
+    expect((await threadRootOf(session, comment(13, 5))).id).toBe(5);
+    expect(asked).toEqual(['show|5', 'show|3']);
+  });
+
+  it('shares its thread with other replies to a hidden message', () => {
+    const { pages } = roomIn(after(comment(11, 3), comment(12, 4), comment(13, 3)));
+    expect(threadNow([comment(11, 3)], pages).map(({ id }) => id)).toEqual([11, 13]);
+  });
+
+  it('does not make the room open at an old read mark, however many there are', async () => {
+    const { asked, ask } = node((request) => {
+      const below = Number(/before\|(\d+)/.exec(request)?.[1] ?? 9_001);
+      return Array.from({ length: 100 }, (_, at) => below - 100 + at).map(
+        (id) => `${id}|#g|ben|${TIME}|${id === 9_000 ? 'text|0' : 'text+thread|10'}|words`,
+      );
+    }, 'more');
+    const state = withConversation(after(), '#g', (talk) => ({
+      ...talk,
+      last: 9_000,
+      unread: 1,
+      pages: [],
+      older: 'unknown',
+    }));
+    const room = await new HistoryLoader(new Store(state), ask).loadUnread('#g');
+    expect(room).toMatchObject({ excerpt: null, unread: 1 });
+    expect(asked).toHaveLength(10);
+  });
+});
+
+describe('several files', () => {
+  const files = [line(11), continued(12), continued(13)];
+  const rows = ({ pages }: Pick<Conversation, 'pages'>) =>
+    pages
+      .flatMap(({ lines }) => runsOf(lines, 0))
+      .map(([{ id, further = [] }]) => [id, ...further.map((one) => one.id)].join());
+
+  it('are one row, and one unread message', () => {
+    const state = after(...files, line(14), continued(15));
+    expect(rows(roomIn(state))).toEqual(['10', '11,12,13', '14,15']);
+    expect(roomIn(state).unread).toBe(2);
+    expect(furtherFiles(state, line(11)).map(({ id }) => id)).toEqual([12, 13]);
+  });
+
+  it('are all part of the thread that they start', () => {
+    const { pages } = roomIn(after(...files, line(14), continued(15), comment(16, 11)));
+    expect(threadNow([line(11)], pages).map(({ id }) => id)).toEqual([11, 12, 13, 16]);
+  });
+
+  it('do not join an earlier message after another client has deleted the first', () => {
+    expect(rows({ pages: [{ key: 10, lines: [line(10), continued(12), continued(13)] }] })).toEqual([
+      '10',
+      '12,13',
+    ]);
+  });
+
+  it('stay one row if two ranges of history split them', () => {
+    const room = { ...roomIn(after()), pages: [] };
+    const newest = withHistory(room, [continued(13), line(14)], 'more');
+    expect(rows(withHistory(newest, files.slice(0, 2), 'more'))).toEqual(['11,12,13', '14']);
+    const { excerpt } = withExcerpt(
+      room,
+      { lines: files.slice(0, 1), beyond: 'more' },
+      { lines: files.slice(1), beyond: 'more' },
+    );
+    expect(rows(excerpt ?? room)).toEqual(['11,12,13']);
+  });
+});

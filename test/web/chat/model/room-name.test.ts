@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { roomName, suggestedName } from '../../../../src/web/chat/model/room-name.ts';
+
+it.each([
+  ['#Lobby_1.b', '#Lobby_1.b'],
+  [' hut  weekend ', '#hut-weekend'],
+  ['Büro & Küche', '#Buero-Kueche'],
+  ['Bu\u0308ro', '#Buero'],
+  ['Übung', '#Uebung'],
+  ['Équipe d’été!', '#Equipe-dete'],
+  ['straße', '#strasse'],
+  ['a|invited', '#a-invited'],
+  ['会议', '#会议'],
+])('the room name for %j is %s', (typed, name) => {
+  expect(roomName(typed)).toBe(name);
+});
+
+it.each([
+  ['Büro Süd', '#buero-sued'],
+  ['🎉 2027', '#2027'],
+  [`${'a'.repeat(31)} b`, `#${'a'.repeat(31)}`],
+  ['日本語', ''],
+  ['IT отдел', ''],
+  ['🎉', ''],
+])('the suggested address for %j is %j', (typed, name) => {
+  expect(suggestedName(typed)).toBe(name);
+});

@@ -1,0 +1,54 @@
+import { expect, it } from 'vitest';
+import type { ConversationLine } from '../../../../src/client/server-line.ts';
+import { summarizeReplies, type Page } from '../../../../src/web/chat/model/history.ts';
+import { threadNow } from '../../../../src/web/chat/model/threads.ts';
+
+const line = (id: number, about = 0, kind = 'text'): ConversationLine => ({
+  id,
+  time: `2026-12-21T02:00:${id}.000Z`,
+  conversation: '#g',
+  from: 'mia',
+  kind,
+  about,
+  text: `line ${id}`,
+});
+const pages = (...lines: readonly ConversationLine[]): readonly Page[] =>
+  lines.map((one) => ({ key: one.id, lines: [one] }));
+
+it('answers to answers count for the message with which it began', () => {
+  const all = pages(line(11), line(12, 11), line(13), line(14, 12), line(15, 14, 'edited'), line(16, 13));
+  expect([...summarizeReplies(all)]).toEqual(
+    [[11, { count: 3, time: '2026-12-21T02:00:15.000Z' }]].concat([
+      [13, { count: 1, time: '2026-12-21T02:00:16.000Z' }],
+    ]),
+  );
+});
+
+it('a single answer right below its message needs no sign, and a deleted one is none', () => {
+  expect([...summarizeReplies(pages(line(11), line(12, 11), line(13)))]).toEqual([]);
+  expect([...summarizeReplies(pages(line(11), line(12, 0, 'joined'), line(13, 11)))]).toEqual([]);
+  expect([...summarizeReplies(pages(line(11), line(12), line(13, 11, 'deleted')))]).toEqual([]);
+  expect([...summarizeReplies(pages(line(11), line(12, 11), line(13, 11))).keys()]).toEqual([11]);
+  const file = { id: 'f', name: 'a.jpg', type: 'image/jpeg', bytes: 1, width: 4, height: 3, isGone: false };
+  const picture = (id: number, caption = '') => ({ ...line(id, 11), file: { ...file, caption } });
+  expect([...summarizeReplies(pages(line(11), picture(12, 'look'), picture(13)))]).toEqual([]);
+  expect([...summarizeReplies(pages(line(11), picture(12), line(13), picture(14))).keys()]).toEqual([11]);
+});
+
+it('a thread has what the cluster said of it, as it reads now, and what was said since', () => {
+  const known = [line(3), line(12, 3)];
+  const edited = { ...line(12, 3, 'edited'), text: 'better' };
+  const now = threadNow(known, pages(edited, line(13), line(14, 12), line(15, 14)));
+  expect(now.map(({ id, text }) => [id, text])).toEqual([
+    [3, 'line 3'],
+    [12, 'better'],
+    [14, 'line 14'],
+    [15, 'line 15'],
+  ]);
+});
+
+it('a thread loses what an operator removed', () => {
+  const eve = { ...line(12, 3), from: 'eve' };
+  const clearing = { ...line(14, 0, 'clearing'), text: 'removed what eve wrote from 1 to 13' };
+  expect(threadNow([line(3), eve], pages(line(13, 3), clearing)).map(({ id }) => id)).toEqual([3, 13]);
+});

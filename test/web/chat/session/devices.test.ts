@@ -1,0 +1,95 @@
+import { describe, expect, it } from 'vitest';
+import { ClientError } from '../../../../src/client/requests.ts';
+import type { SavedState } from '../../../../src/client/saved-state.ts';
+import {
+  DeviceStorage,
+  MemoryStorage,
+  chooseDevice,
+  hasHeldDevice,
+} from '../../../../src/web/chat/session/device-storage.ts';
+import { messagesOf } from '../../../../src/web/chat/session/connection.ts';
+
+const ann = { name: 'ann', id: 'ann123' };
+const saved: SavedState = {
+  version: 1,
+  clientId: 'c'.repeat(32),
+  nextNumber: 9,
+  unanswered: [
+    { number: 7, line: '0|ann123|secret' },
+    { number: 8, line: '3|ben|two\\nlines' },
+  ],
+  waiting: [
+    'chats',
+    'password|secret|secret2',
+    'register|code|ann|secret',
+    'pass|a-code-of-my-own',
+    '3|#lobby|a|b',
+    'reply|17|yes',
+  ],
+  shown: [],
+  login: 'ann123',
+  device: true,
+};
+const none = new Set<string>();
+
+describe('the devices of a browser', () => {
+  it('are left to the next tab, with what they have to send and without a password', () => {
+    const storage = new MemoryStorage();
+    const first = new DeviceStorage(storage, 'tab-1');
+    first.claim('d1');
+    first.save('d1', ann, saved, { 17: '#lobby' });
+    first.release('d1', 1_000);
+    expect(storage.getItem('conclave.device.d1')).not.toContain('secret');
+    expect(storage.getItem('conclave.device.d1')).toContain('two');
+
+    const second = new DeviceStorage(storage, 'tab-2');
+    const chosen = chooseDevice(second.all(), none, null);
+    expect(chosen).toMatchObject({
+      name: 'd1',
+      account: ann,
+      outgoing: [
+        { to: 'ben', text: 'two\nlines', about: 0 },
+        { to: '#lobby', text: 'a|b', about: 0 },
+        { to: '#lobby', text: 'yes', about: 17 },
+      ],
+    });
+  });
+
+  it('are written by one tab at a time: who has lost his stops', () => {
+    const storage = new MemoryStorage();
+    const [first, second] = [new DeviceStorage(storage, 'tab-1'), new DeviceStorage(storage, 'tab-2')];
+    first.claim('d1');
+    second.claim('d1');
+    expect(() => first.save('d1', ann, saved, { 17: '#lobby' })).toThrow(ClientError);
+    first.release('d1', 1_000);
+    expect(second.holds('d1')).toBe(true);
+  });
+
+  it('are not taken from a tab that is open, but from one that has crashed', () => {
+    const storage = new DeviceStorage(new MemoryStorage(), 'tab-1');
+    storage.claim('d1');
+    storage.save('d1', ann, saved, { 17: '#lobby' });
+    expect(hasHeldDevice(storage.all())).toBe(true);
+    expect(chooseDevice(storage.all(), new Set(['tab-1']), 'd1')).toBeNull();
+    expect(chooseDevice(storage.all(), none, null)?.name).toBe('d1');
+  });
+
+  it('survive what others write there', () => {
+    const storage = new MemoryStorage();
+    storage.setItem('conclave.device.d1', '{"state":');
+    storage.setItem('conclave.holder.d1', 'null');
+    expect(new DeviceStorage(storage, 'tab-1').all()).toEqual([
+      { name: 'd1', account: null, saved: null, outgoing: [], places: {}, holder: null },
+    ]);
+  });
+});
+
+it('lines are sent whole, in messages that a node takes', () => {
+  const lines = Array.from({ length: 100 }, (_, place) => `#${place}|3|ben|${'ж'.repeat(2_000)}\n`);
+  const messages = messagesOf(lines.join(''));
+  expect(messages.join('')).toBe(lines.join(''));
+  for (const message of messages) {
+    expect(new TextEncoder().encode(message).length).toBeLessThan(64 * 1_024);
+    expect(message.endsWith('\n')).toBe(true);
+  }
+});

@@ -1,0 +1,179 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { ConversationLine } from '../../../../src/client/server-line.ts';
+import {
+  emptyState,
+  withCommandApplied,
+  withNewLine,
+  withConversation,
+  type ChatState,
+} from '../../../../src/web/chat/model/chat-state.ts';
+import { withRead } from '../../../../src/web/chat/model/history.ts';
+import { MemoryStorage } from '../../../../src/web/chat/session/device-storage.ts';
+import {
+  Notifier,
+  type NotificationData,
+  type NotificationDisplay,
+  type ShownNotification,
+} from '../../../../src/web/chat/session/notifications.ts';
+import { Store } from '../../../../src/web/chat/session/store.ts';
+
+beforeEach(() => {
+  vi.stubGlobal('Notification', {
+    permission: 'granted',
+    requestPermission: () => Promise.resolve('granted'),
+  });
+  vi.stubGlobal('isSecureContext', true);
+});
+afterEach(() => vi.unstubAllGlobals());
+
+const line = (id: number, more: Partial<ConversationLine> = {}): ConversationLine => ({
+  id,
+  conversation: '#den',
+  from: 'ben',
+  time: '2026-01-31T12:00:00.000Z',
+  kind: 'text',
+  about: 0,
+  text: `text ${id}`,
+  ...more,
+});
+
+/** A browser that shows notifications to ann, who looks elsewhere. */
+class Desk implements NotificationDisplay {
+  readonly state = new Store<ChatState>(
+    ['create|#den', 'notify|#den|all'].reduce(withCommandApplied, {
+      ...emptyState,
+      account: { name: 'Ann', id: 'Ann123' },
+      isLoaded: true,
+    }),
+  );
+  readonly #shown = new Map<string, ShownNotification & { readonly says: string }>();
+  /** What another device of hers has chosen. */
+  quietUntil = '';
+  readonly notifier = new Notifier(
+    new MemoryStorage(),
+    this,
+    this.state,
+    () => {
+      this.state.change((state) => ({ ...state, quietUntil: this.quietUntil }));
+      return Promise.resolve();
+    },
+    0,
+  );
+
+  show(
+    title: string,
+    { body, tag = '', data }: NotificationOptions & { readonly data: NotificationData },
+  ): Promise<void> {
+    this.#shown.set(tag, { says: `${title}: ${body}`, data, close: () => this.#shown.delete(tag) });
+    return Promise.resolve();
+  }
+
+  shown(): Promise<readonly ShownNotification[]> {
+    return Promise.resolve([...this.#shown.values()]);
+  }
+
+  async hear(...lines: readonly ConversationLine[]): Promise<void> {
+    const told = lines.map((one) => {
+      this.state.change((state) => withNewLine(state, one, 'elsewhere'));
+      return this.notifier.onLine(one);
+    });
+    await Promise.all(told);
+  }
+
+  /** What can be read, once all has settled. */
+  async says(): Promise<readonly string[]> {
+    await new Promise(setImmediate);
+    return [...this.#shown.values()].map(({ says }) => says);
+  }
+}
+
+async function desk(): Promise<Desk> {
+  const made = new Desk();
+  await made.notifier.toggle('on');
+  return made;
+}
+
+it('a notification leads to its message, reads as that does now, and goes when it is deleted', async () => {
+  const ann = await desk();
+  await ann.hear(line(1), line(2));
+  expect((await ann.shown())[1]?.data?.address).toBe('/#%23den/2');
+  await ann.hear(line(3, { kind: 'edit', about: 1, text: 'better' }));
+  expect(await ann.says()).toEqual(['ben in #den: better', 'ben in #den: text 2']);
+  await ann.hear(line(4, { kind: 'deletion', about: 1, text: '' }));
+  expect(await ann.says()).toEqual(['ben in #den: text 2']);
+});
+
+it('it goes when an operator removed its message, and those of others stay', async () => {
+  const ann = await desk();
+  await ann.hear(line(1), line(2, { from: 'eve' }), line(3));
+  const text = 'removed what eve wrote from 1 to 3';
+  await ann.hear(line(4, { from: 'an operator', kind: 'clearing', text }));
+  expect(await ann.says()).toEqual(['ben in #den: text 1', 'ben in #den: text 3']);
+});
+
+it('it goes when the message is read on another device, and those behind it stay', async () => {
+  const ann = await desk();
+  await ann.hear(line(1), line(2));
+  ann.state.change((state) => withConversation(state, '#den', (talk) => withRead(talk, 1, 'Ann')));
+  expect(await ann.says()).toEqual(['ben in #den: text 2']);
+});
+
+it('what is read or deleted at once is not told at all', async () => {
+  const ann = await desk();
+  await ann.hear(line(1), line(2, { kind: 'deletion', about: 1, text: '' }));
+  const told = ann.hear(line(3));
+  ann.state.change((state) => withConversation(state, '#den', (talk) => withRead(talk, 3, 'Ann')));
+  await told;
+  expect(await ann.says()).toEqual([]);
+});
+
+it.each([
+  ['leaves the room', (state: ChatState) => withCommandApplied(state, 'leave|#den')],
+  ['is signed out', () => emptyState],
+  ['signs in as somebody else', () => ({ ...emptyState, account: { name: 'Ben', id: 'Ben123' } })],
+])('all are gone when the account %s', async (_what, change) => {
+  const ann = await desk();
+  await ann.hear(line(1));
+  ann.state.change(change);
+  expect(await ann.says()).toEqual([]);
+});
+
+it('goes by what another device has said of peace', async () => {
+  const ann = await desk();
+  ann.quietUntil = new Date(Date.now() + 3_600_000).toISOString();
+  await ann.hear(line(1));
+  expect(await ann.says()).toEqual([]);
+  ann.quietUntil = '';
+  await ann.hear(line(2));
+  expect(await ann.says()).toEqual(['ben in #den: text 2']);
+});
+
+it('is silent during the daily quiet hours, and names a room by its display name', async () => {
+  const ann = await desk();
+  const inHours = (hours: number): string =>
+    new Date(Date.now() + hours * 3_600_000).toISOString().slice(11, 16);
+  const quiet = (from: number, to: number): void =>
+    ann.state.change((state) => ({ ...state, quietHours: `${inHours(from)}-${inHours(to)} UTC` }));
+  ann.state.change((state) => withCommandApplied(state, 'room|#den|display|Höhle'));
+  quiet(-1, 1);
+  await ann.hear(line(1));
+  expect(await ann.says()).toEqual([]);
+  quiet(1, -1);
+  await ann.hear(line(2));
+  expect(await ann.says()).toEqual(['ben in #Höhle: text 2']);
+});
+
+it('tells only of what one wants to hear of there', async () => {
+  const ann = await desk();
+  const hears = async (level: string): Promise<readonly string[]> => {
+    ann.state.change((state) => withCommandApplied(state, `notify|#den|${level}`));
+    const first = 10 * (ann.state.value.conversations.get('#den')?.last ?? 0) + 1;
+    await ann.hear(line(first), line(first + 1, { text: 'and @ann' }));
+    const said = await ann.says();
+    await ann.notifier.forget('ann');
+    return said;
+  };
+  expect(await hears('none')).toEqual([]);
+  expect(await hears('mentions')).toEqual(['ben in #den: and @ann']);
+  expect(await hears('all')).toHaveLength(2);
+});

@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+import { inDoubtReply, nothingDone, busyReply } from '../../../../src/chat/protocol/replies.ts';
+import type { OrderedLog } from '../../../../src/base/ordered-log.ts';
+import {
+  guessedTooOften,
+  NODE_CUT_OFF,
+  noAnswerIn,
+  refusedBecause,
+} from '../../../../src/transport/pipe/failure-reasons.ts';
+import { troubleOf } from '../../../../src/web/chat/session/notices.ts';
+
+const log = (leader: string | null) => ({ leader: () => leader }) as unknown as OrderedLog;
+
+it.each([
+  ['a leader was lost a moment ago', nothingDone(NODE_CUT_OFF), { kind: 'electing' }],
+  ['there has been no leader for long', nothingDone(noAnswerIn(5_000, log(null))), { kind: 'too-few' }],
+  ['the leader finds no majority', inDoubtReply(noAnswerIn(5_000, log('n1'))), { kind: 'too-few' }],
+  [
+    'disks are full',
+    nothingDone(refusedBecause({ kind: 'refused', reason: 'no-room' })),
+    {
+      kind: 'other',
+      why: 'The servers’ disks are full. The chat is read-only until an operator frees up space.',
+    },
+  ],
+  [
+    'somebody guesses passwords',
+    busyReply(guessedTooOften(8_000)),
+    {
+      kind: 'other',
+      why: 'Too many wrong passwords came from your address. Sign-in is paused for 8 seconds. Trying again…',
+    },
+  ],
+])('the page tells what is wrong when %s', (_when, { code, text }, trouble) => {
+  expect(troubleOf(code, text)).toEqual(trouble);
+  // A node that refuses even to say hello says it, too, behind its address.
+  expect(troubleOf(code, `127.0.0.1:8001: ${text}`)).toEqual(trouble);
+});
