@@ -130,7 +130,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
    */
   expireClients(): void {
     const clients = [...this.#state.clients.values()].sort((a, b) => a.lastUse - b.lastUse);
-    for (const { key } of clients) applyChange(this.#state, { kind: 'expire-client', client: key });
+    for (const { key } of clients) applyChange(this.#state, { kind: 'expireClient', client: key });
     this.#state.presence.flush(this.#state);
   }
 
@@ -167,7 +167,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
   /** Sets the limits from the founding entry. If it is unreadable, all limits stay 0, and every command that needs space is refused. */
   genesis(body: Uint8Array): void {
     const limits = decodeGenesis(body);
-    if (limits !== null) applyChange(this.#state, { kind: 'set-limits', limits });
+    if (limits !== null) applyChange(this.#state, { kind: 'setLimits', limits });
   }
 
   /** Decides a command and applies its changes. Ignores it unless it comes from its node's current incarnation, as set by `incarnationChanged`. */
@@ -199,14 +199,14 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
       const refs = Array.from(before.connections.values(), (connection) => connection.ref);
       // Sorted, because the order in which clients become idle must be the same on every replica.
       for (const at of refs.sort((a, b) => a.number - b.number)) {
-        applyChange(state, { kind: 'end-connection', at });
+        applyChange(state, { kind: 'endConnection', at });
       }
       // The state hash combines the hashes of individual records ("facts"), so the old one is removed and the new one added.
       state.hash.remove(nodeFact(node, before.incarnation));
     }
     state.nodes.set(node, newNodeRecord(incarnation));
     state.hash.add(nodeFact(node, incarnation));
-    if (state.conversations.clocks.has(node)) setClock(state, node, null);
+    if (state.conversations.clocks.has(node)) setClock(state, { node, offsetMs: null });
     state.presence.flush(state);
   }
 
@@ -221,7 +221,7 @@ export class ChatMachine implements StateMachine<ChatResult>, ChatViews {
     const withConversations = supports(VERSION_WITH_CONVERSATIONS);
     const withMetadata = supports(VERSION_WITH_METADATA);
     applyChange(this.#state, {
-      kind: 'set-rules',
+      kind: 'setRules',
       version,
       withConversations,
       withPeople,

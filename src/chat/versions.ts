@@ -182,10 +182,10 @@ function decideOnce(
     changes: [
       ...changes,
       {
-        kind: 'remember',
+        kind: 'storeResult',
         client: client.key,
         number,
-        remembered: { fingerprint, result: withoutMessages(result) },
+        result: { fingerprint, result: withoutMessages(result) },
       },
     ],
   };

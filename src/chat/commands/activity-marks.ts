@@ -45,7 +45,7 @@ export const activityRead = command('activity-read', {
       .sort((a, b) => a - b)
       .slice(-MAX_MARKS);
     return done(only ? 'activity-opened' : 'activity-read', { subject: `${only ? wanted : readUpTo}` }, [
-      { kind: 'set-activity-marks', marks: { ...before, readUpTo, opened } },
+      { kind: 'setActivityMarks', marks: { ...before, readUpTo, opened } },
     ]);
   },
 
@@ -83,7 +83,7 @@ export const mute = command('mute', {
     const before = activityMarksOf(state, by.index);
     const muted = [...before.muted.filter((it) => it !== id), ...(isMuted ? [id] : [])].slice(-MAX_MARKS);
     return done(isMuted ? 'thread-muted' : 'thread-unmuted', { subject: `${id}` }, [
-      { kind: 'set-activity-marks', marks: { ...before, muted } },
+      { kind: 'setActivityMarks', marks: { ...before, muted } },
     ]);
   },
 

@@ -28,7 +28,7 @@ export const app = command('app', {
       return refuse('too-many-apps', '', MAX_APPS);
     return done('app-made', { subject: name }, [
       ...(before === undefined ? [] : revokeAppPassword(state, account, name)),
-      { kind: 'make-app', app: { account: account.index, name, key, createdMs: wallTimeNow(state) } },
+      { kind: 'addAppPassword', app: { account: account.index, name, key, createdMs: wallTimeNow(state) } },
     ]);
   },
 
@@ -104,7 +104,7 @@ export const logInApp = internalCommand('log-in-app', {
     const { result, changes } = logIn(state, from, account, app.name);
     return {
       result,
-      changes: changes.map((it) => (it.kind === 'begin-device-login' ? { ...it, after } : it)),
+      changes: changes.map((it) => (it.kind === 'beginDeviceLogin' ? { ...it, after } : it)),
     };
   },
 });

@@ -17,7 +17,7 @@ export const attach = internalCommand('attach', {
     const { result, changes } = decideLogin(state, from, { id, proof }, logIn);
     return {
       result,
-      changes: changes.map((it) => (it.kind === 'begin-device-login' ? { ...it, after } : it)),
+      changes: changes.map((it) => (it.kind === 'beginDeviceLogin' ? { ...it, after } : it)),
     };
   },
 });

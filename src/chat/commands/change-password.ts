@@ -18,7 +18,7 @@ export const changePassword = command('change-password', {
     if (verdict === 'not-checked') return changeNothing({ kind: 'check-again' });
     if (verdict === 'refused') return refuse('wrong-password', account.name);
     return done('password-changed', { subject: account.name }, [
-      { kind: 'set-password', account: account.index, passwordHash },
+      { kind: 'setPassword', account: account.index, passwordHash },
       ...endLogins(account, 'password', from),
     ]);
   },

@@ -28,9 +28,9 @@ export const choosePassword = internalCommand('choose-password', {
     return {
       result: { kind: 'logged-in', name: account.name },
       changes: [
-        { kind: 'set-password', account: account.index, passwordHash },
+        { kind: 'setPassword', account: account.index, passwordHash },
         {
-          kind: 'set-person',
+          kind: 'setPerson',
           person: { ...person, chooseUntilMs: null, loginMs: wallTimeNow(state), pass: null, mailedUpTo: 0 },
         },
         ...loginChanges(state, from, account.index),

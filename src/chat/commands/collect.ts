@@ -43,11 +43,11 @@ function collectMail(
     const { key } = from.client;
     return {
       result: { ...collected, upTo: 0 },
-      changes: [{ kind: 'hold', account: account.index, client: key, number: from.request.number }],
+      changes: [{ kind: 'holdMailbox', account: account.index, client: key, number: from.request.number }],
     };
   }
   return {
     result: { ...collected, upTo: (from.connection?.lastOrdinal ?? 0) + account.mailbox.size },
-    changes: [{ kind: 'collect', account: account.index, at: from.at }],
+    changes: [{ kind: 'collectMailbox', account: account.index, at: from.at }],
   };
 }

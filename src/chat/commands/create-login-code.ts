@@ -19,7 +19,7 @@ export const createLoginCode = command('make-pass', {
     refuseIfAppPassword(from) ??
     done('pass-made', { subject: account.name }, [
       {
-        kind: 'set-person',
+        kind: 'setPerson',
         person: {
           ...state.people.personOf(account.index),
           pass: { key, untilMs: state.atMs + CODE_VALID_MS },

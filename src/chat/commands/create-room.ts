@@ -108,7 +108,7 @@ function decideCreateRoom(
   if (refusal !== null) return refusal;
   const index = conversations.next;
   return doneInRoom(state, 0, displayName === '' ? 'founded' : 'founded-as', room, displayName, [
-    { kind: 'found-room', room: { name: room, entry, shows, owner: by.index, displayName } },
+    { kind: 'addRoom', room: { name: room, entry, shows, owner: by.index, displayName } },
     addMember(state, index, by.index),
     roomLine(index, by, 'joined', ''),
   ]);

@@ -40,7 +40,7 @@ function deleteOwn(state: ChatState, from: CommandSource, { id }: { readonly id:
     result: { kind: 'deleted' },
     changes: [
       ...leaveSomeRooms(state, account),
-      { kind: 'delete-account', account: account.index, by: from.at },
+      { kind: 'deleteAccount', account: account.index, by: from.at },
     ],
   };
 }

@@ -29,7 +29,7 @@ export const edit = command('edit', {
     const metadata = { ...before, edit: state.nextMessage, file: keepsFile ? before.file : null };
     return {
       result: decision.result,
-      changes: [rewritten, { kind: 'set-margin', margin: metadata }, ...notifications],
+      changes: [rewritten, { kind: 'setMetadata', metadata }, ...notifications],
     };
   },
   earlier: { 2: (state, by, body) => rewriteText(state, by, body) },

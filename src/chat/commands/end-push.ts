@@ -9,6 +9,6 @@ export const endPush = internalCommand('end-push', {
   since: 4,
   decide: (_state, _node, { address }) => ({
     result: { kind: 'noted' },
-    changes: [{ kind: 'drop-subscription', address }],
+    changes: [{ kind: 'dropSubscription', address }],
   }),
 });

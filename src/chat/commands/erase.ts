@@ -71,7 +71,11 @@ function deleteAsOperator(
   const { sender, from } = line;
   const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
   return done('deleted', { subject: `${id}`, id: state.nextMessage, wallTimeMs }, [
-    { kind: 'rewrite', message: id, as: 'deleted', text: '' },
-    { kind: 'say', room: room.index, line: { kind: 'deletion', sender, from, about: id, text: by.name } },
+    { kind: 'rewrite', message: id, newKind: 'deleted', text: '' },
+    {
+      kind: 'addRoomLine',
+      room: room.index,
+      line: { kind: 'deletion', sender, from, about: id, text: by.name },
+    },
   ]);
 }

@@ -59,10 +59,9 @@ function withFile(
   const metadata = { ...MessageMetadata.create({ message: state.nextMessage }), file: attachment };
   const { result, changes } = send();
   if (changes.length === 0) return changeNothing(result);
-  // `set-margin` stores the message's metadata. `thin-files` removes the oldest files above the limits.
   return {
     result,
-    changes: [...changes, { kind: 'set-margin', margin: metadata }, { kind: 'thin-files', sender: by.index }],
+    changes: [...changes, { kind: 'setMetadata', metadata }, { kind: 'evictFiles', sender: by.index }],
   };
 }
 

@@ -39,8 +39,8 @@ export const files = command('files', {
     const { result, changes } = firstLine(state, by, to, first.text);
     // The first change adds the first line, to a room (`say`) or as a direct message (`tell`). It is the template for the line of each file.
     const [sent] = changes;
-    if (sent?.kind !== 'say' && sent?.kind !== 'tell') return changeNothing(result);
-    const recipient = sent.kind === 'tell' ? state.accounts.get(sent.to) : undefined;
+    if (sent?.kind !== 'addRoomLine' && sent?.kind !== 'sendDirect') return changeNothing(result);
+    const recipient = sent.kind === 'sendDirect' ? state.accounts.get(sent.to) : undefined;
     const limit = state.limits.mailboxMessages;
     if (recipient !== undefined && recipient.mailbox.size + recipient.outstanding + parts.length > limit)
       return changeNothing({ kind: 'mailbox-full', recipient: recipient.name, limit });
@@ -50,11 +50,11 @@ export const files = command('files', {
         line: { ...sent.line, text, flags: (sent.line.flags ?? 0) | (at === 0 ? 0 : FLAG.continued) },
       },
       {
-        kind: 'set-margin',
-        margin: { ...MessageMetadata.create({ message: messageId(state.nextMessage + at) }), file },
+        kind: 'setMetadata',
+        metadata: { ...MessageMetadata.create({ message: messageId(state.nextMessage + at) }), file },
       },
     ]);
-    return { result, changes: [...lines, { kind: 'thin-files', sender: by.index }] };
+    return { result, changes: [...lines, { kind: 'evictFiles', sender: by.index }] };
   },
 
   line: 'files|#lobby|ID,ID|caption',

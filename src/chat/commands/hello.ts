@@ -70,26 +70,26 @@ export function helloAs(
   if (status?.kind === 'current' && status.client !== client) return changeNothing({ kind: 'conflict' });
   const changes: Change[] = [];
   if (from.client === undefined && from.login !== null) {
-    changes.push({ kind: 'end-session', account: from.login, because: null });
+    changes.push({ kind: 'endSession', account: from.login, because: null });
   }
   // An unknown client with a floor above 1 has sent commands before, so it must have been evicted.
   if (known === undefined ? floor > 1 : known.floor === EXPIRED_FLOOR) {
     // Marks the connection, so that commands sent right after the hello are not executed either.
-    changes.push({ kind: 'mark-expired', at: from.at });
+    changes.push({ kind: 'markExpired', at: from.at });
     return { result: { kind: 'expired' }, changes };
   }
   if (known === undefined) {
     const full = refuseIfReserveFull(state);
     if (full !== null) return full;
-    changes.push(...evictUnboundClients(state, 1, null), { kind: 'create-client', client });
-    if (kind === 'device') changes.push({ kind: 'make-device', client });
+    changes.push(...evictUnboundClients(state, 1, null), { kind: 'createClient', client });
+    if (kind === 'device') changes.push({ kind: 'makeDevice', client });
   }
   const account = known?.account ?? null;
   const person = account === null ? null : state.people.personOf(account);
   // The user is back, so messages that are missed later may be emailed again.
   if (person !== null && person.mailedUpTo !== 0)
-    changes.push({ kind: 'set-person', person: { ...person, mailedUpTo: 0 } });
+    changes.push({ kind: 'setPerson', person: { ...person, mailedUpTo: 0 } });
   // Raise the floor first. That marks the messages in confirmed results as delivered, so that they do not move with the client.
-  changes.push({ kind: 'raise-floor', client, floor }, { kind: 'move-client', client, to: from.at });
+  changes.push({ kind: 'raiseFloor', client, floor }, { kind: 'moveClient', client, to: from.at });
   return { result: { kind: 'hello' }, changes };
 }

@@ -128,9 +128,9 @@ export const importBatch = internalCommand('bring', {
     return batchDecision(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
       ...creation,
       ...(stored.length > 0 && eventLines.length > 0
-        ? [{ kind: 'drop-lines', messages: eventLines } as const]
+        ? [{ kind: 'dropLines', messages: eventLines } as const]
         : []),
-      { kind: 'bring-lines', conversation: index, lines: stored },
+      { kind: 'importLines', conversation: index, lines: stored },
       ...(roomSetup === null ? [] : completeRoom(state, index, conversationSpec, stored.length, roomSetup)),
       // Must come last, because it adds a line.
       ...(known === undefined ? announceRename(state, conversationSpec) : []),
@@ -164,7 +164,7 @@ function appendLate(state: ChatState, origin: string, batch: BatchLines): Decisi
   return (
     noSpaceToImport(state, lines.length) ??
     batchDecision(state, origin, stored.at(-1)?.wallTimeMs ?? after, [
-      { kind: 'append-late-lines', conversation: conversation.index, lines: stored },
+      { kind: 'appendLateLines', conversation: conversation.index, lines: stored },
     ])
   );
 }
@@ -206,7 +206,7 @@ function createConversation(
     const { one, other } = conversationSpec;
     if (accounts.get(one) === undefined || accounts.get(other) === undefined) return refuse('no-person', '');
     return conversations.pairOf(one, other) === undefined
-      ? [{ kind: 'found-pair', one, other, origin }]
+      ? [{ kind: 'openPair', one, other, origin }]
       : refuse('room-taken', '');
   }
   if (conversationSpec.kind === 'talk') return createGroup(state, origin, conversationSpec);
@@ -234,8 +234,8 @@ function createConversation(
   return [
     ...(existing === null
       ? []
-      : [{ kind: 'set-room', room: existing.index, to: { name: aside, formerName: '' } } as const]),
-    { kind: 'found-room', room },
+      : [{ kind: 'setRoom', room: existing.index, to: { name: aside, formerName: '' } } as const]),
+    { kind: 'addRoom', room },
   ];
 }
 
@@ -256,7 +256,7 @@ function createGroup(
     owner: accountIndex(0),
     talk: [...new Set(people)].filter((it) => accounts.get(it) !== undefined).sort((a, b) => a - b),
   } as const;
-  return [{ kind: 'found-room', room }];
+  return [{ kind: 'addRoom', room }];
 }
 
 /** Announces the new name in a room that was renamed to free its name for the import. */
@@ -334,10 +334,10 @@ function completeRoom(
     ...newMembers
       .slice(0, Math.max(0, roomMembers - (room?.members ?? 0)))
       .map(([account, rank]): Change => ({
-        kind: 'set-place',
+        kind: 'setMembership',
         room: index,
         account,
-        place: {
+        membership: {
           kind: 'member',
           since: last,
           readUpTo: last,
@@ -348,7 +348,7 @@ function completeRoom(
           unreadFrom: 0,
         },
       })),
-    ...(wasCompleted || isGroup ? [] : [{ kind: 'set-owner', room: index, owner } as const]),
-    ...(wasCompleted ? [] : [{ kind: 'set-room', room: index, to: settings } as const]),
+    ...(wasCompleted || isGroup ? [] : [{ kind: 'setOwner', room: index, owner } as const]),
+    ...(wasCompleted ? [] : [{ kind: 'setRoom', room: index, to: settings } as const]),
   ];
 }

@@ -48,7 +48,7 @@ export const importPeople = internalCommand('bring-people', {
       if (existing !== undefined) {
         const person = people.personOf(existing.index);
         const kept = person.mail === '' ? mailFields : {};
-        changes.push({ kind: 'set-person', person: { ...person, ...kept, origin } });
+        changes.push({ kind: 'setPerson', person: { ...person, ...kept, origin } });
         count += 1;
         continue;
       }
@@ -66,7 +66,7 @@ export const importPeople = internalCommand('bring-people', {
         displayName: displayNameFor(state, displayName),
         origin,
       };
-      changes.push({ kind: 'create-account', name, passwordHash }, { kind: 'set-person', person });
+      changes.push({ kind: 'createAccount', name, passwordHash }, { kind: 'setPerson', person });
       created += 1;
       count += 1;
     }
@@ -82,7 +82,7 @@ export const importPeople = internalCommand('bring-people', {
     } as const;
     return {
       result: { kind: 'ordered', subject, count },
-      changes: count === 0 ? [] : [...changes, { kind: 'note-deed', deed: auditEntry }],
+      changes: count === 0 ? [] : [...changes, { kind: 'appendAudit', entry: auditEntry }],
     };
   },
 });

@@ -32,7 +32,7 @@ export const invite = command('invite', {
     if (membership === undefined && nonMembers >= roomMembers)
       return refuse('room-full', room.name, roomMembers);
     const notification: Change = {
-      kind: 'tell-devices',
+      kind: 'sendToDevices',
       to: person.index,
       line: { kind: 'invitation', sender: by.index, from: by.name, about: 0, text: room.name },
     };
@@ -44,7 +44,7 @@ export const invite = command('invite', {
     const pair = state.conversations.pairOf(by.index, person.index);
     const latestMs = pair === undefined ? 0 : state.conversations.lines.latestMs(pair);
     return doneInRoom(state, latestMs, 'invited', room.name, person.name, [
-      { kind: 'set-place', room: room.index, account: person.index, place: invited },
+      { kind: 'setMembership', room: room.index, account: person.index, membership: invited },
       ...(membership?.kind === 'invited' ? [] : [notification]),
     ]);
   },

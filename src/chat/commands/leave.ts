@@ -14,7 +14,7 @@ export const leave = command('leave', {
     const room = findRoom(state, body.room);
     return room?.places.get(by.index)?.kind === 'invited'
       ? done('declined', { subject: room.name }, [
-          { kind: 'set-place', room: room.index, account: by.index, place: null },
+          { kind: 'setMembership', room: room.index, account: by.index, membership: null },
         ])
       : leaveRoom(state, by, body);
   },

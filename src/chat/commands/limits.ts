@@ -12,7 +12,7 @@ export const configure = internalCommand('configure', {
   since: 2,
   decide: (_state, _node, { limits }) => ({
     result: { kind: 'noted' },
-    changes: [{ kind: 'set-conversation-limits', limits }],
+    changes: [{ kind: 'setConversationLimits', limits }],
   }),
 });
 
@@ -24,7 +24,7 @@ export const limitFiles = internalCommand('limit-files', {
   since: 4,
   decide: (_state, _node, { file, inAll, ofSender }) => ({
     result: { kind: 'noted' },
-    changes: [{ kind: 'set-file-limits', limits: { file, inAll, ofSender } }],
+    changes: [{ kind: 'setFileLimits', limits: { file, inAll, ofSender } }],
   }),
 });
 
@@ -87,7 +87,7 @@ export const limitChat = internalCommand('limit-chat', {
       result: { kind: 'noted' },
       changes: [
         {
-          kind: 'set-limits',
+          kind: 'setLimits',
           limits: {
             ...limits,
             stateBytes:

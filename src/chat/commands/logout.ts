@@ -6,5 +6,5 @@ export const logout = internalCommand('logout', {
   fields: {},
   by: 'connection',
   since: 1,
-  decide: (_state, { at }) => ({ result: { kind: 'logged-out' }, changes: [{ kind: 'end-connection', at }] }),
+  decide: (_state, { at }) => ({ result: { kind: 'logged-out' }, changes: [{ kind: 'endConnection', at }] }),
 });

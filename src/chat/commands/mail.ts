@@ -18,7 +18,7 @@ export const mail = command('mail', {
     refuseIfAppPassword(from) ??
     done('mail-removed', { subject: '' }, [
       {
-        kind: 'set-person',
+        kind: 'setPerson',
         // The next single sign-on may restore the address, but emails stay off.
         person: { ...state.people.personOf(index), mail: '', isMailGiven: false, isMailEnded: true },
       },
@@ -59,7 +59,7 @@ export const setMail = internalCommand('set-mail', {
     const changed = { mail, isMailGiven: false, isMailEnded: false, mailedUpTo: 0 as const };
     return {
       result: { kind: 'ordered', subject: name, count: 0 },
-      changes: [{ kind: 'set-person', person: { ...person, ...changed } }],
+      changes: [{ kind: 'setPerson', person: { ...person, ...changed } }],
     };
   },
 });
@@ -82,7 +82,7 @@ export const mailed = internalCommand('mailed', {
     const to = upTo === 0 ? { isMailEnded: true } : { mailedUpTo: upTo };
     return {
       result: { kind: 'ordered', subject: '', count: 1 },
-      changes: [{ kind: 'set-person', person: { ...person, ...to } }],
+      changes: [{ kind: 'setPerson', person: { ...person, ...to } }],
     };
   },
 });
@@ -106,12 +106,12 @@ export const renewPassword = internalCommand('renew-password', {
     return {
       result: { kind: 'logged-in', name: account.name },
       changes: [
-        { kind: 'set-password', account: index, passwordHash },
+        { kind: 'setPassword', account: index, passwordHash },
         ...endLogins(account, 'password', from),
         ...loginChanges(state, from, index),
         ...recordAppPassword(from, index, ''),
         {
-          kind: 'set-person',
+          kind: 'setPerson',
           person: { ...person, chooseUntilMs: null, loginMs: wallTimeNow(state), pass: null, mailedUpTo: 0 },
         },
       ],

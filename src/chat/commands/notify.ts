@@ -19,7 +19,7 @@ export const notify = command('notify', {
     if (typeof found === 'string') return refuse(found, conversation);
     const star = isStarred(state, found.index, by.index);
     return done(OUTCOMES[level], { subject: found.kind === 'room' ? found.name : conversation }, [
-      { kind: 'set-level', level: { conversation: found.index, account: by.index, level, star } },
+      { kind: 'setLevel', level: { conversation: found.index, account: by.index, level, star } },
     ]);
   },
 
@@ -73,7 +73,7 @@ export const star = command('star', {
       { subject: found.kind === 'room' ? found.name : conversation },
       [
         {
-          kind: 'set-level',
+          kind: 'setLevel',
           level: { conversation: found.index, account: by.index, level, star: isStarred },
         },
       ],

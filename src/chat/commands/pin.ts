@@ -29,7 +29,7 @@ export const pin = command('pin', {
     const messages = [...pinned, id];
     return (
       refuseIfFull(state) ??
-      done('pinned', replyFields, [{ kind: 'set-pins', conversation: conversation.index, messages }])
+      done('pinned', replyFields, [{ kind: 'setPins', conversation: conversation.index, messages }])
     );
   },
 

@@ -27,7 +27,7 @@ export const post = internalCommand('post', {
     if (full !== null) return full;
     const wallTimeMs = timeOfLine(state, latestLineMs(state, room));
     const posted = done('noticed', { subject: room.name, id: state.nextMessage, wallTimeMs }, [
-      { kind: 'set-hook', hook: { ...hook, usedMs: wallTimeNow(state), busyUntilMs } },
+      { kind: 'setHook', hook: { ...hook, usedMs: wallTimeNow(state), busyUntilMs } },
       roomLine(room.index, bot, 'notice', text),
     ]);
     // The cast hides the outcome `noticed` from this command's type, because the command `notice` already declares its reply text.

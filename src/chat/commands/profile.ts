@@ -34,7 +34,7 @@ export const profile = command('profile', {
     const action = words === '' ? (`${part}-cleared` as const) : (`${part}-set` as const);
     const setProfile = (to: Profile, subject = words) =>
       done(action, { subject: subject === '' ? by.name : subject }, [
-        { kind: 'set-profile', account: by.index, to },
+        { kind: 'setProfile', account: by.index, to },
       ]);
     switch (part) {
       case 'name': {
@@ -53,9 +53,9 @@ export const profile = command('profile', {
         return setProfile({ statusUntilMs }, statusUntilMs === 0 ? by.name : isoTime(statusUntilMs));
       }
       case 'hours':
-        // Quiet hours are private, so they are not stored with `set-profile`.
+        // Quiet hours are private, so they are not stored with `setProfile`.
         return done(action, { subject: words }, [
-          { kind: 'set-person', person: { ...state.people.personOf(by.index), quietHours: words } },
+          { kind: 'setPerson', person: { ...state.people.personOf(by.index), quietHours: words } },
         ]);
       case 'away':
         return setProfile({ away: words });
@@ -64,9 +64,9 @@ export const profile = command('profile', {
       case 'quiet': {
         const quietUntilMs = parseTime(words);
         const subject = quietUntilMs === 0 ? by.name : isoTime(quietUntilMs);
-        // The pause is private, so it is not stored with `set-profile`.
+        // The pause is private, so it is not stored with `setProfile`.
         return done(action, { subject }, [
-          { kind: 'set-person', person: { ...state.people.personOf(by.index), quietUntilMs } },
+          { kind: 'setPerson', person: { ...state.people.personOf(by.index), quietUntilMs } },
         ]);
       }
       default:

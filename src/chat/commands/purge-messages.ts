@@ -41,18 +41,18 @@ export const purgeMessages = internalCommand('unsay', {
       changes: [
         // Add these lines first, because a conversation is deleted when its last line is removed.
         ...announced.map(({ conversation, first, last }) => ({
-          kind: 'say-cleared' as const,
+          kind: 'addClearingLine' as const,
           conversation,
           text: clearingText(by.name, first, last),
         })),
-        { kind: 'drop-mail', mail: unread },
+        { kind: 'dropMail', mail: unread },
         ...inFlight.map((id) => ({
           kind: 'rewrite' as const,
           message: id,
-          as: 'deleted' as const,
+          newKind: 'deleted' as const,
           text: '',
         })),
-        { kind: 'drop-lines', messages: received },
+        { kind: 'dropLines', messages: received },
       ],
     };
   },

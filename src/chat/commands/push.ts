@@ -37,8 +37,8 @@ export const push = command('push', {
       .toSorted((a, b) => a.renewedMs - b.renewedMs);
     const tooMany = others.slice(0, Math.max(0, others.length - MAX_SUBSCRIPTIONS + 1));
     return done('push-begun', { subject: name }, [
-      ...tooMany.map((it): Change => ({ kind: 'drop-subscription', address: it.address })),
-      { kind: 'set-subscription', subscription: { account: index, address, key, auth, renewedMs } },
+      ...tooMany.map((it): Change => ({ kind: 'dropSubscription', address: it.address })),
+      { kind: 'setSubscription', subscription: { account: index, address, key, auth, renewedMs } },
     ]);
   },
 

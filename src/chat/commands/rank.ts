@@ -166,10 +166,10 @@ function setRank(
       ? []
       : [
           {
-            kind: 'set-place',
+            kind: 'setMembership',
             room: room.index,
             account: person.index,
-            place: { ...membership, rank, speaks },
+            membership: { ...membership, rank, speaks },
           },
           roomLine(room.index, by, 'room', roomEventText({ kind, name })),
         ];
@@ -188,7 +188,7 @@ function ban(state: ChatState, by: Person, room: Readonly<Room>, person: Person)
   const changes: readonly Change[] =
     membership === 'member'
       ? removeMember(state, room, by, person, banned)
-      : [{ kind: 'set-place', room: room.index, account: person.index, place: banned }];
+      : [{ kind: 'setMembership', room: room.index, account: person.index, membership: banned }];
   return doneInRoom(state, latestLineMs(state, room), 'banned', room.name, person.name, changes);
 }
 
@@ -206,6 +206,6 @@ function clearMembership(
   return done(
     membership.kind === 'invited' ? 'invitation-withdrawn' : 'unbanned',
     { subject: room.name, name: person.name },
-    [{ kind: 'set-place', room: room.index, account: person.index, place: null }],
+    [{ kind: 'setMembership', room: room.index, account: person.index, membership: null }],
   );
 }

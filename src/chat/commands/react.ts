@@ -33,7 +33,9 @@ export const react = command('react', {
       same === undefined
         ? [...reactions, { emoji, by: [by.index] }]
         : reactions.map((it) => (it === same ? { emoji, by: [...it.by, by.index] } : it));
-    return done('reacted', replyFields, [{ kind: 'set-margin', margin: { ...metadata, reactions: after } }]);
+    return done('reacted', replyFields, [
+      { kind: 'setMetadata', metadata: { ...metadata, reactions: after } },
+    ]);
   },
 
   line: 'react|17|emoji',

@@ -28,7 +28,7 @@ export const read = command('read', {
     // The read mark never goes back.
     const upTo = messageId(Math.max(mark?.readUpTo ?? 0, Math.min(id, last)));
     return done('read', { subject: conversation, id: upTo }, [
-      { kind: 'mark-read', account: by.index, conversation: found.index, upTo, seen },
+      { kind: 'markRead', account: by.index, conversation: found.index, upTo, seen },
     ]);
   },
   newer: { since: 5, isIn: ({ seen }) => seen, until: (typed) => ({ ...typed, seen: false }) },
@@ -56,7 +56,7 @@ export const unread = command('unread', {
     if ('result' in subject) return subject;
     const { conversation } = subject;
     return done('unread', { subject: nameFor(state, by.index, conversation), id: from }, [
-      { kind: 'mark-unread', account: by.index, conversation: conversation.index, from },
+      { kind: 'markUnread', account: by.index, conversation: conversation.index, from },
     ]);
   },
 

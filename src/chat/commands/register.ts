@@ -47,11 +47,11 @@ function registerInvited(
   const decision = createPerson(state, from, { name, passwordHash });
   if (decision.result.kind !== 'created') return decision;
   const used: Change = {
-    kind: 'set-invitation',
+    kind: 'setInvitation',
     invitation: { ...invitation, uses: invitation.uses - 1 },
   };
   const changes = decision.changes.map((it): Change =>
-    it.kind === 'set-person' && it.person.account === state.nextAccount
+    it.kind === 'setPerson' && it.person.account === state.nextAccount
       ? { ...it, person: { ...it.person, invitedBy: invitation.inviter } }
       : it,
   );

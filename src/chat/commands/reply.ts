@@ -73,6 +73,10 @@ export function replyTo(
   const { name, index } = conversation;
   const wallTimeMs = timeOfLine(state, lines.latestMs(index));
   return done('replied', { subject: name, id: state.nextMessage, wallTimeMs }, [
-    { kind: 'say', room: index, line: { kind: 'text', sender: by.index, from: by.name, about, text, flags } },
+    {
+      kind: 'addRoomLine',
+      room: index,
+      line: { kind: 'text', sender: by.index, from: by.name, about, text, flags },
+    },
   ]);
 }

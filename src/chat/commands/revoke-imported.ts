@@ -48,11 +48,11 @@ export const revokeImported = internalCommand('revoke-imported', {
         maxRanks.delete(member);
     const owner = ownerAfter(state, room, (it) => maxRanks.get(it) !== 'none');
     const names: string[] = [];
-    const changes: Change[] = owner === room.owner ? [] : [{ kind: 'set-owner', room: room.index, owner }];
+    const changes: Change[] = owner === room.owner ? [] : [{ kind: 'setOwner', room: room.index, owner }];
     for (const [member, rank] of maxRanks) {
       const [person, membership] = [state.accounts.get(member), room.places.get(member)];
       if (person === undefined || member === owner) continue;
-      const removal = { kind: 'revoke-place', room: room.index, account: member } as const;
+      const removal = { kind: 'revokeMembership', room: room.index, account: member } as const;
       const before = changes.length;
       if (membership?.kind === 'invited' && rank === 'none') changes.push(removal);
       else if (membership?.kind === 'member' && rank === 'none')
@@ -63,12 +63,12 @@ export const revokeImported = internalCommand('revoke-imported', {
     }
     if (closes && room.entry === 'open')
       changes.push(
-        { kind: 'set-room', room: room.index, to: { entry: 'invited' } },
+        { kind: 'setRoom', room: room.index, to: { entry: 'invited' } },
         eventLine(room, { kind: 'closed' }),
       );
     if (archives && room.writes !== 'nobody')
       changes.push(
-        { kind: 'set-room', room: room.index, to: { writes: 'nobody' } },
+        { kind: 'setRoom', room: room.index, to: { writes: 'nobody' } },
         eventLine(room, { kind: 'writes-nobody' }),
       );
     if (changes.length === 0) return UNCHANGED;
@@ -82,7 +82,7 @@ export const revokeImported = internalCommand('revoke-imported', {
     } as const;
     return {
       result: { kind: 'ordered', subject: names.join(','), count: names.length },
-      changes: [...changes, { kind: 'note-deed', deed: auditEntry }],
+      changes: [...changes, { kind: 'appendAudit', entry: auditEntry }],
     };
   },
 });
@@ -127,7 +127,12 @@ function demotion(
   const speaks = maySpeak && (membership.speaks || membership.rank === 'operator');
   if (membership.rank === 'member' && speaks === membership.speaks) return [];
   return [
-    { kind: 'set-place', room: room.index, account: index, place: { ...membership, rank: 'member', speaks } },
+    {
+      kind: 'setMembership',
+      room: room.index,
+      account: index,
+      membership: { ...membership, rank: 'member', speaks },
+    },
     eventLine(room, { kind: membership.rank === 'operator' ? 'made-member' : 'silenced', name }),
   ];
 }

@@ -201,7 +201,7 @@ function applySetting(
   const changes: readonly Change[] =
     eventText === ''
       ? []
-      : [...before, { kind: 'set-room', room: room.index, to }, roomLine(room.index, by, 'room', eventText)];
+      : [...before, { kind: 'setRoom', room: room.index, to }, roomLine(room.index, by, 'room', eventText)];
   return doneInRoom(
     state,
     latestLineMs(state, room),
@@ -266,7 +266,7 @@ function setEntry(
   return room.shows === 'joining'
     ? applySetting(state, by, room, 'opened', { entry }, eventText)
     : applySetting(state, by, room, 'opened', { entry, opensFrom: state.nextMessage }, eventText, [
-        { kind: 'keep-reading', room: room.index },
+        { kind: 'preserveReadAccess', room: room.index },
       ]);
 }
 
@@ -294,6 +294,6 @@ function setShows(
     'history-closed',
     { shows, opensFrom: 0 },
     isUnchanged ? '' : 'lets newcomers read only what is said after they join',
-    [{ kind: 'keep-reading', room: room.index }],
+    [{ kind: 'preserveReadAccess', room: room.index }],
   );
 }

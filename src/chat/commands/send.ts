@@ -132,7 +132,7 @@ export function sendDirect(
     },
     changes: [
       {
-        kind: 'tell',
+        kind: 'sendDirect',
         to: recipient.index,
         line: { kind: 'text', sender: sender.index, from: sender.name, about, text },
         pushTo,
@@ -149,10 +149,10 @@ export function clockChange(
   { conversations, atMs }: ChatState,
   node: ConnectionRef['node'],
   wallTimeMs: number,
-): Extract<Change, { readonly kind: 'set-clock' }> | null {
+): Extract<Change, { readonly kind: 'setClock' }> | null {
   const offsetMs = wallTimeMs - atMs;
   const known = conversations.clocks.get(node);
   return known !== undefined && Math.abs(offsetMs - known) <= CLOCK_TOLERANCE_MS
     ? null
-    : { kind: 'set-clock', node, offsetMs };
+    : { kind: 'setClock', node, offsetMs };
 }

@@ -10,6 +10,6 @@ export const signPush = internalCommand('sign-push', {
   since: 4,
   decide: ({ settings }, _node, { key }) => ({
     result: { kind: 'noted' },
-    changes: settings.has(PUSH_KEY) ? [] : [{ kind: 'set-setting', setting: { name: PUSH_KEY, value: key } }],
+    changes: settings.has(PUSH_KEY) ? [] : [{ kind: 'setSetting', setting: { name: PUSH_KEY, value: key } }],
   }),
 });

@@ -15,6 +15,6 @@ export const signUploads = internalCommand('sign-uploads', {
     result: { kind: 'noted' },
     changes: state.settings.has(UPLOAD_KEY)
       ? []
-      : [{ kind: 'set-setting', setting: { name: UPLOAD_KEY, value: key } }],
+      : [{ kind: 'setSetting', setting: { name: UPLOAD_KEY, value: key } }],
   }),
 });

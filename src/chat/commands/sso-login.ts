@@ -96,12 +96,12 @@ function logInAs(
       ...(hadNoPassword ? endLogins(account, 'password', from) : []),
       // Disables password logins if the account had no password, or only a one-time password.
       ...(hadNoPassword || person.chooseUntilMs !== null
-        ? [{ kind: 'set-password' as const, account: index, passwordHash: NO_PASSWORD }]
+        ? [{ kind: 'setPassword' as const, account: index, passwordHash: NO_PASSWORD }]
         : []),
       ...loginChanges(state, from, index),
       ...recordAppPassword(from, index, ''),
       {
-        kind: 'set-person',
+        kind: 'setPerson',
         person: {
           ...person,
           company,
@@ -134,7 +134,7 @@ function create(
   return {
     result,
     changes: changes.map((it) =>
-      it.kind === 'set-person' ? { ...it, person: { ...it.person, ...identityFields } } : it,
+      it.kind === 'setPerson' ? { ...it, person: { ...it.person, ...identityFields } } : it,
     ),
   };
 }

@@ -94,7 +94,7 @@ function createGroup(
   const { result, changes } = addMembers(state, index, name, 0, toAdd);
   const ownership = { owner: accountIndex(0), talk: participants, begunBy: by.index };
   const room = { name, entry: 'invited', shows: 'all', ...ownership } as const;
-  return { result, changes: [{ kind: 'found-room', room }, ...changes] };
+  return { result, changes: [{ kind: 'addRoom', room }, ...changes] };
 }
 
 /** Adds all members before the `joined` lines, so that each member sees who else joined. */

@@ -38,7 +38,7 @@ export const topic = command('topic', {
     }
     const action = words === '' ? 'topic-cleared' : 'topic-set';
     return doneInRoom(state, latestLineMs(state, room), action, room.name, '', [
-      { kind: 'set-topic', room: room.index, topic: words },
+      { kind: 'setTopic', room: room.index, topic: words },
       roomLine(room.index, by, 'topic', words),
     ]);
   },

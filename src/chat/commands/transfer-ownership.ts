@@ -13,7 +13,7 @@ export const transferOwnership = command('hand-on', {
     if ('result' in found) return found;
     const { room, person } = found;
     return doneInRoom(state, latestLineMs(state, room), 'handed-on', room.name, person.name, [
-      { kind: 'set-owner', room: room.index, owner: person.index },
+      { kind: 'setOwner', room: room.index, owner: person.index },
       roomLine(room.index, by, 'owner', person.name),
     ]);
   },

@@ -30,8 +30,8 @@ export const undoImport = internalCommand('unbring', {
       const isPair = conversations.table.get(index)?.kind === 'pair';
       const lines = isPair ? conversations.lines.size(index) : 0;
       changes.push(
-        ...state.hooksIn.of(index).map(({ account }): Change => ({ kind: 'end-hook', bot: account })),
-        { kind: 'end-brought', conversation: index, most: budget },
+        ...state.hooksIn.of(index).map(({ account }): Change => ({ kind: 'deleteHookBot', bot: account })),
+        { kind: 'removeImported', conversation: index, max: budget },
       );
       if (lines <= budget) count += 1;
       budget -= Math.min(budget, lines);
@@ -48,7 +48,10 @@ export const undoImport = internalCommand('unbring', {
       subject,
       note: `from ${from}`,
     } as const;
-    return { result, changes: count === 0 ? changes : [...changes, { kind: 'note-deed', deed: auditEntry }] };
+    return {
+      result,
+      changes: count === 0 ? changes : [...changes, { kind: 'appendAudit', entry: auditEntry }],
+    };
   },
 });
 

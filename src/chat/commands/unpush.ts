@@ -12,7 +12,7 @@ export const unpush = command('unpush', {
     done(
       'push-ended',
       { subject: name },
-      state.subscriptions.get(address)?.account === index ? [{ kind: 'drop-subscription', address }] : [],
+      state.subscriptions.get(address)?.account === index ? [{ kind: 'dropSubscription', address }] : [],
     ),
 
   line: 'unpush|address',

@@ -18,7 +18,7 @@ export const unreact = command('unreact', {
     const reactions = metadata.reactions
       .map((it) => (it === same ? { emoji, by: it.by.filter((account) => account !== by.index) } : it))
       .filter((it) => it.by.length > 0);
-    return done('unreacted', replyFields, [{ kind: 'set-margin', margin: { ...metadata, reactions } }]);
+    return done('unreacted', replyFields, [{ kind: 'setMetadata', metadata: { ...metadata, reactions } }]);
   },
 
   line: 'unreact|17|emoji',

@@ -40,7 +40,7 @@ export const welcome = command('welcome', {
       const index = room?.index ?? conversationIndex(state.conversations.ever + 1 + created);
       if (room === null) {
         const roomSettings = { entry: 'open', shows: 'all', owner: by.index } as const;
-        changes.push({ kind: 'found-room', room: { name, ...roomSettings } });
+        changes.push({ kind: 'addRoom', room: { name, ...roomSettings } });
         created += 1;
       }
       changes.push(addMember(state, index, by.index, joined.length), roomLine(index, by, 'joined', ''));

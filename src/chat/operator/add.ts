@@ -17,8 +17,8 @@ export const add = order('add', {
     };
     // The changes of `createAccount` are not used, because the new account must not be logged in anywhere.
     const changes = [
-      { kind: 'create-account', name, passwordHash },
-      { kind: 'set-person', person },
+      { kind: 'createAccount', name, passwordHash },
+      { kind: 'setPerson', person },
     ] as const;
     return { subject: name, changes };
   },

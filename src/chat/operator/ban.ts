@@ -7,7 +7,7 @@ export const ban = order('ban', {
   fields: { name: text, note: text },
   decide: withAccount((state, account, { note }) => {
     const person = { ...state.people.personOf(account.index), ban: note };
-    return { changes: [{ kind: 'set-person', person }, ...endLogins(account, 'operator', null)], note };
+    return { changes: [{ kind: 'setPerson', person }, ...endLogins(account, 'operator', null)], note };
   }),
 
   method: 'POST',

@@ -11,7 +11,7 @@ export const clear = order('clear', {
     const count = mail.length;
     // The order is repeated until nothing is left, so a run that finds nothing gets no audit entry.
     if (count === 0) return changeNothing({ kind: 'ordered', subject: account.name, count });
-    return { changes: [{ kind: 'drop-mail', mail }], note: `${which} ${count}`, count };
+    return { changes: [{ kind: 'dropMail', mail }], note: `${which} ${count}`, count };
   }),
 
   method: 'POST',

@@ -9,9 +9,9 @@ export const deletePerson = order('delete', {
   decide: withAccount((state, account, _order, { at }) => ({
     changes: [
       ...endLogins(account, 'deleted', null),
-      { kind: 'empty-mailbox', account: account.index },
+      { kind: 'emptyMailbox', account: account.index },
       ...leaveSomeRooms(state, account),
-      { kind: 'delete-account', account: account.index, by: at },
+      { kind: 'deleteAccount', account: account.index, by: at },
     ],
   })),
 

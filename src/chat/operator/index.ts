@@ -88,5 +88,8 @@ export function decideOrder(
   // `deed` is the stored name of an audit entry.
   const number = state.people.deedsEver + 1;
   const deed = { number, atMs: wallTimeNow(state), by, what: order.kind, subject, note };
-  return { result: { kind: 'ordered', subject, count }, changes: [...changes, { kind: 'note-deed', deed }] };
+  return {
+    result: { kind: 'ordered', subject, count },
+    changes: [...changes, { kind: 'appendAudit', entry: deed }],
+  };
 }

@@ -25,9 +25,9 @@ export function createInvitation(
     note,
     count: number,
     changes: [
-      ...stale.map((it): Change => ({ kind: 'drop-invitation', number: it.number })),
+      ...stale.map((it): Change => ({ kind: 'dropInvitation', number: it.number })),
       {
-        kind: 'set-invitation',
+        kind: 'setInvitation',
         invitation: { number, key, uses, untilMs: state.atMs + forMs, note, inviter: inviter ?? 0 },
       },
     ],

@@ -143,7 +143,7 @@ export const address = order('address', {
       isMailEnded: false,
       mailedUpTo: 0 as const,
     };
-    return { changes: [{ kind: 'set-person', person }], note: mail };
+    return { changes: [{ kind: 'setPerson', person }], note: mail };
   }),
 
   method: 'POST',

@@ -20,7 +20,7 @@ export const pushServices = order('push-services', {
     if (names.length > MAX_SERVICES || !names.every((it) => SERVICE.test(it)))
       return refuse('no-such-services', services, MAX_SERVICES);
     const value = names.join(' ');
-    const changes = [{ kind: 'set-setting' as const, setting: { name: PUSH_SERVICES, value } }];
+    const changes = [{ kind: 'setSetting' as const, setting: { name: PUSH_SERVICES, value } }];
     return { subject: value, changes, count: names.length };
   },
 

@@ -15,10 +15,10 @@ export const push = order('push', {
     return {
       subject: push,
       changes: [
-        { kind: 'set-setting', setting: { name: PUSH, value: push } },
+        { kind: 'setSetting', setting: { name: PUSH, value: push } },
         ...(contact === ''
           ? []
-          : [{ kind: 'set-setting' as const, setting: { name: PUSH_CONTACT, value: contact } }]),
+          : [{ kind: 'setSetting' as const, setting: { name: PUSH_CONTACT, value: contact } }]),
       ],
     };
   },

@@ -13,7 +13,7 @@ export const registration = order('registration', {
   fields: { registration: word(...REGISTRATIONS) },
   decide: (_state, { registration }) => ({
     subject: registration,
-    changes: [{ kind: 'set-registration', registration }],
+    changes: [{ kind: 'setRegistration', registration }],
   }),
 
   method: 'POST',

@@ -9,7 +9,7 @@ export const removePicture = order('remove-picture', {
   fields: { name: text },
   decide: withAccount((state, { index, name }) =>
     state.pictures.has(index)
-      ? { changes: [{ kind: 'set-picture', account: index, file: null }], count: 1 }
+      ? { changes: [{ kind: 'setPicture', account: index, file: null }], count: 1 }
       : changeNothing({ kind: 'ordered', subject: name, count: 0 }),
   ),
 

@@ -15,8 +15,8 @@ export const reset = order('reset', {
     const person = { ...before, companyMs, chooseUntilMs: state.atMs + forMs };
     return {
       changes: [
-        { kind: 'set-password', account: account.index, passwordHash },
-        { kind: 'set-person', person },
+        { kind: 'setPassword', account: account.index, passwordHash },
+        { kind: 'setPerson', person },
         ...endLogins(account, 'operator', null),
       ],
     };

@@ -7,7 +7,7 @@ export const revoke = order('revoke', {
   fields: { invitation: whole },
   decide: ({ people }, { invitation }) =>
     people.invitations.has(invitation)
-      ? { subject: `${invitation}`, changes: [{ kind: 'drop-invitation', number: invitation }] }
+      ? { subject: `${invitation}`, changes: [{ kind: 'dropInvitation', number: invitation }] }
       : refuse('no-invitation', `${invitation}`),
 
   method: 'DELETE',

@@ -22,8 +22,8 @@ export const sharedSettingChange = ({
   readonly value: string | null;
 }): Change =>
   value === null
-    ? { kind: 'drop-setting', name: SHARED + name }
-    : { kind: 'set-setting', setting: { name: SHARED + name, value } };
+    ? { kind: 'dropSetting', name: SHARED + name }
+    : { kind: 'setSetting', setting: { name: SHARED + name, value } };
 
 /**
  * Stores settings that all nodes share, and deletes those without a value. The rules do not interpret them. `transport/http/admin/settings-routes.ts`

@@ -5,7 +5,7 @@ export const unban = order('unban', {
   fields: { name: text },
   decide: withAccount((state, { index }) => {
     const person = { ...state.people.personOf(index), ban: null };
-    return { changes: [{ kind: 'set-person', person }] };
+    return { changes: [{ kind: 'setPerson', person }] };
   }),
 
   method: 'POST',

@@ -22,7 +22,7 @@ export const welcome = order('welcome', {
     if (invalidName !== undefined || names.length > MAX_WELCOME_ROOMS)
       return refuse('no-such-rooms', rooms, MAX_WELCOME_ROOMS);
     const value = names.join(' ');
-    const changes = [{ kind: 'set-setting' as const, setting: { name: WELCOME, value } }];
+    const changes = [{ kind: 'setSetting' as const, setting: { name: WELCOME, value } }];
     return { subject: value, changes, count: names.length };
   },
 

@@ -28,14 +28,14 @@ export function leaveSomeRooms(state: ChatState, deleted: DeletedAccount): reado
     const room = conversations.isPair(index) ? undefined : conversations.table.get(index);
     if (room?.kind !== 'room') continue;
     if (isInSteps && (rooms >= maxRooms || memberships >= MAX_MEMBERSHIPS_PER_STEP))
-      return [...changes, { kind: 'begin-departure', account: deleted.index, name: deleted.name }];
+      return [...changes, { kind: 'beginDeparture', account: deleted.index, name: deleted.name }];
     rooms += 1;
     memberships += room.places.size;
     if (memberOf(room, deleted.index) !== null)
       changes.push(...leaveChanges(state, room, deleted, null, null));
-    else changes.push({ kind: 'set-place', room: index, account: deleted.index, place: null });
+    else changes.push({ kind: 'setMembership', room: index, account: deleted.index, membership: null });
   }
   if (state.people.departures.has(deleted.index))
-    changes.push({ kind: 'end-departure', account: deleted.index });
+    changes.push({ kind: 'endDeparture', account: deleted.index });
   return changes;
 }

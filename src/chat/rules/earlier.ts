@@ -46,7 +46,7 @@ export function sendByVersion1(
     },
     changes: [
       {
-        kind: 'store-message',
+        kind: 'storeMessage',
         account: recipient.index,
         from: sender.name,
         wallTimeMs,

@@ -39,7 +39,7 @@ export function refuseIfReserveFull(state: ChatState): Decision<never> | null {
 
 /** Whether these changes free more space than storing their result takes. */
 export const freesSpace = (changes: readonly Change[]): boolean =>
-  changes.some(({ kind }) => kind === 'deliver' || kind === 'delete-account' || kind === 'receive');
+  changes.some(({ kind }) => kind === 'deliver' || kind === 'deleteAccount' || kind === 'receive');
 
 /** Whether the result reports that the byte limit is reached. Such a result is not stored, so the client can retry with the same request number. */
 export const isFullOfBytes = (result: ChatResult): boolean =>
@@ -65,9 +65,8 @@ export function enforceQuotas<Action extends string>(
 ): Decision<Action> {
   for (const change of decision.changes) {
     let refusal: Decision<never> | null = null;
-    // `tell` sends a direct message, and `found-room` creates a room.
-    if (change.kind === 'tell') refusal = checkMailQuota(state, login, change.to);
-    else if (change.kind === 'found-room') refusal = checkRoomQuota(state, login, change.room.name);
+    if (change.kind === 'sendDirect') refusal = checkMailQuota(state, login, change.to);
+    else if (change.kind === 'addRoom') refusal = checkRoomQuota(state, login, change.room.name);
     if (refusal !== null) return refusal;
   }
   return decision;

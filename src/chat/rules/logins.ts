@@ -26,12 +26,12 @@ export function loginChanges(
   if (from.client !== undefined && from.client.receivedUpTo !== null)
     return deviceLoginChanges(state, from, from.client.key, account);
   const changes: Change[] = [];
-  if (from.login !== null) changes.push({ kind: 'end-session', account: from.login, because: null });
+  if (from.login !== null) changes.push({ kind: 'endSession', account: from.login, because: null });
   if ((state.accounts.get(account)?.session ?? null) !== null) {
-    changes.push({ kind: 'end-session', account, because: 'elsewhere' });
+    changes.push({ kind: 'endSession', account, because: 'elsewhere' });
   }
   changes.push(...evictAccountClients(state, from, account));
-  changes.push({ kind: 'begin-session', account, at: from.at });
+  changes.push({ kind: 'beginSession', account, at: from.at });
   return changes;
 }
 
@@ -43,8 +43,8 @@ function deviceLoginChanges(
   account: AccountIndex,
 ): readonly Change[] {
   const changes: Change[] = [];
-  if (from.login !== null) changes.push({ kind: 'end-device-login', client, because: null });
-  changes.push(...evictAccountClients(state, from, account), { kind: 'begin-device-login', client, account });
+  if (from.login !== null) changes.push({ kind: 'endDeviceLogin', client, because: null });
+  changes.push(...evictAccountClients(state, from, account), { kind: 'beginDeviceLogin', client, account });
   return changes;
 }
 
@@ -69,7 +69,7 @@ export function logIn(
     changes: [
       ...loginChanges(state, from, index),
       ...recordAppPassword(from, index, app),
-      { kind: 'set-person', person: { ...person, mailedUpTo: 0, loginMs: wallTimeNow(state), pass: null } },
+      { kind: 'setPerson', person: { ...person, mailedUpTo: 0, loginMs: wallTimeNow(state), pass: null } },
     ],
   };
 }
@@ -85,7 +85,7 @@ export const recordAppPassword = (
   account: AccountIndex,
   app: string,
 ): readonly Change[] =>
-  app === (from.login === account ? appOf(from) : '') ? [] : [{ kind: 'set-app', at: from.at, app }];
+  app === (from.login === account ? appOf(from) : '') ? [] : [{ kind: 'setApp', at: from.at, app }];
 
 /** Refuses a change to an account's credentials if the caller logged in with an app password; otherwise returns null. */
 export const refuseIfAppPassword = (from: CommandSource): Decision<never> | null =>
@@ -97,15 +97,15 @@ export function revokeAppPassword(
   { index, session, devices }: Readonly<Account>,
   name: string,
 ): readonly Change[] {
-  const changes: Change[] = [{ kind: 'drop-app', account: index, name }];
+  const changes: Change[] = [{ kind: 'dropAppPassword', account: index, name }];
   const holder =
     session?.kind === 'client' ? state.clients.get(session.client) : session && state.connection(session.at);
   if (usesAppPassword(holder, name))
-    changes.push({ kind: 'end-session', account: index, because: 'password' });
+    changes.push({ kind: 'endSession', account: index, because: 'password' });
   const appDevices = devices.filter((client) => usesAppPassword(state.clients.get(client), name));
   return [
     ...changes,
-    ...appDevices.map((client): Change => ({ kind: 'end-device-login', client, because: 'password' })),
+    ...appDevices.map((client): Change => ({ kind: 'endDeviceLogin', client, because: 'password' })),
   ];
 }
 
@@ -175,7 +175,7 @@ export function createPerson(state: ChatState, from: CommandSource, account: New
   if (result.kind !== 'created') return { result, changes };
   const now = wallTimeNow(state);
   const person = { ...Person.create({ account: state.nextAccount }), createdMs: now, loginMs: now };
-  return { result, changes: [...changes, { kind: 'set-person', person }] };
+  return { result, changes: [...changes, { kind: 'setPerson', person }] };
 }
 
 /** Returns the display name that an import or a provider supplied for a new account. Returns '' if it is the name or ID of an existing account. */
@@ -203,10 +203,7 @@ export function createAccount(
   if (full !== null) return full;
   return {
     result: { kind: 'created', name },
-    changes: [
-      { kind: 'create-account', name, passwordHash },
-      ...loginChanges(state, from, state.nextAccount),
-    ],
+    changes: [{ kind: 'createAccount', name, passwordHash }, ...loginChanges(state, from, state.nextAccount)],
   };
 }
 
@@ -217,14 +214,14 @@ export function endLogins(
   except: CommandSource | null,
 ): readonly Change[] {
   const changes: Change[] = [
-    { kind: 'drop-pass', account: index },
-    { kind: 'drop-apps', account: index },
-    { kind: 'drop-subscriptions', account: index },
+    { kind: 'dropLoginCode', account: index },
+    { kind: 'dropAppPasswords', account: index },
+    { kind: 'dropSubscriptions', account: index },
   ];
   if (session !== null && !(except !== null && belongsTo(session, except)))
-    changes.push({ kind: 'end-session', account: index, because });
+    changes.push({ kind: 'endSession', account: index, because });
   for (const client of devices)
-    if (client !== except?.client?.key) changes.push({ kind: 'end-device-login', client, because });
+    if (client !== except?.client?.key) changes.push({ kind: 'endDeviceLogin', client, because });
   return changes;
 }
 
@@ -234,9 +231,9 @@ export function logOut(
   { index, session, devices }: Readonly<Account>,
   because: LoggedOutBecause,
 ): readonly Change[] {
-  const changes: Change[] = devices.map((client) => ({ kind: 'end-device-login', client, because }));
-  if (session !== null) changes.push({ kind: 'end-session', account: index, because });
-  if (subscriptionsOf.count(index) > 0) changes.push({ kind: 'drop-subscriptions', account: index });
+  const changes: Change[] = devices.map((client) => ({ kind: 'endDeviceLogin', client, because }));
+  if (session !== null) changes.push({ kind: 'endSession', account: index, because });
+  if (subscriptionsOf.count(index) > 0) changes.push({ kind: 'dropSubscriptions', account: index });
   return changes;
 }
 
@@ -277,7 +274,7 @@ function evictAccountClients(
   const excess = bound.length + 1 - state.limits.clientsPerAccount;
   const evicted = oldestClients(state, bound, excess);
   if (evicted.length === 0) return [];
-  const expired = evicted.map((key): Change => ({ kind: 'expire-client', client: key }));
+  const expired = evicted.map((key): Change => ({ kind: 'expireClient', client: key }));
   return [...evictUnboundClients(state, evicted.length, client.key), ...expired];
 }
 
@@ -292,5 +289,5 @@ export function evictUnboundClients(
   const excess = unboundClients.size - (isLeaving ? 1 : 0) + count - limits.clientsWithoutAccount;
   if (excess <= 0) return [];
   const others = isLeaving ? [...unboundClients].filter((key) => key !== loggingIn) : unboundClients;
-  return oldestClients(state, others, excess).map((client) => ({ kind: 'forget-client', client }));
+  return oldestClients(state, others, excess).map((client) => ({ kind: 'forgetClient', client }));
 }

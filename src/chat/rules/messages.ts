@@ -39,7 +39,7 @@ export function addLineTo<const Action extends string>(
   const wallTimeMs = timeOfLine(state, pair === undefined ? 0 : conversations.lines.latestMs(pair));
   return done(action, { subject: person.name, id, wallTimeMs }, [
     {
-      kind: 'tell-devices',
+      kind: 'sendToDevices',
       to: person.index,
       line: { kind, sender: by.index, from: by.name, about: 0, text },
     },
@@ -81,19 +81,19 @@ export function rewrite<const Action extends string>(
   if (old.kind !== 'text' && old.kind !== 'edited' && !isNotice) return noMessage;
   const line = { kind: announcement, sender: by.index, from: by.name, about: id, text: '' };
   const changes: Change[] = [
-    { kind: 'rewrite', message: id, as: isNotice && newKind === 'edited' ? 'notice' : newKind, text },
+    { kind: 'rewrite', message: id, newKind: isNotice && newKind === 'edited' ? 'notice' : newKind, text },
   ];
   if (conversation.kind === 'pair') {
     const other = otherSide(conversation, by.index);
     if (newKind === 'edited' && isBlocked(state, other.account, by.index))
       return refuse('blocked-by', other.name);
-    changes.push({ kind: 'tell-devices', to: other.account, line });
-    if (newKind === 'deleted') changes.push({ kind: 'take-back', from: other.account, message: id });
+    changes.push({ kind: 'sendToDevices', to: other.account, line });
+    if (newKind === 'deleted') changes.push({ kind: 'removeFromMailbox', from: other.account, message: id });
   } else {
     if (memberOf(conversation, by.index) === null) return refuse('not-a-member', conversation.name);
     const refusal = newKind === 'edited' ? refusePosting(conversation, by) : null;
     if (refusal !== null) return refusal;
-    changes.push({ kind: 'say', room: conversation.index, line });
+    changes.push({ kind: 'addRoomLine', room: conversation.index, line });
   }
   const wallTimeMs = timeOfLine(state, state.conversations.lines.latestMs(conversation.index));
   return done(action, { subject: `${id}`, id: messageId(state.nextMessage), wallTimeMs }, changes);
@@ -134,7 +134,7 @@ export function setBlock<const Action extends 'blocked' | 'unblocked'>(
     const refusal = blocks.length > max ? refuse('too-many-blocks', '', max) : refuseIfFull(state);
     if (refusal !== null) return refusal;
   }
-  return done(action, { subject: person.name }, [{ kind: 'set-blocks', account: by.index, blocks }]);
+  return done(action, { subject: person.name }, [{ kind: 'setBlocks', account: by.index, blocks }]);
 }
 
 /**

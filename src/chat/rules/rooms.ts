@@ -23,7 +23,7 @@ type ReadonlyAccount = Readonly<Account>;
 export const latestLineMs = ({ conversations }: ChatState, { index }: Readonly<Room>): number =>
   conversations.lines.latestMs(index);
 
-type NewText = Extract<Change, { readonly kind: 'say' }>['line']['text'];
+type NewText = Extract<Change, { readonly kind: 'addRoomLine' }>['line']['text'];
 
 /** The change that adds a line to a room. */
 export const roomLine = (
@@ -32,7 +32,7 @@ export const roomLine = (
   kind: LineKind,
   text: NewText,
 ): Change => ({
-  kind: 'say',
+  kind: 'addRoomLine',
   room,
   line: { kind, sender: by.index, from: by.name, about: 0, text },
 });
@@ -51,10 +51,10 @@ export const addMember = (
   const it = state.conversations.table.get(room);
   const before = it?.kind === 'room' ? it.places.get(account) : undefined;
   return {
-    kind: 'set-place',
+    kind: 'setMembership',
     room,
     account,
-    place: {
+    membership: {
       kind: 'member',
       since,
       readUpTo: since,
@@ -77,18 +77,18 @@ export function leaveChanges(
   state: ChatState,
   room: Readonly<Room>,
   who: Pick<Account, 'index' | 'name'>,
-  membership: Extract<Change, { readonly kind: 'set-place' }>['place'],
+  membership: Extract<Change, { readonly kind: 'setMembership' }>['membership'],
   by: string | null,
 ): readonly Change[] {
   const changes: Change[] = [
     roomLine(room.index, who, 'left', by ?? ''),
-    { kind: 'set-place', room: room.index, account: who.index, place: membership },
+    { kind: 'setMembership', room: room.index, account: who.index, membership },
   ];
   const nextOwner = room.owner === who.index ? nextOwnerOf(state, room) : null;
-  if (nextOwner !== null) changes.push({ kind: 'set-owner', room: room.index, owner: nextOwner });
+  if (nextOwner !== null) changes.push({ kind: 'setOwner', room: room.index, owner: nextOwner });
   const bots = state.hooksIn.of(room.index).filter(({ account }) => account !== who.index);
   if (bots.length === room.members - 1)
-    changes.push(...bots.map(({ account }) => ({ kind: 'end-hook' as const, bot: account })));
+    changes.push(...bots.map(({ account }) => ({ kind: 'deleteHookBot' as const, bot: account })));
   return changes;
 }
 
@@ -97,7 +97,7 @@ const deleteHookChanges = (
   room: Readonly<Room>,
   bot: Pick<Account, 'index' | 'name'>,
   by: string,
-): readonly Change[] => [roomLine(room.index, bot, 'left', by), { kind: 'end-hook', bot: bot.index }];
+): readonly Change[] => [roomLine(room.index, bot, 'left', by), { kind: 'deleteHookBot', bot: bot.index }];
 
 /** The changes that remove a member from a room. Removing a webhook's bot deletes the webhook. */
 export const removeMember = (
@@ -113,7 +113,7 @@ export const removeMember = (
         ...leaveChanges(state, room, person, membership, by.name),
         // The user no longer receives the room's lines, so their devices are notified directly.
         {
-          kind: 'tell-devices',
+          kind: 'sendToDevices',
           to: person.index,
           line: { kind: 'removal', sender: by.index, from: by.name, about: 0, text: room.name },
         },
@@ -232,7 +232,7 @@ export function doneInRoom<const Action extends string>(
   name: string,
   changes: readonly Change[],
 ): Decision<Action> {
-  const addsLine = changes.some((it) => it.kind === 'say' || it.kind === 'tell-devices');
+  const addsLine = changes.some((it) => it.kind === 'addRoomLine' || it.kind === 'sendToDevices');
   const [id, wallTimeMs] = addsLine ? [state.nextMessage, timeOfLine(state, latestMs)] : [0 as const, 0];
   return done(action, { subject, name, id, wallTimeMs }, changes);
 }
@@ -343,7 +343,7 @@ export function makeHook(
   if (known !== null) {
     // A command that is repeated changes nothing.
     const changes: readonly Change[] =
-      known.hook.key === key ? [] : [{ kind: 'set-hook', hook: { ...known.hook, ...made } }];
+      known.hook.key === key ? [] : [{ kind: 'setHook', hook: { ...known.hook, ...made } }];
     const action = changes.length === 0 ? 'hook-made' : 'hook-replaced';
     return doneInRoom(state, 0, action, room.name, known.bot.name, changes);
   }
@@ -351,14 +351,14 @@ export function makeHook(
   return (
     refuseNewBot(state, room, bot.name) ??
     doneInRoom(state, latestLineMs(state, room), 'hook-made', room.name, bot.name, [
-      { kind: 'create-account', name: bot.name, passwordHash: NO_PASSWORD },
+      { kind: 'createAccount', name: bot.name, passwordHash: NO_PASSWORD },
       {
-        kind: 'set-person',
+        kind: 'setPerson',
         person: { ...Person.create({ account: bot.index }), createdMs: made.createdMs, isBot: true },
       },
       addMember(state, room.index, bot.index),
       roomLine(room.index, bot, 'joined', ''),
-      { kind: 'set-hook', hook: Hook.create({ ...made, account: bot.index, room: room.index }) },
+      { kind: 'setHook', hook: Hook.create({ ...made, account: bot.index, room: room.index }) },
     ])
   );
 }

@@ -70,7 +70,7 @@ export class ConversationBuilder {
     const account = accountIndex(reader.whole());
     const blocks: Block[] = [];
     while (reader.leftBytes > 0) blocks.push(block.read(reader));
-    setBlocks(this.#state, account, blocks);
+    setBlocks(this.#state, { account, blocks });
   }
 
   pair(reader: ByteReader): void {

@@ -436,7 +436,10 @@ export function wallClockOffset(clocks: Clocks): number {
 }
 
 /** Sets or removes a node's clock offset. If no clock is left, the last median stays in use. */
-export function setClock({ conversations, hash }: ChatState, node: NodeId, offsetMs: number | null): void {
+export function setClock(
+  { conversations, hash }: ChatState,
+  { node, offsetMs }: { node: NodeId; offsetMs: number | null },
+): void {
   const before = conversations.clocks.get(node);
   if (before !== undefined) hash.remove(clockFact(node, before));
   if (offsetMs !== null) hash.add(clockFact(node, offsetMs));

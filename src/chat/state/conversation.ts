@@ -281,7 +281,7 @@ export const levelOf = (
   defaultLevel(conversation);
 
 /** Stores a level, and prompts the account's other devices to reload their conversations. */
-export function setLevel(state: ChatState, level: Level): void {
+export function setLevel(state: ChatState, { level }: { level: Level }): void {
   const conversation = state.conversations.table.get(level.conversation);
   if (conversation === undefined) return;
   if (level.level === defaultLevel(conversation) && !level.star)

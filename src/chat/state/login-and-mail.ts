@@ -73,7 +73,7 @@ export function switchService<S extends Service>(
   details: ServiceConfigs[S] | null,
 ): readonly Change[] | null {
   if (to === 'on' && details === null && configOf(state, service) === null) return null;
-  const set = (name: string, value: string): Change => ({ kind: 'set-setting', setting: { name, value } });
+  const set = (name: string, value: string): Change => ({ kind: 'setSetting', setting: { name, value } });
   return [
     set(service, to),
     ...Object.entries(details ?? {}).map(([name, value]) => set(`${service}.${name}`, String(value))),

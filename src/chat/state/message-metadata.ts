@@ -93,7 +93,7 @@ export const isPinned = (state: ChatState, conversation: ConversationIndex, mess
   pinsOf(state, conversation).includes(message);
 
 /** Replaces a message's metadata. Its size counts as history, like that of its message. */
-export function setMetadata(state: ChatState, metadata: MessageMetadata): void {
+export function setMetadata(state: ChatState, { metadata }: { metadata: MessageMetadata }): void {
   const { messageMetadata, messages, files, hash, conversations } = state;
   const line = messages.lineHead(metadata.message);
   if (line === undefined) return;
@@ -113,7 +113,7 @@ export function setMetadata(state: ChatState, metadata: MessageMetadata): void {
 export function dropMetadata(state: ChatState, message: MessageId): void {
   // Few messages have metadata.
   if (state.messageMetadata.size === 0 || !state.messageMetadata.has(message)) return;
-  setMetadata(state, MessageMetadata.create({ message }));
+  setMetadata(state, { metadata: MessageMetadata.create({ message }) });
 }
 
 const isEmpty = ({ edit, reactions, file }: MessageMetadata): boolean =>
@@ -156,8 +156,7 @@ export class RestoredMetadata {
 /** Replaces the conversation's pinned messages. */
 export function setPins(
   state: ChatState,
-  conversation: ConversationIndex,
-  messages: readonly MessageId[],
+  { conversation, messages }: { conversation: ConversationIndex; messages: readonly MessageId[] },
 ): void {
   if (messages.length === 0) state.pins.delete(conversation);
   else state.pins.set({ conversation, messages });
@@ -168,11 +167,7 @@ export function setPins(
 export function dropPin(state: ChatState, conversation: ConversationIndex, message: MessageId): void {
   const pinned = pinsOf(state, conversation);
   if (!pinned.includes(message)) return;
-  setPins(
-    state,
-    conversation,
-    pinned.filter((it) => it !== message),
-  );
+  setPins(state, { conversation, messages: pinned.filter((it) => it !== message) });
 }
 
 /** The limits for files on the nodes' disks, in bytes. They are cluster settings. */
@@ -203,7 +198,7 @@ export function fileLimits({ settings }: ChatState): FileLimits {
   return { file: limitOf('file'), inAll: limitOf('inAll'), ofSender: limitOf('ofSender') };
 }
 
-export function setFileLimits({ settings }: ChatState, limits: FileLimits): void {
+export function setFileLimits({ settings }: ChatState, { limits }: { limits: FileLimits }): void {
   for (const limit of ['file', 'inAll', 'ofSender'] as const)
     settings.set({ name: settingOf(limit), value: `${limits[limit]}` });
 }
@@ -215,7 +210,7 @@ export const hasTooManyFiles = (state: ChatState): boolean =>
  * Removes the oldest files until both the total and the quota of `sender`, who has just sent one, are within their limits. Their messages stay. A
  * sender that exceeds its quota only displaces its own files.
  */
-export function evictFiles(state: ChatState, sender: AccountIndex | null): void {
+export function evictFiles(state: ChatState, { sender }: { sender: AccountIndex | null }): void {
   const { files, messageMetadata } = state;
   const { inAll, ofSender } = fileLimits(state);
   for (let drops = 0; drops < MAX_DROPS; drops++) {
@@ -224,7 +219,7 @@ export function evictFiles(state: ChatState, sender: AccountIndex | null): void 
     const oldest: MessageId | undefined = isOverShare ? files.oldestOf(sender) : files.oldest;
     const metadata = oldest === undefined ? undefined : messageMetadata.get(oldest);
     if (metadata === undefined) return;
-    setMetadata(state, { ...metadata, file: null });
+    setMetadata(state, { metadata: { ...metadata, file: null } });
   }
 }
 

@@ -31,7 +31,10 @@ export type Picture = ValueOf<typeof Picture>;
 export const Picture = record('picture', { item: 34, fact: 42, bytes: 400 }, { account, file: storedFile });
 
 /** Replaces or removes the account's picture. Nodes delete the old file from their disks. */
-export function setPicture(state: ChatState, account: AccountIndex, file: StoredFile | null): void {
+export function setPicture(
+  state: ChatState,
+  { account, file }: { account: AccountIndex; file: StoredFile | null },
+): void {
   const { pictures, files, pendingChanges } = state;
   const before = pictures.get(account);
   if (before === undefined && file === null) return;

@@ -49,7 +49,7 @@ export const needsTrimming = (state: ChatState): boolean => {
 export function trim(state: ChatState): void {
   drainEndedConversation(state);
   enforceLineLimit(state);
-  if (hasTooManyFiles(state)) evictFiles(state, null);
+  if (hasTooManyFiles(state)) evictFiles(state, { sender: null });
   expireUpTo(state, expiredTo(state), MAX_DROPS);
   dropOldHours(state);
   const exceeded = exceededLimit(state);
@@ -133,7 +133,10 @@ function expireUpTo(state: ChatState, upTo: number, maxDrops: number): void {
 }
 
 /** Unpins a message, and removes it if only the pin kept it from expiring. */
-export function unpin(state: ChatState, conversation: ConversationIndex, message: MessageId): void {
+export function unpin(
+  state: ChatState,
+  { conversation, message }: { conversation: ConversationIndex; message: MessageId },
+): void {
   dropPin(state, conversation, message);
   const { messages, conversations } = state;
   if (message <= conversations.forgottenTo && messages.has(message) && !messages.isWaiting(message))

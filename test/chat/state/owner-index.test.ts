@@ -6,7 +6,7 @@ import {
   leavePairs,
   openPair,
   setOwner,
-  setRelation,
+  setMembership,
 } from '../../../src/chat/state/changes/conversations.ts';
 import { ChatState } from '../../../src/chat/state/chat-state.ts';
 
@@ -24,13 +24,17 @@ function stateWith(rooms: number): ChatState {
     speaks: false,
     unreadFrom: 0,
   };
-  openPair(state, ann, bob);
-  openPair(state, ann, ann);
+  openPair(state, { one: ann, other: bob });
+  openPair(state, { one: ann, other: ann });
   for (let at = 0; at < rooms; at += 1) {
     const index = state.conversations.next;
-    addRoom(state, { name: `#room${at}`, entry: 'open', shows: 'all', owner: ann });
+    addRoom(state, { room: { name: `#room${at}`, entry: 'open', shows: 'all', owner: ann } });
     for (const account of [ann, bob])
-      setRelation(state, index, account, member as Parameters<typeof setRelation>[3]);
+      setMembership(state, {
+        room: index,
+        account,
+        membership: member as Parameters<typeof setMembership>[1]['membership'],
+      });
   }
   return state;
 }
@@ -38,8 +42,8 @@ function stateWith(rooms: number): ChatState {
 describe('the index of owners', () => {
   it('follows a change of owner, also beyond its first size', () => {
     const state = stateWith(5_000);
-    setOwner(state, conversationIndex(3), bob);
-    setOwner(state, conversationIndex(5_002), bob);
+    setOwner(state, { room: conversationIndex(3), owner: bob });
+    setOwner(state, { room: conversationIndex(5_002), owner: bob });
     expect([ann, bob].map((it) => state.conversations.countOwnedBy(it))).toEqual([4_998, 2]);
   });
 
@@ -62,6 +66,7 @@ it('a long list of conversations stays complete when its positions are indexed a
   const state = stateWith(2_000);
   const { conversations } = state;
   const all = [...conversations.ascendingOf(bob)];
-  for (const index of all.filter((it) => it % 2 === 0)) setRelation(state, index, bob, null);
+  for (const index of all.filter((it) => it % 2 === 0))
+    setMembership(state, { room: index, account: bob, membership: null });
   expect([...conversations.ascendingOf(bob)]).toEqual(all.filter((it) => it % 2 === 1));
 });

@@ -156,7 +156,7 @@ class Builder {
         after,
         upTo: null,
       }));
-      this.#plant([{ kind: 'set-blocks', account: this.#account(name), blocks: [...ended, ...active] }]);
+      this.#plant([{ kind: 'setBlocks', account: this.#account(name), blocks: [...ended, ...active] }]);
     }
   }
 
@@ -188,10 +188,10 @@ class Builder {
       const place = { kind: 'invited', by: this.#account(name) } as const;
       this.#plant(
         times(2_000, (it) => ({
-          kind: 'set-place',
+          kind: 'setMembership',
           room: conversation,
           account: this.#account(person(16_000 + it)),
-          place,
+          membership: place,
         })),
       );
     }

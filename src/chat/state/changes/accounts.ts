@@ -12,7 +12,7 @@ import {
   type StoredResult,
 } from '../records.ts';
 import { connectionNumber, messageId, type AccountIndex, type ClientKey, type MessageId } from '../../ids.ts';
-import { leavePairs, setBlocks, setRelation } from './conversations.ts';
+import { leavePairs, setBlocks, setMembership } from './conversations.ts';
 import {
   deliverAllOf,
   deliverHeld,
@@ -28,7 +28,11 @@ import { appKey, nameKey, type AppPassword } from '../people.ts';
 import { setPicture } from '../personal.ts';
 import { nodeId } from '../../../base/ordered-log.ts';
 
-export function createAccount(state: ChatState, name: string, passwordHash: string | null): void {
+/** Creates the account with the next index. */
+export function createAccount(
+  state: ChatState,
+  { name, passwordHash }: { name: string; passwordHash: string | null },
+): void {
   const account = Account.create({ index: state.nextAccount, name, passwordHash });
   state.accounts.add(account.index, account);
   state.accountByNameKey.set(nameKey(name), account.index);
@@ -36,13 +40,19 @@ export function createAccount(state: ChatState, name: string, passwordHash: stri
   state.hash.add(Account.fact(account));
 }
 
-/** Deletes the account and the records that belong to it. `by` is the requesting connection, which gets no logout notice. */
-export function deleteAccount(state: ChatState, index: AccountIndex, by: ConnectionRef): void {
+/** Deletes the account and the records that belong to it. `by` is the requesting connection, which gets no logout notice. Messages in flight to it count as read. */
+export function deleteAccount(
+  state: ChatState,
+  { account: index, by }: { account: AccountIndex; by: ConnectionRef },
+): void {
   deliverAllOf(state, index, by);
-  endSession(state, index, loginOf(state, state.connection(by)) === index ? null : 'deleted');
+  endSession(state, {
+    account: index,
+    because: loginOf(state, state.connection(by)) === index ? null : 'deleted',
+  });
   const requester = currentClient(state, state.connection(by))?.key;
   for (const device of state.accounts.get(index)?.devices ?? [])
-    endDeviceLogin(state, device, device === requester ? null : 'deleted');
+    endDeviceLogin(state, { client: device, because: device === requester ? null : 'deleted' });
   const account = state.accounts.get(index);
   if (account === undefined) return;
   for (const client of account.clients) bindClient(state, client, null);
@@ -51,30 +61,34 @@ export function deleteAccount(state: ChatState, index: AccountIndex, by: Connect
   state.accounts.remove(index);
   state.accountByNameKey.delete(nameKey(current.name));
   state.nameList.clear(index - 1);
-  setBlocks(state, index, []);
+  setBlocks(state, { account: index, blocks: [] });
   leavePairs(state, index);
   state.people.persons.delete(index);
   state.hooks.delete(index);
-  dropSubscriptions(state, index);
-  dropAppPasswords(state, index);
+  dropSubscriptions(state, { account: index });
+  dropAppPasswords(state, { account: index });
   for (const { number } of state.people.invitationsBy.of(index)) state.people.invitations.delete(number);
   state.activityMarks.delete(index);
-  setPicture(state, index, null);
+  setPicture(state, { account: index, file: null });
 }
 
 /** A placeholder for deletions that no connection requested. */
 const NOBODY = { node: nodeId('-'), number: connectionNumber(0) };
 
 /** Deletes the webhook and the account of its bot. */
-export function deleteHookBot(state: ChatState, bot: AccountIndex): void {
+export function deleteHookBot(state: ChatState, { bot }: { bot: AccountIndex }): void {
   if (!state.hooks.has(bot)) return;
   for (const index of state.conversations.of(bot).slice())
-    if (state.conversations.table.get(index)?.kind === 'room') setRelation(state, index, bot, null);
-  deleteAccount(state, bot, NOBODY);
+    if (state.conversations.table.get(index)?.kind === 'room')
+      setMembership(state, { room: index, account: bot, membership: null });
+  deleteAccount(state, { account: bot, by: NOBODY });
 }
 
-/** Logs the account in at this connection. If the connection has a client, the client holds the login, and is sent the mailbox. */
-export function beginSession(state: ChatState, account: AccountIndex, at: ConnectionRef): void {
+/** Logs the account in at this connection. If the connection has a client, the client holds the login, and is sent the mailbox. The connection's previous login and the account's previous session must have ended. */
+export function beginSession(
+  state: ChatState,
+  { account, at }: { account: AccountIndex; at: ConnectionRef },
+): void {
   const client = currentClient(state, state.connection(at));
   if (client === undefined) {
     state.alterConnection(at, (it) => {
@@ -99,14 +113,17 @@ export function beginSession(state: ChatState, account: AccountIndex, at: Connec
 }
 
 /** Records the name of the app password with which this connection, or its client, logged in. */
-export function setApp(state: ChatState, at: ConnectionRef, app: string): void {
+export function setApp(state: ChatState, { at, app }: { at: ConnectionRef; app: string }): void {
   const client = currentClient(state, state.connection(at));
   if (client === undefined) state.alterConnection(at, (it) => void (it.app = app));
   else state.alterClient(client.key, (it) => void (it.app = app));
 }
 
 /** Ends the account's session, which is its one login that is not a device. Undelivered pushed messages return to the mailbox. */
-export function endSession(state: ChatState, account: AccountIndex, because: LoggedOutBecause): void {
+export function endSession(
+  state: ChatState,
+  { account, because }: { account: AccountIndex; because: LoggedOutBecause },
+): void {
   const session = state.accounts.get(account)?.session ?? null;
   if (session === null) return;
   // Log out first, so that messages which go back to the mailbox stay there.
@@ -134,12 +151,12 @@ export function endSession(state: ChatState, account: AccountIndex, because: Log
 }
 
 /** Removes a connection that has ended. Its client stays logged in. */
-export function endConnection(state: ChatState, at: ConnectionRef): void {
+export function endConnection(state: ChatState, { at }: { at: ConnectionRef }): void {
   const connection = state.connection(at);
   if (connection === undefined) return;
   const client = currentClient(state, connection);
   if (client !== undefined) detachClient(state, client.key);
-  if (connection.account !== null) endSession(state, connection.account, null);
+  if (connection.account !== null) endSession(state, { account: connection.account, because: null });
   returnAll(state, at);
   removeConnection(state, at);
 }
@@ -186,7 +203,7 @@ function unbindFromAccount(state: ChatState, key: ClientKey, from: AccountIndex 
   if (account !== undefined) account.clients = account.clients.filter((it) => it !== key);
 }
 
-export function createClient(state: ChatState, key: ClientKey): void {
+export function createClient(state: ChatState, { client: key }: { client: ClientKey }): void {
   if (state.clients.get(key) !== undefined) return;
   const client = Client.create({ key });
   state.clients.add(key, client);
@@ -195,7 +212,10 @@ export function createClient(state: ChatState, key: ClientKey): void {
 }
 
 /** Moves the client, its login and its unacknowledged messages to this connection. */
-export function moveClient(state: ChatState, key: ClientKey, to: ConnectionRef): void {
+export function moveClient(
+  state: ChatState,
+  { client: key, to }: { client: ClientKey; to: ConnectionRef },
+): void {
   const from = state.clients.get(key)?.connection ?? null;
   state.clientUses += 1;
   if (sameConnection(from, to)) {
@@ -224,11 +244,11 @@ export function moveClient(state: ChatState, key: ClientKey, to: ConnectionRef):
 }
 
 /** Removes everything about the client. Its connection stays, and is marked as `forgotten`. */
-export function forgetClient(state: ChatState, key: ClientKey): void {
+export function forgetClient(state: ChatState, { client: key }: { client: ClientKey }): void {
   const client = state.clients.get(key);
   if (client === undefined) return;
   const isDevice = client.receivedUpTo !== null;
-  if (client.account !== null && !isDevice) endSession(state, client.account, null);
+  if (client.account !== null && !isDevice) endSession(state, { account: client.account, because: null });
   for (const number of [...client.held.keys()].sort((a, b) => a - b)) returnHeld(state, key, number);
   // The device is logged out last, so that the messages which it has received do not return to the mailbox.
   if (isDevice) forgetDevice(state, key);
@@ -245,18 +265,21 @@ export function forgetClient(state: ChatState, key: ClientKey): void {
  * Forgets the client, but leaves a tombstone in which all request numbers are used up. Its connection stays. This counts as a use, so that the newest
  * tombstone is evicted last.
  */
-export function expireClient(state: ChatState, key: ClientKey): void {
-  forgetClient(state, key);
-  createClient(state, key);
+export function expireClient(state: ChatState, { client }: { client: ClientKey }): void {
+  forgetClient(state, { client });
+  createClient(state, { client });
   state.clientUses += 1;
-  state.alterClient(key, (it) => {
+  state.alterClient(client, (it) => {
     it.floor = EXPIRED_FLOOR;
     it.lastUse = state.clientUses;
   });
 }
 
 /** Raises the lowest request number whose reply the client may still lack. Results below it are dropped, and their messages count as delivered. */
-export function raiseFloor(state: ChatState, key: ClientKey, floor: number): void {
+export function raiseFloor(
+  state: ChatState,
+  { client: key, floor }: { client: ClientKey; floor: number },
+): void {
   const before = state.clients.get(key)?.floor;
   if (before === undefined || floor <= before) return;
   state.alterClient(key, (it) => {
@@ -277,18 +300,16 @@ export function raiseFloor(state: ChatState, key: ClientKey, floor: number): voi
 /** Stores the result of a client's numbered request, so that a retry gets the same reply. */
 export function storeResult(
   state: ChatState,
-  key: ClientKey,
-  number: number,
-  remembered: StoredResult,
+  { client: key, number, result }: { client: ClientKey; number: number; result: StoredResult },
 ): void {
   const client = state.clients.write(key);
   if (client === undefined) return;
-  client.results.set(number, remembered);
-  state.hash.add(resultFact(key, number, remembered));
+  client.results.set(number, result);
+  state.hash.add(resultFact(key, number, result));
 }
 
 /** Marks the connection as belonging to an unknown client. */
-export function markExpired(state: ChatState, at: ConnectionRef): void {
+export function markExpired(state: ChatState, { at }: { at: ConnectionRef }): void {
   state.alterConnection(at, (it) => {
     it.standing = { kind: 'expired' };
   });
@@ -303,8 +324,8 @@ function detachConnection(state: ChatState, at: ConnectionRef, status: 'replaced
 }
 
 /** Turns a client into a device by giving it a position, which is the ID up to which it has received all of its account's lines. */
-export function makeDevice(state: ChatState, key: ClientKey): void {
-  setReceived(state, key, messageId(0));
+export function makeDevice(state: ChatState, { client }: { client: ClientKey }): void {
+  setReceived(state, client, messageId(0));
 }
 
 /**
@@ -314,44 +335,48 @@ export function makeDevice(state: ChatState, key: ClientKey): void {
  */
 export function beginDeviceLogin(
   state: ChatState,
-  key: ClientKey,
-  index: AccountIndex,
-  after: MessageId | 0 = 0,
+  { client, account: index, after = 0 }: { client: ClientKey; account: AccountIndex; after?: MessageId | 0 },
 ): void {
-  const isReturning = state.clients.get(key)?.boundTo === index;
-  bindClient(state, key, index);
-  state.alterClient(key, (it) => {
+  const isReturning = state.clients.get(client)?.boundTo === index;
+  bindClient(state, client, index);
+  state.alterClient(client, (it) => {
     it.account = index;
     it.loggedOutBecause = null;
   });
   const account = state.accounts.write(index);
   if (account === undefined) return;
   state.presence.markDirty(index);
-  account.devices = [...account.devices, key];
+  account.devices = [...account.devices, client];
   state.deviceLogins += 1;
   if (!isReturning) {
     const [oldest = state.nextMessage] = unreceivedBy(state, index);
-    setReceived(state, key, after === 0 ? messageId(oldest - 1) : messageId(Math.min(after, oldest - 1)));
+    setReceived(state, client, after === 0 ? messageId(oldest - 1) : messageId(Math.min(after, oldest - 1)));
   }
-  markDeviceDirty(state, key);
+  markDeviceDirty(state, client);
 }
 
-export function endDeviceLogin(state: ChatState, key: ClientKey, because: LoggedOutBecause): void {
-  const index = state.clients.get(key)?.account ?? null;
+export function endDeviceLogin(
+  state: ChatState,
+  { client, because }: { client: ClientKey; because: LoggedOutBecause },
+): void {
+  const index = state.clients.get(client)?.account ?? null;
   const account = index === null ? undefined : state.accounts.write(index);
   if (account === undefined) return;
-  account.devices = account.devices.filter((it) => it !== key);
+  account.devices = account.devices.filter((it) => it !== client);
   state.deviceLogins -= 1;
-  state.alterClient(key, (it) => {
+  state.alterClient(client, (it) => {
     it.account = null;
     it.app = '';
     it.loggedOutBecause = because;
   });
-  markDeviceDirty(state, key);
+  markDeviceDirty(state, client);
 }
 
 /** Advances a device's position, which never goes back. The received messages also leave the mailbox. */
-export function receive(state: ChatState, key: ClientKey, upTo: MessageId): void {
+export function receive(
+  state: ChatState,
+  { client: key, upTo }: { client: ClientKey; upTo: MessageId },
+): void {
   const client = state.clients.get(key);
   const account = client?.account ?? null;
   if (account === null || upTo <= (client?.receivedUpTo ?? 0)) return;
@@ -361,7 +386,7 @@ export function receive(state: ChatState, key: ClientKey, upTo: MessageId): void
 
 /** Logs the device out, and drops its position. */
 function forgetDevice(state: ChatState, key: ClientKey): void {
-  endDeviceLogin(state, key, null);
+  endDeviceLogin(state, { client: key, because: null });
   setReceived(state, key, null);
 }
 
@@ -381,18 +406,18 @@ function markDeviceDirty(state: ChatState, key: ClientKey): void {
 /** Deletes all push subscriptions of the account. */
 export function dropSubscriptions(
   { subscriptions, subscriptionsOf }: ChatState,
-  account: AccountIndex,
+  { account }: { account: AccountIndex },
 ): void {
   for (const { address } of subscriptionsOf.of(account)) subscriptions.delete(address);
 }
 
 /** Adds an app password. Raising the credential version makes earlier password checks run again, so that a lagging node refuses no valid login. */
-export function addAppPassword(state: ChatState, app: AppPassword): void {
+export function addAppPassword(state: ChatState, { app }: { app: AppPassword }): void {
   state.apps.set(app);
   state.alterAccount(app.account, (it) => void (it.credentialVersion += 1));
 }
 
 /** Revokes all app passwords of the account. */
-export function dropAppPasswords({ apps, appsOf }: ChatState, account: AccountIndex): void {
+export function dropAppPasswords({ apps, appsOf }: ChatState, { account }: { account: AccountIndex }): void {
   for (const app of appsOf.of(account)) apps.delete(appKey(app));
 }

@@ -33,9 +33,7 @@ import { markDevicesDirty, markReaderDirty } from '../presence.ts';
 /** Adds a direct message to the conversation, and sends it to the recipient. */
 export function sendDirect(
   state: ChatState,
-  to: AccountIndex,
-  line: NewLine,
-  pushTo: ConnectionRef | null,
+  { to, line, pushTo }: { to: AccountIndex; line: NewLine; pushTo: ConnectionRef | null },
 ): void {
   const id = addPairLine(state, to, line, 'waiting');
   if (id === null) return;
@@ -45,7 +43,7 @@ export function sendDirect(
 }
 
 /** Adds a line to a direct conversation without putting it in a mailbox, so that only devices receive it. */
-export function sendToDevices(state: ChatState, to: AccountIndex, line: NewLine): void {
+export function sendToDevices(state: ChatState, { to, line }: { to: AccountIndex; line: NewLine }): void {
   addPairLine(state, to, line, 'received');
 }
 
@@ -57,7 +55,7 @@ function addPairLine(
   status: 'waiting' | 'received',
 ): MessageId | null {
   const { sender } = line;
-  const index = state.conversations.pairOf(sender, to) ?? openPair(state, sender, to);
+  const index = state.conversations.pairOf(sender, to) ?? openPair(state, { one: sender, other: to });
   const id = addLine(state, index, line, status);
   if (state.deviceLogins > 0) {
     markDevicesDirty(state, to);
@@ -67,9 +65,12 @@ function addPairLine(
 }
 
 /** Creates the direct conversation of two accounts. `origin` identifies it in the export, if it is imported. */
-export function openPair(state: ChatState, a: AccountIndex, b: AccountIndex, origin = ''): ConversationIndex {
+export function openPair(
+  state: ChatState,
+  { one, other, origin = '' }: { one: AccountIndex; other: AccountIndex; origin?: string },
+): ConversationIndex {
   const { conversations } = state;
-  const [low, high] = a < b ? [a, b] : [b, a];
+  const [low, high] = one < other ? [one, other] : [other, one];
   const sides = { first: newSide(state, low), second: newSide(state, high) };
   const pair = Object.assign(Pair.create({ index: conversations.next, ...sides }), { origin });
   conversations.ever += 1;
@@ -89,32 +90,36 @@ const newSide = (state: ChatState, account: AccountIndex): Side => ({
 /** Advances the read mark, which never goes back. If it moves, or the account has `seen` the conversation, a manual unread mark is cleared. */
 export function markRead(
   state: ChatState,
-  account: AccountIndex,
-  index: ConversationIndex,
-  upTo: MessageId,
-  seen: boolean,
+  {
+    account,
+    conversation,
+    upTo,
+    seen,
+  }: { account: AccountIndex; conversation: ConversationIndex; upTo: MessageId; seen: boolean },
 ): void {
-  const before = marksIn(state.conversations.table.get(index), account);
+  const before = marksIn(state.conversations.table.get(conversation), account);
   if (before === null) return;
   const isAdvancing = before.readUpTo < upTo;
   const unreadFrom = isAdvancing || seen ? 0 : before.unreadFrom;
   if (isAdvancing || unreadFrom !== before.unreadFrom)
-    setMarks(state, index, account, { readUpTo: isAdvancing ? upTo : before.readUpTo, unreadFrom });
+    setMarks(state, conversation, account, { readUpTo: isAdvancing ? upTo : before.readUpTo, unreadFrom });
   if (unreadFrom !== before.unreadFrom) state.pendingChanges.listChanged(account);
-  if (isAdvancing || state.conversations.table.get(index)?.kind === 'pair')
-    state.pendingChanges.marks(account, index);
+  if (isAdvancing || state.conversations.table.get(conversation)?.kind === 'pair')
+    state.pendingChanges.marks(account, conversation);
 }
 
 /** Marks other users' messages as unread again, from this message on. */
 export function markUnread(
   state: ChatState,
-  account: AccountIndex,
-  index: ConversationIndex,
-  from: MessageId,
+  {
+    account,
+    conversation,
+    from,
+  }: { account: AccountIndex; conversation: ConversationIndex; from: MessageId },
 ): void {
-  const before = marksIn(state.conversations.table.get(index), account);
+  const before = marksIn(state.conversations.table.get(conversation), account);
   if (before === null || before.unreadFrom === from) return;
-  setMarks(state, index, account, { ...before, unreadFrom: from });
+  setMarks(state, conversation, account, { ...before, unreadFrom: from });
   // Prompts a reload, because clients that do not support unread marks would rely on the read mark alone.
   state.pendingChanges.listChanged(account);
 }
@@ -145,7 +150,10 @@ function setMarks(state: ChatState, index: ConversationIndex, account: AccountIn
 }
 
 /** Replaces the account's list of blocks against other accounts. */
-export function setBlocks(state: ChatState, account: AccountIndex, blocks: readonly Block[]): void {
+export function setBlocks(
+  state: ChatState,
+  { account, blocks }: { account: AccountIndex; blocks: readonly Block[] },
+): void {
   const { conversations, hash } = state;
   // An account can have thousands of blocks, so those that stay are not hashed again. Both lists are in the order in which the blocks began.
   let at = 0;
@@ -174,7 +182,7 @@ export function leavePairs(state: ChatState, account: AccountIndex): void {
 }
 
 /** Creates the room with the next index. It has no members yet. */
-export function addRoom(state: ChatState, newRoom: NewRoom): void {
+export function addRoom(state: ChatState, { room: newRoom }: { room: NewRoom }): void {
   const { conversations, hash } = state;
   const room = Object.assign(Room.create({ ...newRoom, index: conversations.next }), newRoom);
   conversations.ever += 1;
@@ -185,7 +193,10 @@ export function addRoom(state: ChatState, newRoom: NewRoom): void {
 }
 
 /** Adds a line for all members. */
-export function addRoomLine(state: ChatState, room: ConversationIndex, line: NewLine): void {
+export function addRoomLine(
+  state: ChatState,
+  { room, line }: { room: ConversationIndex; line: NewLine },
+): void {
   addLine(state, room, line);
   state.roomsWithNewLines.add(room);
 }
@@ -194,7 +205,10 @@ export function addRoomLine(state: ChatState, room: ConversationIndex, line: New
 const OPERATOR = 'an operator';
 
 /** Adds a line without a sending account, and prompts the participants' devices to reload their unread counts. */
-export function addClearingLine(state: ChatState, index: ConversationIndex, text: string): void {
+export function addClearingLine(
+  state: ChatState,
+  { conversation: index, text }: { conversation: ConversationIndex; text: string },
+): void {
   const { conversations, presence, pendingChanges } = state;
   const conversation = conversations.table.get(index);
   // Nobody reads a room that is still being imported, and the import resumes after its last line.
@@ -205,7 +219,7 @@ export function addClearingLine(state: ChatState, index: ConversationIndex, text
   )
     return;
   const line = { kind: 'clearing', sender: accountIndex(0), from: OPERATOR, about: 0, text } as const;
-  if (conversation.kind === 'room') addRoomLine(state, index, line);
+  if (conversation.kind === 'room') addRoomLine(state, { room: index, line });
   else {
     addLine(state, index, line);
     for (const { account } of [conversation.first, conversation.second]) markDevicesDirty(state, account);
@@ -218,27 +232,29 @@ export function addClearingLine(state: ChatState, index: ConversationIndex, text
 }
 
 /** Sets or removes an account's entry in the room, which is a membership, an invitation or a ban. The room ends with its last member. */
-export function setRelation(
+export function setMembership(
   state: ChatState,
-  index: ConversationIndex,
-  account: AccountIndex,
-  place: RoomRelation | null,
+  {
+    room: index,
+    account,
+    membership,
+  }: { room: ConversationIndex; account: AccountIndex; membership: RoomRelation | null },
 ): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   const before = room.places.get(account);
   if (before !== undefined) state.hash.remove(relationFact(room.index, account, before));
-  if (place === null) room.places.delete(account);
+  if (membership === null) room.places.delete(account);
   else {
-    room.places.set(account, place);
-    state.hash.add(relationFact(room.index, account, place));
+    room.places.set(account, membership);
+    state.hash.add(relationFact(room.index, account, membership));
   }
-  const isMember = place?.kind === 'member';
+  const isMember = membership?.kind === 'member';
   if (isMember !== (before?.kind === 'member'))
     state.conversations.countMember(room, account, isMember ? 1 : -1);
-  if (before === undefined && place !== null) state.conversations.addForAccount(account, index);
-  if (before !== undefined && place === null) state.conversations.removeForAccount(account, index);
-  if (place?.kind !== 'member') dropLevel(state, index, account);
+  if (before === undefined && membership !== null) state.conversations.addForAccount(account, index);
+  if (before !== undefined && membership === null) state.conversations.removeForAccount(account, index);
+  if (membership?.kind !== 'member') dropLevel(state, index, account);
   if (!isMember && before?.kind === 'member' && state.presence.online.has(account))
     markReaderDirty(state, account);
   state.presence.roomChanged(state, index, account);
@@ -246,31 +262,37 @@ export function setRelation(
   if (room.members === 0) closeRoom(state, index);
 }
 
-export function setOwner(state: ChatState, index: ConversationIndex, owner: AccountIndex): void {
-  alterConversation(state, index, (it) => {
+export function setOwner(
+  state: ChatState,
+  { room, owner }: { room: ConversationIndex; owner: AccountIndex },
+): void {
+  alterConversation(state, room, (it) => {
     if (it.kind === 'room') it.owner = owner;
   });
 }
 
-export function setTopic(state: ChatState, index: ConversationIndex, topic: string): void {
-  alterConversation(state, index, (it) => {
+export function setTopic(
+  state: ChatState,
+  { room, topic }: { room: ConversationIndex; topic: string },
+): void {
+  alterConversation(state, room, (it) => {
     if (it.kind === 'room') it.topic = topic;
   });
 }
 
 /** Changes a room's settings. Its members' devices are prompted to reload, because older ones do not understand the line about the change. */
-export function setRoom(state: ChatState, index: ConversationIndex, to: RoomSettings): void {
+export function setRoom(state: ChatState, { room, to }: { room: ConversationIndex; to: RoomSettings }): void {
   const { conversations, presence, pendingChanges } = state;
-  const before = conversations.table.get(index);
+  const before = conversations.table.get(room);
   if (before?.kind !== 'room') return;
   conversations.unindex(before);
-  alterConversation(state, index, (it) => Object.assign(it, to));
-  conversations.index(conversations.table.get(index) ?? before);
-  for (const account of presence.inRoom(state, index)) pendingChanges.listChanged(account);
+  alterConversation(state, room, (it) => Object.assign(it, to));
+  conversations.index(conversations.table.get(room) ?? before);
+  for (const account of presence.inRoom(state, room)) pendingChanges.listChanged(account);
 }
 
-/** Stores in each membership how far back the member can read now, so that a change of the room's history visibility does not reduce that. */
-export function preserveReadAccess(state: ChatState, index: ConversationIndex): void {
+/** Stores in each membership how far back the member can read now, so that a change of the room's history visibility does not reduce that. The change of that setting must follow. */
+export function preserveReadAccess(state: ChatState, { room: index }: { room: ConversationIndex }): void {
   const room = state.conversations.table.write(index);
   if (room?.kind !== 'room') return;
   for (const [account, place] of room.places) {

@@ -9,7 +9,7 @@ import {
   recordHour,
   trimToLineLimit,
 } from './lines.ts';
-import { setRelation } from './conversations.ts';
+import { setMembership } from './conversations.ts';
 import { countAsHistory } from '../conversation-tables.ts';
 import { memberOf, relationFact, type Side } from '../conversation.ts';
 import {
@@ -49,42 +49,41 @@ const flagsOf = (state: ChatState, index: ConversationIndex, about: number, isCo
 /** Appends imported lines with their original times. Nobody is notified, and a read mark at the end of the conversation stays at the end. */
 export function importLines(
   state: ChatState,
-  index: ConversationIndex,
-  imported: readonly ImportedLine[],
+  { conversation, lines: imported }: { conversation: ConversationIndex; lines: readonly ImportedLine[] },
 ): void {
   const { conversations, messages, hash } = state;
   const { lines, limits } = conversations;
-  if (!lines.isOpen(index) || imported.length === 0) return;
+  if (!lines.isOpen(conversation) || imported.length === 0) return;
   const first = state.nextMessage;
-  const lastBeforeImport = lines.lastId(index);
+  const lastBeforeImport = lines.lastId(conversation);
   /** Lines of this command, by their times. */
   const idsByTime = new Map<number, MessageId>();
-  const pinned = [...pinsOf(state, index)];
+  const pinned = [...pinsOf(state, conversation)];
   for (const { kind, sender, from, wallTimeMs, answersMs, text, file, isPinned, ...others } of imported) {
     const id = state.nextMessage;
-    const about = answersMs === 0 ? 0 : (idsByTime.get(answersMs) ?? lineAt(state, index, answersMs));
+    const about = answersMs === 0 ? 0 : (idsByTime.get(answersMs) ?? lineAt(state, conversation, answersMs));
     const head = {
       kind,
-      conversation: index,
+      conversation,
       sender,
       about,
-      flags: flagsOf(state, index, about, others.isComment),
+      flags: flagsOf(state, conversation, about, others.isComment),
     };
     hash.add(messages.appendLine(head, from, wallTimeMs, textInPlace(text), 'received'));
-    countAsHistory(state, index, id);
-    lines.add(index, id, wallTimeMs);
+    countAsHistory(state, conversation, id);
+    lines.add(conversation, id, wallTimeMs);
     idsByTime.set(wallTimeMs, id);
     const reactions = others.reactions.filter(({ by }) => by.length > 0);
     if (reactions.length > 0 || file !== null)
-      setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions, file });
+      setMetadata(state, { metadata: { ...MessageMetadata.create({ message: id }), reactions, file } });
     if (isPinned) pinned.push(id);
   }
   recordHour(state, first);
-  if (pinned.length > 0) setPins(state, index, pinned);
+  if (pinned.length > 0) setPins(state, { conversation, messages: pinned });
   // Each pin adds a cost to every later line, and pins never expire.
-  for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, index, id);
-  trimToLineLimit(state, index, limits.historyLines, 2 * imported.length);
-  skipImportedLines(state, index, lastBeforeImport, messageId(state.messages.length));
+  for (const id of pinned.slice(0, -MAX_PINS)) unpin(state, { conversation, message: id });
+  trimToLineLimit(state, conversation, limits.historyLines, 2 * imported.length);
+  skipImportedLines(state, conversation, lastBeforeImport, messageId(state.messages.length));
 }
 
 /**
@@ -93,13 +92,12 @@ export function importLines(
  */
 export function appendLateLines(
   state: ChatState,
-  index: ConversationIndex,
-  late: readonly ImportedLine[],
+  { conversation: index, lines }: { conversation: ConversationIndex; lines: readonly ImportedLine[] },
 ): void {
   const { importedMs } = importedEnd(state, index);
   /** Lines of this command, by their original times. */
   const added = new Map<number, MessageId>();
-  for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file, isComment } of late) {
+  for (const { kind, sender, from, wallTimeMs, answersMs, text, reactions, file, isComment } of lines) {
     const isImported = answersMs > 0 && answersMs <= importedMs;
     const about = isImported ? lineAt(state, index, answersMs) : (added.get(answersMs) ?? 0);
     const flags = flagsOf(state, index, about, isComment);
@@ -108,10 +106,12 @@ export function appendLateLines(
     added.set(wallTimeMs, id);
     const nonEmptyReactions = reactions.filter(({ by }) => by.length > 0);
     if (nonEmptyReactions.length > 0 || file !== null)
-      setMetadata(state, { ...MessageMetadata.create({ message: id }), reactions: nonEmptyReactions, file });
+      setMetadata(state, {
+        metadata: { ...MessageMetadata.create({ message: id }), reactions: nonEmptyReactions, file },
+      });
   }
   alterConversation(state, index, (it) => {
-    it.lateMs = late.at(-1)?.wallTimeMs ?? it.lateMs;
+    it.lateMs = lines.at(-1)?.wallTimeMs ?? it.lateMs;
   });
   const conversation = state.conversations.table.get(index);
   if (conversation?.kind === 'room') state.roomsWithNewLines.add(index);
@@ -120,8 +120,11 @@ export function appendLateLines(
 }
 
 /** Removes the account from the room, and prompts its devices to reload their rooms. */
-export function revokeRelation(state: ChatState, room: ConversationIndex, account: AccountIndex): void {
-  setRelation(state, room, account, null);
+export function revokeMembership(
+  state: ChatState,
+  { room, account }: { room: ConversationIndex; account: AccountIndex },
+): void {
+  setMembership(state, { room, account, membership: null });
   state.pendingChanges.listChanged(account);
 }
 
@@ -154,7 +157,10 @@ export function importedEnd({ conversations, messages }: ChatState, index: Conve
 }
 
 /** Removes an imported conversation. A room ends at once. A direct conversation loses up to `max` lines per call, and ends with its last line. */
-export function removeImported(state: ChatState, index: ConversationIndex, max: number): void {
+export function removeImported(
+  state: ChatState,
+  { conversation: index, max }: { conversation: ConversationIndex; max: number },
+): void {
   const conversation = state.conversations.table.get(index);
   if (conversation?.kind === 'pair') {
     for (const id of state.conversations.lines.of(index).after(0, max)) dropLine(state, id);
@@ -163,7 +169,7 @@ export function removeImported(state: ChatState, index: ConversationIndex, max: 
     return;
   }
   const accounts = [...(conversation?.places.keys() ?? [])];
-  for (const account of accounts) revokeRelation(state, index, account);
+  for (const account of accounts) revokeMembership(state, { room: index, account });
   if (accounts.length === 0) endConversation(state, index);
 }
 

@@ -97,20 +97,28 @@ export function trimToLineLimit(
 export type Rewritten = 'edited' | 'deleted' | 'notice';
 
 /** Replaces the text of a stored line after an edit or a deletion. */
-export function rewrite(state: ChatState, id: MessageId, newKind: Rewritten, text: string): void {
-  const line = state.messages.line(id);
-  const before = state.messages.factOf(id);
+export function rewrite(
+  state: ChatState,
+  { message, newKind, text }: { message: MessageId; newKind: Rewritten; text: string },
+): void {
+  const line = state.messages.line(message);
+  const before = state.messages.factOf(message);
   if (line === undefined || before === undefined) return;
-  const isHistory = !state.messages.isWaiting(id);
-  if (isHistory) uncountAsHistory(state, line.conversation, id);
-  else uncountAsUnread(state, id);
+  const isHistory = !state.messages.isWaiting(message);
+  if (isHistory) uncountAsHistory(state, line.conversation, message);
+  else uncountAsUnread(state, message);
   state.hash.remove(before);
   state.hash.add(state.messages.rewrite({ ...line, kind: newKind }, textInPlace(text)));
-  if (isHistory) countAsHistory(state, line.conversation, id);
-  else countAsUnread(state, id);
-  if (newKind === 'deleted') dropMetadata(state, id);
+  if (isHistory) countAsHistory(state, line.conversation, message);
+  else countAsUnread(state, message);
+  if (newKind === 'deleted') dropMetadata(state, message);
   const { rewrites } = state.conversations;
   rewrites.set(line.conversation, (rewrites.get(line.conversation) ?? 0) + 1);
+}
+
+/** Removes lines that are in no mailbox, and leaves no deletion marker. */
+export function dropLines(state: ChatState, { messages }: { messages: readonly MessageId[] }): void {
+  for (const id of messages) dropLine(state, id);
 }
 
 /** Removes a line. A conversation is removed with its last line, except for a room that still has members. */

@@ -38,6 +38,7 @@ export interface NewMail {
  * Messages in the last two places are "outstanding".
  */
 
+/** Stores the next message, in flight to the connection or in the mailbox. */
 export function storeMessage(state: ChatState, { account, from, wallTimeMs, text, pushTo }: NewMail): void {
   const id = state.nextMessage;
   state.hash.add(state.messages.append(from, wallTimeMs, textInPlace(text)));
@@ -69,12 +70,20 @@ export function flushMailbox(
   putInFlight(state, account, takeMailbox(state, account), to, by);
 }
 
+/** Puts the whole mailbox in flight to the connection that fetches it with `collect`. */
+export function collectMailbox(
+  state: ChatState,
+  { account, at }: { account: AccountIndex; at: ConnectionRef },
+): void {
+  // Creates the connection's record if it has none.
+  state.alterConnection(at, () => {});
+  flushMailbox(state, account, at, 'collect');
+}
+
 /** Moves the whole mailbox into the stored result of the client's request with this number. */
 export function holdMailbox(
   state: ChatState,
-  account: AccountIndex,
-  client: ClientKey,
-  number: number,
+  { account, client, number }: { account: AccountIndex; client: ClientKey; number: number },
 ): void {
   const owner = state.accounts.write(account);
   const holder = state.clients.write(client);
@@ -88,9 +97,7 @@ export function holdMailbox(
 /** Marks the messages in flight to the connection, up to an ordinal, as delivered. `by` selects those pushed, those fetched (`collect`), or both. */
 export function deliver(
   state: ChatState,
-  at: ConnectionRef,
-  upTo: number,
-  by: InFlightEntry['by'] | 'either',
+  { at, upTo, by }: { at: ConnectionRef; upTo: number; by: InFlightEntry['by'] | 'either' },
 ): void {
   const connection = state.writeConnection(at);
   if (connection === undefined) return;
@@ -239,13 +246,16 @@ export function receiveMailboxUpTo(state: ChatState, account: AccountIndex, upTo
 }
 
 /** Removes an unread message from the mailbox, if it is there. */
-export function removeFromMailbox(state: ChatState, account: AccountIndex, id: MessageId): void {
-  const mailbox = state.accounts.write(account)?.mailbox;
+export function removeFromMailbox(
+  state: ChatState,
+  { from, message }: { from: AccountIndex; message: MessageId },
+): void {
+  const mailbox = state.accounts.write(from)?.mailbox;
   const size = mailbox?.size;
-  mailbox?.remove(id);
+  mailbox?.remove(message);
   if (mailbox?.size === size) return;
-  state.hash.remove(mailboxFact(account, id));
-  onReceived(state, account, id);
+  state.hash.remove(mailboxFact(from, message));
+  onReceived(state, from, message);
 }
 
 /** Handles a received message. It stays stored if it belongs to a conversation, and is removed otherwise. */
@@ -286,10 +296,15 @@ export interface MailboxEntry {
   readonly message: MessageId;
 }
 
+/** Removes messages from their mailboxes and conversations, as if they had not been sent. */
+export function dropMail(state: ChatState, { mail }: { mail: readonly MailboxEntry[] }): void {
+  for (const { account, message } of mail) dropUnread(state, account, message);
+}
+
 /** Removes the message from its mailbox and conversation, unless it was read meanwhile. */
-export function dropMail(state: ChatState, account: AccountIndex, id: MessageId): void {
+function dropUnread(state: ChatState, account: AccountIndex, id: MessageId): void {
   // A message from before conversations existed is stored only for the mailbox.
-  if (!state.messages.isWaiting(id)) return removeFromMailbox(state, account, id);
+  if (!state.messages.isWaiting(id)) return removeFromMailbox(state, { from: account, message: id });
   const mailbox = state.accounts.write(account)?.mailbox;
   if (mailbox?.has(id) !== true) return;
   mailbox.remove(id);
@@ -299,7 +314,7 @@ export function dropMail(state: ChatState, account: AccountIndex, id: MessageId)
 }
 
 /** Marks all of the account's undelivered messages as received, wherever they are. */
-export function emptyMailbox(state: ChatState, account: AccountIndex): void {
+export function emptyMailbox(state: ChatState, { account }: { account: AccountIndex }): void {
   for (const at of connectionsWith(state, account)) deliverAllOf(state, account, at);
   for (const [client, number] of holdersOf(state, account)) deliverHeld(state, client, number);
   receiveMailboxUpTo(state, account, messageId(state.messages.length));

@@ -1,0 +1,83 @@
+/* Changes to the records around accounts: profiles, credentials, invitations and the audit log. */
+
+import type { AccountIndex } from '../../ids.ts';
+import type { ChatState } from '../chat-state.ts';
+import {
+  appKey,
+  type AuditEntry,
+  type Invitation,
+  type Person,
+  type Profile,
+  type Registration,
+} from '../people.ts';
+import type { ActivityMarks } from '../personal.ts';
+
+/** Records that a deleted account still has to leave its rooms, which takes several commands. */
+export function beginDeparture(
+  { people }: ChatState,
+  { account, name }: { account: AccountIndex; name: string },
+): void {
+  people.departures.set({ account, name });
+}
+
+export function endDeparture({ people }: ChatState, { account }: { account: AccountIndex }): void {
+  people.departures.delete(account);
+}
+
+export function setPassword(
+  state: ChatState,
+  { account, passwordHash }: { account: AccountIndex; passwordHash: string },
+): void {
+  state.alterAccount(account, (it) => {
+    it.passwordHash = passwordHash;
+    it.credentialVersion += 1;
+  });
+}
+
+export function setPerson({ people }: ChatState, { person }: { person: Person }): void {
+  people.persons.set(person);
+}
+
+/** Updates the given fields of the account's profile. */
+export function setProfile(
+  { people, pendingChanges }: ChatState,
+  { account, to }: { account: AccountIndex; to: Profile },
+): void {
+  people.persons.set({ ...people.personOf(account), ...to });
+  pendingChanges.profile(account, Object.keys(to));
+}
+
+export function setActivityMarks(state: ChatState, { marks }: { marks: ActivityMarks }): void {
+  state.activityMarks.set(marks);
+  state.pendingChanges.activityMarks(marks.account);
+}
+
+/** Revokes the account's one-time login code. */
+export function dropLoginCode({ people }: ChatState, { account }: { account: AccountIndex }): void {
+  const person = people.personOf(account);
+  if (person.pass !== null) people.persons.set({ ...person, pass: null });
+}
+
+export function dropAppPassword({ apps }: ChatState, app: { account: AccountIndex; name: string }): void {
+  apps.delete(appKey(app));
+}
+
+export function setRegistration(
+  { people }: ChatState,
+  { registration }: { registration: Registration },
+): void {
+  people.registration = registration;
+}
+
+export function setInvitation({ people }: ChatState, { invitation }: { invitation: Invitation }): void {
+  people.invitations.set(invitation);
+  people.invitationsEver = Math.max(people.invitationsEver, invitation.number);
+}
+
+export function dropInvitation({ people }: ChatState, { number }: { number: number }): void {
+  people.invitations.delete(number);
+}
+
+export function appendAudit({ people }: ChatState, { entry }: { entry: AuditEntry }): void {
+  people.appendAudit(entry);
+}
