@@ -1,0 +1,113 @@
+/*
+ * The linter enforces the layers of docs/design.md with patterns of paths. A pattern that no longer matches a folder fails silently, so these tests lint a forbidden import in each layer.
+ */
+
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+
+const ROOT = join(import.meta.dirname, '../..');
+const config = JSON.parse(readFileSync(join(ROOT, '.oxlintrc.json'), 'utf8')) as {
+  overrides: { files: string[]; rules: object }[];
+};
+
+/** The layers of `src/chat` from the bottom up. Each may import only those before it. */
+const CHAT_LAYERS = ['text', 'schema', 'state', 'rules', 'views', 'operator', 'commands'];
+const aboveInChat = (layer: string): string[] => [
+  ...[...CHAT_LAYERS.slice(CHAT_LAYERS.indexOf(layer) + 1), 'snapshot', 'protocol'].map((it) => `chat/${it}`),
+  'chat/versions.ts',
+  'chat/chat-machine.ts',
+  'raft',
+  'node:fs',
+];
+const SERVER = ['raft', 'transport', 'node', 'cli', 'config'];
+const NOT_IN_BROWSERS = [...SERVER, 'disk', 'uploads', 'secrets', 'import-export', 'chat/state', 'node:fs'];
+const COMPONENTS = ['account', 'composer', 'files', 'messages', 'navigation', 'rooms', 'ui', 'page.tsx'].map(
+  (it) => `web/chat/${it}`,
+);
+
+/** For each folder of `src`, the folders, files and built-in modules that it must not import. */
+const FORBIDDEN: Record<string, string[]> = {
+  base: ['disk', 'chat', 'node:fs'],
+  disk: [...SERVER, 'chat', 'uploads'],
+  secrets: ['chat', 'raft', 'transport', 'client', 'node', 'cli'],
+  uploads: [...SERVER, 'chat', 'client'],
+  'import-export': [...SERVER, 'client', 'uploads', 'secrets'],
+  status: [...SERVER, 'node:fs'],
+  raft: ['chat', 'transport', 'client', 'node', 'cli', 'config'],
+  'raft/core': ['raft/driver', 'raft/storage', 'chat', 'node:fs'],
+  chat: [...SERVER, 'client', 'node:fs'],
+  'chat/bytes': aboveInChat('text'),
+  ...Object.fromEntries(CHAT_LAYERS.map((layer) => [`chat/${layer}`, aboveInChat(layer)])),
+  transport: ['node', 'cli'],
+  client: ['node', 'cli'],
+  web: NOT_IN_BROWSERS,
+  'web/chat/session': [...NOT_IN_BROWSERS, ...COMPONENTS],
+  'web/chat/model': [...NOT_IN_BROWSERS, ...COMPONENTS, 'web/chat/session'],
+};
+
+/** Lints one file in each layer, and returns its findings of forbidden imports by layer and import. */
+function lintImports(folder: string, imports: Record<string, string[]>): Map<string, string[]> {
+  // The imported files do not exist, so there are no types to check.
+  writeFileSync(join(folder, '.oxlintrc.json'), JSON.stringify({ ...config, options: {} }));
+  for (const [layer, targets] of Object.entries(imports)) {
+    const file = join(folder, 'src', layer, 'example.ts');
+    mkdirSync(dirname(file), { recursive: true });
+    const lines = targets.map((target, at) => `export * as m${at} from '${specifier(layer, target)}';\n`);
+    writeFileSync(file, lines.join(''));
+  }
+  const oxlint = join(ROOT, 'node_modules/.bin/oxlint');
+  const { stdout } = spawnSync(oxlint, ['--format=json', 'src'], { cwd: folder, encoding: 'utf8' });
+  const { diagnostics } = JSON.parse(stdout) as {
+    diagnostics: { code: string; filename: string; labels: { span: { line: number } }[] }[];
+  };
+  const rejected = new Map(Object.keys(imports).map((layer) => [layer, [] as string[]]));
+  for (const { code, filename, labels } of diagnostics) {
+    const layer = relative('src', dirname(filename));
+    if (code.includes('no-restricted-imports'))
+      rejected.get(layer)!.push(imports[layer]![labels[0]!.span.line - 1]!);
+  }
+  return rejected;
+}
+
+/** The text with which a file in `layer` imports `target`. */
+function specifier(layer: string, target: string): string {
+  if (target.startsWith('node:')) return target;
+  const path = relative(layer, target.includes('.') ? target : `${target}/module.ts`);
+  return path.startsWith('.') ? path : `./${path}`;
+}
+
+describe('layer rules of the linter', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'conclave-layers-'));
+  let rejected: Map<string, string[]>;
+
+  beforeAll(() => {
+    // Every other layer may import `base`, so it shows that the linter does not reject everything.
+    const imports = Object.entries(FORBIDDEN).map(([layer, targets]) => [layer, [...targets, 'base']]);
+    rejected = lintImports(folder, Object.fromEntries(imports));
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it.each(Object.entries(FORBIDDEN))(
+    'reject the forbidden imports in src/%s, and allow base',
+    (layer, targets) => {
+      expect(new Set(rejected.get(layer))).toEqual(new Set(targets));
+    },
+  );
+
+  it('are all covered by these tests', () => {
+    const folders = config.overrides
+      .filter(({ rules }) => 'no-restricted-imports' in rules)
+      .flatMap(({ files }) => files);
+    expect(new Set(folders)).toEqual(new Set(Object.keys(FORBIDDEN).map((layer) => `src/${layer}/**`)));
+  });
+
+  it('refer only to folders and files that exist', () => {
+    const paths = Object.entries(FORBIDDEN)
+      .flat(2)
+      .filter((path) => !path.startsWith('node:'));
+    expect(paths.filter((path) => !existsSync(join(ROOT, 'src', path)))).toEqual([]);
+  });
+});
