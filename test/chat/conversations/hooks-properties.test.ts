@@ -11,21 +11,22 @@ import { checkConversations } from './conversation-invariants.ts';
 import { withHooks } from './random-hooks.ts';
 import { randomTalk, Talk, TIGHT_TALK } from './random-talk.ts';
 
-/** Room enough that it is the other rules that decide. */
-const ROOMY = { ...TIGHT, accounts: 8, storedMessages: 80, outstandingPerClient: 50 };
+/** Limits that are high enough for other rules to decide most commands. */
+const LOOSE_LIMITS = { ...TIGHT, accounts: 8, storedMessages: 80, outstandingPerClient: 50 };
 
-/** Bots take places, too. */
+/** Webhook bots count as room members. */
 const LIMITS = { ...TIGHT_TALK, roomMembers: 6 };
 
-function begun(limits: typeof ROOMY = ROOMY): Talk {
-  const talk = new Talk(limits, RULES);
-  talk.begin(4);
+/** A chat under version 4 of the rules, with push enabled and two webhooks in #hall. */
+function chatWithWebhooks(limits: typeof LOOSE_LIMITS = LOOSE_LIMITS): Talk {
+  const run = new Talk(limits, RULES);
+  run.begin(4);
   const [node, ann] = [
     { node: n1, number: 0 },
     { node: n1, number: 9 },
   ];
-  const step = (seat: Seat, body: CommandBody): void =>
-    talk.judge.take({ kind: 'command', seat, number: null, body });
+  const step = (connection: Seat, body: CommandBody): void =>
+    run.judge.take({ kind: 'command', connection, number: null, body });
   step(node, { kind: 'configure', limits: LIMITS });
   step(node, { kind: 'operate', by: 'root', order: { kind: 'push', push: 'on', contact: '' } });
   step(ann, create('ann'));
@@ -35,41 +36,41 @@ function begun(limits: typeof ROOMY = ROOMY): Talk {
     ['build', 'h2'],
   ] as const)
     step(ann, { kind: 'hook', room: '#hall', name, key });
-  return talk;
+  return run;
 }
 
 const log = withHooks(randomTalk).map((steps) =>
   steps.filter((it) => it.kind !== 'command' || it.body.kind !== 'configure'),
 );
 
-describe('webhooks and push notices, over random logs', () => {
-  it('come to what the reference model says', () => {
+describe('webhooks and push notifications on random logs', () => {
+  it('match the reference model', () => {
     fc.assert(
-      fc.property(log, fc.constantFrom(TIGHT, ROOMY), (steps, limits) => {
-        const talk = begun(limits);
-        for (const [place, step] of steps.entries()) {
-          talk.play([step]);
-          if (place % 8 === 0) talk.judge.compareReading();
+      fc.property(log, fc.constantFrom(TIGHT, LOOSE_LIMITS), (steps, limits) => {
+        const run = chatWithWebhooks(limits);
+        for (const [position, step] of steps.entries()) {
+          run.play([step]);
+          if (position % 8 === 0) run.judge.compareReading();
         }
-        talk.judge.compareReading();
+        run.judge.compareReading();
       }),
       { numRuns: randomRuns(60) },
     );
   });
 
-  it('are restored by a snapshot with the hash and the size of what is in it, and go on alike', () => {
+  it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
       fc.property(log, fc.nat(200), (steps, at) => {
-        const talk = begun();
-        talk.play(steps.slice(0, at));
-        const { machine } = talk.chat;
+        const run = chatWithWebhooks();
+        run.play(steps.slice(0, at));
+        const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
-        const other = talk.chat.with(copyOf(machine, RULES));
+        const other = run.chat.with(copyOf(machine, RULES));
         expect(other.machine.stateHash()).toBe(machine.stateHash());
-        const before = talk.steps.length;
-        talk.play(steps.slice(at));
-        for (const step of talk.steps.slice(before)) take(other, step);
+        const before = run.steps.length;
+        run.play(steps.slice(at));
+        for (const step of run.steps.slice(before)) take(other, step);
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         checkConversations(other.machine);

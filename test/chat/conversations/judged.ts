@@ -19,7 +19,7 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 
 const ALL = 10_000;
 
-/** A chat beside the reference model, which takes the same steps. */
+/** Applies each step to both the real chat and the reference model, and compares them. */
 export class Judged {
   readonly chat: Chat;
   readonly model: ReferenceChat;
@@ -29,27 +29,29 @@ export class Judged {
     this.model = new ReferenceChat({ ...LIMITS, ...limits });
   }
 
-  /** Both come to the same result. */
+  /** Applies a step to both, and asserts that the results are equal. */
   take(step: Step): void {
     const { chat, model } = this;
     const result = take(chat, step);
     if (step.kind === 'restart') model.endNode(step.node);
     if (step.kind !== 'command' || result === null) return;
-    const { seat, number, body } = step;
+    const { connection, number, body } = step;
     const request = number === null ? null : { number, fingerprint: fingerprintOf(body) };
-    const command: ChatCommand = { connection: connectionNumber(seat.number), request, body };
-    const said = plain(result);
-    const expected = model.apply(seat.node, command, chat.nowMs, said);
-    expect(said, `${JSON.stringify(body)} of ${seat.node}/${seat.number}`).toEqual(plain(expected));
+    const command: ChatCommand = { connection: connectionNumber(connection.number), request, body };
+    const actual = plain(result);
+    const expected = model.apply(connection.node, command, chat.nowMs, actual);
+    expect(actual, `${JSON.stringify(body)} of ${connection.node}/${connection.number}`).toEqual(
+      plain(expected),
+    );
   }
 
-  /** Everybody may read the same in both. */
+  /** Asserts that every account sees the same conversations, history, rooms and members in both. */
   compareReading(): void {
     const views = this.chat.machine.conversations();
     const { state } = this.model;
-    const { talk } = state;
-    if (views === null || talk === null) {
-      expect(talk).toBe(null);
+    const { talk: conversations } = state;
+    if (views === null || conversations === null) {
+      expect(conversations).toBe(null);
       expect(views).toBe(null);
       return;
     }
@@ -57,43 +59,45 @@ export class Judged {
       const client = this.chat.machine.freeze().clients.get(clientKey(key));
       if (!isExpired) expect(client?.receivedUpTo, `how far ${key} has received`).toBe(received);
     }
-    const everybody = [...state.accounts.values()];
-    const online = everybody.filter(({ index }) => isOnline(state, index));
+    const accounts = [...state.accounts.values()];
+    const online = accounts.filter(({ index }) => isOnline(state, index));
     expect(views.online()).toEqual(online.map(({ name }) => name).sort());
-    for (const { index, name } of everybody) {
+    for (const { index, name } of accounts) {
       const account = accountIndex(index);
       if (state.people !== null)
         expect(this.chat.machine.people()?.at(index)?.unreadByOthers).toBe(state.people.unread(index));
-      const readable = readableBy(state, talk, index);
-      const shown = readable.filter(({ id }) => isShown(talk, index, id));
+      const readable = readableBy(state, conversations, index);
+      const shown = readable.filter(({ id }) => isShown(conversations, index, id));
       expect(views.linesAfter(account, 0, ALL, 'all'), `what ${name} is shown`).toEqual(shown);
-      const chats = chatsOf(state, talk, index);
+      const chats = chatsOf(state, conversations, index);
       const listed = views.chats(account);
-      expect(listed.map(asKnown), `the conversations of ${name}`).toEqual(chats.map(asKnown));
+      expect(listed.map(comparableFields), `the conversations of ${name}`).toEqual(
+        chats.map(comparableFields),
+      );
       for (const [at, chat] of chats.entries()) {
-        // A node may know of more, of which nothing is kept.
+        // The real chat may count receipts for messages that are no longer stored.
         expect(listed[at]?.receivedUpTo).toBeGreaterThanOrEqual(chat.receivedUpTo);
         const page = views.page(account, chat.name, { direction: 'before', from: Infinity, max: ALL });
-        const lines = readable.filter((it) => it.id >= talk.first && it.conversation === chat.name);
+        const lines = readable.filter((it) => it.id >= conversations.first && it.conversation === chat.name);
         expect(page, `the history of ${chat.name} for ${name}`).toEqual({ lines, more: false });
-        const pinned = talk.pins.flatMap((id) => lines.find((it) => it.id === id) ?? []);
+        const pinned = conversations.pins.flatMap((id) => lines.find((it) => it.id === id) ?? []);
         expect(views.pins(account, chat.name), `what is pinned in ${chat.name}`).toEqual(pinned);
       }
       const query = { conversation: null, words: ['x'], below: Infinity };
       expect(views.search(account, query, ALL)).toEqual({
-        found: readable.filter((it) => it.id >= talk.first && isFound(it)).toReversed(),
+        found: readable.filter((it) => it.id >= conversations.first && isFound(it)).toReversed(),
         below: 0,
       });
       expect(views.blocked(account).toSorted()).toEqual(
-        (talk.blocks.get(index) ?? [])
+        (conversations.blocks.get(index) ?? [])
           .flatMap(({ who, upTo }) => (upTo === null ? (state.accounts.get(who)?.name ?? []) : []))
           .sort(),
       );
-      const rooms = roomsFor(state, talk, index);
+      const rooms = roomsFor(state, conversations, index);
       expect(views.rooms(account).map((room) => ({ ...room, talk: room.talk }))).toEqual(
         rooms.toSorted(byName),
       );
-      for (const room of talk.rooms) {
+      for (const room of conversations.rooms) {
         const isMember = room.places.get(index)?.kind === 'member';
         const isKnown = room.entry === 'open' || room.places.has(index);
         const members = views.members(account, room.name);
@@ -112,8 +116,8 @@ const isFound = ({ kind, text }: { readonly kind: string; readonly text: string 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number =>
   a.name < b.name ? -1 : 1;
 
-/** Receipts may be further on in a node, and the model does not know what rings: the tests by name do. */
-function asKnown(chat: Omit<ChatSummary, 'notifications' | 'isStarred'> & Partial<ChatSummary>) {
+/** Drops the fields that the model does not track exactly. Example-based tests cover them. */
+function comparableFields(chat: Omit<ChatSummary, 'notifications' | 'isStarred'> & Partial<ChatSummary>) {
   const { receivedUpTo: _, notifications: __, isStarred: ___, ...rest } = chat;
   return rest;
 }

@@ -1,105 +1,120 @@
+/* Unread marks and stars, tested through lines of the pipe protocol. `3|TO|TEXT` sends a message. */
+
 import { describe, expect, it } from 'vitest';
 import { chatLine } from '../../../src/chat/views/lines.ts';
 import { Typed } from './typed.ts';
 
-/** ann and bob in #den, where bob has said one, two and three, and ann has answered. Gives the number of "two". */
-function answered(): readonly [Typed, number] {
-  const talk = new Typed('ann', 'bob', 'cleo');
-  talk.type('ann', 'create|#den');
-  talk.type('bob', 'join|#den');
-  for (const text of ['one', 'two', 'three']) talk.type('bob', `3|#den|${text}`);
-  talk.type('ann', '3|#den|thanks');
-  const two = talk.history('ann', '#den').find(({ text }) => text === 'two');
-  return [talk, two!.id];
+/**
+ * In #den, bob writes "one", "two" and "three", and then ann writes. Returns the chat and the ID of "two".
+ */
+function denWithMessages(): readonly [Typed, number] {
+  const users = new Typed('ann', 'bob', 'cleo');
+  users.type('ann', 'create|#den');
+  users.type('bob', 'join|#den');
+  for (const text of ['one', 'two', 'three']) users.type('bob', `3|#den|${text}`);
+  users.type('ann', '3|#den|thanks');
+  const two = users.history('ann', '#den').find(({ text }) => text === 'two');
+  return [users, two!.id];
 }
 
-const chatOf = (talk: Typed, name: string, conversation: string) =>
-  talk.views.chatByName(talk.account(name), conversation)!;
-const lastOf = (talk: Typed, name: string, conversation: string): number =>
-  talk.history(name, conversation).at(-1)!.id;
+const summaryOf = (users: Typed, name: string, conversation: string) =>
+  users.views.chatByName(users.account(name), conversation)!;
+const lastLineId = (users: Typed, name: string, conversation: string): number =>
+  users.history(name, conversation).at(-1)!.id;
 
-describe('a mark that goes back', () => {
-  it('makes all texts of others from there on unread, also before what the person wrote', () => {
-    const [talk, two] = answered();
-    expect(chatOf(talk, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
-    expect(talk.type('ann', `unread|${two}`)).toBe(`[#den is unread from message ${two} on]`);
-    expect(chatOf(talk, 'ann', '#den')).toMatchObject({ unread: 2, unreadFrom: two });
-    expect(chatLine(chatOf(talk, 'ann', '#den'), 'program')).toContain(`;marked=${two}`);
-    talk.all('bob', '3|#den|four', '3|#den|@ann five');
-    talk.type('ann', '3|#den|later');
-    expect(chatOf(talk, 'ann', '#den')).toMatchObject({ unread: 4, notifications: { mentions: 1 } });
-    expect(chatOf(talk, 'bob', '#den')).toMatchObject({ unread: 1, unreadFrom: 0 });
+describe('marking a message as unread', () => {
+  it("makes others' messages from there on unread, even before the user's own message", () => {
+    const [users, two] = denWithMessages();
+    expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
+    expect(users.type('ann', `unread|${two}`)).toBe(`[#den is unread from message ${two} on]`);
+    expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 2, unreadFrom: two });
+    expect(chatLine(summaryOf(users, 'ann', '#den'), 'program')).toContain(`;marked=${two}`);
+    users.all('bob', '3|#den|four', '3|#den|@ann five');
+    users.type('ann', '3|#den|later');
+    expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 4, notifications: { mentions: 1 } });
+    expect(summaryOf(users, 'bob', '#den')).toMatchObject({ unread: 1, unreadFrom: 0 });
   });
 
-  it('stays when another device repeats what was read before, and ends when somebody reads on', () => {
-    const [talk, two] = answered();
-    const last = lastOf(talk, 'ann', '#den');
-    talk.all('ann', `read|#den|${last}`, `unread|${two}`);
-    for (const id of [two, last, 1_000_000]) talk.type('ann', `read|#den|${id}`);
-    expect(chatOf(talk, 'ann', '#den').unread).toBe(2);
-    talk.type('bob', '3|#den|four');
-    expect(chatOf(talk, 'ann', '#den').unread).toBe(3);
-    talk.type('ann', `read|#den|${lastOf(talk, 'ann', '#den')}`);
-    expect(chatOf(talk, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
+  it('survives a repeated read mark from another device, until a newer message is read', () => {
+    const [users, two] = denWithMessages();
+    const last = lastLineId(users, 'ann', '#den');
+    users.all('ann', `read|#den|${last}`, `unread|${two}`);
+    for (const id of [two, last, 1_000_000]) users.type('ann', `read|#den|${id}`);
+    expect(summaryOf(users, 'ann', '#den').unread).toBe(2);
+    users.type('bob', '3|#den|four');
+    expect(summaryOf(users, 'ann', '#den').unread).toBe(3);
+    users.type('ann', `read|#den|${lastLineId(users, 'ann', '#den')}`);
+    expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
   });
 
-  it('ends when the person opens the conversation again', () => {
-    const [talk, two] = answered();
-    talk.all('ann', `read|#den|${lastOf(talk, 'ann', '#den')}`, `unread|${two}`, `read|#den|${two}|seen`);
-    expect(chatOf(talk, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
+  it('is cleared when the user opens the conversation again', () => {
+    const [users, two] = denWithMessages();
+    users.all(
+      'ann',
+      `read|#den|${lastLineId(users, 'ann', '#den')}`,
+      `unread|${two}`,
+      `read|#den|${two}|seen`,
+    );
+    expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
   });
 
-  it('is one for each of two people, and nothing in notes to oneself', () => {
-    const talk = new Typed('ann', 'bob');
-    talk.all('ann', '3|bob|hi', '3|ann|note');
-    talk.all('bob', '3|ann|hello', '3|ann|again');
-    const [hi, hello] = talk.history('bob', 'ann');
-    talk.all('bob', `read|ann|${lastOf(talk, 'bob', 'ann')}`, `unread|${hi!.id}`);
-    talk.type('ann', `unread|${hello!.id}`);
-    expect(chatOf(talk, 'bob', 'ann').unread).toBe(1);
-    expect(chatOf(talk, 'ann', 'bob').unread).toBe(2);
-    const [note] = talk.history('ann', 'ann');
-    expect(talk.type('ann', `unread|${note!.id}`)).toMatch('ann is unread');
-    expect(chatOf(talk, 'ann', 'ann').unread).toBe(0);
+  it('is separate for each side of a direct conversation, and ignored in notes to self', () => {
+    const users = new Typed('ann', 'bob');
+    users.all('ann', '3|bob|hi', '3|ann|note');
+    users.all('bob', '3|ann|hello', '3|ann|again');
+    const [hi, hello] = users.history('bob', 'ann');
+    users.all('bob', `read|ann|${lastLineId(users, 'bob', 'ann')}`, `unread|${hi!.id}`);
+    users.type('ann', `unread|${hello!.id}`);
+    expect(summaryOf(users, 'bob', 'ann').unread).toBe(1);
+    expect(summaryOf(users, 'ann', 'bob').unread).toBe(2);
+    const [note] = users.history('ann', 'ann');
+    expect(users.type('ann', `unread|${note!.id}`)).toMatch('ann is unread');
+    expect(summaryOf(users, 'ann', 'ann').unread).toBe(0);
   });
 
-  it('is refused for a message that the person does not see', () => {
-    const [talk, two] = answered();
-    expect(talk.type('cleo', `unread|${two}`)).toBe(`[you have no message ${two}]`);
-    expect(talk.type('ann', 'unread|999')).toBe('[you have no message 999]');
+  it('is refused for a message that the user cannot see', () => {
+    const [users, two] = denWithMessages();
+    expect(users.type('cleo', `unread|${two}`)).toBe(`[you have no message ${two}]`);
+    expect(users.type('ann', 'unread|999')).toBe('[you have no message 999]');
   });
 
-  it('is gone after leaving and joining again', () => {
-    const [talk, two] = answered();
-    talk.type('bob', 'room|#den|shows|all');
-    talk.all('ann', 'room|#den|shows|all', `unread|${two}`, 'leave|#den', 'join|#den');
-    expect(chatOf(talk, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
+  it('is cleared by leaving and rejoining the room', () => {
+    const [users, two] = denWithMessages();
+    users.type('bob', 'room|#den|shows|all');
+    users.all('ann', 'room|#den|shows|all', `unread|${two}`, 'leave|#den', 'join|#den');
+    expect(summaryOf(users, 'ann', '#den')).toMatchObject({ unread: 0, unreadFrom: 0 });
   });
 });
 
-describe('a starred conversation', () => {
-  it('comes first for people, and stays so whatever it notifies of', () => {
-    const talk = new Typed('ann', 'bob', 'cleo');
-    talk.all('ann', '3|bob|hi', '3|cleo|hi');
-    expect(talk.type('ann', 'star|bob|yes')).toBe('[you see bob before others now]');
-    talk.all('ann', 'notify|bob|none', 'notify|bob|all');
-    expect(chatLine(chatOf(talk, 'ann', 'bob'), 'program')).toMatch(/;star=yes$/);
-    expect(chatLine(chatOf(talk, 'ann', 'bob'), 'person')).toContain(', starred, ');
-    expect(chatOf(talk, 'bob', 'ann').isStarred).toBe(false);
-    expect(talk.type('ann', 'star|bob|no')).toBe('[you see bob among the others now]');
-    expect(chatOf(talk, 'ann', 'bob')).toMatchObject({ isStarred: false, notifications: { notify: 'all' } });
+describe('starring a conversation', () => {
+  it('shows the star to that user only, and survives changes of the notification level', () => {
+    const users = new Typed('ann', 'bob', 'cleo');
+    users.all('ann', '3|bob|hi', '3|cleo|hi');
+    expect(users.type('ann', 'star|bob|yes')).toBe('[you see bob before others now]');
+    users.all('ann', 'notify|bob|none', 'notify|bob|all');
+    expect(chatLine(summaryOf(users, 'ann', 'bob'), 'program')).toMatch(/;star=yes$/);
+    expect(chatLine(summaryOf(users, 'ann', 'bob'), 'person')).toContain(', starred, ');
+    expect(summaryOf(users, 'bob', 'ann').isStarred).toBe(false);
+    expect(users.type('ann', 'star|bob|no')).toBe('[you see bob among the others now]');
+    expect(summaryOf(users, 'ann', 'bob')).toMatchObject({
+      isStarred: false,
+      notifications: { notify: 'all' },
+    });
   });
 
-  it('keeps what it notifies of', () => {
-    const talk = new Typed('ann', 'bob');
-    talk.all('ann', '3|bob|hi', 'notify|bob|none', 'star|bob|yes', 'star|bob|no');
-    expect(chatOf(talk, 'ann', 'bob')).toMatchObject({ isStarred: false, notifications: { notify: 'none' } });
+  it('leaves the notification level unchanged', () => {
+    const users = new Typed('ann', 'bob');
+    users.all('ann', '3|bob|hi', 'notify|bob|none', 'star|bob|yes', 'star|bob|no');
+    expect(summaryOf(users, 'ann', 'bob')).toMatchObject({
+      isStarred: false,
+      notifications: { notify: 'none' },
+    });
   });
 
-  it('is one that there is', () => {
-    const talk = new Typed('ann', 'bob');
-    expect(talk.type('ann', 'star|bob|yes')).toBe('[you have not talked to bob yet]');
-    expect(talk.type('ann', 'star|#den|yes')).toBe('[there is no room #den]');
-    expect(talk.type('ann', 'star|bob|maybe')).toBe('star takes yes or no, as in star|#room|yes');
+  it('is refused for an unknown conversation or an invalid value', () => {
+    const users = new Typed('ann', 'bob');
+    expect(users.type('ann', 'star|bob|yes')).toBe('[you have not talked to bob yet]');
+    expect(users.type('ann', 'star|#den|yes')).toBe('[there is no room #den]');
+    expect(users.type('ann', 'star|bob|maybe')).toBe('star takes yes or no, as in star|#room|yes');
   });
 });

@@ -1,3 +1,5 @@
+/* The message features of version 4 of the rules: replies, notices, reactions, pins and files. */
+
 import { describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -25,8 +27,8 @@ const edit = (id: number, text: string): CommandBody => ({ kind: 'edit', message
 const erase = (id: number): CommandBody => ({ kind: 'erase', message: messageId(id) });
 const block = (name: string): CommandBody => ({ kind: 'block', name });
 
-/** Ann owns #hall, where bob is, too. Cleo is in no room. */
-class Talk extends PeopleByName {
+/** Ann owns #hall, bob is a member, and cleo is in no room. Every command also checks the state hash. */
+class HallUsers extends PeopleByName {
   constructor(version = VERSION_WITH_METADATA, limits: Partial<ChatLimits> = {}) {
     super(['ann', 'bob', 'cleo'], { version, limits: { storedMessages: 10_000, ...limits } });
     this.do('ann', { kind: 'found', room: '#hall', entry: 'open', shows: 'joining' });
@@ -43,7 +45,7 @@ class Talk extends PeopleByName {
     return result;
   }
 
-  /** Gives the number of the line that it added. */
+  /** Runs the command, and returns the ID of the line that it added. */
   say(name: string, body: CommandBody): number {
     this.do(name, body);
     return this.last;
@@ -59,259 +61,261 @@ class Talk extends PeopleByName {
 const MORE_PEOPLE = ['dora', 'emil', 'finn', 'gina', 'hugo', 'ida'];
 
 describe('an upgrade to version 4', () => {
-  it('counts mentions in what was unread and counted before', () => {
-    const talk = new Talk(VERSION_WITH_PEOPLE);
-    talk.do('ann', send('#hall', '@bob tea?'));
-    const hall = () => talk.views.chatByName(talk.account('bob'), '#hall');
+  it('counts mentions in messages that were already unread', () => {
+    const users = new HallUsers(VERSION_WITH_PEOPLE);
+    users.do('ann', send('#hall', '@bob tea?'));
+    const hall = () => users.views.chatByName(users.account('bob'), '#hall');
     expect(hall()).toMatchObject({ unread: 1, notifications: null });
-    talk.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
+    users.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
     expect(hall()).toMatchObject({ unread: 1, notifications: { mentions: 1 } });
   });
 });
 
-describe('a reply', () => {
-  it('is a text that names the message which it answers, in a room and between two', () => {
-    const talk = new Talk();
-    const asked = talk.say('ann', send('#hall', 'tea?'));
-    expect(talk.do('bob', reply(asked, 'yes'))).toMatchObject({ deed: 'replied', subject: '#hall' });
-    expect(talk.history('ann').at(-1)).toMatchObject({ kind: 'text', about: asked, text: 'yes' });
-    const direct = talk.say('ann', send('bob', 'and cake?'));
-    expect(talk.do('bob', reply(direct, 'always'))).toMatchObject({ kind: 'sent', recipient: 'ann' });
-    expect(talk.history('ann', 'bob').at(-1)).toMatchObject({ about: direct, text: 'always' });
+describe('replies', () => {
+  it('refer to their parent message, in rooms and in direct messages', () => {
+    const users = new HallUsers();
+    const parent = users.say('ann', send('#hall', 'tea?'));
+    expect(users.do('bob', reply(parent, 'yes'))).toMatchObject({ deed: 'replied', subject: '#hall' });
+    expect(users.history('ann').at(-1)).toMatchObject({ kind: 'text', about: parent, text: 'yes' });
+    const direct = users.say('ann', send('bob', 'and cake?'));
+    expect(users.do('bob', reply(direct, 'always'))).toMatchObject({ kind: 'sent', recipient: 'ann' });
+    expect(users.history('ann', 'bob').at(-1)).toMatchObject({ about: direct, text: 'always' });
   });
 
-  it('reaches those who do not see what it answers, as a message of its own', () => {
-    const talk = new Talk();
-    const asked = talk.say('ann', send('#hall', 'before cleo'));
-    talk.do('cleo', { kind: 'join', room: '#hall' });
-    talk.do('bob', reply(asked, 'indeed'));
-    expect(talk.history('cleo').at(-1)).toMatchObject({ about: asked, text: 'indeed' });
-    expect(talk.views.line(talk.account('cleo'), messageId(asked))).toBeNull();
-    expect(talk.do('cleo', reply(asked, 'what?'))).toMatchObject({ why: 'no-message' });
+  it('are visible to members who cannot see the parent message', () => {
+    const users = new HallUsers();
+    const parent = users.say('ann', send('#hall', 'before cleo'));
+    users.do('cleo', { kind: 'join', room: '#hall' });
+    users.do('bob', reply(parent, 'indeed'));
+    expect(users.history('cleo').at(-1)).toMatchObject({ about: parent, text: 'indeed' });
+    expect(users.views.line(users.account('cleo'), messageId(parent))).toBeNull();
+    expect(users.do('cleo', reply(parent, 'what?'))).toMatchObject({ why: 'no-message' });
   });
 
-  it('may answer a message that was deleted meanwhile, and no line that is none', () => {
-    const talk = new Talk();
-    const asked = talk.say('ann', send('#hall', 'tea?'));
-    talk.do('ann', erase(asked));
-    expect(talk.do('bob', reply(asked, 'yes'))).toMatchObject({ deed: 'replied' });
-    const joined = talk.say('cleo', { kind: 'join', room: '#hall' });
-    expect(talk.do('bob', reply(joined, 'welcome'))).toMatchObject({ why: 'no-message' });
+  it('may refer to a deleted message, but not to an event line', () => {
+    const users = new HallUsers();
+    const parent = users.say('ann', send('#hall', 'tea?'));
+    users.do('ann', erase(parent));
+    expect(users.do('bob', reply(parent, 'yes'))).toMatchObject({ deed: 'replied' });
+    const joined = users.say('cleo', { kind: 'join', room: '#hall' });
+    expect(users.do('bob', reply(joined, 'welcome'))).toMatchObject({ why: 'no-message' });
   });
 });
 
-describe('a notice', () => {
-  it('is counted and found like a text, and stays a notice when it is edited', () => {
-    const talk = new Talk();
-    const id = talk.say('ann', notice('#hall', 'the disk is full'));
-    const hall = talk.views.chats(talk.account('bob')).find(({ name }) => name === '#hall');
+describe('notices', () => {
+  it('count as unread, are searchable, and stay notices when edited', () => {
+    const users = new HallUsers();
+    const id = users.say('ann', notice('#hall', 'the disk is full'));
+    const hall = users.views.chats(users.account('bob')).find(({ name }) => name === '#hall');
     expect(hall).toMatchObject({ unread: 1, last: id });
-    talk.do('ann', edit(id, 'the disk is nearly full'));
+    users.do('ann', edit(id, 'the disk is nearly full'));
     const query = { conversation: null, words: ['nearly'], below: Infinity };
-    expect(talk.views.search(talk.account('bob'), query, 100)).toMatchObject({
+    expect(users.views.search(users.account('bob'), query, 100)).toMatchObject({
       found: [{ id, kind: 'notice', text: 'the disk is nearly full' }],
     });
   });
 
-  it('to a person is for devices only: it is in no mailbox', () => {
-    const talk = new Talk();
-    const id = talk.say('ann', notice('cleo', 'hello'));
-    expect(talk.history('cleo', 'ann')).toMatchObject([{ id, kind: 'notice' }]);
-    expect(talk.do('cleo', { kind: 'collect', id: 'cleo123' })).toEqual({ kind: 'nothing-kept' });
-    talk.do('cleo', block('ann'));
-    expect(talk.do('ann', notice('cleo', 'hello'))).toMatchObject({ why: 'blocked-by' });
+  it('bypass the mailbox, and are refused if the recipient blocks the sender', () => {
+    const users = new HallUsers();
+    const id = users.say('ann', notice('cleo', 'hello'));
+    expect(users.history('cleo', 'ann')).toMatchObject([{ id, kind: 'notice' }]);
+    expect(users.do('cleo', { kind: 'collect', id: 'cleo123' })).toEqual({ kind: 'nothing-kept' });
+    users.do('cleo', block('ann'));
+    expect(users.do('ann', notice('cleo', 'hello'))).toMatchObject({ why: 'blocked-by' });
   });
 });
 
 describe('reactions', () => {
-  it('are counted by emoji, with five names at most and the own one first, and are given once', () => {
-    const talk = new Talk();
-    const seats = MORE_PEOPLE.map((name) => talk.chat.person(name));
-    for (const seat of seats) talk.chat.do(seat, { kind: 'join', room: '#hall' });
-    const id = talk.say('ann', send('#hall', 'cake'));
-    for (const seat of seats) talk.chat.do(seat, react(id));
-    talk.do('bob', react(id));
-    const hash = talk.chat.machine.stateHash();
-    expect(talk.do('bob', react(id))).toMatchObject({ deed: 'reacted', id });
-    expect(talk.chat.machine.stateHash()).toBe(hash);
-    talk.do('bob', react(id, '🎉'));
-    expect(talk.reactions('bob', id)).toEqual(['👍 7 bob,dora,emil,finn,gina', '🎉 1 bob']);
-    const all = talk.views.reactions(talk.account('bob'), '#hall', { first: id, last: id });
+  it("count once per user and emoji, and list five names with the viewer's first", () => {
+    const users = new HallUsers();
+    const connections = MORE_PEOPLE.map((name) => users.chat.person(name));
+    for (const connection of connections) users.chat.do(connection, { kind: 'join', room: '#hall' });
+    const id = users.say('ann', send('#hall', 'cake'));
+    for (const connection of connections) users.chat.do(connection, react(id));
+    users.do('bob', react(id));
+    const hash = users.chat.machine.stateHash();
+    expect(users.do('bob', react(id))).toMatchObject({ deed: 'reacted', id });
+    expect(users.chat.machine.stateHash()).toBe(hash);
+    users.do('bob', react(id, '🎉'));
+    expect(users.reactions('bob', id)).toEqual(['👍 7 bob,dora,emil,finn,gina', '🎉 1 bob']);
+    const all = users.views.reactions(users.account('bob'), '#hall', { first: id, last: id });
     expect(all).toMatchObject({ messages: [{ reactions: [{ names: ['bob', ...MORE_PEOPLE] }, {}] }] });
-    talk.do('bob', unreact(id, '🎉'));
-    expect(talk.reactions('ann', id)).toEqual(['👍 7 dora,emil,finn,gina,hugo']);
+    users.do('bob', unreact(id, '🎉'));
+    expect(users.reactions('ann', id)).toEqual(['👍 7 dora,emil,finn,gina,hugo']);
   });
 
-  it('leave nothing behind when they are taken back, or when their message is deleted', () => {
-    const talk = new Talk();
-    const id = talk.say('ann', send('#hall', 'cake'));
-    const before = talk.chat.machine.room().usedBytes;
-    talk.do('bob', react(id));
-    expect(talk.chat.machine.room().usedBytes).toBeGreaterThan(before);
-    talk.do('bob', unreact(id));
-    expect(talk.chat.machine.room().usedBytes).toBe(before);
-    talk.do('bob', react(id));
-    talk.do('ann', erase(id));
-    expect(talk.reactions('bob', id)).toBeUndefined();
-    expect(talk.do('bob', react(id))).toMatchObject({ why: 'deleted-message' });
+  it('free their memory when removed, and vanish when the message is deleted', () => {
+    const users = new HallUsers();
+    const id = users.say('ann', send('#hall', 'cake'));
+    const before = users.chat.machine.room().usedBytes;
+    users.do('bob', react(id));
+    expect(users.chat.machine.room().usedBytes).toBeGreaterThan(before);
+    users.do('bob', unreact(id));
+    expect(users.chat.machine.room().usedBytes).toBe(before);
+    users.do('bob', react(id));
+    users.do('ann', erase(id));
+    expect(users.reactions('bob', id)).toBeUndefined();
+    expect(users.do('bob', react(id))).toMatchObject({ why: 'deleted-message' });
   });
 
-  it('are for those who see the message', () => {
-    const talk = new Talk();
-    const id = talk.say('ann', send('#hall', 'cake'));
-    expect(talk.do('cleo', react(id))).toMatchObject({ why: 'no-message' });
-    expect(talk.reactions('cleo', id)).toBeUndefined();
+  it('are refused and hidden for users who cannot see the message', () => {
+    const users = new HallUsers();
+    const id = users.say('ann', send('#hall', 'cake'));
+    expect(users.do('cleo', react(id))).toMatchObject({ why: 'no-message' });
+    expect(users.reactions('cleo', id)).toBeUndefined();
   });
 
-  it('of people whom one blocks are not shown, and between two they cannot react', () => {
-    const talk = new Talk();
-    const [inRoom, direct] = [talk.say('ann', send('#hall', 'cake')), talk.say('ann', send('bob', 'cake'))];
-    for (const id of [inRoom, direct]) talk.do('bob', react(id));
-    talk.do('ann', block('bob'));
-    expect([inRoom, direct].map((id) => talk.reactions('ann', id))).toEqual([[], []]);
-    expect(talk.reactions('bob', inRoom)).toEqual(['👍 1 bob']);
-    expect(talk.do('bob', react(direct, '🎉'))).toMatchObject({ why: 'blocked-by', subject: 'ann' });
-    expect(talk.do('bob', pin(direct))).toMatchObject({ why: 'blocked-by' });
-    expect(talk.do('bob', unreact(direct))).toMatchObject({ deed: 'unreacted' });
+  it('are hidden if from a blocked user, who also cannot react in direct messages', () => {
+    const users = new HallUsers();
+    const [inRoom, direct] = [users.say('ann', send('#hall', 'cake')), users.say('ann', send('bob', 'cake'))];
+    for (const id of [inRoom, direct]) users.do('bob', react(id));
+    users.do('ann', block('bob'));
+    expect([inRoom, direct].map((id) => users.reactions('ann', id))).toEqual([[], []]);
+    expect(users.reactions('bob', inRoom)).toEqual(['👍 1 bob']);
+    expect(users.do('bob', react(direct, '🎉'))).toMatchObject({ why: 'blocked-by', subject: 'ann' });
+    expect(users.do('bob', pin(direct))).toMatchObject({ why: 'blocked-by' });
+    expect(users.do('bob', unreact(direct))).toMatchObject({ deed: 'unreacted' });
   });
 
-  it('are limited to 20 different emoji below one message', () => {
-    const talk = new Talk();
-    const id = talk.say('ann', send('#hall', 'cake'));
+  it('are limited to 20 different emoji per message', () => {
+    const users = new HallUsers();
+    const id = users.say('ann', send('#hall', 'cake'));
     for (let n = 0; n < 20; n += 1)
-      expect(talk.do('bob', react(id, String.fromCodePoint(0x1f600 + n)))).toMatchObject({ deed: 'reacted' });
-    expect(talk.do('bob', react(id, '🎉'))).toMatchObject({ why: 'too-many-emoji', limit: 20 });
-    expect(talk.do('ann', react(id, '\u{1f600}'))).toMatchObject({ deed: 'reacted' });
+      expect(users.do('bob', react(id, String.fromCodePoint(0x1f600 + n)))).toMatchObject({
+        deed: 'reacted',
+      });
+    expect(users.do('bob', react(id, '🎉'))).toMatchObject({ why: 'too-many-emoji', limit: 20 });
+    expect(users.do('ann', react(id, '\u{1f600}'))).toMatchObject({ deed: 'reacted' });
   });
 });
 
 describe('pinned messages', () => {
-  it('are pinned by the owner of a room, or by either of two people', () => {
-    const talk = new Talk();
-    const id = talk.say('bob', send('#hall', 'the plan'));
-    expect(talk.do('bob', pin(id))).toMatchObject({ why: 'not-an-operator', subject: '#hall' });
-    expect(talk.do('ann', pin(id))).toMatchObject({ deed: 'pinned' });
-    expect(talk.views.pins(talk.account('bob'), '#hall')).toMatchObject([{ id, text: 'the plan' }]);
-    expect(talk.views.pins(talk.account('cleo'), '#hall')).toBe('not-a-member');
-    const direct = talk.say('ann', send('bob', 'our plan'));
-    expect(talk.do('bob', pin(direct))).toMatchObject({ deed: 'pinned' });
-    expect(talk.views.pins(talk.account('ann'), 'bob')).toMatchObject([{ id: direct }]);
+  it("can be pinned by a room's owner, or by either user of a direct conversation", () => {
+    const users = new HallUsers();
+    const id = users.say('bob', send('#hall', 'the plan'));
+    expect(users.do('bob', pin(id))).toMatchObject({ why: 'not-an-operator', subject: '#hall' });
+    expect(users.do('ann', pin(id))).toMatchObject({ deed: 'pinned' });
+    expect(users.views.pins(users.account('bob'), '#hall')).toMatchObject([{ id, text: 'the plan' }]);
+    expect(users.views.pins(users.account('cleo'), '#hall')).toBe('not-a-member');
+    const direct = users.say('ann', send('bob', 'our plan'));
+    expect(users.do('bob', pin(direct))).toMatchObject({ deed: 'pinned' });
+    expect(users.views.pins(users.account('ann'), 'bob')).toMatchObject([{ id: direct }]);
   });
 
-  it('are 20 at most', () => {
-    const talk = new Talk();
-    for (let n = 0; n < 20; n += 1) talk.do('ann', pin(talk.say('ann', send('#hall', `${n}`))));
-    const id = talk.say('ann', send('#hall', 'one more'));
-    expect(talk.do('ann', pin(id))).toMatchObject({ why: 'too-many-pins', limit: 20 });
-    talk.do('ann', unpin(id - 1));
-    expect(talk.do('ann', pin(id))).toMatchObject({ deed: 'pinned' });
+  it('are limited to 20 per conversation', () => {
+    const users = new HallUsers();
+    for (let n = 0; n < 20; n += 1) users.do('ann', pin(users.say('ann', send('#hall', `${n}`))));
+    const id = users.say('ann', send('#hall', 'one more'));
+    expect(users.do('ann', pin(id))).toMatchObject({ why: 'too-many-pins', limit: 20 });
+    users.do('ann', unpin(id - 1));
+    expect(users.do('ann', pin(id))).toMatchObject({ deed: 'pinned' });
   });
 
-  it('stay when the conversation is at its limit, and the lines behind them go', () => {
-    const talk = new Talk();
-    const id = talk.say('ann', send('#hall', 'the plan'));
-    talk.do('ann', pin(id));
-    const limits = { ...talk.views.limits, historyLines: 3 };
-    talk.chat.do(NODE, { kind: 'configure', limits });
-    for (let n = 0; n < 9; n += 1) talk.do('ann', send('#hall', `${n}`));
-    expect(talk.history('ann').map(({ text }) => text)).toEqual(['the plan', '6', '7', '8']);
+  it('survive trimming to historyLines', () => {
+    const users = new HallUsers();
+    const id = users.say('ann', send('#hall', 'the plan'));
+    users.do('ann', pin(id));
+    const limits = { ...users.views.limits, historyLines: 3 };
+    users.chat.do(NODE, { kind: 'configure', limits });
+    for (let n = 0; n < 9; n += 1) users.do('ann', send('#hall', `${n}`));
+    expect(users.history('ann').map(({ text }) => text)).toEqual(['the plan', '6', '7', '8']);
   });
 
-  it('stay hidden from who was blocking their author, however old they grow', () => {
-    const talk = new Talk();
-    talk.do('bob', block('ann'));
-    const id = talk.say('ann', send('#hall', 'about bob'));
-    talk.do('ann', pin(id));
-    talk.do('bob', { kind: 'unblock', name: 'ann' });
-    talk.chat.pass(400 * DAY_MS);
-    for (const text of ['a', 'b']) talk.do('ann', send('#hall', text));
-    talk.do('bob', block('cleo'));
-    expect(talk.views.pins(talk.account('bob'), '#hall')).toEqual([]);
-    expect(talk.views.pins(talk.account('ann'), '#hall')).toHaveLength(1);
+  it('stay hidden from a user who blocked their author at the time, however old they get', () => {
+    const users = new HallUsers();
+    users.do('bob', block('ann'));
+    const id = users.say('ann', send('#hall', 'about bob'));
+    users.do('ann', pin(id));
+    users.do('bob', { kind: 'unblock', name: 'ann' });
+    users.chat.pass(400 * DAY_MS);
+    for (const text of ['a', 'b']) users.do('ann', send('#hall', text));
+    users.do('bob', block('cleo'));
+    expect(users.views.pins(users.account('bob'), '#hall')).toEqual([]);
+    expect(users.views.pins(users.account('ann'), '#hall')).toHaveLength(1);
   });
 
-  it('stay when their days are over, until they are unpinned or deleted', () => {
-    const talk = new Talk();
-    const ids = ['one', 'two', 'three'].map((text) => talk.say('ann', send('#hall', text)));
-    for (const id of ids.slice(0, 2)) talk.do('ann', pin(id));
-    talk.chat.pass(400 * DAY_MS);
-    talk.do('ann', send('#hall', 'a year later'));
-    talk.do('ann', send('#hall', 'and more'));
-    const texts = () => talk.history('ann').map(({ text }) => text);
+  it('outlive historyDays until they are unpinned or deleted', () => {
+    const users = new HallUsers();
+    const ids = ['one', 'two', 'three'].map((text) => users.say('ann', send('#hall', text)));
+    for (const id of ids.slice(0, 2)) users.do('ann', pin(id));
+    users.chat.pass(400 * DAY_MS);
+    users.do('ann', send('#hall', 'a year later'));
+    users.do('ann', send('#hall', 'and more'));
+    const texts = () => users.history('ann').map(({ text }) => text);
     expect(texts()).toEqual(['one', 'two', 'a year later', 'and more']);
-    talk.do('ann', unpin(ids[0]!));
+    users.do('ann', unpin(ids[0]!));
     expect(texts()).toEqual(['two', 'a year later', 'and more']);
-    talk.do('ann', erase(ids[1]!));
-    expect(talk.history('ann').map(({ kind }) => kind)).toEqual(['text', 'text', 'deletion']);
+    users.do('ann', erase(ids[1]!));
+    expect(users.history('ann').map(({ kind }) => kind)).toEqual(['text', 'text', 'deletion']);
   });
 });
 
-describe('what is known of a message besides its text', () => {
-  it('goes with its message', () => {
-    const talk = new Talk();
-    const id = talk.say('ann', send('#hall', 'cake'));
-    talk.do('bob', react(id));
-    talk.do('ann', edit(id, 'more cake'));
-    talk.chat.pass(400 * DAY_MS);
-    for (const text of ['a', 'b']) talk.do('ann', send('#hall', text));
-    const fresh = new Talk();
+describe('message metadata', () => {
+  it('is freed when its message expires', () => {
+    const users = new HallUsers();
+    const id = users.say('ann', send('#hall', 'cake'));
+    users.do('bob', react(id));
+    users.do('ann', edit(id, 'more cake'));
+    users.chat.pass(400 * DAY_MS);
+    for (const text of ['a', 'b']) users.do('ann', send('#hall', text));
+    const fresh = new HallUsers();
     fresh.chat.pass(400 * DAY_MS);
     for (const text of ['a', 'b']) fresh.do('ann', send('#hall', text));
-    expect(talk.views.line(talk.account('ann'), messageId(id))).toBeNull();
-    expect(talk.chat.machine.room().usedBytes).toBe(fresh.chat.machine.room().usedBytes);
+    expect(users.views.line(users.account('ann'), messageId(id))).toBeNull();
+    expect(users.chat.machine.room().usedBytes).toBe(fresh.chat.machine.room().usedBytes);
   });
 
-  it('is in a snapshot', () => {
-    const talk = new Talk();
-    const id = talk.say('ann', send('#hall', 'cake'));
-    talk.do('bob', react(id));
-    talk.do('ann', pin(id));
-    talk.do('ann', edit(id, 'more cake'));
-    const copy = copyOf(talk.chat.machine, RULES);
-    expect(copy.stateHash()).toBe(talk.chat.machine.stateHash());
-    expect(copy.conversations()!.reactionsTo(talk.account('ann'), messageId(id))).toMatchObject({
+  it('survives a snapshot', () => {
+    const users = new HallUsers();
+    const id = users.say('ann', send('#hall', 'cake'));
+    users.do('bob', react(id));
+    users.do('ann', pin(id));
+    users.do('ann', edit(id, 'more cake'));
+    const copy = copyOf(users.chat.machine, RULES);
+    expect(copy.stateHash()).toBe(users.chat.machine.stateHash());
+    expect(copy.conversations()!.reactionsTo(users.account('ann'), messageId(id))).toMatchObject({
       reactions: [{ emoji: '👍', names: ['bob'] }],
     });
   });
 
-  it('counts as history, on a node that has loaded a snapshot, too', () => {
-    const talk = new Talk(VERSION_WITH_METADATA, { stateBytes: 300_000 });
+  it('counts toward the memory for history, also after restoring a snapshot', () => {
+    const users = new HallUsers(VERSION_WITH_METADATA, { stateBytes: 300_000 });
     const chatter = (chat: Chat, count: number): void => {
       for (let n = 0; n < count; n += 1) {
-        chat.do(talk.seat('ann'), send('#hall', 'cake'));
-        chat.do(talk.seat('bob'), react(chat.machine.conversations()!.last));
+        chat.do(users.seat('ann'), send('#hall', 'cake'));
+        chat.do(users.seat('bob'), react(chat.machine.conversations()!.last));
       }
     };
-    chatter(talk.chat, 300);
-    const other = talk.chat.with(copyOf(talk.chat.machine, RULES));
-    for (const chat of [talk.chat, other]) chatter(chat, 200);
-    expect(other.machine.stateHash()).toBe(talk.chat.machine.stateHash());
-    // Texts alone would take a third of it.
-    expect(talk.history('ann').length).toBeLessThan(400);
+    chatter(users.chat, 300);
+    const other = users.chat.with(copyOf(users.chat.machine, RULES));
+    for (const chat of [users.chat, other]) chatter(chat, 200);
+    expect(other.machine.stateHash()).toBe(users.chat.machine.stateHash());
+    // Without reactions, the same messages would need a third of the memory.
+    expect(users.history('ann').length).toBeLessThan(400);
   });
 
-  it('says which edit hides a message, also where an earlier version of the rules held when it was written', () => {
-    const talk = new Talk(VERSION_WITH_PEOPLE);
-    const [first, second] = [talk.say('bob', send('#hall', 'one')), talk.say('bob', send('#hall', 'two'))];
-    talk.do('ann', block('bob'));
-    talk.do('bob', edit(first, 'worse'));
-    talk.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
-    talk.do('bob', edit(second, 'worse'));
-    const kinds = () => talk.history('ann').filter(({ id }) => id === first || id === second);
+  it('hides a message that a blocked user edited, even if the edit predates version 4', () => {
+    const users = new HallUsers(VERSION_WITH_PEOPLE);
+    const [first, second] = [users.say('bob', send('#hall', 'one')), users.say('bob', send('#hall', 'two'))];
+    users.do('ann', block('bob'));
+    users.do('bob', edit(first, 'worse'));
+    users.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
+    users.do('bob', edit(second, 'worse'));
+    const kinds = () => users.history('ann').filter(({ id }) => id === first || id === second);
     expect(kinds()).toMatchObject([{ kind: 'deleted' }, { kind: 'deleted' }]);
-    talk.do('ann', { kind: 'unblock', name: 'bob' });
-    for (const id of [first, second]) talk.do('bob', edit(id, 'better'));
+    users.do('ann', { kind: 'unblock', name: 'bob' });
+    for (const id of [first, second]) users.do('bob', edit(id, 'better'));
     expect(kinds()).toMatchObject([{ text: 'better' }, { text: 'better' }]);
   });
 });
 
 it.each([reply(4, 'x'), notice('#hall', 'x'), react(4), unreact(4), pin(4), unpin(4)])(
-  '$kind is unknown to the released versions of the rules',
+  '$kind is unreadable under version 3 of the rules',
   (body) => {
-    const talk = new Talk(VERSION_WITH_PEOPLE);
-    const hash = talk.chat.machine.stateHash();
-    expect(talk.do('ann', body)).toEqual({ kind: 'unreadable' });
-    expect(talk.chat.machine.stateHash()).toBe(hash);
+    const users = new HallUsers(VERSION_WITH_PEOPLE);
+    const hash = users.chat.machine.stateHash();
+    expect(users.do('ann', body)).toEqual({ kind: 'unreadable' });
+    expect(users.chat.machine.stateHash()).toBe(hash);
   },
 );
 
@@ -323,76 +327,76 @@ describe('files', () => {
     text: `cake /files/${id}/cake.jpg?bytes=${bytes}`,
     file: { ...FILE, id, name: 'cake.jpg', bytes },
   });
-  const limit = (talk: Talk, inAll: number, ofSender = inAll): void => {
-    talk.chat.do(NODE, { kind: 'limit-files', file: 50, inAll, ofSender });
+  const limitFiles = (users: HallUsers, inAll: number, ofSender = inAll): void => {
+    users.chat.do(NODE, { kind: 'limit-files', file: 50, inAll, ofSender });
   };
-  const there = (talk: Talk, ...ids: readonly string[]) =>
-    ids.filter((id) => talk.views.file(id) !== null).join(' ');
+  const storedFiles = (users: HallUsers, ...ids: readonly string[]) =>
+    ids.filter((id) => users.views.file(id) !== null).join(' ');
 
-  it('come with a text, and go when it is deleted, or edited without their address', () => {
-    const talk = new Talk();
-    const [first, second] = [talk.say('ann', sendFile('a')), talk.say('ann', sendFile('b', 10, 'bob'))];
-    expect(talk.history('bob').at(-1)).toMatchObject({
+  it('are deleted when their message is deleted or edited to drop their address', () => {
+    const users = new HallUsers();
+    const [first, second] = [users.say('ann', sendFile('a')), users.say('ann', sendFile('b', 10, 'bob'))];
+    expect(users.history('bob').at(-1)).toMatchObject({
       kind: 'text',
       text: 'cake /files/a/cake.jpg?bytes=10',
     });
-    expect(talk.do('ann', sendFile('a'))).toMatchObject({ why: 'file-sent' });
-    talk.do('ann', edit(first, 'my cake /files/a/cake.jpg?bytes=10'));
-    expect(there(talk, 'a', 'b')).toBe('a b');
-    talk.do('ann', edit(first, 'no cake'));
-    talk.do('ann', erase(second));
-    expect(there(talk, 'a', 'b')).toBe('');
+    expect(users.do('ann', sendFile('a'))).toMatchObject({ why: 'file-sent' });
+    users.do('ann', edit(first, 'my cake /files/a/cake.jpg?bytes=10'));
+    expect(storedFiles(users, 'a', 'b')).toBe('a b');
+    users.do('ann', edit(first, 'no cake'));
+    users.do('ann', erase(second));
+    expect(storedFiles(users, 'a', 'b')).toBe('');
   });
 
-  it('are limited in size, and the oldest go first', () => {
-    const talk = new Talk();
-    limit(talk, 100);
-    expect(talk.do('ann', sendFile('large', 51))).toMatchObject({ why: 'file-too-large' });
-    for (const id of ['a', 'b', 'c']) talk.do('ann', sendFile(id, 40));
-    expect(there(talk, 'a', 'b', 'c')).toBe('b c');
-    expect(talk.history('ann').filter(({ text }) => text.includes('/files/'))).toHaveLength(3);
+  it('are limited in size, and the oldest are evicted at the total limit', () => {
+    const users = new HallUsers();
+    limitFiles(users, 100);
+    expect(users.do('ann', sendFile('large', 51))).toMatchObject({ why: 'file-too-large' });
+    for (const id of ['a', 'b', 'c']) users.do('ann', sendFile(id, 40));
+    expect(storedFiles(users, 'a', 'b', 'c')).toBe('b c');
+    expect(users.history('ann').filter(({ text }) => text.includes('/files/'))).toHaveLength(3);
   });
 
-  it('are refused while there are far too many, until some are gone', () => {
-    const talk = new Talk();
-    for (const id of ['a', 'b']) talk.do('ann', sendFile(id, 40));
-    limit(talk, 50);
-    expect(talk.do('ann', sendFile('c', 40))).toMatchObject({ why: 'files-full' });
-    expect(talk.do('ann', sendFile('c', 40)).kind).toBe('done');
-    expect(there(talk, 'a', 'b', 'c')).toBe('c');
+  it('are refused while storage is far above its limit, until eviction catches up', () => {
+    const users = new HallUsers();
+    for (const id of ['a', 'b']) users.do('ann', sendFile(id, 40));
+    limitFiles(users, 50);
+    expect(users.do('ann', sendFile('c', 40))).toMatchObject({ why: 'files-full' });
+    expect(users.do('ann', sendFile('c', 40)).kind).toBe('done');
+    expect(storedFiles(users, 'a', 'b', 'c')).toBe('c');
   });
 
-  it('can be named by others, too, until they are gone', () => {
-    const talk = new Talk();
+  it('can be linked by other users, whose links are marked as gone after deletion', () => {
+    const users = new HallUsers();
     const id = 'a'.repeat(32);
-    const sent = talk.say('ann', sendFile(id));
+    const sent = users.say('ann', sendFile(id));
     const address = `/files/${id}/cake.jpg?bytes=10`;
     const texts = [`see ${address}`, `http://192.0.2.1:8001${address}`];
-    for (const text of texts) talk.say('bob', send('#hall', text));
+    for (const text of texts) users.say('bob', send('#hall', text));
     const seen = () =>
-      talk.history('ann').flatMap(({ from, text }) => (from === 'bob' && text !== '' ? text : []));
+      users.history('ann').flatMap(({ from, text }) => (from === 'bob' && text !== '' ? text : []));
     expect(seen()).toEqual(texts);
-    talk.do('ann', erase(sent));
+    users.do('ann', erase(sent));
     expect(seen()).toEqual(texts.map((text) => `${text}&type=application/octet-stream&gone=yes`));
   });
 
-  it('of one who sends more than a share push out its own, and nobody else’s', () => {
-    const talk = new Talk();
-    limit(talk, 1_000, 100);
-    talk.do('bob', sendFile('a', 40));
-    for (const id of ['b', 'c', 'd']) talk.do('ann', sendFile(id, 40));
-    expect(there(talk, 'a', 'b', 'c', 'd')).toBe('a c d');
+  it("evict only the sender's own files when the sender exceeds their quota", () => {
+    const users = new HallUsers();
+    limitFiles(users, 1_000, 100);
+    users.do('bob', sendFile('a', 40));
+    for (const id of ['b', 'c', 'd']) users.do('ann', sendFile(id, 40));
+    expect(storedFiles(users, 'a', 'b', 'c', 'd')).toBe('a c d');
   });
 
-  it('are known to a node that has loaded a snapshot', () => {
-    const talk = new Talk();
-    for (const id of ['a', 'b', 'c']) talk.do('ann', sendFile(id, 40));
-    const other = talk.chat.with(copyOf(talk.chat.machine, RULES));
-    for (const chat of [talk.chat, other]) {
+  it('are evicted identically on a replica restored from a snapshot', () => {
+    const users = new HallUsers();
+    for (const id of ['a', 'b', 'c']) users.do('ann', sendFile(id, 40));
+    const other = users.chat.with(copyOf(users.chat.machine, RULES));
+    for (const chat of [users.chat, other]) {
       chat.do(NODE, { kind: 'limit-files', file: 50, inAll: 90, ofSender: 90 });
       chat.do(NODE, { kind: 'trim' });
       expect(chat.machine.conversations()!.file('a')).toBeNull();
     }
-    expect(other.machine.stateHash()).toBe(talk.chat.machine.stateHash());
+    expect(other.machine.stateHash()).toBe(users.chat.machine.stateHash());
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * Property tests of the features that version 5 of the rules added: write permissions, group conversations,
+ * unread marks, stars and purges.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { recomputeBytes } from '../../../src/chat/state/chat-state.ts';
@@ -10,8 +15,8 @@ import { withOrder } from './random-order.ts';
 import { withRanks } from './random-ranks.ts';
 import { randomMargins, Talk } from './random-talk.ts';
 
-/** Room enough that it is the other rules that decide. */
-const ROOMY = {
+/** Limits that are high enough for other rules to decide most commands. */
+const LOOSE_LIMITS = {
   ...TIGHT,
   accounts: 4,
   storedMessages: 60,
@@ -23,40 +28,40 @@ const ROOMY = {
 
 const log = withOrder(withRanks(randomMargins));
 
-describe('order in rooms, over random logs', () => {
-  it('comes to what the reference model says, from the step on at which the rules change', () => {
+describe('version 5 features on random logs', () => {
+  it('match the reference model across an upgrade from version 4', () => {
     fc.assert(
       fc.property(log, fc.nat(60), (steps, at) => {
-        const talk = new Talk(ROOMY, NEXT_RULES);
-        talk.begin(4);
-        for (const [place, step] of steps.entries()) {
-          if (place === at) talk.beginOrder();
-          talk.play([step]);
-          if (place % 8 === 0) talk.judge.compareReading();
+        const run = new Talk(LOOSE_LIMITS, NEXT_RULES);
+        run.begin(4);
+        for (const [position, step] of steps.entries()) {
+          if (position === at) run.beginOrder();
+          run.play([step]);
+          if (position % 8 === 0) run.judge.compareReading();
         }
-        talk.judge.compareReading();
+        run.judge.compareReading();
       }),
       { numRuns: randomRuns(25) },
     );
   });
 
-  it('is restored by a snapshot with the hash and the size of what is in it, and goes on alike', () => {
+  it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
       fc.property(log, fc.nat(300), (steps, at) => {
-        const talk = new Talk(ROOMY, NEXT_RULES);
-        talk.begin(5);
-        talk.play(steps.slice(0, at));
-        const { machine } = talk.chat;
+        const run = new Talk(LOOSE_LIMITS, NEXT_RULES);
+        run.begin(5);
+        run.play(steps.slice(0, at));
+        const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
-        const other = talk.chat.with(copyOf(machine, NEXT_RULES));
+        const other = run.chat.with(copyOf(machine, NEXT_RULES));
         expect(other.machine.stateHash()).toBe(machine.stateHash());
-        const before = talk.steps.length;
-        talk.play(steps.slice(at));
-        for (const step of talk.steps.slice(before)) take(other, step);
+        const before = run.steps.length;
+        run.play(steps.slice(at));
+        for (const step of run.steps.slice(before)) take(other, step);
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
-        checkConversations(other.machine, talk.judge.model.state.talk!.pins);
+        checkConversations(other.machine, run.judge.model.state.talk!.pins);
       }),
       { numRuns: randomRuns(15) },
     );

@@ -9,24 +9,24 @@ import type { Line } from '../../../src/chat/views/conversation-types.ts';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { Chat, type Seat } from '../harness.ts';
 
-/** All lines of a conversation. */
+/** A page request for all lines of a conversation. */
 const ALL = { direction: 'before', from: Infinity, max: 10_000 } as const;
 
 export interface PeopleOptions {
-  /** Of the chat's rules; the newest released one unless given. */
+  /** The version of the rules. Defaults to the newest released one. */
   readonly version?: number;
   readonly limits?: Partial<ChatLimits>;
 }
 
-/** Accounts that chat in commands, each at a connection of its own and known by name. */
+/** A test chat whose users are addressed by name. Each has a connection of their own. */
 export class PeopleByName {
   readonly chat: Chat;
-  readonly #seats: ReadonlyMap<string, Seat>;
+  readonly #connections: ReadonlyMap<string, Seat>;
 
   constructor(names: readonly string[], { version = RULES.length, limits = {} }: PeopleOptions = {}) {
     this.chat = new Chat(limits, new ChatMachine({ rules: NEXT_RULES }));
     this.chat.machine.behaviourChanged(version);
-    this.#seats = new Map(names.map((name) => [name, this.chat.person(name)]));
+    this.#connections = new Map(names.map((name) => [name, this.chat.person(name)]));
   }
 
   get views(): ConversationViews {
@@ -38,14 +38,14 @@ export class PeopleByName {
   }
 
   seat(name: string): Seat {
-    return this.#seats.get(name)!;
+    return this.#connections.get(name)!;
   }
 
   do(name: string, body: CommandBody): ChatResult {
     return this.chat.do(this.seat(name), body);
   }
 
-  /** What the account sees of a conversation; nothing if it may not. */
+  /** The lines that the user sees in a conversation. Empty if they have no access. */
   history(name: string, conversation = '#hall'): readonly Line[] {
     const page = this.views.page(this.account(name), conversation, ALL);
     return typeof page === 'string' ? [] : page.lines;

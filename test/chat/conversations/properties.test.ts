@@ -8,11 +8,11 @@ import { copyOf } from '../snapshot/carry.ts';
 import { checkConversations } from './conversation-invariants.ts';
 import { randomTalk, Talk } from './random-talk.ts';
 
-/** Leave out `endOnFailure` to get a shorter log that fails: that may take minutes. */
+/** Remove `endOnFailure` to shrink a failing log, which may take minutes. */
 const RUNS = { numRuns: randomRuns(100), endOnFailure: true };
 
-/** Room enough that it is the other rules that decide. */
-const ROOMY = {
+/** Limits that are high enough for other rules to decide most commands. */
+const LOOSE_LIMITS = {
   ...TIGHT,
   storedMessages: 60,
   mailboxMessages: 15,
@@ -21,55 +21,56 @@ const ROOMY = {
   outstandingPerClient: 50,
 };
 
-const restoredInBetween = (version: number) =>
-  fc.property(randomTalk, fc.nat(40), fc.nat(200), (log, begins, at) => {
-    const talk = new Talk();
-    talk.play(log.slice(0, begins));
-    talk.begin(version);
-    talk.play(log.slice(begins, begins + at));
-    const other = talk.chat.with(copyOf(talk.chat.machine, RULES));
-    expect(other.machine.stateHash()).toBe(talk.chat.machine.stateHash());
-    const before = talk.steps.length;
-    talk.play(log.slice(begins + at));
-    for (const step of talk.steps.slice(before)) take(other, step);
-    expect(other.machine.stateHash()).toBe(talk.chat.machine.stateHash());
-    expect(other.machine.room()).toEqual(talk.chat.machine.room());
+/** The property that a replica restored from a snapshot in mid-log ends in the same state as the original. */
+const snapshotProperty = (version: number) =>
+  fc.property(randomTalk, fc.nat(40), fc.nat(200), (log, upgradeAt, at) => {
+    const run = new Talk();
+    run.play(log.slice(0, upgradeAt));
+    run.begin(version);
+    run.play(log.slice(upgradeAt, upgradeAt + at));
+    const other = run.chat.with(copyOf(run.chat.machine, RULES));
+    expect(other.machine.stateHash()).toBe(run.chat.machine.stateHash());
+    const before = run.steps.length;
+    run.play(log.slice(upgradeAt + at));
+    for (const step of run.steps.slice(before)) take(other, step);
+    expect(other.machine.stateHash()).toBe(run.chat.machine.stateHash());
+    expect(other.machine.room()).toEqual(run.chat.machine.room());
     checkConversations(other.machine);
   });
 
-describe('conversations, over random logs', () => {
-  it('come to what the reference model says, and show everybody what he may read by it', () => {
+describe('conversations on random logs', () => {
+  it("match the reference model in results and in every user's view", () => {
     fc.assert(
       fc.property(
         randomTalk,
         fc.nat(40),
         fc.nat(80),
-        fc.constantFrom(TIGHT, ROOMY),
+        fc.constantFrom(TIGHT, LOOSE_LIMITS),
         (log, at, later, limits) => {
-          const talk = new Talk(limits);
-          talk.play(log.slice(0, at));
-          talk.begin(2);
-          for (const [place, step] of log.slice(at).entries()) {
-            if (place === later) talk.beginPeople();
-            talk.play([step]);
-            if (place % 8 === 0) talk.judge.compareReading();
+          const run = new Talk(limits);
+          run.play(log.slice(0, at));
+          run.begin(2);
+          for (const [position, step] of log.slice(at).entries()) {
+            if (position === later) run.beginPeople();
+            run.play([step]);
+            if (position % 8 === 0) run.judge.compareReading();
           }
-          talk.judge.compareReading();
+          run.judge.compareReading();
         },
       ),
       { ...RUNS, numRuns: randomRuns(200) },
     );
   });
 
-  it('are in a state that can be after each command, with the hash and the size of what is in it', () => {
+  it('keep their invariants, state hash and size', () => {
     fc.assert(
       fc.property(randomTalk, fc.nat(40), fc.constantFrom(5, 6), (log, at, version) => {
-        const talk = new Talk();
-        talk.play(log.slice(0, at));
-        talk.begin(version);
-        const { machine } = talk.chat;
+        const run = new Talk();
+        run.play(log.slice(0, at));
+        run.begin(version);
+        const { machine } = run.chat;
         for (const step of log.slice(at)) {
-          talk.play([step]);
+          run.play([step]);
           expect(machine.recomputeHash()).toBe(machine.stateHash());
         }
         checkConversations(machine);
@@ -80,13 +81,13 @@ describe('conversations, over random logs', () => {
   });
 
   it.each([5, 6])(
-    'are restored by a snapshot under version %i, and go on like those that it was taken of',
+    'survive a snapshot under version %i, after which both replicas stay identical',
     (version) => {
-      fc.assert(restoredInBetween(version), RUNS);
+      fc.assert(snapshotProperty(version), RUNS);
     },
   );
 
-  it('give a mailbox back without what the device has received that held it', () => {
-    fc.assert(restoredInBetween(5), { seed: 885503483, path: '79', endOnFailure: true });
+  it('do not return messages that a device received to the mailbox (regression seed)', () => {
+    fc.assert(snapshotProperty(5), { seed: 885503483, path: '79', endOnFailure: true });
   });
 });

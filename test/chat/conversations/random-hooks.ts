@@ -10,7 +10,7 @@ const key = fc.constantFrom('h1', 'h2', 'h3');
 const bot = fc.constantFrom('disk-bot', 'build-bot');
 const address = fc.nat(10).map((it) => `https://push.example/${it}`);
 
-const order: fc.Arbitrary<Order> = fc.oneof(
+const operatorCommand: fc.Arbitrary<Order> = fc.oneof(
   fc.record({ kind: fc.constant('hook' as const), room, name: hook, key }),
   fc.record({ kind: fc.constant('unhook' as const), room, name: hook }),
   fc.record({
@@ -32,8 +32,8 @@ const order: fc.Arbitrary<Order> = fc.oneof(
   fc.record({ kind: fc.constantFrom('unban' as const, 'delete' as const, 'log-out' as const), name: bot }),
 );
 
-/** What programs outside have to do with the chat, and what people do to their bots. */
-const outside: fc.Arbitrary<CommandBody> = fc.oneof(
+/** Commands for webhooks and push notifications, and commands that target webhook bots. */
+const webhookOrPushCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   { weight: 5, arbitrary: fc.record({ kind: fc.constant('hook' as const), room, name: hook, key }) },
   { weight: 6, arbitrary: fc.record({ kind: fc.constant('post' as const), key, text: fc.constant('x') }) },
   fc.record({ kind: fc.constant('unhook' as const), room, name: hook }),
@@ -69,11 +69,15 @@ const outside: fc.Arbitrary<CommandBody> = fc.oneof(
   fc.record({ kind: fc.constant('sign-push' as const), key: fc.constantFrom('s1', 's2') }),
   {
     weight: 5,
-    arbitrary: fc.record({ kind: fc.constant('operate' as const), by: fc.constant('root'), order }),
+    arbitrary: fc.record({
+      kind: fc.constant('operate' as const),
+      by: fc.constant('root'),
+      order: operatorCommand,
+    }),
   },
 );
 
-/** Mixed into a log of what there was before. */
+/** Interleaves these commands with the steps of another random log. */
 export const withHooks = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<readonly RawStep[]> =>
   fc
     .tuple(
@@ -81,9 +85,9 @@ export const withHooks = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<r
       fc.array(
         fc.record({
           kind: fc.constant('fitted' as const),
-          seat: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
+          connection: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
           number: fc.integer({ min: 1, max: 6 }),
-          body: outside,
+          body: webhookOrPushCommand,
         }),
         { maxLength: 150, size: 'max' },
       ),

@@ -8,10 +8,10 @@ import type { RawStep } from '../random-log.ts';
 const room = fc.constantFrom('#hall', '#Den', '#nook', '#general');
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
 
-const talkRoom = fc.constant(SOME_TALK);
+const groupRoom = fc.constant(SOME_TALK);
 
-/** What came with version 5 of the rules for rooms and messages. */
-const order: fc.Arbitrary<CommandBody> = fc.oneof(
+/** The commands for rooms and messages that version 5 of the rules added. */
+const userCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   fc.record({
     kind: fc.constant('rank' as const),
     room,
@@ -30,7 +30,7 @@ const order: fc.Arbitrary<CommandBody> = fc.oneof(
         ['topics', 'operators'],
       ) as fc.Arbitrary<['writes' | 'topics', string]>,
     )
-    .map(([called, [setting, to]]) => ({ kind: 'room' as const, room: called, setting, to })),
+    .map(([roomName, [setting, to]]) => ({ kind: 'room' as const, room: roomName, setting, to })),
   fc.record({ kind: fc.constant('topic' as const), room, topic: fc.constantFrom('', 'tea') }),
   {
     weight: 3,
@@ -78,18 +78,18 @@ const order: fc.Arbitrary<CommandBody> = fc.oneof(
   }),
   {
     weight: 2,
-    arbitrary: fc.record({ kind: fc.constantFrom('leave' as const, 'join' as const), room: talkRoom }),
+    arbitrary: fc.record({ kind: fc.constantFrom('leave' as const, 'join' as const), room: groupRoom }),
   },
   fc.record({
     kind: fc.constantFrom('invite' as const, 'remove' as const, 'hand-on' as const),
-    room: talkRoom,
+    room: groupRoom,
     name,
   }),
   {
     weight: 2,
     arbitrary: fc.record({
       kind: fc.constant('send' as const),
-      to: talkRoom,
+      to: groupRoom,
       text: fc.constant('x'),
       wallTimeMs: fc.constant(1e12),
     }),
@@ -97,21 +97,23 @@ const order: fc.Arbitrary<CommandBody> = fc.oneof(
   fc.record({ kind: fc.constant('star' as const), conversation: fc.oneof(room, name), star: fc.boolean() }),
 );
 
-const some = fc.integer({ min: 1, max: 60 }).map(messageId);
+const anyMessage = fc.integer({ min: 1, max: 60 }).map(messageId);
 const account = fc.integer({ min: 1, max: 5 }).map(accountIndex);
 
-/** What nodes do for operators, with a copy of the state that may be old, or wrong. */
-const byNodes: fc.Arbitrary<RawStep> = fc
+/**
+ * Purges (`unsay`) and limit changes that nodes submit for operators. Their arguments may be stale or wrong.
+ */
+const nodeCommand: fc.Arbitrary<RawStep> = fc
   .oneof(
     fc.record({
       kind: fc.constant('unsay' as const),
       account,
-      messages: fc.array(some, { maxLength: 20 }),
+      messages: fc.array(anyMessage, { maxLength: 20 }),
       ended: fc.array(
         fc.record({
           conversation: fc.integer({ min: 1, max: 6 }).map(conversationIndex),
-          first: some,
-          last: some,
+          first: anyMessage,
+          last: anyMessage,
           isSeen: fc.boolean(),
         }),
         { maxLength: 2 },
@@ -125,9 +127,9 @@ const byNodes: fc.Arbitrary<RawStep> = fc
       mailboxMessages: fc.constantFrom(null, 3, 15),
     }),
   )
-  .map((body) => ({ kind: 'command', seat: { node: n1, number: 0 }, number: null, body }));
+  .map((body) => ({ kind: 'command', connection: { node: n1, number: 0 }, number: null, body }));
 
-/** Mixed into a log of what there was before. */
+/** Interleaves these commands with the steps of another random log. */
 export const withOrder = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<readonly RawStep[]> =>
   fc
     .tuple(
@@ -138,18 +140,21 @@ export const withOrder = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<r
             weight: 8,
             arbitrary: fc.record({
               kind: fc.constant('fitted' as const),
-              seat: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
+              connection: fc.record({
+                node: fc.constantFrom(n1, n2),
+                number: fc.integer({ min: 1, max: 3 }),
+              }),
               number: fc.integer({ min: 1, max: 6 }),
-              body: order,
+              body: userCommand,
             }),
           },
-          { weight: 1, arbitrary: byNodes },
+          { weight: 1, arbitrary: nodeCommand },
         ),
         { maxLength: 150, size: 'max' },
       ),
     )
-    .map(([old, ordered]) =>
-      Array.from({ length: Math.max(old.length, ordered.length) }, (_, at) =>
-        [ordered[at], old[at]].filter((it) => it !== undefined),
+    .map(([old, added]) =>
+      Array.from({ length: Math.max(old.length, added.length) }, (_, at) =>
+        [added[at], old[at]].filter((it) => it !== undefined),
       ).flat(),
     );

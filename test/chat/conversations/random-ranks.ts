@@ -7,7 +7,7 @@ import type { RawStep } from '../random-log.ts';
 const room = fc.constantFrom('#hall', '#Den', '#nook', '#general');
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
 
-/** What came with version 4 of the rules for people and rooms. */
+/** The commands for ranks, room settings and profiles that version 4 of the rules added. */
 const ranks: fc.Arbitrary<CommandBody> = fc.oneof(
   {
     weight: 4,
@@ -39,7 +39,7 @@ const ranks: fc.Arbitrary<CommandBody> = fc.oneof(
           ['shows', 'joining'],
         ) as fc.Arbitrary<['name' | 'entry' | 'shows', string]>,
       )
-      .map(([called, [setting, to]]) => ({ kind: 'room' as const, room: called, setting, to })),
+      .map(([roomName, [setting, to]]) => ({ kind: 'room' as const, room: roomName, setting, to })),
   },
   fc.record({ kind: fc.constant('invite' as const), room, name }),
   fc.record({ kind: fc.constant('remove' as const), room, name }),
@@ -72,7 +72,7 @@ const ranks: fc.Arbitrary<CommandBody> = fc.oneof(
   }),
 );
 
-/** Mixed into a log of what there was before. */
+/** Interleaves these commands with the steps of another random log. */
 export const withRanks = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<readonly RawStep[]> =>
   fc
     .tuple(
@@ -80,7 +80,7 @@ export const withRanks = (log: fc.Arbitrary<readonly RawStep[]>): fc.Arbitrary<r
       fc.array(
         fc.record({
           kind: fc.constant('fitted' as const),
-          seat: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
+          connection: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
           number: fc.integer({ min: 1, max: 6 }),
           body: ranks,
         }),

@@ -11,7 +11,7 @@ import type { ChatLimits } from '../../../src/chat/state/records.ts';
 import { DEFAULT_CONVERSATION_LIMITS } from '../../../src/chat/state/conversation.ts';
 import { Judged } from './judged.ts';
 
-/** Limits of conversations that random logs run into. */
+/** Conversation limits that are low enough for random logs to reach. */
 export const TIGHT_TALK = {
   rooms: 2,
   roomMembers: 2,
@@ -24,12 +24,12 @@ export const TIGHT_TALK = {
 const room = fc.constantFrom('#hall', '#Den', '#nook');
 const name = fc.constantFrom('ann', 'Bob', 'cleo');
 const message = fc.integer({ min: 1, max: 30 }).map(messageId);
-const seat: fc.Arbitrary<Seat> = fc.record({
+const connection: fc.Arbitrary<Seat> = fc.record({
   node: fc.constantFrom(n1, n2),
   number: fc.integer({ min: 1, max: 3 }),
 });
 
-const talk: fc.Arbitrary<CommandBody> = fc.oneof(
+const conversationCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   fc.record({
     kind: fc.constant('found' as const),
     room,
@@ -59,8 +59,8 @@ const talk: fc.Arbitrary<CommandBody> = fc.oneof(
   },
 );
 
-/** What version 4 lets people do with messages. */
-const aboutMessages: fc.Arbitrary<CommandBody> = fc.oneof(
+/** The message commands that version 4 of the rules added. */
+const messageCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   fc.record({ kind: fc.constant('reply' as const), message, text: fc.constantFrom('x', 'y') }),
   fc.record({ kind: fc.constant('notice' as const), to: fc.oneof(room, name), text: fc.constant('x') }),
   fc.record({ kind: fc.constantFrom('pin' as const, 'unpin' as const), message }),
@@ -98,68 +98,68 @@ const device: fc.Arbitrary<CommandBody> = fc.record({
   floor: fc.constantFrom(1, 1, 1, 1, 2, 4),
 });
 
-const own: fc.Arbitrary<CommandBody> = fc.oneof(
+const nodeCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   fc.record({ kind: fc.constant('clock' as const), wallTimeMs: fc.constantFrom(0, 1e12, 2e12) }),
   fc.record({ kind: fc.constant('trim' as const) }),
   fc.record({ kind: fc.constant('configure' as const), limits: fc.constant(TIGHT_TALK) }),
 );
 
-/** What operators order, and what comes of it for people. */
-const people: fc.Arbitrary<RawStep> = fc
-  .tuple(seat, fc.integer({ min: 1, max: 6 }), randomPeople)
-  .map(([at, number, body]) => ({ kind: 'fitted', seat: at, number, body }));
+/** Operator commands, and the account commands that depend on them. */
+const accountStep: fc.Arbitrary<RawStep> = fc
+  .tuple(connection, fc.integer({ min: 1, max: 6 }), randomPeople)
+  .map(([at, number, body]) => ({ kind: 'fitted', connection: at, number, body }));
 
-/** Hours and days in which nobody says anything. */
-const pass: fc.Arbitrary<RawStep> = fc
+/** Idle time, from a second to a day. */
+const idleStep: fc.Arbitrary<RawStep> = fc
   .constantFrom(1_000, 3_600_000, 86_400_000)
   .map((ms) => ({ kind: 'pass', ms }));
 
-const asking = (body: fc.Arbitrary<CommandBody>): fc.Arbitrary<RawStep> =>
+const userStep = (body: fc.Arbitrary<CommandBody>): fc.Arbitrary<RawStep> =>
   fc.record({
     kind: fc.constantFrom('fitted', 'fitted', 'fitted', 'fitted', 'fitted', 'command'),
-    seat,
+    connection,
     number: fc.integer({ min: 1, max: 6 }),
     body,
   });
-const asked = asking(talk);
-const byItself: fc.Arbitrary<RawStep> = fc
-  .tuple(fc.constantFrom(n1, n2), own)
-  .map(([node, body]) => ({ kind: 'command', seat: { node, number: 0 }, number: null, body }));
-const arrives: fc.Arbitrary<RawStep> = fc
-  .tuple(seat, device)
-  .map(([at, body]) => ({ kind: 'fitted', seat: at, number: null, body }));
+const conversationStep = userStep(conversationCommand);
+const nodeStep: fc.Arbitrary<RawStep> = fc
+  .tuple(fc.constantFrom(n1, n2), nodeCommand)
+  .map(([node, body]) => ({ kind: 'command', connection: { node, number: 0 }, number: null, body }));
+const deviceStep: fc.Arbitrary<RawStep> = fc
+  .tuple(connection, device)
+  .map(([at, body]) => ({ kind: 'fitted', connection: at, number: null, body }));
 
-/** A log of the older kind, and what people talk in between. */
+/** A random log of account and mailbox commands, interleaved with conversation commands. */
 export const randomTalk: fc.Arbitrary<readonly RawStep[]> = fc
   .tuple(
     randomLog,
     fc.array(
       fc.oneof(
-        { weight: 12, arbitrary: asked },
-        { weight: 2, arbitrary: arrives },
-        { weight: 1, arbitrary: byItself },
-        { weight: 1, arbitrary: pass },
-        { weight: 3, arbitrary: people },
+        { weight: 12, arbitrary: conversationStep },
+        { weight: 2, arbitrary: deviceStep },
+        { weight: 1, arbitrary: nodeStep },
+        { weight: 1, arbitrary: idleStep },
+        { weight: 3, arbitrary: accountStep },
       ),
       { maxLength: 150, size: 'max' },
     ),
   )
-  .map(([old, talked]) =>
-    Array.from({ length: Math.max(old.length, talked.length) }, (_, at) =>
-      [talked[at], old[at]].filter((it) => it !== undefined),
+  .map(([old, steps]) =>
+    Array.from({ length: Math.max(old.length, steps.length) }, (_, at) =>
+      [steps[at], old[at]].filter((it) => it !== undefined),
     ).flat(),
   );
 
-/** The same, and what people do with messages from version 4 of the rules on. */
+/** `randomConversationLog`, interleaved with the message commands of version 4. */
 export const randomMargins: fc.Arbitrary<readonly RawStep[]> = fc
-  .tuple(randomTalk, fc.array(asking(aboutMessages), { maxLength: 150, size: 'max' }))
-  .map(([talked, more]) =>
-    Array.from({ length: Math.max(talked.length, more.length) }, (_, at) =>
-      [talked[at], more[at]].filter((it) => it !== undefined),
+  .tuple(randomTalk, fc.array(userStep(messageCommand), { maxLength: 150, size: 'max' }))
+  .map(([steps, more]) =>
+    Array.from({ length: Math.max(steps.length, more.length) }, (_, at) =>
+      [steps[at], more[at]].filter((it) => it !== undefined),
     ).flat(),
   );
 
-/** A chat in which messages belong to conversations, from the step on at which the rules change. */
+/** Plays random logs on a chat, and checks each step against the reference model. */
 export class Talk {
   readonly chat: Chat;
   readonly judge: Judged;
@@ -181,7 +181,10 @@ export class Talk {
     }
   }
 
-  /** `version`: of the rules; the second one knows conversations, the third one people, the fourth one margins, the fifth one order in rooms. */
+  /**
+   * Upgrades the chat and the model from version 1. Version 2 added conversations, 3 account management, 4
+   * message metadata, 5 write permissions, and 6 incremental account deletion.
+   */
   begin(version = RULES.length): void {
     this.chat.machine.behaviourChanged(version);
     this.judge.model.beginTalk(DEFAULT_CONVERSATION_LIMITS);
@@ -190,23 +193,23 @@ export class Talk {
     if (version > 4) this.judge.model.beginOrder();
     if (version > 5) this.judge.model.beginDepartures();
     const body = { kind: 'configure' as const, limits: TIGHT_TALK };
-    this.judge.take({ kind: 'command', seat: { node: n1, number: 0 }, number: null, body });
+    this.judge.take({ kind: 'command', connection: { node: n1, number: 0 }, number: null, body });
   }
 
-  /** From the third version on to the fourth. */
+  /** Upgrades from version 3 to 4. */
   beginMargins(): void {
     this.chat.machine.behaviourChanged(VERSION_WITH_METADATA);
     this.judge.model.beginMargins();
   }
 
-  /** From the fourth version on to the sixth. */
+  /** Upgrades from version 4 to the newest. */
   beginOrder(): void {
     this.chat.machine.behaviourChanged(RULES.length);
     this.judge.model.beginOrder();
     this.judge.model.beginDepartures();
   }
 
-  /** From the second version on to the third. */
+  /** Upgrades from version 2 to 3. */
   beginPeople(): void {
     this.chat.machine.behaviourChanged(VERSION_WITH_PEOPLE);
     this.judge.model.beginPeople();

@@ -9,8 +9,8 @@ import { checkConversations } from './conversation-invariants.ts';
 import { withRanks } from './random-ranks.ts';
 import { randomTalk, Talk } from './random-talk.ts';
 
-/** Room enough that it is the other rules that decide. */
-const ROOMY = {
+/** Limits that are high enough for other rules to decide most commands. */
+const LOOSE_LIMITS = {
   ...TIGHT,
   accounts: 4,
   storedMessages: 60,
@@ -22,38 +22,38 @@ const ROOMY = {
 
 const log = withRanks(randomTalk);
 
-describe('ranks, levels and what rooms show, over random logs', () => {
-  it('come to what the reference model says, and show everybody what he may read by it', () => {
+describe('ranks, notification levels and room settings on random logs', () => {
+  it("match the reference model in results and in every user's view", () => {
     fc.assert(
-      fc.property(log, fc.nat(60), fc.constantFrom(TIGHT, ROOMY), (steps, at, limits) => {
-        const talk = new Talk(limits, RULES);
-        talk.begin(3);
-        for (const [place, step] of steps.entries()) {
-          if (place === at) talk.beginMargins();
-          talk.play([step]);
-          if (place % 8 === 0) talk.judge.compareReading();
+      fc.property(log, fc.nat(60), fc.constantFrom(TIGHT, LOOSE_LIMITS), (steps, at, limits) => {
+        const run = new Talk(limits, RULES);
+        run.begin(3);
+        for (const [position, step] of steps.entries()) {
+          if (position === at) run.beginMargins();
+          run.play([step]);
+          if (position % 8 === 0) run.judge.compareReading();
         }
-        talk.judge.compareReading();
+        run.judge.compareReading();
       }),
       { numRuns: randomRuns(60) },
     );
   });
 
-  it('are restored by a snapshot with the hash and the size of what is in it, and go on alike', () => {
+  it('survive a snapshot, after which both replicas stay identical', () => {
     fc.assert(
       fc.property(log, fc.nat(200), (steps, at) => {
-        const talk = new Talk(ROOMY, RULES);
-        talk.begin(3);
-        talk.beginMargins();
-        talk.play(steps.slice(0, at));
-        const { machine } = talk.chat;
+        const run = new Talk(LOOSE_LIMITS, RULES);
+        run.begin(3);
+        run.beginMargins();
+        run.play(steps.slice(0, at));
+        const { machine } = run.chat;
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
-        const other = talk.chat.with(copyOf(machine, RULES));
+        const other = run.chat.with(copyOf(machine, RULES));
         expect(other.machine.stateHash()).toBe(machine.stateHash());
-        const before = talk.steps.length;
-        talk.play(steps.slice(at));
-        for (const step of talk.steps.slice(before)) take(other, step);
+        const before = run.steps.length;
+        run.play(steps.slice(at));
+        for (const step of run.steps.slice(before)) take(other, step);
         expect(other.machine.stateHash()).toBe(machine.stateHash());
         expect(machine.recomputeHash()).toBe(machine.stateHash());
         checkConversations(other.machine);

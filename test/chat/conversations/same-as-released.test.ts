@@ -1,3 +1,8 @@
+/*
+ * The state counts memberships and hashes reactions incrementally. These tests prove that the outcome equals
+ * that of release 0.5.1, which recomputed both.
+ */
+
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -14,12 +19,15 @@ import { TypedUnderVersion5 } from './typed.ts';
 const PEOPLE = Array.from({ length: 12 }, (_, at) => `p${at}`);
 const EMOJI = ['👍', '🎉', '👀'];
 
-/** Plays a fixed log that keeps hitting the limits of rooms, talks and memory. Returns a digest of every reply, hash and size, and the replies. */
+/**
+ * Plays a fixed log that keeps hitting the limits of rooms, group conversations and memory. Returns the
+ * replies, and a digest of every reply, hash and size.
+ */
 function play(snapshotEvery: number): { readonly digest: string; readonly replies: string } {
-  const people = new TypedUnderVersion5(...PEOPLE);
-  const { chat } = people;
-  people.node({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, roomsOfAccount: 2 } });
-  people.node({
+  const users = new TypedUnderVersion5(...PEOPLE);
+  const { chat } = users;
+  users.node({ kind: 'configure', limits: { ...DEFAULT_CONVERSATION_LIMITS, roomsOfAccount: 2 } });
+  users.node({
     kind: 'limit-chat',
     memoryMB: 1,
     storedMessages: 9_000,
@@ -27,26 +35,26 @@ function play(snapshotEvery: number): { readonly digest: string; readonly replie
     mailboxMessages: null,
   });
   const random = seededRandom(1);
-  const any = (of: readonly string[]): string => of[random.below(of.length)]!;
+  const pick = (values: readonly string[]): string => values[random.below(values.length)]!;
   const rooms = ['#a', '#b', '#c', '#d'];
-  const recent = (): number => Math.max(1, people.views.last - random.below(6));
+  const recent = (): number => Math.max(1, users.views.last - random.below(6));
   const lines = [
-    () => `talk|${any(PEOPLE)},${any(PEOPLE)},${any(PEOPLE)}`,
-    () => `${any(['create', 'join', 'join', 'leave'])}|${any(rooms.slice(0, 4))}`,
-    () => `${any(['join', 'leave', 'leave'])}|${any(rooms)}`,
-    () => `${any(['invite', 'remove'])}|${any(rooms.slice(0, 4))}|${any(PEOPLE)}`,
-    () => `rank|${any(rooms.slice(0, 4))}|${any(PEOPLE)}|${any(['banned', 'member', 'operator'])}`,
-    () => `3|${any(rooms.slice(0, 4))}|${'x'.repeat(7_000 + random.below(1_000))}`,
-    () => `${any(['react', 'react', 'unreact'])}|${recent()}|${any(EMOJI)}`,
-    () => `react|${recent()}|${any(EMOJI)}`,
-    () => any([`delete|${recent()}`, `edit|${recent()}|shorter`]),
+    () => `talk|${pick(PEOPLE)},${pick(PEOPLE)},${pick(PEOPLE)}`,
+    () => `${pick(['create', 'join', 'join', 'leave'])}|${pick(rooms.slice(0, 4))}`,
+    () => `${pick(['join', 'leave', 'leave'])}|${pick(rooms)}`,
+    () => `${pick(['invite', 'remove'])}|${pick(rooms.slice(0, 4))}|${pick(PEOPLE)}`,
+    () => `rank|${pick(rooms.slice(0, 4))}|${pick(PEOPLE)}|${pick(['banned', 'member', 'operator'])}`,
+    () => `3|${pick(rooms.slice(0, 4))}|${'x'.repeat(7_000 + random.below(1_000))}`,
+    () => `${pick(['react', 'react', 'unreact'])}|${recent()}|${pick(EMOJI)}`,
+    () => `react|${recent()}|${pick(EMOJI)}`,
+    () => pick([`delete|${recent()}`, `edit|${recent()}|shorter`]),
   ];
   const digest = createHash('sha256');
   const replies: string[] = [];
   for (let step = 1; step <= 12_000; step += 1) {
-    const reply = people.type(any(PEOPLE), lines[random.below(lines.length)]!());
-    const talk = /you are in (#\S+~\d+)/.exec(reply)?.[1];
-    if (talk !== undefined && !rooms.includes(talk)) rooms.push(talk);
+    const reply = users.type(pick(PEOPLE), lines[random.below(lines.length)]!());
+    const group = /you are in (#\S+~\d+)/.exec(reply)?.[1];
+    if (group !== undefined && !rooms.includes(group)) rooms.push(group);
     replies.push(reply);
     digest.update(`${reply} ${chat.machine.stateHash()} ${chat.machine.room().usedBytes}\n`);
     if (step % snapshotEvery === 0) chat.machine = copyOf(chat.machine, NEXT_RULES);
@@ -54,7 +62,7 @@ function play(snapshotEvery: number): { readonly digest: string; readonly replie
   return { digest: digest.digest('hex').slice(0, 16), replies: replies.join('\n') };
 }
 
-describe('counted memberships and sizes of margins', () => {
+describe('incremental counts of memberships and metadata sizes', () => {
   it.each([Infinity, 500])(
     'give the replies, hashes and sizes of 0.5.1, with a snapshot every %d commands',
     (every) => {
@@ -72,10 +80,10 @@ describe('counted memberships and sizes of margins', () => {
   );
 });
 
-describe('the fact of a margin', () => {
+describe('MessageMetadata.fact', () => {
   const numbersOf = ({ low, high, bytes }: Fact): readonly number[] => [low, high, bytes];
 
-  it('equals the one that is hashed account by account (property)', () => {
+  it('equals a digest that hashes each reacting account separately', () => {
     const accounts = fc.array(fc.oneof(fc.nat(2_000), fc.maxSafeNat()).map(accountIndex), { maxLength: 60 });
     fc.assert(
       fc.property(fc.array(fc.record({ emoji: fc.string(), by: accounts })), (reactions) => {
@@ -84,8 +92,8 @@ describe('the fact of a margin', () => {
           text.hash(digest.addBytes(60), emoji);
           list(withMemoryCost(16, account)).hash(digest, by);
         }
-        const margin = { ...MessageMetadata.create({ message: messageId(7) }), reactions };
-        expect(numbersOf(MessageMetadata.fact(margin))).toEqual(numbersOf(digest.whole(0)));
+        const metadata = { ...MessageMetadata.create({ message: messageId(7) }), reactions };
+        expect(numbersOf(MessageMetadata.fact(metadata))).toEqual(numbersOf(digest.whole(0)));
       }),
     );
   });

@@ -12,9 +12,9 @@ const replyOf = (result: ChatResult): string =>
 
 export const ALL = { direction: 'before', from: Infinity, max: 100 } as const;
 
-/** People who type lines. */
+/** A test chat whose users type lines of the pipe protocol, and get the reply as text. */
 export class Typed extends PeopleByName {
-  /** The version of the rules that a new one starts with. */
+  /** The version of the rules that a new instance starts with. */
   static readonly version: number = NEWEST;
 
   constructor(...names: readonly string[]) {
@@ -27,7 +27,7 @@ export class Typed extends PeopleByName {
     return this;
   }
 
-  /** Gives the reply. */
+  /** Runs a line as this user, and returns the reply. */
   type(name: string, line: string): string {
     const { request } = parseLine(line, { maxPatternLength: 100 });
     if (request.kind === 'invalid') return request.why;
@@ -36,16 +36,16 @@ export class Typed extends PeopleByName {
     return replyOf(this.do(name, body as CommandBody));
   }
 
-  /** What a node does by itself, or for an operator. */
+  /** Runs a command that a node submits itself, and returns the reply. */
   node(body: CommandBody): string {
     return replyOf(this.chat.do({ node: n1, number: 0 }, body));
   }
 
-  order(order: Order): string {
-    return this.node({ kind: 'operate', by: 'root', order });
+  order(command: Order): string {
+    return this.node({ kind: 'operate', by: 'root', order: command });
   }
 
-  /** All of them, and the last reply. */
+  /** Types each line, and returns the last reply. */
   all(name: string, ...lines: readonly string[]): string {
     return lines.map((line) => this.type(name, line)).at(-1) ?? '';
   }
@@ -62,13 +62,13 @@ export class Typed extends PeopleByName {
     return found && { ...found, talk: found.talk };
   }
 
-  ownerOf(room: string, asked: string): string | undefined {
-    const members = this.views.members(this.account(asked), room);
+  ownerOf(room: string, viewer: string): string | undefined {
+    const members = this.views.members(this.account(viewer), room);
     return typeof members === 'string' ? members : members.find(({ role }) => role === 'owner')?.name;
   }
 }
 
-/** The same in a cluster that has not run `conclave upgrade` since 0.5. */
+/** `TypingUsers` in a cluster that has not run `conclave upgrade` since 0.5. */
 export class TypedUnderVersion5 extends Typed {
   static override readonly version = 5;
 }

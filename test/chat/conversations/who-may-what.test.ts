@@ -1,3 +1,8 @@
+/*
+ * Conversation history, its visibility, and its delivery to devices. A device is a client that receives the
+ * lines of all its account's conversations.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../src/chat/chat-machine.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
@@ -17,7 +22,7 @@ import {
 } from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
-const found = (room: string, shows: 'joining' | 'all' = 'joining'): CommandBody => ({
+const createRoom = (room: string, shows: 'joining' | 'all' = 'joining'): CommandBody => ({
   kind: 'found',
   room,
   entry: 'open',
@@ -34,9 +39,9 @@ function newChat(): Chat {
   return new Chat({}, new ChatMachine({ rules: RULES }));
 }
 
-/** So many people: each may leave a message, however little room there is. */
+/** Creates `count` users. Each may send one message, however small the quota per sender is. */
 const friends = (chat: Chat, count: number): readonly Seat[] =>
-  Array.from({ length: count }, (_, place) => person(chat, `friend-${place}`));
+  Array.from({ length: count }, (_, position) => newUser(chat, `friend-${position}`));
 
 function withConversations(): Chat {
   const chat = newChat();
@@ -44,12 +49,12 @@ function withConversations(): Chat {
   return chat;
 }
 
-/** A device that is logged in to an open account. */
+/** Connects a device, and logs it in to an account without a password. */
 function deviceOf(chat: Chat, secret: string, name: string): Seat {
-  const seat = chat.seat(n1);
-  chat.do(seat, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
-  chat.ask(seat, 1, login(`${name}123`));
-  return seat;
+  const connection = chat.seat(n1);
+  chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
+  chat.ask(connection, 1, login(`${name}123`));
+  return connection;
 }
 
 const linesFor = (chat: Chat, name: string): readonly string[] => {
@@ -58,25 +63,25 @@ const linesFor = (chat: Chat, name: string): readonly string[] => {
   return (lines ?? []).map(({ text }) => text);
 };
 
-const person = (chat: Chat, name: string): Seat => {
-  const seat = chat.seat(n1);
-  chat.do(seat, create(name));
-  return seat;
+const newUser = (chat: Chat, name: string): Seat => {
+  const connection = chat.seat(n1);
+  chat.do(connection, create(name));
+  return connection;
 };
 
 describe('conversations', () => {
-  it('show a device also what was sent before there were any, and is on its way to another connection just now', () => {
+  it('show a device an in-flight message from before the upgrade to conversations', () => {
     const chat = newChat();
-    const ann = person(chat, 'ann');
+    const ann = newUser(chat, 'ann');
     chat.do(ann, send('ann', 'old'));
     chat.machine.behaviourChanged(RULES.length);
     deviceOf(chat, 'phone', 'ann');
     expect(linesFor(chat, 'ann')).toEqual(['old']);
   });
 
-  it('leave nothing in the mailbox that a device has received, though the connection that it was sent to is over', () => {
+  it('do not return a message to the mailbox after a device has acknowledged it', () => {
     const chat = withConversations();
-    const ann = person(chat, 'ann');
+    const ann = newUser(chat, 'ann');
     const phone = deviceOf(chat, 'phone', 'ann');
     chat.do(ann, send('ann', 'hello'));
     chat.ask(phone, 2, acknowledge(1));
@@ -84,20 +89,20 @@ describe('conversations', () => {
     expect(chat.do(chat.seat(n1), collect('ann123'))).toEqual({ kind: 'nothing-kept' });
   });
 
-  it('are left in the same order on all replicas by an account that is deleted', () => {
+  it('remove a deleted account from its rooms in the same order on all replicas', () => {
     const chat = withConversations();
-    const [ann, bob] = [person(chat, 'ann'), person(chat, 'bob')];
-    for (const room of ['#a', '#b']) chat.do(bob, found(room));
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    for (const room of ['#a', '#b']) chat.do(bob, createRoom(room));
     for (const room of ['#b', '#a']) chat.do(ann, join(room));
     const other = chat.with(copyOf(chat.machine, RULES));
     for (const it of [chat, other]) it.do(ann, remove('ann123'));
     expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
   });
 
-  it('have no message for somebody who may not read it', () => {
+  it('report no-message for a line that the user may not read', () => {
     const chat = withConversations();
-    const [ann, bob] = [person(chat, 'ann'), person(chat, 'bob')];
-    chat.do(ann, found('#a'));
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
     chat.do(ann, send('#a', 'before bob came'));
     chat.do(bob, join('#a'));
     chat.do(ann, send('#a', 'after'));
@@ -105,10 +110,10 @@ describe('conversations', () => {
     expect(chat.do(bob, edit(4, 'x'))).toMatchObject({ why: 'not-your-message' });
   });
 
-  it('take nothing from who is blocked, not by editing either, and count none of his lines as unread', () => {
+  it("refuse a blocked user's edits, and do not count their lines as unread", () => {
     const chat = withConversations();
-    const [ann, bob] = [person(chat, 'ann'), person(chat, 'bob')];
-    chat.do(ann, found('#a'));
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
     chat.do(bob, join('#a'));
     chat.do(bob, send('ann', 'hello'));
     chat.do(ann, { kind: 'block', name: 'bob' });
@@ -120,18 +125,18 @@ describe('conversations', () => {
     expect(linesFor(chat, 'ann')).not.toContain('hello all');
   });
 
-  it('show a device what nobody has received when it logs in', () => {
+  it('start a new device before the messages that are still undelivered', () => {
     const chat = withConversations();
-    const ann = person(chat, 'ann');
-    chat.do(person(chat, 'bob'), logout);
+    const ann = newUser(chat, 'ann');
+    chat.do(newUser(chat, 'bob'), logout);
     chat.do(ann, send('bob', 'hello'));
     expect(chat.view(deviceOf(chat, 'phone', 'bob'))?.receivedUpTo).toBe(0);
   });
 
-  it('have times that grow, whatever clocks do', () => {
+  it('keep timestamps strictly increasing when clocks go back', () => {
     const chat = withConversations();
-    const ann = person(chat, 'ann');
-    chat.do(ann, found('#a'));
+    const ann = newUser(chat, 'ann');
+    chat.do(ann, createRoom('#a'));
     for (const wallTimeMs of [2e12, 1e12, 1e12]) {
       chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs });
       chat.do(ann, { kind: 'send', to: '#a', text: 'hello', wallTimeMs });
@@ -144,16 +149,16 @@ describe('conversations', () => {
     expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
   });
 
-  it('are dated by the clock of who speaks first', () => {
+  it("date the first message by its sender's wall clock", () => {
     const chat = withConversations();
-    const ann = person(chat, 'ann');
-    const said = { kind: 'send' as const, to: 'ann', text: 'x', wallTimeMs: 1_700_000_000_000 };
-    expect(chat.do(ann, said)).toMatchObject({ kind: 'sent', wallTimeMs: 1_700_000_000_000 });
+    const ann = newUser(chat, 'ann');
+    const sent = { kind: 'send' as const, to: 'ann', text: 'x', wallTimeMs: 1_700_000_000_000 };
+    expect(chat.do(ann, sent)).toMatchObject({ kind: 'sent', wallTimeMs: 1_700_000_000_000 });
   });
 
-  it('leave nothing of a deleted message in the mailbox', () => {
+  it('remove a deleted message from the mailbox', () => {
     const chat = withConversations();
-    const [ann, bob] = [person(chat, 'ann'), person(chat, 'bob')];
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(bob, logout);
     for (const text of ['oops', 'hello']) chat.do(ann, send('bob', text));
     expect(chat.do(ann, { kind: 'erase', message: messageId(1) })).toMatchObject({ deed: 'deleted' });
@@ -161,34 +166,34 @@ describe('conversations', () => {
     expect(result.kind === 'collected' && [...result.messages].map(({ text }) => text)).toEqual(['hello']);
   });
 
-  it('make way for new messages: nobody is refused because of history', () => {
+  it('trim history to make space, and refuse messages only when mailboxes fill the store', () => {
     const chat = new Chat({ storedMessages: 8, mailboxMessages: 100 });
     chat.machine.behaviourChanged(RULES.length);
-    const [ann, bob] = [person(chat, 'ann'), person(chat, 'bob')];
-    chat.do(ann, found('#a'));
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
     for (let n = 0; n < 20; n += 1) expect(chat.do(ann, send('#a', `${n}`)).kind).toBe('done');
     chat.do(bob, logout);
     for (const friend of friends(chat, 8)) expect(chat.do(friend, send('bob', 'hello')).kind).toBe('sent');
     expect(chat.do(ann, send('bob', 'too much'))).toEqual({ kind: 'full', what: 'messages', limit: 8 });
   });
 
-  it('make way themselves where somebody floods them, and leave the others alone', () => {
+  it('trim a flooded room before a quiet one', () => {
     const chat = new Chat({ storedMessages: 100 });
     chat.machine.behaviourChanged(RULES.length);
-    const [ann, mob] = [person(chat, 'ann'), person(chat, 'mob')];
-    const said = Array.from({ length: 20 }, (_, n) => `${n}`);
-    chat.do(ann, found('#quiet'));
-    for (const text of said) chat.do(ann, send('#quiet', text));
-    chat.do(mob, found('#loud'));
+    const [ann, mob] = [newUser(chat, 'ann'), newUser(chat, 'mob')];
+    const sent = Array.from({ length: 20 }, (_, n) => `${n}`);
+    chat.do(ann, createRoom('#quiet'));
+    for (const text of sent) chat.do(ann, send('#quiet', text));
+    chat.do(mob, createRoom('#loud'));
     for (let n = 0; n < 1_000; n += 1) expect(chat.do(mob, send('#loud', 'spam')).kind).toBe('done');
-    expect(linesFor(chat, 'ann')).toEqual(expect.arrayContaining(said));
-    expect(linesFor(chat, 'mob').length).toBeGreaterThan(said.length);
+    expect(linesFor(chat, 'ann')).toEqual(expect.arrayContaining(sent));
+    expect(linesFor(chat, 'mob').length).toBeGreaterThan(sent.length);
   });
 
-  it('make way at once when a full chat has been read', () => {
+  it('accept messages again as soon as a full store has been delivered', () => {
     const chat = new Chat({ storedMessages: 8, mailboxMessages: 100 });
     chat.machine.behaviourChanged(RULES.length);
-    const [ann, bob] = [person(chat, 'ann'), person(chat, 'bob')];
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
     chat.do(bob, logout);
     for (const friend of friends(chat, 8)) expect(chat.do(friend, send('bob', 'hello')).kind).toBe('sent');
     expect(chat.do(ann, send('bob', 'too much')).kind).toBe('full');
@@ -198,9 +203,9 @@ describe('conversations', () => {
     expect(chat.do(ann, send('bob', 'one more')).kind).toBe('sent');
   });
 
-  it('go on for a device that logs in again from what it has received', () => {
+  it("keep a device's position when it logs in again", () => {
     const chat = withConversations();
-    const ann = person(chat, 'ann');
+    const ann = newUser(chat, 'ann');
     const phone = deviceOf(chat, 'phone', 'ann');
     for (const text of ['one', 'two']) chat.do(ann, send('ann', text));
     chat.ask(phone, 2, acknowledge(2));
@@ -208,10 +213,10 @@ describe('conversations', () => {
     expect(chat.view(phone)?.receivedUpTo).toBe(2);
   });
 
-  it('are the same for all devices, whenever one looks: what was said while its sender was blocked stays hidden', () => {
+  it('keep messages sent during a block hidden after the unblock', () => {
     const chat = withConversations();
-    const [ann, bob] = [person(chat, 'ann'), person(chat, 'bob')];
-    chat.do(ann, found('#a'));
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
     chat.do(bob, join('#a'));
     chat.do(bob, send('#a', 'before'));
     chat.do(ann, { kind: 'block', name: 'bob' });
@@ -221,10 +226,10 @@ describe('conversations', () => {
     expect(linesFor(chat, 'ann').filter((text) => text !== '')).toEqual(['before', 'after']);
   });
 
-  it('are read on behind a whole page of lines from somebody who is blocked', () => {
+  it('page past a whole page of lines from a blocked user', () => {
     const chat = withConversations();
-    const [ann, bob] = [person(chat, 'ann'), person(chat, 'bob')];
-    chat.do(ann, found('#a'));
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a'));
     chat.do(bob, join('#a'));
     chat.do(ann, { kind: 'block', name: 'bob' });
     for (let n = 0; n < 25; n += 1) chat.do(bob, send('#a', 'spam'));
@@ -238,10 +243,10 @@ describe('conversations', () => {
     expect(page('after', 2)).toMatchObject({ lines: [], more: false });
   });
 
-  it('are the same for all devices: what was said before one joined is for those who ask', () => {
+  it('show lines from before a join in history, but do not push them to devices', () => {
     const chat = withConversations();
-    const [ann, bob] = [person(chat, 'ann'), person(chat, 'bob')];
-    chat.do(ann, found('#a', 'all'));
+    const [ann, bob] = [newUser(chat, 'ann'), newUser(chat, 'bob')];
+    chat.do(ann, createRoom('#a', 'all'));
     chat.do(ann, send('#a', 'early'));
     chat.do(bob, join('#a'));
     expect(linesFor(chat, 'bob')).toEqual(['']);
@@ -252,9 +257,9 @@ describe('conversations', () => {
     expect(page).toMatchObject({ lines: [{ kind: 'joined' }, { text: 'early' }, { kind: 'joined' }] });
   });
 
-  it('keep nothing of a deleted text, not where it was changed either', () => {
+  it("erase a deleted message's text from its edit lines too", () => {
     const chat = withConversations();
-    const ann = person(chat, 'ann');
+    const ann = newUser(chat, 'ann');
     chat.do(ann, send('ann', 'first'));
     chat.do(ann, edit(1, 'second'));
     expect(linesFor(chat, 'ann')).toEqual(['second', 'second']);
@@ -262,15 +267,15 @@ describe('conversations', () => {
     expect(linesFor(chat, 'ann')).toEqual(['', '', '']);
   });
 
-  it('do not count those who are gone among the blocked', () => {
+  it('do not count deleted accounts toward the block limit', () => {
     const chat = withConversations();
-    const ann = person(chat, 'ann');
+    const ann = newUser(chat, 'ann');
     const limits = { ...chat.machine.conversations()!.limits, blocked: 1 };
     chat.do({ node: n1, number: 0 }, { kind: 'configure', limits });
-    const bob = person(chat, 'bob');
+    const bob = newUser(chat, 'bob');
     chat.do(ann, { kind: 'block', name: 'bob' });
     chat.do(bob, remove('bob123'));
-    person(chat, 'cleo');
+    newUser(chat, 'cleo');
     expect(chat.do(ann, { kind: 'block', name: 'cleo' })).toMatchObject({ kind: 'done', deed: 'blocked' });
   });
 });

@@ -1,34 +1,39 @@
+/*
+ * Who may write and set the topic in a room, tested through lines of the pipe protocol. `3|TO|TEXT` sends a
+ * message. A speaker is a member who may write where otherwise only room operators do.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { chatLine, memberLine, roomLine } from '../../../src/chat/views/lines.ts';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { Typed } from './typed.ts';
 
-/** ann owns #news, bob is an operator, and cleo a member. */
+/** Ann owns #news, bob is a room operator, and cleo is a member. */
 function news(): Typed {
-  const talk = new Typed('ann', 'bob', 'cleo', 'dan');
-  talk.type('ann', 'create|#news');
-  for (const name of ['bob', 'cleo']) talk.type(name, 'join|#news');
-  talk.type('ann', 'rank|#news|bob|operator');
-  return talk;
+  const users = new Typed('ann', 'bob', 'cleo', 'dan');
+  users.type('ann', 'create|#news');
+  for (const name of ['bob', 'cleo']) users.type(name, 'join|#news');
+  users.type('ann', 'rank|#news|bob|operator');
+  return users;
 }
 
 const OPERATORS_WRITE = '[only operators write in #news, and whom they let speak]';
 const NOBODY_WRITES = '[#news is archived: nobody writes there any more]';
 
-const numberOf = (talk: Typed, text: string): number | undefined =>
-  talk.history('ann', '#news').find((line) => line.text === text)?.id;
+const messageIdOf = (users: Typed, text: string): number | undefined =>
+  users.history('ann', '#news').find((line) => line.text === text)?.id;
 
-/** What writes. `id`: a message of one's own. */
-const writing = (id: number | undefined): readonly string[] => [
+/** One line for each way to write: send, reply, notice and edit. `id` is one of the user's own messages. */
+const writeRequests = (id: number | undefined): readonly string[] => [
   '3|#news|hi',
   `reply|${id}|hi`,
   'notice|#news|hi',
   `edit|${id}|changed`,
 ];
 
-const sendsFile = (talk: Typed, name: string): ChatResult =>
-  talk.do(name, {
+const sendsFile = (users: Typed, name: string): ChatResult =>
+  users.do(name, {
     kind: 'file',
     to: '#news',
     text: 'look',
@@ -36,48 +41,48 @@ const sendsFile = (talk: Typed, name: string): ChatResult =>
   });
 
 describe('a room where only operators write', () => {
-  it('refuses members whatever writes, and lets operators and speakers do it', () => {
-    const talk = news();
-    for (const name of ['ann', 'bob', 'cleo']) talk.type(name, `3|#news|by ${name}`);
-    expect(talk.type('cleo', 'room|#news|writes|operators')).toBe('[only operators of #news can do that]');
-    expect(talk.type('bob', 'room|#news|writes|operators')).toBe(
+  it('refuses every kind of write from members, and accepts operators and speakers', () => {
+    const users = news();
+    for (const name of ['ann', 'bob', 'cleo']) users.type(name, `3|#news|by ${name}`);
+    expect(users.type('cleo', 'room|#news|writes|operators')).toBe('[only operators of #news can do that]');
+    expect(users.type('bob', 'room|#news|writes|operators')).toBe(
       '[only operators write in #news now, and whom they let speak]',
     );
-    const refused = writing(numberOf(talk, 'by cleo'));
-    for (const line of refused) expect(talk.type('cleo', line), line).toBe(OPERATORS_WRITE);
-    expect(sendsFile(talk, 'cleo')).toMatchObject({ kind: 'refused', why: 'operators-write' });
+    const refused = writeRequests(messageIdOf(users, 'by cleo'));
+    for (const line of refused) expect(users.type('cleo', line), line).toBe(OPERATORS_WRITE);
+    expect(sendsFile(users, 'cleo')).toMatchObject({ kind: 'refused', why: 'operators-write' });
     for (const name of ['ann', 'bob']) {
-      for (const line of writing(numberOf(talk, `by ${name}`)))
-        expect(talk.type(name, line), line).not.toBe(OPERATORS_WRITE);
-      expect(sendsFile(talk, name)).toMatchObject({ deed: 'said' });
+      for (const line of writeRequests(messageIdOf(users, `by ${name}`)))
+        expect(users.type(name, line), line).not.toBe(OPERATORS_WRITE);
+      expect(sendsFile(users, name)).toMatchObject({ deed: 'said' });
     }
-    expect(talk.type('bob', 'rank|#news|cleo|speaker')).toBe(
+    expect(users.type('bob', 'rank|#news|cleo|speaker')).toBe(
       '[cleo may write in #news like its operators now]',
     );
-    expect(talk.type('cleo', '3|#news|hello')).toBe('[sent to #news]');
-    expect(talk.type('bob', 'rank|#news|cleo|member')).toBe('[cleo is a member of #news like others now]');
-    expect(talk.type('cleo', '3|#news|hello')).toBe(OPERATORS_WRITE);
-    talk.type('ann', 'room|#news|writes|all');
-    expect(talk.type('cleo', '3|#news|hello')).toBe('[sent to #news]');
+    expect(users.type('cleo', '3|#news|hello')).toBe('[sent to #news]');
+    expect(users.type('bob', 'rank|#news|cleo|member')).toBe('[cleo is a member of #news like others now]');
+    expect(users.type('cleo', '3|#news|hello')).toBe(OPERATORS_WRITE);
+    users.type('ann', 'room|#news|writes|all');
+    expect(users.type('cleo', '3|#news|hello')).toBe('[sent to #news]');
   });
 
-  it('lets members delete what they wrote, react and leave', () => {
-    const talk = news();
-    talk.all('cleo', '3|#news|oops');
-    const id = numberOf(talk, 'oops');
-    talk.type('ann', 'room|#news|writes|nobody');
-    expect(talk.type('cleo', `react|${id}|👍`)).toBe(`[you reacted to message ${id}]`);
-    expect(talk.type('cleo', `delete|${id}`)).toBe(`[you deleted message ${id}]`);
-    expect(talk.type('cleo', 'leave|#news')).toBe('[you left #news]');
+  it('still lets members delete their messages, react and leave', () => {
+    const users = news();
+    users.all('cleo', '3|#news|oops');
+    const id = messageIdOf(users, 'oops');
+    users.type('ann', 'room|#news|writes|nobody');
+    expect(users.type('cleo', `react|${id}|👍`)).toBe(`[you reacted to message ${id}]`);
+    expect(users.type('cleo', `delete|${id}`)).toBe(`[you deleted message ${id}]`);
+    expect(users.type('cleo', 'leave|#news')).toBe('[you left #news]');
   });
 
-  it('tells who is there what was changed, once', () => {
-    const talk = news();
-    talk.all('ann', 'room|#news|writes|operators', 'room|#news|writes|operators', 'rank|#news|cleo|speaker');
-    talk.all('bob', 'rank|#news|cleo|speaker', 'rank|#news|cleo|member', 'rank|#news|cleo|member');
-    talk.all('ann', 'room|#news|topics|operators', 'room|#news|writes|nobody', 'room|#news|writes|all');
+  it('announces each change of permissions once', () => {
+    const users = news();
+    users.all('ann', 'room|#news|writes|operators', 'room|#news|writes|operators', 'rank|#news|cleo|speaker');
+    users.all('bob', 'rank|#news|cleo|speaker', 'rank|#news|cleo|member', 'rank|#news|cleo|member');
+    users.all('ann', 'room|#news|topics|operators', 'room|#news|writes|nobody', 'room|#news|writes|all');
     expect(
-      talk
+      users
         .history('cleo', '#news')
         .filter(({ kind }) => kind === 'room')
         .map(({ from, text }) => `${from} ${text}`),
@@ -94,25 +99,25 @@ describe('a room where only operators write', () => {
 });
 
 describe('an archived room', () => {
-  it('refuses everybody, its webhooks too, until an operator opens it again', () => {
-    const talk = news();
-    talk.all('ann', '3|#news|last words', 'hook|#news|alerts|a-code-that-nobody-guesses');
+  it('refuses all users and webhooks until a room operator reopens it', () => {
+    const users = news();
+    users.all('ann', '3|#news|last words', 'hook|#news|alerts|a-code-that-nobody-guesses');
     const post: CommandBody = { kind: 'post', key: 'a-code-that-nobody-guesses', text: 'fire' };
-    talk.type('ann', 'room|#news|writes|operators');
-    expect(talk.node(post)).toBe('[notice sent to #news]');
-    expect(talk.type('ann', 'room|#news|writes|nobody')).toBe(NOBODY_WRITES);
-    for (const line of writing(numberOf(talk, 'last words')))
-      expect(talk.type('ann', line), line).toBe(NOBODY_WRITES);
-    expect(talk.node(post)).toBe(NOBODY_WRITES);
-    talk.type('bob', 'room|#news|writes|all');
-    expect(talk.type('cleo', '3|#news|we are back')).toBe('[sent to #news]');
+    users.type('ann', 'room|#news|writes|operators');
+    expect(users.node(post)).toBe('[notice sent to #news]');
+    expect(users.type('ann', 'room|#news|writes|nobody')).toBe(NOBODY_WRITES);
+    for (const line of writeRequests(messageIdOf(users, 'last words')))
+      expect(users.type('ann', line), line).toBe(NOBODY_WRITES);
+    expect(users.node(post)).toBe(NOBODY_WRITES);
+    users.type('bob', 'room|#news|writes|all');
+    expect(users.type('cleo', '3|#news|we are back')).toBe('[sent to #news]');
   });
 
-  it('is still in the lists of its members, and says so', () => {
-    const talk = news();
-    talk.type('ann', 'room|#news|writes|nobody');
-    const [chat] = talk.views.chats(talk.account('cleo'));
-    const room = talk.room('cleo', '#news')!;
+  it("stays in its members' lists, marked as archived", () => {
+    const users = news();
+    users.type('ann', 'room|#news|writes|nobody');
+    const [chat] = users.views.chats(users.account('cleo'));
+    const room = users.room('cleo', '#news')!;
     expect(roomLine(room, 'program')).toBe(
       '#news|entry=open;members=3;role=member;shows=joining;writes=nobody|',
     );
@@ -122,55 +127,55 @@ describe('an archived room', () => {
   });
 });
 
-describe('the topic of a room', () => {
-  it('is for operators to set, where they say so', () => {
-    const talk = news();
-    expect(talk.type('cleo', 'topic|#news|tea')).toBe('[you set the topic of #news]');
-    expect(talk.type('bob', 'room|#news|topics|operators')).toBe(
+describe("a room's topic", () => {
+  it('can be restricted to room operators', () => {
+    const users = news();
+    expect(users.type('cleo', 'topic|#news|tea')).toBe('[you set the topic of #news]');
+    expect(users.type('bob', 'room|#news|topics|operators')).toBe(
       '[only operators set the topic of #news now]',
     );
-    expect(talk.type('cleo', 'topic|#news|cake')).toBe('[only operators of #news can do that]');
-    expect(talk.type('bob', 'topic|#news|cake')).toBe('[you set the topic of #news]');
-    talk.type('ann', 'room|#news|topics|all');
-    expect(talk.type('cleo', 'topic|#news|tea')).toBe('[you set the topic of #news]');
+    expect(users.type('cleo', 'topic|#news|cake')).toBe('[only operators of #news can do that]');
+    expect(users.type('bob', 'topic|#news|cake')).toBe('[you set the topic of #news]');
+    users.type('ann', 'room|#news|topics|all');
+    expect(users.type('cleo', 'topic|#news|tea')).toBe('[you set the topic of #news]');
   });
 
-  it('is no way to write where one may not', () => {
-    const talk = news();
-    talk.type('ann', 'room|#news|writes|operators');
-    expect(talk.type('cleo', 'topic|#news|buy this')).toBe(OPERATORS_WRITE);
-    talk.all('ann', 'rank|#news|cleo|speaker');
-    expect(talk.type('cleo', 'topic|#news|tea')).toBe('[you set the topic of #news]');
-    talk.type('ann', 'room|#news|writes|nobody');
-    expect(talk.type('cleo', 'topic|#news|cake')).toBe(NOBODY_WRITES);
-    expect(talk.type('bob', 'topic|#news|see #others')).toBe('[you set the topic of #news]');
+  it('cannot be set by members who may not write', () => {
+    const users = news();
+    users.type('ann', 'room|#news|writes|operators');
+    expect(users.type('cleo', 'topic|#news|buy this')).toBe(OPERATORS_WRITE);
+    users.all('ann', 'rank|#news|cleo|speaker');
+    expect(users.type('cleo', 'topic|#news|tea')).toBe('[you set the topic of #news]');
+    users.type('ann', 'room|#news|writes|nobody');
+    expect(users.type('cleo', 'topic|#news|cake')).toBe(NOBODY_WRITES);
+    expect(users.type('bob', 'topic|#news|see #others')).toBe('[you set the topic of #news]');
   });
 });
 
-describe('a speaker', () => {
-  it('is made by operators, who cannot dismiss each other so', () => {
-    const talk = news();
-    talk.type('dan', 'join|#news');
-    talk.type('ann', 'rank|#news|cleo|operator');
-    expect(talk.type('bob', 'rank|#news|cleo|member')).toBe('[only the owner of #news can do that]');
-    expect(talk.type('bob', 'rank|#news|dan|operator')).toBe('[only the owner of #news can do that]');
-    expect(talk.type('dan', 'rank|#news|dan|speaker')).toBe('[only operators of #news can do that]');
-    expect(talk.type('bob', 'rank|#news|ann|speaker')).toBe('[ann owns the room]');
-    // An operator may write anyway, and stays one.
-    expect(talk.type('ann', 'rank|#news|cleo|speaker')).toMatch('cleo may write');
-    expect(talk.room('cleo', '#news')).toMatchObject({ rank: 'operator', speaks: false });
+describe('the speaker rank', () => {
+  it('is granted by room operators, and cannot be used to demote one', () => {
+    const users = news();
+    users.type('dan', 'join|#news');
+    users.type('ann', 'rank|#news|cleo|operator');
+    expect(users.type('bob', 'rank|#news|cleo|member')).toBe('[only the owner of #news can do that]');
+    expect(users.type('bob', 'rank|#news|dan|operator')).toBe('[only the owner of #news can do that]');
+    expect(users.type('dan', 'rank|#news|dan|speaker')).toBe('[only operators of #news can do that]');
+    expect(users.type('bob', 'rank|#news|ann|speaker')).toBe('[ann owns the room]');
+    // A room operator may write anyway, and keeps that rank.
+    expect(users.type('ann', 'rank|#news|cleo|speaker')).toMatch('cleo may write');
+    expect(users.room('cleo', '#news')).toMatchObject({ rank: 'operator', speaks: false });
   });
 
-  it('is shown in the lists of the room, and is none any more after leaving it', () => {
-    const talk = news();
-    talk.all('ann', 'room|#news|writes|operators', 'rank|#news|cleo|speaker');
-    expect(roomLine(talk.room('cleo', '#news')!, 'program')).toBe(
+  it('appears in room and member lists, and is lost on leaving', () => {
+    const users = news();
+    users.all('ann', 'room|#news|writes|operators', 'rank|#news|cleo|speaker');
+    expect(roomLine(users.room('cleo', '#news')!, 'program')).toBe(
       '#news|entry=open;members=3;role=member;shows=joining;writes=operators;speaks=yes|',
     );
-    const cleo = talk.views.member(talk.account('ann'), '#news', 'cleo')!;
+    const cleo = users.views.member(users.account('ann'), '#news', 'cleo')!;
     expect(memberLine(cleo, 'program')).toBe('cleo|role=member;online=yes;speaks=yes');
     expect(memberLine(cleo, 'person')).toBe('[cleo, speaker, online]');
-    talk.all('cleo', 'leave|#news', 'join|#news');
-    expect(talk.type('cleo', '3|#news|hello')).toBe(OPERATORS_WRITE);
+    users.all('cleo', 'leave|#news', 'join|#news');
+    expect(users.type('cleo', '3|#news|hello')).toBe(OPERATORS_WRITE);
   });
 });
