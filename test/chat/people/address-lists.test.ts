@@ -10,18 +10,18 @@ test.each([
   '"Lee, Ann (ann@old.example)" <ann@example.com>, bob@example.com (Bob)',
   '"ann@example.com","bob@example.com"',
   "'ann@example.com' <ann@example.com>; mailto:bob@example.com.",
-])('the pasted list %j has two addresses', (text) => {
+])('addressesIn finds both addresses in %j', (text) => {
   expect(addressesIn(text)).toEqual(['ann@example.com', 'bob@example.com']);
 });
 
 test.each([
   ['Ann Lee', 'Ann Lee'],
   ['ann@example.com, bob@@example.com', 'bob@@example.com'],
-])('the list %j is rejected', (text, invalid) => {
+])('ADDRESS_LIST rejects %j, and quotes the invalid entry', (text, invalid) => {
   expect(ADDRESS_LIST.safeParse(text).error?.issues[0]?.message).toContain(`"${invalid}" is not one`);
 });
 
-test('an apostrophe stays, and an international domain becomes Punycode', () => {
+test('addressesIn keeps apostrophes, and converts international domains to Punycode', () => {
   expect(addressesIn("o'neil@example.com, info@müller.de")).toEqual([
     "o'neil@example.com",
     'info@xn--mller-kva.de',

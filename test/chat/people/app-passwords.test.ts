@@ -1,3 +1,8 @@
+/*
+ * App passwords let other programs log in to an account, with reduced rights. `app` creates one, and `unapp`
+ * revokes it.
+ */
+
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { Order } from '../../../src/chat/operator/index.ts';
@@ -8,10 +13,10 @@ import { NEXT_RULES } from '../../support/next-rules.ts';
 import { checkedLogin, n1, n2, nextChat, remove, type Chat, type Seat } from '../harness.ts';
 import { copyOf } from '../snapshot/carry.ts';
 
-const app = (name: string, key = `key of ${name}`): CommandBody => ({ kind: 'app', name, key });
-const unapp = (name: string): CommandBody => ({ kind: 'unapp', name });
-const byApp = (key: string, id = 'ann123'): CommandBody => ({ kind: 'log-in-app', id, key, after: 0 });
-const makePass: CommandBody = { kind: 'make-pass', key: 'pass-key' };
+const createApp = (name: string, key = `key of ${name}`): CommandBody => ({ kind: 'app', name, key });
+const revokeApp = (name: string): CommandBody => ({ kind: 'unapp', name });
+const appLogin = (key: string, id = 'ann123'): CommandBody => ({ kind: 'log-in-app', id, key, after: 0 });
+const createLoginCode: CommandBody = { kind: 'make-pass', key: 'pass-key' };
 
 let chat: Chat;
 let ann: Seat;
@@ -19,67 +24,70 @@ let ann: Seat;
 beforeEach(() => {
   chat = nextChat();
   ann = chat.person('ann', n1, 'own');
-  chat.do(ann, app('irssi'));
+  chat.do(ann, createApp('irssi'));
 });
 
-/** It comes with a plain connection. */
-function program(key = 'key of irssi'): Seat {
-  const seat = chat.seat(n2);
-  expect(chat.do(seat, byApp(key))).toEqual({ kind: 'logged-in', name: 'ann' });
-  return seat;
+/** Logs in with an app password on a plain connection. */
+function appConnection(key = 'key of irssi'): Seat {
+  const connection = chat.seat(n2);
+  expect(chat.do(connection, appLogin(key))).toEqual({ kind: 'logged-in', name: 'ann' });
+  return connection;
 }
 
 function device(secret: string, login: CommandBody): Seat {
-  const seat = chat.seat(n2);
-  chat.do(seat, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
-  chat.ask(seat, 1, login);
-  return seat;
+  const connection = chat.seat(n2);
+  chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
+  chat.ask(connection, 1, login);
+  return connection;
 }
 
-const whoIs = (seat: Seat): string | null => chat.view(seat)?.account?.name ?? null;
-const names = (): readonly string[] =>
+const loggedInAs = (connection: Seat): string | null => chat.view(connection)?.account?.name ?? null;
+const appNames = (): readonly string[] =>
   (chat.machine.conversations()?.apps(chat.machine.credentialById('ann123')!.account) ?? []).map(
     (it) => it.name,
   );
-const order = (it: Order): ChatResult =>
+const operate = (it: Order): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order: it });
-const ownPassword = (seat: Seat): CommandBody => {
+const changePassword = (connection: Seat): CommandBody => {
   const body = checkedLogin(chat, 'ann123', true);
-  if (body.kind !== 'login') throw new Error(`no login at ${seat.number}`);
+  if (body.kind !== 'login') throw new Error(`no login at ${connection.number}`);
   return { kind: 'change-password', proof: body.proof, passwordHash: 'new' };
 };
 
 describe('an app password', () => {
-  it('lets a program log in, and an account may have ten', () => {
-    expect(whoIs(program())).toBe('ann');
+  it('logs in, and is limited to ten per account', () => {
+    expect(loggedInAs(appConnection())).toBe('ann');
     const again = chat.seat();
-    expect(chat.do(again, byApp('key of irssi', 'nobody123'))).toMatchObject({ kind: 'not-recognized' });
-    expect(chat.do(again, byApp('another')), 'then it may be the usual password').toEqual({
+    expect(chat.do(again, appLogin('key of irssi', 'nobody123'))).toMatchObject({ kind: 'not-recognized' });
+    expect(chat.do(again, appLogin('another')), 'the key may be the main password').toEqual({
       kind: 'check-again',
     });
     ann = device('d1', checkedLogin(chat, 'ann123', true));
-    for (let i = names().length; i < MAX_APPS; i += 1)
-      expect(chat.ask(ann, i + 1, app(`bot ${i}`))).toMatchObject({ deed: 'app-made' });
-    expect(chat.ask(ann, 20, app('one more'))).toMatchObject({ why: 'too-many-apps', limit: 10 });
-    expect(chat.ask(ann, 21, app('bot 3', 'another')), 'one of them gets another').toMatchObject({
+    for (let i = appNames().length; i < MAX_APPS; i += 1)
+      expect(chat.ask(ann, i + 1, createApp(`bot ${i}`))).toMatchObject({ deed: 'app-made' });
+    expect(chat.ask(ann, 20, createApp('one more'))).toMatchObject({ why: 'too-many-apps', limit: 10 });
+    expect(
+      chat.ask(ann, 21, createApp('bot 3', 'another')),
+      'replacing a key is allowed at the limit',
+    ).toMatchObject({
       deed: 'app-made',
     });
   });
 
-  it('only logs in: it neither lets others in, nor shuts its owner out', () => {
-    const forbidden = (seat: Seat): CommandBody[] => [
-      makePass,
-      app('mine'),
-      unapp('irssi'),
-      ownPassword(seat),
+  it('cannot create credentials, change the password, delete the account or subscribe to push', () => {
+    const forbidden = (connection: Seat): CommandBody[] => [
+      createLoginCode,
+      createApp('mine'),
+      revokeApp('irssi'),
+      changePassword(connection),
       remove('ann123'),
       { kind: 'push', address: 'https://a', key: 'B', auth: 'c' },
     ];
-    order({ kind: 'push', push: 'on', contact: '' });
-    const irssi = program();
+    operate({ kind: 'push', push: 'on', contact: '' });
+    const irssi = appConnection();
     for (const body of forbidden(irssi))
       expect(chat.do(irssi, body), body.kind).toMatchObject({ why: 'only-logs-in', subject: 'irssi' });
-    const phone = device('d1', byApp('key of irssi'));
+    const phone = device('d1', appLogin('key of irssi'));
     for (const [i, body] of forbidden(phone).entries())
       expect(chat.ask(phone, i + 2, body), body.kind).toMatchObject({ why: 'only-logs-in' });
     expect(chat.do(irssi, { kind: 'found', room: '#den', entry: 'open', shows: 'all' })).toMatchObject({
@@ -87,77 +95,77 @@ describe('an app password', () => {
     });
   });
 
-  it('counts for what its program may do, whoever was logged in there before', () => {
+  it('restricts a device only while its latest login used the app password', () => {
     const phone = device('d1', checkedLogin(chat, 'ann123', true));
-    expect(chat.ask(phone, 2, makePass)).toMatchObject({ deed: 'pass-made' });
-    chat.ask(phone, 3, byApp('key of irssi'));
-    expect(chat.ask(phone, 4, makePass), 'a program that took the place of her phone').toMatchObject({
+    expect(chat.ask(phone, 2, createLoginCode)).toMatchObject({ deed: 'pass-made' });
+    chat.ask(phone, 3, appLogin('key of irssi'));
+    expect(chat.ask(phone, 4, createLoginCode), 'logged in with the app password').toMatchObject({
       why: 'only-logs-in',
     });
     chat.ask(phone, 5, checkedLogin(chat, 'ann123', true));
-    expect(chat.ask(phone, 6, makePass), 'she has typed her own password').toMatchObject({
+    expect(chat.ask(phone, 6, createLoginCode), 'logged in with the main password').toMatchObject({
       deed: 'pass-made',
     });
   });
 
-  it('ends with all its logins, and with no others', () => {
+  it('logs out only its own sessions when it is revoked', () => {
     const phone = device('d1', checkedLogin(chat, 'ann123', true));
-    chat.ask(phone, 2, app('bot'));
-    const irssi = [device('d2', byApp('key of irssi')), program()];
-    const bot = device('d3', byApp('key of bot'));
-    expect(chat.ask(phone, 3, unapp('IRSSI'))).toMatchObject({ deed: 'app-ended', subject: 'irssi' });
-    expect(irssi.map(whoIs)).toEqual([null, null]);
-    expect([phone, bot].map(whoIs)).toEqual(['ann', 'ann']);
-    expect(chat.do(chat.seat(), byApp('key of irssi'))).toEqual({ kind: 'check-again' });
-    expect(chat.ask(phone, 4, unapp('irssi'))).toMatchObject({ why: 'no-app' });
+    chat.ask(phone, 2, createApp('bot'));
+    const irssi = [device('d2', appLogin('key of irssi')), appConnection()];
+    const bot = device('d3', appLogin('key of bot'));
+    expect(chat.ask(phone, 3, revokeApp('IRSSI'))).toMatchObject({ deed: 'app-ended', subject: 'irssi' });
+    expect(irssi.map(loggedInAs)).toEqual([null, null]);
+    expect([phone, bot].map(loggedInAs)).toEqual(['ann', 'ann']);
+    expect(chat.do(chat.seat(), appLogin('key of irssi'))).toEqual({ kind: 'check-again' });
+    expect(chat.ask(phone, 4, revokeApp('irssi'))).toMatchObject({ why: 'no-app' });
   });
 
-  it('ends when another takes its name, but not when its owner repeats herself', () => {
+  it('is revoked by a new key under the same name, but not by repeating the same key', () => {
     const phone = device('d1', checkedLogin(chat, 'ann123', true));
-    const irssi = program();
-    chat.ask(phone, 2, app('irssi'));
-    expect(whoIs(irssi)).toBe('ann');
-    chat.ask(phone, 3, app('Irssi', 'another'));
-    expect(whoIs(irssi)).toBe(null);
-    expect(names()).toEqual(['Irssi']);
+    const irssi = appConnection();
+    chat.ask(phone, 2, createApp('irssi'));
+    expect(loggedInAs(irssi)).toBe('ann');
+    chat.ask(phone, 3, createApp('Irssi', 'another'));
+    expect(loggedInAs(irssi)).toBe(null);
+    expect(appNames()).toEqual(['Irssi']);
   });
 
-  it('is checked anew if a node has not heard of it, and takes it for a wrong password', () => {
+  it('makes a failed password check from before its creation return check-again', () => {
     const stale = checkedLogin(chat, 'ann123', false);
-    chat.do(ann, app('bot'));
+    chat.do(ann, createApp('bot'));
     expect(chat.do(chat.seat(), stale)).toEqual({ kind: 'check-again' });
   });
 
   it.each([
-    ['the owner changes the password', () => chat.do(ann, ownPassword(ann))],
-    ['an operator resets it', () => order({ kind: 'reset', name: 'ann', passwordHash: 'x', forMs: 1e9 })],
-    ['an operator logs the account out', () => order({ kind: 'log-out', name: 'ann' })],
-    ['an operator bans the account', () => order({ kind: 'ban', name: 'ann', note: '' })],
+    ['the owner changes the password', () => chat.do(ann, changePassword(ann))],
+    ['an operator resets it', () => operate({ kind: 'reset', name: 'ann', passwordHash: 'x', forMs: 1e9 })],
+    ['an operator logs the account out', () => operate({ kind: 'log-out', name: 'ann' })],
+    ['an operator bans the account', () => operate({ kind: 'ban', name: 'ann', note: '' })],
     ['the account is deleted', () => chat.do(ann, remove('ann123'))],
-  ])('ends when %s', (_, deed) => {
-    const irssi = device('d1', byApp('key of irssi'));
-    expect(deed()).toMatchObject({ kind: expect.stringMatching(/^(?:done|ordered|deleted)$/) as string });
-    expect(whoIs(irssi)).toBe(null);
+  ])('is revoked when %s', (_, action) => {
+    const irssi = device('d1', appLogin('key of irssi'));
+    expect(action()).toMatchObject({ kind: expect.stringMatching(/^(?:done|ordered|deleted)$/) as string });
+    expect(loggedInAs(irssi)).toBe(null);
     expect([...chat.machine.freeze().tables].length).toBeGreaterThan(0);
-    expect(chat.do(chat.seat(), byApp('key of irssi')).kind).toMatch(/^(?:check-again|not-recognized)$/);
+    expect(chat.do(chat.seat(), appLogin('key of irssi')).kind).toMatch(/^(?:check-again|not-recognized)$/);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
 
-  it('lets nobody in who is banned, or has yet to choose a password', () => {
-    order({ kind: 'ban', name: 'ann', note: 'spam' });
-    order({ kind: 'unban', name: 'ann' });
-    expect(chat.do(chat.seat(), byApp('key of irssi')), 'it has ended for good').toEqual({
+  it('stays revoked after a ban is lifted', () => {
+    operate({ kind: 'ban', name: 'ann', note: 'spam' });
+    operate({ kind: 'unban', name: 'ann' });
+    expect(chat.do(chat.seat(), appLogin('key of irssi')), 'the ban revoked it').toEqual({
       kind: 'check-again',
     });
   });
 
-  it('is in snapshots, with what it lets its program do', () => {
-    const irssi = device('d1', byApp('key of irssi'));
-    const plain = program();
+  it('survives a snapshot, with its restrictions', () => {
+    const irssi = device('d1', appLogin('key of irssi'));
+    const plain = appConnection();
     const other = chat.with(copyOf(chat.machine, NEXT_RULES));
     expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
-    expect(other.ask(irssi, 2, makePass)).toMatchObject({ why: 'only-logs-in' });
-    expect(other.do(plain, makePass)).toMatchObject({ why: 'only-logs-in' });
-    expect(other.do(other.seat(), byApp('key of irssi'))).toMatchObject({ kind: 'logged-in' });
+    expect(other.ask(irssi, 2, createLoginCode)).toMatchObject({ why: 'only-logs-in' });
+    expect(other.do(plain, createLoginCode)).toMatchObject({ why: 'only-logs-in' });
+    expect(other.do(other.seat(), appLogin('key of irssi'))).toMatchObject({ kind: 'logged-in' });
   });
 });

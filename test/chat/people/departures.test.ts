@@ -1,3 +1,8 @@
+/*
+ * From version 6 of the rules on, a deleted account leaves its rooms in batches, one for each `depart`
+ * command. The line `5|ann123` deletes ann's account.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { NEXT_RULES } from '../../support/next-rules.ts';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
@@ -8,92 +13,96 @@ const ROOMS = Array.from({ length: 250 }, (_, at) => `#r${at}`);
 const LAST = '#r249';
 
 /** Ann owns 250 rooms. Ben joined each of them, and then cleo. */
-function crowded(): Typed {
-  const talk = new TypedUnderVersion5('ann', 'ben', 'cleo', 'dora');
-  talk.node({ kind: 'configure', limits: { ...talk.views.limits, rooms: 100_000 } });
-  for (const room of ROOMS) talk.type('ann', `create|${room}`);
-  for (const name of ['ben', 'cleo']) for (const room of ROOMS) talk.type(name, `join|${room}`);
-  return talk;
+function withManyRooms(): Typed {
+  const users = new TypedUnderVersion5('ann', 'ben', 'cleo', 'dora');
+  users.node({ kind: 'configure', limits: { ...users.views.limits, rooms: 100_000 } });
+  for (const room of ROOMS) users.type('ann', `create|${room}`);
+  for (const name of ['ben', 'cleo']) for (const room of ROOMS) users.type(name, `join|${room}`);
+  return users;
 }
 
-const roomsLeftBy = (talk: Typed, name: string): readonly string[] =>
-  talk.views
-    .linesAfter(talk.account('cleo'), 0, Infinity, 'rooms')
+const roomsLeftBy = (users: Typed, name: string): readonly string[] =>
+  users.views
+    .linesAfter(users.account('cleo'), 0, Infinity, 'rooms')
     .flatMap(({ kind, from, conversation }) => (kind === 'left' && from === name ? conversation : []));
 
-function finish(talk: Typed): void {
-  for (let step = 0; step < 10; step += 1) talk.node({ kind: 'depart' });
-  expect(talk.views.hasDepartures).toBe(false);
+function finishDepartures(users: Typed): void {
+  for (let step = 0; step < 10; step += 1) users.node({ kind: 'depart' });
+  expect(users.views.hasDepartures).toBe(false);
 }
 
 describe('a deleted account', () => {
   it('leaves all rooms at once before version 6', () => {
-    const talk = crowded();
-    talk.type('ann', '5|ann123');
-    expect(roomsLeftBy(talk, 'ann')).toEqual(ROOMS);
-    expect([talk.views.hasDepartures, talk.node({ kind: 'depart' })]).toEqual([false, 'unreadable']);
+    const users = withManyRooms();
+    users.type('ann', '5|ann123');
+    expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS);
+    expect([users.views.hasDepartures, users.node({ kind: 'depart' })]).toEqual([false, 'unreadable']);
   });
 
   it.each([
-    ['its user', (talk: Typed) => talk.type('ann', '5|ann123')],
-    ['an operator', (talk: Typed) => talk.order({ kind: 'delete', name: 'ann' })],
-  ])('leaves 100 rooms a command, in order, if %s deletes it', (_who, remove) => {
-    const talk = crowded().upgraded();
-    remove(talk);
+    ['its user', (users: Typed) => users.type('ann', '5|ann123')],
+    ['an operator', (users: Typed) => users.order({ kind: 'delete', name: 'ann' })],
+  ])('leaves 100 rooms per command, in order, when %s deletes it', (_who, remove) => {
+    const users = withManyRooms().upgraded();
+    remove(users);
     for (const count of [100, 200, 250, 250]) {
-      expect(roomsLeftBy(talk, 'ann')).toEqual(ROOMS.slice(0, count));
-      expect(talk.views.hasDepartures).toBe(count < 250);
-      talk.node({ kind: 'depart' });
+      expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS.slice(0, count));
+      expect(users.views.hasDepartures).toBe(count < 250);
+      users.node({ kind: 'depart' });
     }
-    expect(talk.ownerOf(LAST, 'cleo')).toBe('ben');
+    expect(users.ownerOf(LAST, 'cleo')).toBe('ben');
   });
 
-  it('leaves fewer rooms a command if they have 10,000 places together', () => {
-    const talk = crowded().upgraded();
+  it('leaves fewer rooms per command once they total 10,000 memberships and bans', () => {
+    const users = withManyRooms().upgraded();
     const limits = { memoryMB: null, storedMessages: null, accounts: 1_000, mailboxMessages: null };
-    talk.node({ kind: 'limit-chat', ...limits });
+    users.node({ kind: 'limit-chat', ...limits });
     const banned = Array.from({ length: 497 }, (_, at) => `banned${at}x`);
-    for (const name of banned) talk.order({ kind: 'add', name, passwordHash: 'x', forMs: 1 });
+    for (const name of banned) users.order({ kind: 'add', name, passwordHash: 'x', forMs: 1 });
     for (const room of ROOMS.slice(0, 20))
-      for (const name of banned) talk.do('ann', { kind: 'rank', room, name, rank: 'banned' });
-    talk.type('ann', '5|ann123');
-    expect(roomsLeftBy(talk, 'ann')).toEqual(ROOMS.slice(0, 20));
-    finish(talk);
+      for (const name of banned) users.do('ann', { kind: 'rank', room, name, rank: 'banned' });
+    users.type('ann', '5|ann123');
+    expect(roomsLeftBy(users, 'ann')).toEqual(ROOMS.slice(0, 20));
+    finishDepartures(users);
   });
 
-  it('is in no list of members, and a new account with its name gets none of its rooms', () => {
-    const talk = crowded().upgraded();
-    talk.type('ann', '5|ann123');
-    talk.chat.person('ann');
-    expect(talk.views.members(talk.account('ben'), LAST)).toMatchObject([{ name: 'ben' }, { name: 'cleo' }]);
-    expect(talk.views.roomNamesOf(talk.chat.machine.credentialById('ann123')!.account)).toEqual([]);
+  it('appears in no member list, and a new account with its name gets none of its rooms', () => {
+    const users = withManyRooms().upgraded();
+    users.type('ann', '5|ann123');
+    users.chat.person('ann');
+    expect(users.views.members(users.account('ben'), LAST)).toMatchObject([
+      { name: 'ben' },
+      { name: 'cleo' },
+    ]);
+    expect(users.views.roomNamesOf(users.chat.machine.credentialById('ann123')!.account)).toEqual([]);
   });
 
   it('does not inherit a room', () => {
-    const talk = crowded().upgraded();
-    talk.type('ben', '5|ben123');
-    talk.type('ann', `leave|${LAST}`);
-    expect(talk.ownerOf(LAST, 'cleo')).toBe('cleo');
+    const users = withManyRooms().upgraded();
+    users.type('ben', '5|ben123');
+    users.type('ann', `leave|${LAST}`);
+    expect(users.ownerOf(LAST, 'cleo')).toBe('cleo');
   });
 
   it('passes a room in which it was alone to a user who joins meanwhile', () => {
-    const talk = crowded().upgraded();
-    talk.type('ben', '5|ben123');
-    for (const name of ['cleo', 'ann']) talk.type(name, `leave|${LAST}`);
-    talk.type('dora', `join|${LAST}`);
-    finish(talk);
-    expect(talk.ownerOf(LAST, 'dora')).toBe('dora');
+    const users = withManyRooms().upgraded();
+    users.type('ben', '5|ben123');
+    for (const name of ['cleo', 'ann']) users.type(name, `leave|${LAST}`);
+    users.type('dora', `join|${LAST}`);
+    finishDepartures(users);
+    expect(users.ownerOf(LAST, 'dora')).toBe('dora');
   });
 
-  it('goes on leaving after a snapshot, with the same result', () => {
-    const talk = crowded().upgraded();
-    talk.type('ann', '5|ann123');
-    const machine = copyOf(talk.chat.machine, NEXT_RULES);
-    const copy = talk.chat.with(machine);
-    for (const chat of [talk.chat, copy])
-      for (let step = 0; step < 2; step += 1) chat.do({ ...talk.seat('ben'), number: 0 }, { kind: 'depart' });
+  it('continues leaving after a snapshot, with the same result', () => {
+    const users = withManyRooms().upgraded();
+    users.type('ann', '5|ann123');
+    const machine = copyOf(users.chat.machine, NEXT_RULES);
+    const copy = users.chat.with(machine);
+    for (const chat of [users.chat, copy])
+      for (let step = 0; step < 2; step += 1)
+        chat.do({ ...users.seat('ben'), number: 0 }, { kind: 'depart' });
     expect(machine.conversations()?.hasDepartures).toBe(false);
-    expect(machine.stateHash()).toBe(talk.chat.machine.stateHash());
+    expect(machine.stateHash()).toBe(users.chat.machine.stateHash());
   });
 
   it('is taken out of its remaining rooms by the leader', () => {
@@ -113,22 +122,22 @@ describe('a deleted account', () => {
   });
 });
 
-describe("an operator's clear", () => {
-  it('removes 500 unread messages a command under version 6', () => {
-    const talk = new TypedUnderVersion5('ann', 'ben');
-    talk.chat.do(
-      { ...talk.seat('ann'), number: 0 },
+describe('the operator command clear', () => {
+  it('removes 500 unread messages per command under version 6', () => {
+    const users = new TypedUnderVersion5('ann', 'ben');
+    users.chat.do(
+      { ...users.seat('ann'), number: 0 },
       { kind: 'limit-chat', memoryMB: null, storedMessages: 10_000, accounts: null, mailboxMessages: 10_000 },
     );
-    talk.do('ben', { kind: 'logout' });
-    for (let at = 0; at < 700; at += 1) talk.type('ann', '3|ben|spam');
-    talk.upgraded();
+    users.do('ben', { kind: 'logout' });
+    for (let at = 0; at < 700; at += 1) users.type('ann', '3|ben|spam');
+    users.upgraded();
     for (const [mail, kept] of [
       ['sent', 200],
       ['kept', 0],
     ] as const) {
-      talk.order({ kind: 'clear', name: mail === 'sent' ? 'ann' : 'ben', mail });
-      expect(talk.chat.machine.people()?.byName('ben')?.kept).toBe(kept);
+      users.order({ kind: 'clear', name: mail === 'sent' ? 'ann' : 'ben', mail });
+      expect(users.chat.machine.people()?.byName('ben')?.kept).toBe(kept);
     }
   });
 });

@@ -20,7 +20,7 @@ const key = fc.constantFrom('k1', 'k2', 'k3');
 const address = fc.constantFrom('', 'a@example.com', 'A@example.com', 'b@example.com');
 const on = fc.constantFrom('on' as const, 'on' as const, 'on' as const, 'off' as const);
 
-const order: fc.Arbitrary<Order> = fc.oneof(
+const operatorCommand: fc.Arbitrary<Order> = fc.oneof(
   fc.record({
     kind: fc.constant('login' as const),
     login: on,
@@ -35,7 +35,7 @@ const order: fc.Arbitrary<Order> = fc.oneof(
   fc.record({ kind: fc.constant('address' as const), name, mail: address }),
 );
 
-/** What came with version 5 of the rules for logins and mail. */
+/** The commands for app passwords, single sign-on and email that version 5 of the rules added. */
 const logins: fc.Arbitrary<CommandBody> = fc.oneof(
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('app' as const), name: app, key }) },
   fc.record({ kind: fc.constant('unapp' as const), name: app }),
@@ -78,30 +78,35 @@ const logins: fc.Arbitrary<CommandBody> = fc.oneof(
   fc.constant({ kind: 'rest' as const }),
   {
     weight: 3,
-    arbitrary: fc.record({ kind: fc.constant('operate' as const), by: fc.constant('root'), order }),
+    arbitrary: fc.record({
+      kind: fc.constant('operate' as const),
+      by: fc.constant('root'),
+      order: operatorCommand,
+    }),
   },
 );
 
 const step: fc.Arbitrary<RawStep> = fc.record({
   kind: fc.constant('fitted' as const),
-  seat: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
+  connection: fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 3 }) }),
   number: fc.integer({ min: 1, max: 6 }),
   body: logins,
 });
 
 const log = fc
   .tuple(randomTalk, fc.array(step, { maxLength: 200, size: 'max' }))
-  .map(([talked, more]) =>
-    Array.from({ length: Math.max(talked.length, more.length) }, (_, at) =>
-      [more[at], talked[at]].filter((it) => it !== undefined),
+  .map(([steps, more]) =>
+    Array.from({ length: Math.max(steps.length, more.length) }, (_, at) =>
+      [more[at], steps[at]].filter((it) => it !== undefined),
     ).flat(),
   );
 
-it('logins and mail leave a state that can be, is restored by a snapshot, and goes on alike', () => {
+it('random login and email commands keep the invariants and survive a snapshot', () => {
   fc.assert(
     fc.property(log, fc.nat(300), (steps, at) => {
       const chat = nextChat({ accounts: 5, clientsPerAccount: 3 });
-      // Random logs lower the limits to these, and whoever is in a room by then stays.
+      // Random logs lower the limits to these, which removes no members. Set them first, so that no room
+      // exceeds them.
       chat.do({ node: n1, number: 0 }, { kind: 'configure', limits: TIGHT_TALK });
       const fitter = new Fitter(chat);
       const play = (raw: readonly RawStep[]): readonly Step[] =>

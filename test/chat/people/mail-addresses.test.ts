@@ -1,3 +1,8 @@
+/*
+ * Email addresses, password reset links, and emails about missed messages. The `mailed` command records that
+ * such an email was sent, or with `upTo: 0` that the user unsubscribed.
+ */
+
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { CommandBody } from '../../../src/chat/commands/index.ts';
 import type { Order } from '../../../src/chat/operator/index.ts';
@@ -13,13 +18,13 @@ let chat: Chat;
 let ann: Seat;
 const node = { node: n1, number: 0 };
 
-const order = (it: Order): ChatResult => chat.do(node, { kind: 'operate', by: 'root', order: it });
+const operate = (it: Order): ChatResult => chat.do(node, { kind: 'operate', by: 'root', order: it });
 const personOf = (name: string) => chat.machine.people()!.byName(name)!;
-/** Somebody has opened the link that was sent there. */
+/** The user has opened the confirmation link that was sent to this address. */
 const confirm = (name: string, mail: string): ChatResult =>
   chat.do(node, { kind: 'set-mail', account: personOf(name).account, mail });
-const away = (): readonly AccountIndex[] => chat.machine.people()!.emailCandidates(HOUR_MS);
-const mailed = (name: string, upTo: number): ChatResult =>
+const emailCandidates = (): readonly AccountIndex[] => chat.machine.people()!.emailCandidates(HOUR_MS);
+const recordEmail = (name: string, upTo: number): ChatResult =>
   chat.do(node, { kind: 'mailed', account: personOf(name).account, upTo: upTo as never });
 
 beforeEach(() => {
@@ -27,12 +32,12 @@ beforeEach(() => {
   ann = chat.person('ann', n1, 'own');
 });
 
-describe('a mail address', () => {
-  it('is set and removed by its owner, and is nobody else’s meanwhile', () => {
+describe('an email address', () => {
+  it('belongs to one account at a time, until its owner removes it', () => {
     expect(confirm('ann', 'ann@example.com')).toMatchObject({ kind: 'ordered', subject: 'ann' });
     chat.person('bob');
     expect(confirm('bob', 'Ann@Example.com')).toMatchObject({ why: 'mail-taken' });
-    expect(order({ kind: 'address', name: 'bob', mail: 'ann@example.com' })).toMatchObject({
+    expect(operate({ kind: 'address', name: 'bob', mail: 'ann@example.com' })).toMatchObject({
       why: 'mail-taken',
     });
     expect(chat.do(ann, { kind: 'mail' })).toMatchObject({ deed: 'mail-removed' });
@@ -42,17 +47,17 @@ describe('a mail address', () => {
     expect(chat.do(node, { kind: 'set-mail', account, mail: 'a@b' })).toMatchObject({ why: 'link-used' });
   });
 
-  it('is no business of a program that has only an app password', () => {
+  it('cannot be removed from a session that used an app password', () => {
     chat.do(ann, { kind: 'app', name: 'bot', key: 'k' });
     const bot = chat.seat();
     chat.do(bot, { kind: 'log-in-app', id: 'ann123', key: 'k', after: 0 });
     expect(chat.do(bot, { kind: 'mail' })).toMatchObject({ why: 'only-logs-in' });
   });
 
-  it('is checked when an operator writes it down', () => {
-    expect(order({ kind: 'address', name: 'ann', mail: 'ann' })).toMatchObject({ why: 'no-mail-address' });
-    expect(order({ kind: 'address', name: 'nobody', mail: '' })).toMatchObject({ why: 'no-person' });
-    order({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
+  it('is validated and audited when an operator sets it', () => {
+    expect(operate({ kind: 'address', name: 'ann', mail: 'ann' })).toMatchObject({ why: 'no-mail-address' });
+    expect(operate({ kind: 'address', name: 'nobody', mail: '' })).toMatchObject({ why: 'no-person' });
+    operate({ kind: 'address', name: 'ann', mail: 'ann@example.com' });
     expect(personOf('ann')).toMatchObject({ mail: 'ann@example.com', isMailGiven: true });
     expect(chat.machine.people()?.auditLog.at(-1)).toMatchObject({
       what: 'address',
@@ -61,7 +66,7 @@ describe('a mail address', () => {
   });
 });
 
-describe('a link to a new password', () => {
+describe('a password reset link', () => {
   const renew = (credentialVersion: number, passwordHash = 'new'): CommandBody => ({
     kind: 'renew-password',
     account: personOf('ann').account,
@@ -70,41 +75,43 @@ describe('a link to a new password', () => {
   });
   const version = (): number => chat.machine.credentialById('ann123')!.credentialVersion;
 
-  it('lets nobody in as the bot of a webhook, which would leave its room', () => {
+  it("cannot be used for a webhook's bot account", () => {
     chat.do(ann, { kind: 'found', room: '#den', entry: 'open', shows: 'all' });
-    order({ kind: 'hook', room: '#den', name: 'disk', key: 'ab'.repeat(16) });
+    operate({ kind: 'hook', room: '#den', name: 'disk', key: 'ab'.repeat(16) });
     const { account } = personOf('disk-bot');
     const onlyPosts = { why: 'only-posts', subject: 'disk-bot' };
-    expect(order({ kind: 'address', name: 'disk-bot', mail: 'ann@example.com' })).toMatchObject(onlyPosts);
+    expect(operate({ kind: 'address', name: 'disk-bot', mail: 'ann@example.com' })).toMatchObject(onlyPosts);
     const asBot = chat.seat();
     expect(chat.do(asBot, { ...renew(1), account } as CommandBody)).toMatchObject(onlyPosts);
     chat.do(asBot, { kind: 'leave', room: '#den' });
     expect(copyOf(chat.machine, NEXT_RULES).stateHash()).toBe(chat.machine.stateHash());
   });
 
-  it('is good once, and logs out whoever was logged in', () => {
+  it("works once, and ends the account's other sessions", () => {
     const linked = version();
-    const seat = chat.seat();
-    expect(chat.do(seat, renew(linked))).toEqual({ kind: 'logged-in', name: 'ann' });
+    const connection = chat.seat();
+    expect(chat.do(connection, renew(linked))).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(chat.view(ann)?.account).toBe(null);
-    expect(chat.view(seat)?.account?.name).toBe('ann');
+    expect(chat.view(connection)?.account?.name).toBe('ann');
     expect(chat.do(chat.seat(), renew(linked, 'thief'))).toMatchObject({ why: 'link-used' });
     expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
   });
 
-  it('helps nobody who is banned, or logs in with a company', () => {
-    order({ kind: 'ban', name: 'ann', note: 'spam' });
+  it('is refused for a banned account, and for an account that uses single sign-on', () => {
+    operate({ kind: 'ban', name: 'ann', note: 'spam' });
     expect(chat.do(chat.seat(), renew(version()))).toMatchObject({ why: 'banned', subject: 'spam' });
-    order({ kind: 'unban', name: 'ann' });
+    operate({ kind: 'unban', name: 'ann' });
     const provider = { issuer: 'https://a.example', client: 'c', secret: '', name: 'A', only: '', days: 30 };
-    order({ kind: 'login', login: 'on', mail: 'verified', ...provider });
-    const seat = chat.seat();
-    chat.do(seat, checkedLogin(chat, 'ann123', true));
-    chat.do(seat, { kind: 'vouch', company: 'c-ann', mail: '', name: 'ann', displayName: '' });
-    expect(chat.do(chat.seat(), renew(version())), 'it would outlive that').toMatchObject({ why: 'rests' });
+    operate({ kind: 'login', login: 'on', mail: 'verified', ...provider });
+    const connection = chat.seat();
+    chat.do(connection, checkedLogin(chat, 'ann123', true));
+    chat.do(connection, { kind: 'vouch', company: 'c-ann', mail: '', name: 'ann', displayName: '' });
+    expect(chat.do(chat.seat(), renew(version())), 'the password would outlive the SSO login').toMatchObject({
+      why: 'rests',
+    });
   });
 
-  it('belongs to an account, and not to its name', () => {
+  it('does not work for a new account with the same name', () => {
     const old = renew(version());
     chat.do(ann, { kind: 'delete', id: 'ann123' });
     chat.person('ann', n1, 'another');
@@ -112,78 +119,78 @@ describe('a link to a new password', () => {
   });
 });
 
-describe('mail about what somebody missed', () => {
+describe('email about missed messages', () => {
   beforeEach(() => {
     confirm('ann', 'ann@example.com');
     chat.do(ann, { kind: 'logout' });
   });
 
-  it('is for who is away, and comes once until they were there', () => {
-    const [account] = away();
+  it('is sent once to an offline user, and again only after their next login', () => {
+    const [account] = emailCandidates();
     expect(account).toBe(personOf('ann').account);
-    expect(mailed('ann', 5)).toMatchObject({ kind: 'ordered' });
-    expect(mailed('ann', 6), 'a node that was frozen while it led').toEqual({ kind: 'noted' });
-    expect(away()).toEqual([]);
-    const seat = chat.seat(n2);
-    chat.do(seat, checkedLogin(chat, 'ann123', true));
-    expect(away(), 'she is there').toEqual([]);
-    chat.do(seat, { kind: 'logout' });
-    expect(away()).toEqual([account]);
+    expect(recordEmail('ann', 5)).toMatchObject({ kind: 'ordered' });
+    expect(recordEmail('ann', 6), 'a duplicate from a stale leader').toEqual({ kind: 'noted' });
+    expect(emailCandidates()).toEqual([]);
+    const connection = chat.seat(n2);
+    chat.do(connection, checkedLogin(chat, 'ann123', true));
+    expect(emailCandidates(), 'she is online').toEqual([]);
+    chat.do(connection, { kind: 'logout' });
+    expect(emailCandidates()).toEqual([account]);
   });
 
-  it('comes again after they chose another password, or came while one was written', () => {
+  it('is re-armed by choosing a new password, even if an email is sent during that session', () => {
     confirm('ann', 'ann@example.com');
     chat.do(ann, { kind: 'logout' });
-    mailed('ann', 1);
-    order({ kind: 'reset', name: 'ann', passwordHash: 'once', forMs: HOUR_MS });
+    recordEmail('ann', 1);
+    operate({ kind: 'reset', name: 'ann', passwordHash: 'once', forMs: HOUR_MS });
     const { proof } = checkedLogin(chat, 'ann123', true) as Extract<CommandBody, { readonly kind: 'login' }>;
-    const there = chat.seat();
-    chat.do(there, { kind: 'choose-password', id: 'ann123', proof, passwordHash: 'own' });
-    mailed('ann', 2);
-    chat.do(there, { kind: 'logout' });
-    expect(away()).toEqual([personOf('ann').account]);
+    const session = chat.seat();
+    chat.do(session, { kind: 'choose-password', id: 'ann123', proof, passwordHash: 'own' });
+    recordEmail('ann', 2);
+    chat.do(session, { kind: 'logout' });
+    expect(emailCandidates()).toEqual([personOf('ann').account]);
   });
 
-  it('comes again after a phone that stayed logged in was there', () => {
+  it('is re-armed when a logged-in device reconnects', () => {
     const phone = chat.seat(n2);
     chat.do(phone, { kind: 'hello-device', client: clientKey('d'), floor: 1 });
     chat.ask(phone, 1, checkedLogin(chat, 'ann123', true));
     chat.do(phone, { kind: 'logout' });
-    mailed('ann', 5);
-    expect(away()).toEqual([]);
+    recordEmail('ann', 5);
+    expect(emailCandidates()).toEqual([]);
     const again = chat.seat(n2);
     chat.do(again, { kind: 'hello-device', client: clientKey('d'), floor: 2 });
     chat.do(again, { kind: 'logout' });
-    expect(away()).toHaveLength(1);
+    expect(emailCandidates()).toHaveLength(1);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
 
-  it('ends for good when they say so, but not the address', () => {
-    mailed('ann', 0);
-    const seat = chat.seat();
-    chat.do(seat, checkedLogin(chat, 'ann123', true));
-    chat.do(seat, { kind: 'logout' });
-    expect(away()).toEqual([]);
+  it('stays off after an unsubscribe, until the address is confirmed again', () => {
+    recordEmail('ann', 0);
+    const connection = chat.seat();
+    chat.do(connection, checkedLogin(chat, 'ann123', true));
+    chat.do(connection, { kind: 'logout' });
+    expect(emailCandidates()).toEqual([]);
     expect(personOf('ann').mail).toBe('ann@example.com');
     const copy = copyOf(chat.machine, NEXT_RULES);
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
     expect(copy.people()?.emailCandidates(HOUR_MS)).toEqual([]);
-    chat.do(seat, checkedLogin(chat, 'ann123', true));
+    chat.do(connection, checkedLogin(chat, 'ann123', true));
     confirm('ann', 'ann@example.com');
-    chat.do(seat, { kind: 'logout' });
-    expect(away(), 'she wants it again').toHaveLength(1);
+    chat.do(connection, { kind: 'logout' });
+    expect(emailCandidates(), 'she wants it again').toHaveLength(1);
   });
 
-  it('is not for who is banned, nor for who has no address', () => {
+  it('is not sent to banned users, or users without an address', () => {
     chat.do(chat.person('bob'), send('ann', 'hi'));
-    order({ kind: 'ban', name: 'ann', note: '' });
-    expect(away()).toEqual([]);
-    expect(mailed('bob', 5)).toEqual({ kind: 'noted' });
+    operate({ kind: 'ban', name: 'ann', note: '' });
+    expect(emailCandidates()).toEqual([]);
+    expect(recordEmail('bob', 5)).toEqual({ kind: 'noted' });
     expect(personOf('bob').mailedUpTo).toBe(0);
   });
 });
 
-describe('a mail server', () => {
+describe('the mail server setting', () => {
   const server = {
     server: 'smtp://mail.example.com:587',
     from: 'chat@example.com',
@@ -191,12 +198,12 @@ describe('a mail server', () => {
     password: 'hush',
   };
 
-  it('is named by an operator, turned off, and on again', () => {
-    expect(order({ kind: 'mail', mail: 'on', ...server })).toMatchObject({ kind: 'ordered' });
+  it('can be set, turned off, and turned on again with the same values', () => {
+    expect(operate({ kind: 'mail', mail: 'on', ...server })).toMatchObject({ kind: 'ordered' });
     expect(chat.machine.people()?.mailServer).toEqual(server);
-    order({ kind: 'mail', mail: 'off', server: '', from: '', user: '', password: '' });
+    operate({ kind: 'mail', mail: 'off', server: '', from: '', user: '', password: '' });
     expect(chat.machine.people()?.mailServer).toBe(null);
-    order({ kind: 'mail', mail: 'on', server: '', from: '', user: '', password: '' });
+    operate({ kind: 'mail', mail: 'on', server: '', from: '', user: '', password: '' });
     expect(chat.machine.people()?.mailServer).toEqual(server);
   });
 
@@ -204,7 +211,7 @@ describe('a mail server', () => {
     ['mail.example.com', 'chat@example.com', 'no-such-server'],
     ['smtp://mail.example.com', 'chat', 'no-mail-address'],
     ['', '', 'no-such-server'],
-  ])('cannot be %s with mail from %s', (address, from, why) => {
-    expect(order({ kind: 'mail', mail: 'on', ...server, server: address, from })).toMatchObject({ why });
+  ])('refuses the server "%s" with the sender "%s"', (address, from, why) => {
+    expect(operate({ kind: 'mail', mail: 'on', ...server, server: address, from })).toMatchObject({ why });
   });
 });

@@ -1,3 +1,8 @@
+/*
+ * Operator commands, and the account features that came with them: registration, passwords, login codes
+ * (`pass` in the log) and quotas.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { RULES } from '../../../src/chat/versions.ts';
 import type { ChatLimits } from '../../../src/chat/state/records.ts';
@@ -24,105 +29,111 @@ import { copyOf } from '../snapshot/carry.ts';
 
 const DAY_MS = 86_400_000;
 
-function withPeople(limits: Partial<ChatLimits> = {}): Chat {
+function newChat(limits: Partial<ChatLimits> = {}): Chat {
   const chat = new Chat(limits);
   chat.machine.behaviourChanged(RULES.length);
   return chat;
 }
 
-const order = (chat: Chat, it: Order, by = 'root'): ChatResult =>
+const operate = (chat: Chat, it: Order, by = 'root'): ChatResult =>
   chat.do({ node: n1, number: 0 }, { kind: 'operate', by, order: it });
 
 function device(chat: Chat, secret: string, id: string): Seat {
-  const seat = chat.seat(n2);
-  chat.do(seat, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
-  chat.ask(seat, 1, checkedLogin(chat, id, true));
-  return seat;
+  const connection = chat.seat(n2);
+  chat.do(connection, { kind: 'hello-device', client: clientKey(secret), floor: 1 });
+  chat.ask(connection, 1, checkedLogin(chat, id, true));
+  return connection;
 }
 
-const whoIs = (chat: Chat, seat: Seat): string | null => chat.view(seat)?.account?.name ?? null;
-const whyOut = (chat: Chat, seat: Seat): string | null | undefined => chat.view(seat)?.loggedOutBecause;
+const loggedInAs = (chat: Chat, connection: Seat): string | null =>
+  chat.view(connection)?.account?.name ?? null;
+const logoutReason = (chat: Chat, connection: Seat): string | null | undefined =>
+  chat.view(connection)?.loggedOutBecause;
 
-const makePass: CommandBody = { kind: 'make-pass', key: 'pass-key' };
-const enter = (name: string, key = 'pass-key'): CommandBody => ({ kind: 'enter', id: `${name}123`, key });
+const createLoginCode: CommandBody = { kind: 'make-pass', key: 'pass-key' };
+const loginWithCode = (name: string, key = 'pass-key'): CommandBody => ({
+  kind: 'enter',
+  id: `${name}123`,
+  key,
+});
 
 const reset = (name: string): Order => ({ kind: 'reset', name, passwordHash: 'made', forMs: DAY_MS });
 
-describe('what reaches out of a chat', () => {
+describe('suspendIntegrations after a restore', () => {
   const chatWithHooks = (): Chat => {
-    const chat = withPeople();
+    const chat = newChat();
     chat.do(chat.person('ann'), { kind: 'found', room: '#ops', entry: 'open', shows: 'joining' });
-    for (const name of ['alerts', 'loud']) order(chat, { kind: 'hook', room: '#ops', name, key: name });
-    order(chat, { kind: 'ban', name: 'loud-bot', note: 'too loud' });
+    for (const name of ['alerts', 'loud']) operate(chat, { kind: 'hook', room: '#ops', name, key: name });
+    operate(chat, { kind: 'ban', name: 'loud-bot', note: 'too loud' });
     return chat;
   };
   const post = (chat: Chat, key: string): ChatResult =>
     chat.do({ node: n1, number: 0 }, { kind: 'post', key, text: textInPlace('x') });
-  const left = (chat: Chat) => chat.machine.outside()?.undecided;
+  const suspended = (chat: Chat) => chat.machine.outside()?.undecided;
 
-  it('is off after a restore if it was on, and nothing of it is lost', () => {
+  it('disables push and webhooks until an operator re-enables them', () => {
     const chat = chatWithHooks();
-    order(chat, { kind: 'push', push: 'on', contact: '' });
-    expect(left(chat)).toEqual({ push: false, webhooks: 0 });
+    operate(chat, { kind: 'push', push: 'on', contact: '' });
+    expect(suspended(chat)).toEqual({ push: false, webhooks: 0 });
     chat.machine.suspendIntegrations();
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     const restored = chat.with(copyOf(chat.machine));
     expect(restored.machine.outside()?.isPushEnabled).toBe(false);
-    expect(left(restored)).toEqual({ push: true, webhooks: 1 });
+    expect(suspended(restored)).toEqual({ push: true, webhooks: 1 });
     expect(post(restored, 'alerts')).toMatchObject({ why: 'banned', subject: RESTORED });
-    order(restored, { kind: 'unban', name: 'alerts-bot' });
-    order(restored, { kind: 'push', push: 'on', contact: '' });
-    expect(left(restored)).toEqual({ push: false, webhooks: 0 });
+    operate(restored, { kind: 'unban', name: 'alerts-bot' });
+    operate(restored, { kind: 'push', push: 'on', contact: '' });
+    expect(suspended(restored)).toEqual({ push: false, webhooks: 0 });
     expect(post(restored, 'alerts')).toMatchObject({ kind: 'done' });
     expect(post(restored, 'loud')).toMatchObject({ why: 'banned', subject: 'too loud' });
   });
 
-  it('needs no decision if it was off', () => {
-    const chat = withPeople();
-    order(chat, { kind: 'push', push: 'off', contact: '' });
+  it('leaves nothing to re-enable if push was already off', () => {
+    const chat = newChat();
+    operate(chat, { kind: 'push', push: 'off', contact: '' });
     chat.machine.suspendIntegrations();
-    expect(left(chat)).toEqual({ push: false, webhooks: 0 });
+    expect(suspended(chat)).toEqual({ push: false, webhooks: 0 });
   });
 });
 
-describe('an operator', () => {
-  it('resets a password: its owner is logged out everywhere, and nothing but a choice lets him in', () => {
-    const chat = withPeople();
+describe('operator commands', () => {
+  it('reset ends all sessions, and requires choosing a new password', () => {
+    const chat = newChat();
     const phone = chat.person('ann', n1, 'own');
     const devices = ['d1', 'd2', 'd3'].map((secret) => device(chat, secret, 'ann123'));
     const stale = checkedLogin(chat, 'ann123', true);
-    expect(order(chat, reset('Ann'))).toEqual({ kind: 'ordered', subject: 'ann', count: 0 });
-    for (const seat of [phone, ...devices]) {
-      expect(whoIs(chat, seat)).toBe(null);
-      expect(whyOut(chat, seat)).toBe('operator');
+    expect(operate(chat, reset('Ann'))).toEqual({ kind: 'ordered', subject: 'ann', count: 0 });
+    for (const connection of [phone, ...devices]) {
+      expect(loggedInAs(chat, connection)).toBe(null);
+      expect(logoutReason(chat, connection)).toBe('operator');
     }
-    const seat = chat.seat();
-    expect(chat.do(seat, stale).kind, 'a check of the old password says nothing').toBe('check-again');
-    expect(chat.do(seat, checkedLogin(chat, 'ann123', true))).toMatchObject({ why: 'choose-password' });
+    const connection = chat.seat();
+    expect(chat.do(connection, stale).kind, 'a check of the old password is stale').toBe('check-again');
+    expect(chat.do(connection, checkedLogin(chat, 'ann123', true))).toMatchObject({ why: 'choose-password' });
     const { proof } = checkedLogin(chat, 'ann123', true) as Extract<
       ReturnType<typeof login>,
       { kind: 'login' }
     >;
     const choice = { kind: 'choose-password', id: 'ann123', proof, passwordHash: 'chosen' } as const;
-    expect(chat.do(seat, choice)).toEqual({ kind: 'logged-in', name: 'ann' });
+    expect(chat.do(connection, choice)).toEqual({ kind: 'logged-in', name: 'ann' });
     expect(chat.do(chat.seat(), choice).kind, 'it serves once').toBe('check-again');
     expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
   });
 
-  it('ends the login of somebody whose pass is still good, and the pass', () => {
-    const chat = withPeople();
+  it('log-out and ban revoke an unused login code', () => {
+    const chat = newChat();
     const [ann, bob] = [chat.person('ann', n1, 'own'), chat.person('bob')];
-    for (const seat of [ann, bob]) chat.do(seat, makePass);
-    order(chat, { kind: 'log-out', name: 'ann' });
-    expect(chat.do(chat.seat(), enter('ann'))).toMatchObject({ why: 'no-pass' });
-    order(chat, { kind: 'ban', name: 'bob', note: 'spam' });
-    order(chat, { kind: 'unban', name: 'bob' });
-    expect(chat.do(chat.seat(), enter('bob'))).toMatchObject({ why: 'no-pass' });
+    for (const connection of [ann, bob]) chat.do(connection, createLoginCode);
+    operate(chat, { kind: 'log-out', name: 'ann' });
+    expect(chat.do(chat.seat(), loginWithCode('ann'))).toMatchObject({ why: 'no-pass' });
+    operate(chat, { kind: 'ban', name: 'bob', note: 'spam' });
+    operate(chat, { kind: 'unban', name: 'bob' });
+    expect(chat.do(chat.seat(), loginWithCode('bob'))).toMatchObject({ why: 'no-pass' });
   });
 
-  it('makes passwords that are good for a time only', () => {
-    const chat = withPeople();
-    expect(order(chat, { kind: 'add', name: 'ann', passwordHash: 'made', forMs: DAY_MS }).kind).toBe(
+  it('add creates a one-time password that expires', () => {
+    const chat = newChat();
+    expect(operate(chat, { kind: 'add', name: 'ann', passwordHash: 'made', forMs: DAY_MS }).kind).toBe(
       'ordered',
     );
     chat.pass(DAY_MS + 1_000);
@@ -131,35 +142,35 @@ describe('an operator', () => {
     });
   });
 
-  it('bans somebody, with a reason that he is told, until he is let in again', () => {
-    const chat = withPeople();
+  it('ban refuses logins with the reason, until unban', () => {
+    const chat = newChat();
     const ann = chat.person('ann');
-    order(chat, { kind: 'ban', name: 'ann', note: 'spam' });
-    expect(whoIs(chat, ann)).toBe(null);
+    operate(chat, { kind: 'ban', name: 'ann', note: 'spam' });
+    expect(loggedInAs(chat, ann)).toBe(null);
     expect(chat.do(ann, login('ann123'))).toMatchObject({ kind: 'refused', why: 'banned', subject: 'spam' });
-    order(chat, { kind: 'unban', name: 'ann' });
+    operate(chat, { kind: 'unban', name: 'ann' });
     expect(chat.do(ann, login('ann123')).kind).toBe('logged-in');
   });
 
-  it('lets nobody read or delete an open account that is banned', () => {
-    const chat = withPeople();
+  it('ban blocks collecting and deleting an account that has no password', () => {
+    const chat = newChat();
     chat.person('ann');
-    order(chat, { kind: 'ban', name: 'ann', note: 'spam' });
+    operate(chat, { kind: 'ban', name: 'ann', note: 'spam' });
     for (const kind of ['collect', 'delete'] as const)
       expect(chat.do(chat.seat(), { kind, id: 'ann123' })).toMatchObject({ why: 'banned', subject: 'spam' });
   });
 
-  it('deletes an account whose mailbox is full, on its way, or held: what others said to it stays theirs', () => {
-    const chat = withPeople();
+  it('delete removes an account with kept, in-flight and held messages, and frees quotas', () => {
+    const chat = newChat();
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
-    const program = chat.program('p');
+    const client = chat.program('p');
     chat.do(ann, logout);
     chat.do(bob, send('ann', 'held'));
-    chat.ask(program, 1, collect('ann123'));
+    chat.ask(client, 1, collect('ann123'));
     chat.do(bob, send('ann', 'collected'));
     chat.do(chat.seat(), collect('ann123'));
     chat.do(bob, send('ann', 'kept'));
-    expect(order(chat, { kind: 'delete', name: 'ann' }).kind).toBe('ordered');
+    expect(operate(chat, { kind: 'delete', name: 'ann' }).kind).toBe('ordered');
     expect(chat.names()).toEqual(['bob']);
     expect(chat.machine.counts().accounts).toBe(1);
     expect(copyOf(chat.machine).stateHash()).toBe(chat.machine.recomputeHash());
@@ -168,39 +179,39 @@ describe('an operator', () => {
     expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(1);
   });
 
-  it('removes what nobody has read: from a mailbox, or from its sender', () => {
-    const chat = withPeople();
+  it('clear removes unread messages by recipient or by sender', () => {
+    const chat = newChat();
     const [ann, bob, cleo] = [chat.person('ann'), chat.person('bob'), chat.person('cleo')];
-    for (const seat of [ann, cleo]) chat.do(seat, logout);
+    for (const connection of [ann, cleo]) chat.do(connection, logout);
     const friend = chat.person('dan');
     for (const to of ['ann', 'cleo']) {
       chat.do(bob, send(to, 'spam'));
       chat.do(friend, send(to, 'hello'));
     }
-    expect(order(chat, { kind: 'clear', name: 'bob', mail: 'sent' })).toMatchObject({ count: 2 });
+    expect(operate(chat, { kind: 'clear', name: 'bob', mail: 'sent' })).toMatchObject({ count: 2 });
     expect(textsOf(chat.do(chat.seat(), collect('ann123')))).toEqual(['hello']);
-    expect(order(chat, { kind: 'clear', name: 'cleo', mail: 'kept' })).toMatchObject({ count: 1 });
+    expect(operate(chat, { kind: 'clear', name: 'cleo', mail: 'kept' })).toMatchObject({ count: 1 });
     expect(chat.do(chat.seat(), collect('cleo123')).kind).toBe('nothing-kept');
     expect(chat.machine.people()?.byName('bob')?.unreadByOthers).toBe(0);
   });
 
-  it('is remembered, with what he did and to whom, for a thousand deeds', () => {
-    const chat = withPeople();
+  it('are recorded in an audit log of the last 1,000 entries', () => {
+    const chat = newChat();
     chat.person('ann');
-    order(chat, { kind: 'ban', name: 'ann', note: 'spam' }, 'wayne');
-    order(chat, { kind: 'ban', name: 'nobody', note: '' });
+    operate(chat, { kind: 'ban', name: 'ann', note: 'spam' }, 'wayne');
+    operate(chat, { kind: 'ban', name: 'nobody', note: '' });
     expect(chat.machine.people()?.auditLog).toMatchObject([
       { number: 1, by: 'wayne', what: 'ban', subject: 'ann', note: 'spam' },
     ]);
-    for (let n = 0; n < 1_000; n += 1) order(chat, { kind: 'export', name: 'ann' });
-    const journal = chat.machine.people()?.auditLog ?? [];
-    expect([journal.length, journal[0]?.number, journal.at(-1)?.number]).toEqual([1_000, 2, 1_001]);
-    expect(copyOf(chat.machine).people()?.auditLog).toEqual(journal);
+    for (let n = 0; n < 1_000; n += 1) operate(chat, { kind: 'export', name: 'ann' });
+    const auditLog = chat.machine.people()?.auditLog ?? [];
+    expect([auditLog.length, auditLog[0]?.number, auditLog.at(-1)?.number]).toEqual([1_000, 2, 1_001]);
+    expect(copyOf(chat.machine).people()?.auditLog).toEqual(auditLog);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
   });
 
-  it('cannot be played by somebody on a connection', () => {
-    const chat = withPeople();
+  it("are unreadable when they come from a user's connection", () => {
+    const chat = newChat();
     const ann = chat.person('ann');
     const body = { kind: 'operate', by: 'ann', order: { kind: 'delete', name: 'ann' } } as const;
     expect(chat.do(ann, body)).toEqual({ kind: 'unreadable' });
@@ -210,43 +221,43 @@ describe('an operator', () => {
 
 describe('registration', () => {
   it('can be closed to all but operators', () => {
-    const chat = withPeople();
-    order(chat, { kind: 'registration', registration: 'closed' });
+    const chat = newChat();
+    operate(chat, { kind: 'registration', registration: 'closed' });
     expect(chat.do(chat.seat(), create('ann'))).toMatchObject({ why: 'registration-closed' });
-    expect(order(chat, { kind: 'add', name: 'ann', passwordHash: 'made', forMs: 1 }).kind).toBe('ordered');
+    expect(operate(chat, { kind: 'add', name: 'ann', passwordHash: 'made', forMs: 1 }).kind).toBe('ordered');
   });
 
-  it('can be by invitation: for so many accounts, and so long', () => {
-    const chat = withPeople();
-    order(chat, { kind: 'registration', registration: 'invited' });
-    order(chat, { kind: 'invite', key: 'c', uses: 2, forMs: DAY_MS, note: '' });
+  it('can require an invitation, which has a use limit and an expiry', () => {
+    const chat = newChat();
+    operate(chat, { kind: 'registration', registration: 'invited' });
+    operate(chat, { kind: 'invite', key: 'c', uses: 2, forMs: DAY_MS, note: '' });
     const register = (name: string): ChatResult =>
       chat.do(chat.seat(), { kind: 'register', invitation: 'c', name, passwordHash: null });
     expect(chat.do(chat.seat(), create('ann'))).toMatchObject({ why: 'invitation-needed' });
     expect(register('ann').kind).toBe('created');
-    expect(register('Ann').kind, 'a name that is taken costs nothing').toBe('name-taken');
+    expect(register('Ann').kind, 'a taken name does not use up the invitation').toBe('name-taken');
     expect(register('bob').kind).toBe('created');
     expect(register('cleo')).toMatchObject({ why: 'no-invitation' });
-    order(chat, { kind: 'invite', key: 'c', uses: 9, forMs: DAY_MS, note: '' });
+    operate(chat, { kind: 'invite', key: 'c', uses: 9, forMs: DAY_MS, note: '' });
     chat.pass(DAY_MS + 1_000);
     expect(register('cleo')).toMatchObject({ why: 'no-invitation' });
   });
 
-  it('is over for whom an invitation was for, once it is revoked', () => {
-    const chat = withPeople();
-    order(chat, { kind: 'registration', registration: 'invited' });
-    const invited = order(chat, { kind: 'invite', key: 'c', uses: 2, forMs: DAY_MS, note: '' });
+  it('refuses a revoked invitation', () => {
+    const chat = newChat();
+    operate(chat, { kind: 'registration', registration: 'invited' });
+    const invited = operate(chat, { kind: 'invite', key: 'c', uses: 2, forMs: DAY_MS, note: '' });
     expect(invited).toEqual({ kind: 'ordered', subject: '1', count: 1 });
-    expect(order(chat, { kind: 'revoke', invitation: 1 }).kind).toBe('ordered');
-    expect(order(chat, { kind: 'revoke', invitation: 1 })).toMatchObject({ why: 'no-invitation' });
+    expect(operate(chat, { kind: 'revoke', invitation: 1 }).kind).toBe('ordered');
+    expect(operate(chat, { kind: 'revoke', invitation: 1 })).toMatchObject({ why: 'no-invitation' });
     const body = { kind: 'register', invitation: 'c', name: 'ann', passwordHash: null } as const;
     expect(chat.do(chat.seat(), body)).toMatchObject({ why: 'no-invitation' });
   });
 });
 
-describe('a password', () => {
-  it('is changed by who knows it, and every other login ends', () => {
-    const chat = withPeople();
+describe('changing a password', () => {
+  it('requires the current password, and ends all other sessions', () => {
+    const chat = newChat();
     const [ann, phone] = [chat.person('ann', n1, 'own'), device(chat, 'd1', 'ann123')];
     const change = (passwordMatches: boolean): ChatResult => {
       const { proof } = checkedLogin(chat, 'ann123', passwordMatches) as Extract<
@@ -256,16 +267,16 @@ describe('a password', () => {
       return chat.do(ann, { kind: 'change-password', proof, passwordHash: 'new' });
     };
     expect(change(false)).toMatchObject({ why: 'wrong-password', subject: 'ann' });
-    expect(whoIs(chat, phone)).toBe('ann');
+    expect(loggedInAs(chat, phone)).toBe('ann');
     expect(change(true)).toMatchObject({ deed: 'password-changed', subject: 'ann' });
-    expect([whoIs(chat, ann), whoIs(chat, phone)]).toEqual(['ann', null]);
+    expect([loggedInAs(chat, ann), loggedInAs(chat, phone)]).toEqual(['ann', null]);
     expect(chat.machine.credentialById('ann123')?.passwordHash).toBe('new');
   });
 });
 
 describe('an account', () => {
-  it('tells operators when it was created, and when somebody last logged in', () => {
-    const chat = withPeople();
+  it('records its creation time and last login', () => {
+    const chat = newChat();
     chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs: 1e12 });
     const ann = chat.person('ann');
     const times = () => chat.machine.people()?.byName('ann');
@@ -276,34 +287,34 @@ describe('an account', () => {
   });
 });
 
-describe('a pass', () => {
-  it('lets whoever has its code in, once and for a minute', () => {
-    const chat = withPeople();
+describe('a login code', () => {
+  it('logs in once, within a minute', () => {
+    const chat = newChat();
     const ann = chat.person('ann', n1, 'own');
-    expect(chat.do(chat.seat(), makePass).kind).toBe('not-logged-in');
-    expect(chat.do(ann, makePass)).toMatchObject({ deed: 'pass-made' });
-    expect(chat.do(chat.seat(), enter('ann', 'guess'))).toMatchObject({ why: 'no-pass' });
-    expect(chat.do(chat.seat(), enter('bob'))).toMatchObject({ why: 'no-pass' });
+    expect(chat.do(chat.seat(), createLoginCode).kind).toBe('not-logged-in');
+    expect(chat.do(ann, createLoginCode)).toMatchObject({ deed: 'pass-made' });
+    expect(chat.do(chat.seat(), loginWithCode('ann', 'guess'))).toMatchObject({ why: 'no-pass' });
+    expect(chat.do(chat.seat(), loginWithCode('bob'))).toMatchObject({ why: 'no-pass' });
     const other = chat.seat(n2);
-    expect(chat.do(other, enter('ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
-    expect(whoIs(chat, other)).toBe('ann');
-    expect(chat.do(chat.seat(), enter('ann')), 'it serves once').toMatchObject({ why: 'no-pass' });
-    chat.do(other, makePass);
+    expect(chat.do(other, loginWithCode('ann'))).toEqual({ kind: 'logged-in', name: 'ann' });
+    expect(loggedInAs(chat, other)).toBe('ann');
+    expect(chat.do(chat.seat(), loginWithCode('ann')), 'it serves once').toMatchObject({ why: 'no-pass' });
+    chat.do(other, createLoginCode);
     chat.pass(61_000);
-    expect(chat.do(chat.seat(), enter('ann'))).toMatchObject({ why: 'no-pass' });
+    expect(chat.do(chat.seat(), loginWithCode('ann'))).toMatchObject({ why: 'no-pass' });
   });
 
-  it('is in a snapshot', () => {
-    const chat = withPeople();
-    chat.do(chat.person('ann', n1, 'own'), makePass);
+  it('survives a snapshot', () => {
+    const chat = newChat();
+    chat.do(chat.person('ann', n1, 'own'), createLoginCode);
     const other = chat.with(copyOf(chat.machine, RULES));
-    expect(other.do(other.seat(), enter('ann')).kind).toBe('logged-in');
+    expect(other.do(other.seat(), loginWithCode('ann')).kind).toBe('logged-in');
   });
 });
 
-describe('a sender', () => {
-  it('cannot close a mailbox to others', () => {
-    const chat = withPeople({ mailboxMessages: 30, storedMessages: 100_000 });
+describe('per-user quotas', () => {
+  it('stop one sender from filling a mailbox', () => {
+    const chat = newChat({ mailboxMessages: 30, storedMessages: 100_000 });
     const [ann, eve, friend] = [chat.person('ann'), chat.person('eve'), chat.person('friend')];
     chat.do(ann, logout);
     let sent = 0;
@@ -313,20 +324,20 @@ describe('a sender', () => {
     expect(chat.do(friend, send('ann', 'hello')).kind).toBe('sent');
   });
 
-  it('cannot fill the chat, not with many accounts either: whoever has sent little can always send', () => {
-    const chat = withPeople({ mailboxMessages: 1_000_000, storedMessages: 9_000 });
-    const flood = Array.from({ length: 50 }, (_, place) => chat.person(`sink-${place}`));
-    for (const seat of flood) chat.do(seat, logout);
-    const eves = Array.from({ length: 40 }, (_, place) => chat.person(`eve-${place}`));
-    for (const [place, eve] of eves.entries())
-      for (let n = 0; chat.do(eve, send(`sink-${(place + n) % 50}`, 'x')).kind === 'sent'; n += 1);
+  it('stop many senders from filling the chat, so a new sender can still send', () => {
+    const chat = newChat({ mailboxMessages: 1_000_000, storedMessages: 9_000 });
+    const flood = Array.from({ length: 50 }, (_, position) => chat.person(`sink-${position}`));
+    for (const connection of flood) chat.do(connection, logout);
+    const eves = Array.from({ length: 40 }, (_, position) => chat.person(`eve-${position}`));
+    for (const [position, eve] of eves.entries())
+      for (let n = 0; chat.do(eve, send(`sink-${(position + n) % 50}`, 'x')).kind === 'sent'; n += 1);
     const friend = chat.person('friend');
     expect(chat.do(friend, send('sink-1', 'hello')).kind).toBe('sent');
     expect(chat.machine.counts().messages).toBeLessThan(9_000);
   });
 
-  it('may send again when his messages have been read', () => {
-    const chat = withPeople({ mailboxMessages: 4 });
+  it('let a sender continue once their messages are delivered', () => {
+    const chat = newChat({ mailboxMessages: 4 });
     const [ann, eve] = [chat.person('ann'), chat.person('eve')];
     chat.do(ann, logout);
     for (const text of ['x', 'x']) chat.do(eve, send('ann', text));
@@ -337,14 +348,14 @@ describe('a sender', () => {
     expect(chat.do(eve, send('ann', 'x')).kind).toBe('sent');
   });
 
-  it('cannot take all rooms that there can be', () => {
-    const chat = withPeople();
+  it('stop one user from creating all rooms', () => {
+    const chat = newChat();
     const [eve, friend] = [chat.person('eve'), chat.person('friend')];
-    const found = (seat: Seat, room: string): ChatResult =>
-      chat.do(seat, { kind: 'found', room, entry: 'open', shows: 'all' });
+    const createRoom = (connection: Seat, room: string): ChatResult =>
+      chat.do(connection, { kind: 'found', room, entry: 'open', shows: 'all' });
     let owned = 0;
-    while (found(eve, `#r${owned}`).kind === 'done') owned += 1;
+    while (createRoom(eve, `#r${owned}`).kind === 'done') owned += 1;
     expect(owned).toBe(172);
-    expect(found(friend, '#mine').kind).toBe('done');
+    expect(createRoom(friend, '#mine').kind).toBe('done');
   });
 });

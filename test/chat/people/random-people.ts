@@ -6,10 +6,10 @@ import { accountIndex } from '../../../src/chat/ids.ts';
 const name = fc.constantFrom('ann', 'Bob', 'cleo', 'nobody');
 const hash = fc.constantFrom('hash', 'another');
 const code = fc.constantFrom('c1', 'c2');
-/** Some are over at once. */
+/** The shortest lifetime expires immediately. */
 const forMs = fc.constantFrom(1, 3_600_000, 1e12);
 
-const order: fc.Arbitrary<Order> = fc.oneof(
+const operatorCommand: fc.Arbitrary<Order> = fc.oneof(
   fc.record({
     kind: fc.constantFrom('add' as const, 'reset' as const),
     name,
@@ -41,7 +41,7 @@ const order: fc.Arbitrary<Order> = fc.oneof(
   fc.record({ kind: fc.constant('revoke' as const), invitation: fc.integer({ min: 1, max: 3 }) }),
 );
 
-/** A password that was checked: the fitter makes it one of the account as it is. */
+/** A password check. The step fitter replaces its account and credential version with the current ones. */
 const proof = fc.constantFrom(true, true, true, false).map((passwordMatches) => ({
   kind: 'checked' as const,
   account: accountIndex(1),
@@ -49,11 +49,15 @@ const proof = fc.constantFrom(true, true, true, false).map((passwordMatches) => 
   passwordMatches,
 }));
 
-/** What came with version 3 of the rules. */
+/** The operator and account commands that version 3 of the rules added. */
 export const randomPeople: fc.Arbitrary<CommandBody> = fc.oneof(
   {
     weight: 4,
-    arbitrary: fc.record({ kind: fc.constant('operate' as const), by: fc.constant('root'), order }),
+    arbitrary: fc.record({
+      kind: fc.constant('operate' as const),
+      by: fc.constant('root'),
+      order: operatorCommand,
+    }),
   },
   fc.record({ kind: fc.constant('change-password' as const), proof, passwordHash: hash }),
   fc.record({

@@ -7,8 +7,8 @@ import { n1, nextChat, type Chat, type Seat } from '../harness.ts';
 let chat: Chat;
 let ann: Seat;
 
-const operate = (order: Order): ChatResult =>
-  chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order });
+const operate = (command: Order): ChatResult =>
+  chat.do({ node: n1, number: 0 }, { kind: 'operate', by: 'root', order: command });
 const allow = (value: string | null): ChatResult =>
   operate({ kind: 'settings', values: [{ name: 'invitationsPerUser', value }] });
 const invite = (key: string, by = ann): ChatResult => chat.do(by, { kind: 'invitation', key });
@@ -41,19 +41,19 @@ it("a user's invitation creates one account, which remembers that user", () => {
   );
 });
 
-it('only unused invitations count against the limit of a user', () => {
+it("only unused invitations count toward a user's limit", () => {
   for (const key of ['a', 'b']) invite(key);
   expect(invite('c')).toMatchObject({ why: 'too-many-invitations-of-yours', limit: 2 });
   register('a', 'ben');
   expect(invite('c')).toMatchObject({ deed: 'invitation-made' });
 });
 
-it('users leave half of all invitations to operators', () => {
+it('users can create only half of the maximum invitations, and operators the rest', () => {
   allow('999');
   for (let count = 0; count < MAX_INVITATIONS / 2; count += 1) invite(`${count}`);
   expect(invite('more')).toMatchObject({ why: 'too-many-invitations' });
-  const order = { kind: 'invite', key: 'root', uses: 1, forMs: 1, note: '', inviter: undefined } as const;
-  expect(operate(order)).toMatchObject({ kind: 'ordered' });
+  const command = { kind: 'invite', key: 'root', uses: 1, forMs: 1, note: '', inviter: undefined } as const;
+  expect(operate(command)).toMatchObject({ kind: 'ordered' });
 });
 
 it('an app password cannot invite', () => {
@@ -71,7 +71,7 @@ it("users' invitations never push operators' entries out of the audit log", () =
   expect(chat.machine.people()?.byName('ben')?.inviter).toBe('ann');
 });
 
-it("a deleted user's invitations are deleted too, and leave their places to others", () => {
+it('deleting a user deletes their invitations, and frees the quota', () => {
   allow('999');
   for (let count = 0; count < MAX_INVITATIONS / 2; count += 1) invite(`${count}`);
   operate({ kind: 'delete', name: 'ann' });
