@@ -16,7 +16,7 @@ function decodes(bytes: Uint8Array): boolean {
 
 const isValid = (bytes: Uint8Array): boolean => isUtf8(new DataView(bytes.buffer), 0, bytes.length);
 
-it('bytes are valid UTF-8 exactly if a strict decoder says so', () => {
+it('isUtf8 agrees with a strict TextDecoder on random bytes', () => {
   const edges = '417f808f909fa0bfc0c1c2dfe0e1ecedeeeff0f1f3f4f5ff';
   const edge = fc.constantFrom(...Buffer.from(edges, 'hex'));
   const bytes = fc.oneof(
@@ -31,7 +31,7 @@ it('bytes are valid UTF-8 exactly if a strict decoder says so', () => {
   );
 });
 
-it('every beginning of a character is found out, wherever its bytes stop', () => {
+it('isUtf8 rejects a multi-byte character that is cut off at any byte', () => {
   for (const text of ['abcé', 'ab€', 'a😀b', '\u{10ffff}', '\u{ffff}\u{d7ff}']) {
     const bytes = new TextEncoder().encode(text);
     for (let end = 0; end <= bytes.length; end++) {

@@ -45,7 +45,9 @@ function hashOf(mix: (digest: FactDigest) => unknown): string {
   return `${fact.low} ${fact.high} ${fact.bytes}`;
 }
 
-/** A field, a value, its bytes, and the same hash by hand. */
+/**
+ * A label, a field, a value, its expected bytes, and a function that feeds the expected hash input by hand.
+ */
 type Case<Value> = readonly [
   what: string,
   field: Field<Value>,
@@ -53,58 +55,62 @@ type Case<Value> = readonly [
   bytes: string,
   mix: (digest: FactDigest) => unknown,
 ];
-const one = <Value>(...it: Case<Value>) => it as unknown as Case<unknown>;
+const testCase = <Value>(...it: Case<Value>) => it as unknown as Case<unknown>;
 
-const way = word('push', 'collect');
+const delivery = word('push', 'collect');
 const pass = group('pass', { key: digest, untilMs: whole });
 const swapped = group('swapped', { name: text, owner: account }, ['owner', 'name']);
 
 const CASES: readonly Case<unknown>[] = [
-  one('whole', whole, 300, 'ac02', (it) => it.whole(300)),
-  one('signed', signed, -5, '0105', (it) => it.whole(1).whole(5)),
-  one('signed above zero', signed, 5, '0005', (it) => it.whole(0).whole(5)),
-  one('flag', flag, true, '01', (it) => it.whole(1)),
-  one('text', text, 'é', '02c3a9', (it) => it.text('é')),
-  one('name', name, 'ann', '03616e6e', (it) => it.text('ann')),
-  one('digest', digest, KEY, `01${KEY}`, (it) => it.text(KEY)),
-  one('digest of another text', digest, 'k', '00016b', (it) => it.text('k')),
-  one('word', way, 'collect', '01', (it) => it.text('collect')),
-  one('constant', constant('room'), 'room', '', () => {}),
-  one('optional', optional(text), 'x', '010178', (it) => it.optionalText('x')),
-  one('optional without a value', optional(text), null, '00', (it) => it.optionalText(null)),
-  one('list', list(whole), [7, 300], '0207ac02', (it) => it.whole(2).whole(7).whole(300)),
-  one('group', pass, { key: 'k', untilMs: 9 }, '00016b09', (it) => it.text('k').whole(9)),
-  one('group that is hashed in another order', swapped, { name: 'a', owner: 3 as never }, '016103', (it) =>
-    it.whole(3).text('a'),
+  testCase('whole', whole, 300, 'ac02', (it) => it.whole(300)),
+  testCase('signed', signed, -5, '0105', (it) => it.whole(1).whole(5)),
+  testCase('signed above zero', signed, 5, '0005', (it) => it.whole(0).whole(5)),
+  testCase('flag', flag, true, '01', (it) => it.whole(1)),
+  testCase('text', text, 'é', '02c3a9', (it) => it.text('é')),
+  testCase('name', name, 'ann', '03616e6e', (it) => it.text('ann')),
+  testCase('digest', digest, KEY, `01${KEY}`, (it) => it.text(KEY)),
+  testCase('digest of another text', digest, 'k', '00016b', (it) => it.text('k')),
+  testCase('word', delivery, 'collect', '01', (it) => it.text('collect')),
+  testCase('constant', constant('room'), 'room', '', () => {}),
+  testCase('optional', optional(text), 'x', '010178', (it) => it.optionalText('x')),
+  testCase('optional without a value', optional(text), null, '00', (it) => it.optionalText(null)),
+  testCase('list', list(whole), [7, 300], '0207ac02', (it) => it.whole(2).whole(7).whole(300)),
+  testCase('group', pass, { key: 'k', untilMs: 9 }, '00016b09', (it) => it.text('k').whole(9)),
+  testCase(
+    'group that is hashed in another order',
+    swapped,
+    { name: 'a', owner: 3 as never },
+    '016103',
+    (it) => it.whole(3).text('a'),
   ),
 ];
 
-describe('a field', () => {
-  it.each(CASES)('%s is written, read and hashed like this', (_, field, value, bytes, mix) => {
+describe('schema fields', () => {
+  it.each(CASES)('write, read and hash a value: %s', (_, field, value, bytes, mix) => {
     expect(bytesOf(field, value)).toBe(bytes);
     expect(readBack(field, bytes)).toEqual(value);
     expect(hashOf((digest) => field.hash(digest, value))).toBe(hashOf(mix));
   });
 
-  it('for a text that stays in place reads the same bytes without copying them', () => {
+  it('textInPlace has the same bytes and hash as text', () => {
     const bytes = bytesOf(textInPlace, 'hello');
     expect(bytes).toBe(bytesOf(text, 'hello'));
     expect(plainText(readBack(textInPlace, bytes))).toBe('hello');
     expect(hashOf((digest) => textInPlace.hash(digest, 'hello'))).toBe(hashOf((it) => it.text('hello')));
   });
 
-  it('refuses a word or a flag that it does not know', () => {
-    expect(() => readBack(way, '02')).toThrowError('There is no word with the code 2.');
+  it('refuse an unknown word code or flag', () => {
+    expect(() => readBack(delivery, '02')).toThrowError('There is no word with the code 2.');
     expect(() => readBack(optional(text), '02')).toThrowError('A flag is 2');
   });
 
-  it('refuses a list that ends before its number', () => {
+  it('refuse a list with fewer items than its count', () => {
     expect(() => readBack(list(whole), 'ffffff7f01')).toThrowError('The bytes end too early.');
   });
 });
 
-describe('a codec of several fields', () => {
-  it('writes them in their order, and makes objects of the same shape', () => {
+describe('codecOf', () => {
+  it('round-trips its fields in order, and names its compiled reader', () => {
     const codec = codecOf('everything', {
       kind: constant('made-up'),
       account,

@@ -1,3 +1,5 @@
+/* `record` declares a stored type, and derives its snapshot codec and hash from the fields. */
+
 import { expect, it } from 'vitest';
 import { ByteReader } from '../../../src/chat/bytes/byte-reader.ts';
 import { ByteWriter } from '../../../src/chat/bytes/byte-writer.ts';
@@ -9,7 +11,7 @@ import { StateHash } from '../../../src/chat/schema/state-hash.ts';
 
 const released = { number: whole, topic: initially('', text) };
 
-/** As it was released, and with what came later. */
+/** `Old` is a record as first released. `Thing` adds one field of each special kind. */
 const Old = record('old', { item: 201, fact: 201, bytes: 10 }, released);
 const Thing = record(
   'thing',
@@ -42,7 +44,7 @@ const hashOf = (it: Thing): string => {
   return `${low} ${high}`;
 };
 
-it('a new record has what it was given, and what its fields begin with', () => {
+it('create fills in the default of every field that is not given', () => {
   expect(thing).toEqual({
     number: 7,
     topic: '',
@@ -55,7 +57,7 @@ it('a new record has what it was given, and what its fields begin with', () => {
   expect(Thing.copy(thing)).toEqual(thing);
 });
 
-it('a later field is in no snapshot and not in the hash until it is set', () => {
+it('an added field affects snapshots and the hash only once it is set', () => {
   expect(bytesOf(thing)).toBe('070000');
   expect(bytesOf({ ...thing, status: 'away' })).toBe('07000003010461776179');
   const set = { ...thing, pinned: 5, status: 'away' };
@@ -63,7 +65,7 @@ it('a later field is in no snapshot and not in the hash until it is set', () => 
   expect(read('070000')).toEqual(thing);
   expect(hashOf(set)).not.toBe(hashOf(thing));
   expect(() => read('07000009')).toThrowError('There is no field with the code 9.');
-  // Older programs cannot read it, so all must agree that nobody can.
+  // Older releases cannot read this field, so an explicit default must be invalid everywhere.
   expect(() => read('0700000200')).toThrowError('The field pinned is there, and is not set.');
 });
 
@@ -74,13 +76,13 @@ it.each([
   ['ordinal', 1, true, false],
   ['pinned', 1, true, true],
   ['status', 'x', true, true],
-] as const)('the field %s is where it is declared to be', (name, value, isWritten, isHashed) => {
+] as const)('the field %s is written and hashed exactly as declared', (name, value, isWritten, isHashed) => {
   const changed = { ...thing, [name]: value };
   expect(bytesOf(changed) !== bytesOf(thing), 'in snapshots').toBe(isWritten);
   expect(hashOf(changed) !== hashOf(thing), 'in the hash').toBe(isHashed);
 });
 
-it('two things cannot have the same code, and the order of a hash leaves no field out', () => {
+it('record refuses a duplicate code, and a hash order that omits a field', () => {
   expect(() => record('other', { item: 200, fact: 202, bytes: 0 }, released)).toThrowError(
     'thing and other have the same item: 200.',
   );
@@ -89,7 +91,7 @@ it('two things cannot have the same code, and the order of a hash leaves no fiel
   );
 });
 
-it('a table keeps the hash in step, and its records come back from their items', () => {
+it('a stored table maintains the hash, and restores its records from snapshot items', () => {
   const hash = new StateHash();
   const tables = new StoredTables(hash);
   const table = tables.of(Old, (it) => it.number);

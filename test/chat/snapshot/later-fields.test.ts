@@ -16,8 +16,9 @@ import { Client, Connection } from '../../../src/chat/state/records.ts';
 import { nodeId } from '../../../src/base/ordered-log.ts';
 
 /*
- * Things with all fields that came with versions 4 and 5 of the rules, as snapshots have them, and their hashes. Everything here is literal, and never
- * changes: what is stored in another way cannot be read by the releases. Fields that come later stand behind these.
+ * Golden snapshot bytes and hashes of records with every field that versions 4 and 5 of the rules added.
+ * Never change these values, because releases could not read another encoding. Newer fields are stored after
+ * these.
  */
 
 const KEY = '0123456789abcdef0123456789abcdef';
@@ -35,17 +36,17 @@ const MEMBER: RoomRelation = {
   unreadFrom: at(7),
 };
 
-const hashed = ({ low, high, bytes }: Fact): string =>
+const formatFact = ({ low, high, bytes }: Fact): string =>
   `${[high, low].map((lane) => (lane >>> 0).toString(16).padStart(8, '0')).join('')} ${bytes}`;
 
-interface Thing<Value> {
+interface Sample<Value> {
   readonly what: string;
   readonly codec: Codec<Value>;
   readonly value: Value;
   readonly fact: string;
 }
-const thing = <Value>(what: string, codec: Codec<Value>, value: Value, fact: Fact): Thing<unknown> =>
-  ({ what, codec, value, fact: hashed(fact) }) as Thing<unknown>;
+const sample = <Value>(what: string, codec: Codec<Value>, value: Value, fact: Fact): Sample<unknown> =>
+  ({ what, codec, value, fact: formatFact(fact) }) as Sample<unknown>;
 
 const room = {
   ...Room.create({
@@ -92,46 +93,46 @@ const client = { ...Client.create({ key: clientKey(KEY) }), app: 'irssi' };
 const ref = { node: nodeId(''), number: connectionNumber(3) };
 const connection = { ...Connection.create({ ref }), app: 'irssi' };
 
-const placed = new FactDigest().begin(0, 0);
-place.hash(placed, MEMBER);
+const membershipDigest = new FactDigest().begin(0, 0);
+place.hash(membershipDigest, MEMBER);
 
-const STORED: readonly (readonly [Thing<unknown>, bytes: string, fact: string])[] = [
+const STORED: readonly (readonly [Sample<unknown>, bytes: string, fact: string])[] = [
   [
-    thing('a room', Room, room, Room.fact(room)),
+    sample('a room', Room, room, Room.fact(room)),
     '04042364656e01010100020303062361747469630401050106030102030702080b736c61636b2054312043310908',
     '84df336ea6d58c55 2049',
   ],
   [
-    thing('a conversation of two', Pair, pair, Pair.fact(pair)),
+    sample('a direct conversation', Pair, pair, Pair.fact(pair)),
     '050103616e6e09020362656e09020603070408050b736c61636b205431204431',
     '50b3c590d8b12d61 817',
   ],
-  [thing('a place', place, MEMBER, placed), '0005090201030204010507', 'c730fd8bd5d210a8 14'],
+  [sample('a membership', place, MEMBER, membershipDigest), '0005090201030204010507', 'c730fd8bd5d210a8 14'],
   [
-    thing('a person', Person, person, Person.fact(person)),
+    sample('a person', Person, person, Person.fact(person)),
     '01000000000204416e6e6103086174206c756e63680409756e74696c206f6e65050106e80707010123456789abcdef0123456789abcdef08d00f090f616e6e406578616d706c652e636f6d0a010b090c0b736c61636b2054312055310d01',
     '460c6dfb98c09d04 279',
   ],
-  [thing('a level', Level, level, Level.fact(level)), '0401020201', '940fe4185ae820cd 84'],
+  [sample('a notification level', Level, level, Level.fact(level)), '0401020201', '940fe4185ae820cd 84'],
   [
-    thing('an app password', AppPassword, app, AppPassword.fact(app)),
+    sample('an app password', AppPassword, app, AppPassword.fact(app)),
     '01056972737369010123456789abcdef0123456789abcdefb817',
     '0af770c2a48b52d8 437',
   ],
   [
-    thing('a client', Client, client, Client.fact(client)),
+    sample('a client', Client, client, Client.fact(client)),
     '010123456789abcdef0123456789abcdef010000000002056972737369',
     '9d03e2bfaab1d9d5 737',
   ],
   [
-    thing('a connection', Connection, connection, Connection.fact(connection)),
+    sample('a connection', Connection, connection, Connection.fact(connection)),
     '030000000002056972737369',
     '2849e4b96fa6092a 409',
   ],
 ];
 
-describe('is stored as ever:', () => {
-  it.each(STORED)('$what', ({ codec, value, fact }, bytes, hash) => {
+describe('records with the fields of versions 4 and 5', () => {
+  it.each(STORED)('keep the released bytes and hash of $what', ({ codec, value, fact }, bytes, hash) => {
     const writer = new ByteWriter();
     codec.write(writer, value);
     const written = writer.take();

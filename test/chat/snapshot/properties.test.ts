@@ -13,8 +13,8 @@ import { randomRuns } from '../../support/random-runs.ts';
 
 const RUNS = { numRuns: randomRuns(150) };
 
-describe('a snapshot, over random logs', () => {
-  it('restores the same state, with everything that is derived from it', () => {
+describe('snapshots of random logs', () => {
+  it('restore the same hash, counts and size', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const chat = played(log);
@@ -30,7 +30,7 @@ describe('a snapshot, over random logs', () => {
     );
   });
 
-  it('restores a state that goes on like the one it was taken of', () => {
+  it('restore a replica that stays identical to the original', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(120), (log, at) => {
         const chat = played(log.slice(0, at));
@@ -48,7 +48,7 @@ describe('a snapshot, over random logs', () => {
     );
   });
 
-  it('shows nothing of what is applied while its pieces are made', () => {
+  it('exclude commands that are applied while the pieces are being read', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(100), (log, at) => {
         const chat = played(log.slice(0, at));
@@ -64,7 +64,7 @@ describe('a snapshot, over random logs', () => {
     );
   });
 
-  it('names every living connection of every node as touched after it is restored', () => {
+  it('report every open connection as changed after a restore', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const chat = played(log);
@@ -83,7 +83,7 @@ describe('a snapshot, over random logs', () => {
     );
   });
 
-  it('damaged anywhere but in the bytes of a message, is refused or makes no difference, and a refused one changes nothing', () => {
+  it('are refused without side effects when damaged, or else restore the same hash', () => {
     fc.assert(
       fc.property(randomLog, fc.array(damage, { minLength: 1, maxLength: 3 }), (log, damages) => {
         const chat = played(log);
@@ -94,7 +94,7 @@ describe('a snapshot, over random logs', () => {
         const taken = outcome(() => restore(before.machine, [bytes]));
         expect(before.machine.stateHash()).toBe(taken === 'restored' ? chat.machine.stateHash() : hash);
         if (taken === 'restored') expect(idsOf(before.machine)).toEqual(idsOf(chat.machine));
-        // That these are whole is for whoever keeps and sends the pieces.
+        // A restore does not check message bytes. The code that stores and sends the pieces does.
         if (taken === 'refused' || hasMessagesOf(before.machine, chat.machine))
           expect(before.machine.recomputeHash()).toBe(before.machine.stateHash());
       }),
@@ -102,7 +102,7 @@ describe('a snapshot, over random logs', () => {
     );
   });
 
-  it('can be cut into pieces of any length', () => {
+  it('can be split into pieces of any length', () => {
     fc.assert(
       fc.property(randomLog, fc.infiniteStream(fc.integer({ min: 0, max: 40 })), (log, lengths) => {
         const chat = played(log);
@@ -121,7 +121,7 @@ describe('a snapshot, over random logs', () => {
     );
   });
 
-  it('any bytes at all are refused with an error that says so', () => {
+  it('refuse arbitrary bytes with a snapshot error', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 4 }), (pieces) => {
         expect(outcome(() => restore(new ChatMachine(), pieces))).toBe('refused');
@@ -134,7 +134,7 @@ describe('a snapshot, over random logs', () => {
 const idsOf = (machine: ChatMachine): readonly number[] =>
   Array.from(machine.freeze().messages.values(), ({ id }) => id).toSorted((a, b) => a - b);
 
-/** Whether both store the same messages, as they lie in memory. */
+/** Whether both machines store byte-identical messages. */
 function hasMessagesOf(one: ChatMachine, other: ChatMachine): boolean {
   const [found, expected] = [one, other].map((machine) =>
     Buffer.concat(Array.from(machine.freeze().messages.runs(), asBytes)),
@@ -142,7 +142,7 @@ function hasMessagesOf(one: ChatMachine, other: ChatMachine): boolean {
   return expected?.equals(found ?? Buffer.of()) === true;
 }
 
-/** Things that can happen to bytes. */
+/** Corruptions: flipped bits, truncation, a removed range, and a duplicated range. */
 const damage: fc.Arbitrary<(bytes: Uint8Array) => Uint8Array> = fc.oneof(
   fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 })).map(([at, mask]) => (bytes: Uint8Array) => {
     const changed = bytes.slice();
@@ -165,14 +165,14 @@ function outcome(act: () => void): 'restored' | 'refused' {
     act();
     return 'restored';
   } catch (error) {
-    const isMeant =
+    const isExpected =
       error instanceof SnapshotError || (error as { code?: unknown }).code === 'CHAT_UNKNOWN_RULES';
-    if (!isMeant) throw error;
+    if (!isExpected) throw error;
     return 'refused';
   }
 }
 
-/** A chat in which these steps were taken. */
+/** A new chat after running this log. */
 function played(log: readonly RawStep[]): Chat {
   const chat = new Chat(TIGHT);
   for (const step of fitted(chat, log)) take(chat, step);

@@ -8,8 +8,8 @@ import { copyOf, joined, piecesOf, restore, taken } from './carry.ts';
 
 const MAX_PIECE_BYTES = 64 * 1_024;
 
-describe('a snapshot of the chat', () => {
-  it('of a machine that was never founded is that of nothing', () => {
+describe('ChatMachine snapshot', () => {
+  it('round-trips the empty state before bootstrap', () => {
     const empty = new ChatMachine();
     expect(copyOf(empty).stateHash()).toBe(empty.stateHash());
   });
@@ -27,7 +27,7 @@ describe('a snapshot of the chat', () => {
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
   });
 
-  it('brings back what a client collected and has not confirmed, for its repeated command', () => {
+  it("keeps a client's collected messages, so a repeated request returns them again", () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     chat.do(chat.person('ann'), send('carl', 'nobody'));
@@ -44,7 +44,7 @@ describe('a snapshot of the chat', () => {
     expect(other.machine.counts().messages).toBe(0);
   });
 
-  it('opens if mail got into it that came while an earlier release wrote it', () => {
+  it('restores although an older release wrote a too-new message ID into a mailbox', () => {
     const chat = new Chat();
     chat.do(chat.person('carl'), { kind: 'logout' });
     chat.do(chat.person('ann'), send('carl', 'hi'));
@@ -56,7 +56,7 @@ describe('a snapshot of the chat', () => {
     expect(copy.stateHash()).toBe(chat.machine.stateHash());
   });
 
-  it('is not changed by a restore of another into the machine that it is taken of', () => {
+  it('is unaffected when another snapshot is restored into its machine', () => {
     const chat = new Chat();
     chat.person('ann');
     const snapshot = chat.machine.takeSnapshot();
@@ -67,7 +67,7 @@ describe('a snapshot of the chat', () => {
     expect(chat.machine.stateHash()).toBe(hash);
   });
 
-  it('lets the machine go on as it was until the restore is finished', () => {
+  it('replaces the state only when the restore finishes', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     const pieces = piecesOf(chat.machine);
@@ -82,10 +82,10 @@ describe('a snapshot of the chat', () => {
   });
 });
 
-describe('a restore refuses', () => {
+describe('ChatMachine restore', () => {
   const pieces = (): Uint8Array => joined(piecesOf(new Chat().machine));
 
-  it('a format that it does not know, by name', () => {
+  it('refuses an unknown format, and reports its number', () => {
     const bytes = pieces();
     bytes[2] = 9;
     expect(() => restore(new ChatMachine(), [bytes])).toThrowError(
@@ -93,25 +93,25 @@ describe('a restore refuses', () => {
     );
   });
 
-  it('pieces that end too early', () => {
+  it('refuses a truncated snapshot', () => {
     const bytes = pieces();
     expect(() => restore(new ChatMachine(), [])).toThrowError('its end is missing');
     expect(() => restore(new ChatMachine(), [bytes.subarray(0, -2)])).toThrowError('its end is missing');
     expect(() => restore(new ChatMachine(), [bytes.subarray(0, -1)])).toThrowError('it ends within an item');
   });
 
-  it('anything behind the end, and a second head', () => {
+  it('refuses a second header, and any item after the end marker', () => {
     const bytes = pieces();
     expect(() => restore(new ChatMachine(), [bytes, bytes])).toThrowError('not in its place');
     expect(() => restore(new ChatMachine(), [bytes, Uint8Array.of(1, 11)])).toThrowError('not in its place');
   });
 
-  it('an item of a length that cannot be, without waiting for it', () => {
+  it('refuses an impossible item length without waiting for more bytes', () => {
     const restoring = new ChatMachine().beginRestore();
     expect(() => restoring.add(Uint8Array.of(0xff, 0xff, 0xff, 0x7f))).toThrowError('an impossible length');
   });
 
-  it('everything, once it has failed or is finished', () => {
+  it('throws when it is used after failing or finishing', () => {
     const failed = new ChatMachine().beginRestore();
     expect(() => failed.add(Uint8Array.of(1, 99))).toThrowError('not in its place');
     expect(() => failed.add(pieces())).toThrowError('has ended already');
@@ -121,7 +121,7 @@ describe('a restore refuses', () => {
     expect(() => finished.finish()).toThrowError('has ended already');
   });
 
-  it('a state that is another than was frozen', () => {
+  it('refuses a state whose hash differs, and keeps the old state', () => {
     const chat = new Chat();
     chat.person('ann');
     const bytes = joined(piecesOf(chat.machine));
@@ -132,7 +132,7 @@ describe('a restore refuses', () => {
     expect(chat.names()).toEqual(['ann']);
   });
 
-  it('a state that lives by rules which this program does not have', () => {
+  it('refuses a version of the rules that this release lacks', () => {
     const chat = new Chat({}, new ChatMachine({ rules: [...RULES, ...RULES] }));
     chat.machine.behaviourChanged(RULES.length + 1);
     const older = new Chat();

@@ -8,8 +8,8 @@ import { acknowledge, Chat, checkedLogin, n1, n2, send, type Seat } from '../har
 import { piecesOf } from './carry.ts';
 
 /*
- * What versions 2 and 3 of the rules store, thing by thing. Everything here is literal, as in `written-form.test.ts`: what is stored in another way
- * than this cannot be read by the releases, or has another hash than on their nodes.
+ * Golden snapshot items and state hashes for versions 2 and 3 of the rules. Never change these values,
+ * because released nodes could not read another encoding, or would compute another hash.
  */
 
 const HOUR_MS = 3_600_000;
@@ -65,7 +65,7 @@ const HASHES_2 = [
   'b5cc8c64318ce5d5',
 ];
 
-/** Those that are others. */
+/** Only the items that differ from version 2. */
 const ITEMS_3 = {
   head: ['050364e80764080880088094ebdc03040e011038623364626230616535656336653963'],
   account: [
@@ -111,7 +111,10 @@ const HASHES_3 = [
   '8b3dbb0ae5ec6e9c',
 ];
 
-/** By their codes. */
+/**
+ * Names for the item codes. `place` is a room membership, `deed` an audit entry, and `pair` a direct
+ * conversation.
+ */
 const KINDS = new Map([
   [1, 'head'],
   [2, 'account'],
@@ -139,7 +142,7 @@ const KINDS = new Map([
   [25, 'deed'],
 ]);
 
-/** The bytes of all items of a snapshot, by their kinds. */
+/** The hexadecimal bytes of all items of a snapshot, grouped by kind. */
 function itemsOf(machine: ChatMachine): Record<string, string[]> {
   const items: Record<string, string[]> = {};
   const splitter = new ItemSplitter((bytes, start, end) => {
@@ -150,21 +153,21 @@ function itemsOf(machine: ChatMachine): Record<string, string[]> {
   return items;
 }
 
-interface Talk {
+interface Scenario {
   readonly chat: Chat;
-  /** The state's hash after each command. */
+  /** The state hash after each command. */
   readonly hashes: string[];
   readonly ann: Seat;
-  readonly step: (seat: Seat, body: CommandBody) => void;
+  readonly step: (connection: Seat, body: CommandBody) => void;
 }
 
-/** Says and does something of everything that version 2 knows. */
-function talk(): Talk {
+/** Runs commands that create every kind of item of version 2. */
+function playVersion2(): Scenario {
   const chat = new Chat();
   chat.machine.behaviourChanged(2);
   const hashes: string[] = [];
-  const step = (seat: Seat, body: CommandBody): void => {
-    const result = chat.do(seat, body);
+  const step = (connection: Seat, body: CommandBody): void => {
+    const result = chat.do(connection, body);
     expect(result.kind, JSON.stringify([body, result])).not.toBe('refused');
     hashes.push(chat.machine.stateHash());
   };
@@ -207,25 +210,25 @@ function talk(): Talk {
   return { chat, hashes, ann, step };
 }
 
-/** The same, and something of everything that version 3 knows. */
-function operate(): Talk {
-  const talked = talk();
-  const { chat, step, ann } = talked;
+/** Continues the version 2 scenario with commands that create every new kind of item of version 3. */
+function playVersion3(): Scenario {
+  const scenario = playVersion2();
+  const { chat, step, ann } = scenario;
   chat.machine.behaviourChanged(3);
-  const order = (it: Order): void => step(NODE, { kind: 'operate', by: 'root', order: it });
-  order({ kind: 'invite', key: KEY, uses: 2, forMs: HOUR_MS, note: 'for a friend' });
-  order({ kind: 'registration', registration: 'invited' });
-  order({ kind: 'reset', name: 'cleo', passwordHash: 'made', forMs: HOUR_MS });
-  order({ kind: 'ban', name: 'bob', note: 'spam' });
+  const asOperator = (it: Order): void => step(NODE, { kind: 'operate', by: 'root', order: it });
+  asOperator({ kind: 'invite', key: KEY, uses: 2, forMs: HOUR_MS, note: 'for a friend' });
+  asOperator({ kind: 'registration', registration: 'invited' });
+  asOperator({ kind: 'reset', name: 'cleo', passwordHash: 'made', forMs: HOUR_MS });
+  asOperator({ kind: 'ban', name: 'bob', note: 'spam' });
   step(ann, { kind: 'make-pass', key: KEY });
   step(chat.seat(), { kind: 'register', invitation: KEY, name: 'dora', passwordHash: null });
-  return talked;
+  return scenario;
 }
 
 it.each([
-  ['2', talk, ITEMS_2, HASHES_2],
-  ['3', operate, ITEMS_3, HASHES_3],
-] as const)('what version %s stores has the same bytes and hashes for ever', (_, make, items, hashes) => {
+  ['2', playVersion2, ITEMS_2, HASHES_2],
+  ['3', playVersion3, ITEMS_3, HASHES_3],
+] as const)('version %s keeps its released snapshot bytes and state hashes', (_, make, items, hashes) => {
   const { chat, hashes: found } = make();
   const written = itemsOf(chat.machine);
   for (const [kind, bytes] of Object.entries(items)) expect(written[kind], kind).toEqual(bytes);

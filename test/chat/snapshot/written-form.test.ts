@@ -11,8 +11,8 @@ import { checkInvariants } from '../invariants.ts';
 import { joined, piecesOf, restore } from './carry.ts';
 
 /*
- * What lies on disks and what replicas compare. Everything here is literal: a change of any of it is a new version of
- * the format or of the rules, beside the old one, and never an edit of this file.
+ * Golden bytes and hashes of results and of a version 1 snapshot. Never change these values. A different
+ * encoding needs a new version of the format or the rules, next to the old one.
  */
 
 type Written<Kind extends ChatResult['kind']> = readonly [
@@ -101,8 +101,8 @@ function hashOf(result: ChatResult): string {
   return [high, low].map((lane) => (lane >>> 0).toString(16).padStart(8, '0')).join('');
 }
 
-describe('what is written', () => {
-  it.each(Object.values(RESULTS))('is the same for ever for the result %o', (result, bytes, hash) => {
+describe('released encodings', () => {
+  it.each(Object.values(RESULTS))('keep the bytes and hash of the result %o', (result, bytes, hash) => {
     expect(hex(bytesOf(result))).toBe(bytes);
     expect(hashOf(result)).toBe(hash);
     const reader = new ByteReader(Buffer.from(bytes, 'hex'));
@@ -110,11 +110,11 @@ describe('what is written', () => {
     reader.end();
   });
 
-  it('is the same for ever for the limits of a new cluster', () => {
+  it("keep the genesis bytes of a new cluster's limits", () => {
     expect(hex(encodeGenesis(LIMITS))).toBe('0264e80764080880088094ebdc03');
   });
 
-  it('is the same for ever for a state with something of everything', () => {
+  it('keep the snapshot bytes and hash of a state with every kind of item', () => {
     const chat = new Chat();
     const ann = chat.person('ann', undefined, 'a hash');
     chat.person('bob', n2);
@@ -128,7 +128,7 @@ describe('what is written', () => {
     expect(hex(joined(piecesOf(chat.machine)))).toBe(STATE);
   });
 
-  it('is read for ever', () => {
+  it('still restore from the golden snapshot', () => {
     const machine = new ChatMachine();
     restore(machine, [Buffer.from(STATE, 'hex')]);
     expect(machine.stateHash()).toBe('fb917a0a46455fe2');
@@ -137,36 +137,37 @@ describe('what is written', () => {
   });
 });
 
-describe('messages and their places', () => {
+describe('restoring a snapshot with corrupted messages', () => {
+  /** The item that locates message 4 in a mailbox. Error texts call such a location a "place". */
   const KEPT_4 = '020404';
   const restored = (bytes: string) => restore(new ChatMachine(), [Buffer.from(bytes, 'hex')]);
-  /** The state, with one thing in it that is another: which must be there. */
+  /** The golden snapshot with `from`, which must occur in it, replaced by `to`. */
   const changed = (from: string, to: string, state = STATE): string => {
     expect(state).toContain(from);
     return state.replace(from, to);
   };
 
-  it('are refused if there are more of one than of the other', () => {
+  it('fails if the numbers of messages and locations differ', () => {
     expect(() => restored(changed(KEPT_4, ''))).toThrowError('4 messages are in it, and 3 places for them');
     expect(() => restored(changed(KEPT_4, '020402020404'))).toThrowError(
       '4 messages are in it, and 5 places for them',
     );
   });
 
-  it('are refused if a message has two and another none', () => {
+  it('fails if one message has two locations and another has none', () => {
     expect(() => restored(changed(KEPT_4, '020403'))).toThrowError(
       'it has places for other messages than are in it',
     );
   });
 
-  it('are refused if a message bears the ID of one that was removed', () => {
+  it('fails if a message has the ID of a removed one', () => {
     const withFifth = changed('03040110666239', '03050110666239');
     expect(() => restored(changed('0d000000000000f03f', '0d0000000000001440', withFifth))).toThrowError(
       'it has places for other messages than are in it',
     );
   });
 
-  it('are taken and shown if a letter of a text flipped before it was written', () => {
+  it('succeeds with a replacement character if a byte of a text is corrupted', () => {
     const machine = new ChatMachine();
     restore(machine, [Buffer.from(changed('07666f7220626f62', '07666f7220ff6f62'), 'hex')]);
     expect(machine.stateHash()).toBe('fb917a0a46455fe2');
@@ -174,7 +175,7 @@ describe('messages and their places', () => {
     expect(texts).toContain('for \u{fffd}ob');
   });
 
-  it('are refused if a message is in it twice, or above the last that there ever was, or has no number', () => {
+  it('fails if a message ID is duplicated, too high or fractional', () => {
     const first = '0d000000000000f03f';
     expect(() => restored(changed(first, '0d0000000000000040'))).toThrowError(
       'message 2 cannot be, or is in it twice',
@@ -187,7 +188,7 @@ describe('messages and their places', () => {
     );
   });
 
-  it('are refused if a message is no message, or cut off, or bears the digest of another', () => {
+  it('fails if a message is malformed, truncated or has the wrong digest', () => {
     const lengths = '1200000003616e6e';
     expect(() => restored(changed(lengths, '1200000013616e6e'))).toThrowError('an item cannot be read');
     expect(() => restored(changed(lengths, 'f200000003616e6e'))).toThrowError('an item cannot be read');

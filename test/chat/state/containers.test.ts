@@ -4,8 +4,8 @@ import { accountIndex, messageId } from '../../../src/chat/ids.ts';
 import { ChunkedList, CowMap } from '../../../src/chat/state/containers/copy-on-write.ts';
 import { IdList, InFlightQueue } from '../../../src/chat/state/containers/message-lists.ts';
 
-describe('a copy-on-write map', () => {
-  it('behaves like a map, and its frozen versions stay as they were', () => {
+describe('CowMap', () => {
+  it('behaves like a Map, and never changes a frozen version', () => {
     const key = fc.oneof(
       fc.nat(20).map((n) => `k${n}`),
       fc.constantFrom('__proto__', 'constructor'),
@@ -41,8 +41,8 @@ describe('a copy-on-write map', () => {
   });
 });
 
-describe('a chunked list', () => {
-  it('keeps places, counts what lives, and freezes', () => {
+describe('ChunkedList', () => {
+  it('keeps indexes stable, counts live entries, and never changes a frozen version', () => {
     const list = new ChunkedList<number>();
     for (let i = 0; i < 3000; i++) list.append(i);
     const frozen = list.freeze();
@@ -69,7 +69,7 @@ describe('a chunked list', () => {
   });
 });
 
-describe('an in-flight queue', () => {
+describe('InFlightQueue', () => {
   const entry = (ordinal: number) => ({
     ordinal,
     by: 'push' as const,
@@ -77,7 +77,7 @@ describe('an in-flight queue', () => {
     account: accountIndex(1),
   });
 
-  it('is taken from at the front, searched by ordinal, and copied', () => {
+  it('supports dropping from the front, lookup by ordinal, and independent copies', () => {
     const queue = new InFlightQueue();
     for (let i = 1; i <= 500; i++) queue.add(entry(i));
     for (let i = 1; i <= 300; i++) queue.dropFirst();
@@ -92,8 +92,8 @@ describe('an in-flight queue', () => {
   });
 });
 
-describe('a list of IDs', () => {
-  it('behaves like a sorted array, and its copies stay as they were', () => {
+describe('IdList', () => {
+  it('behaves like a sorted array, and never changes a copy', () => {
     const step = fc.oneof(
       {
         weight: 6,
@@ -143,8 +143,8 @@ describe('a list of IDs', () => {
   });
 });
 
-describe('a mailbox', () => {
-  it('is in the order of its messages, whatever comes back to it', () => {
+describe('IdList as a mailbox', () => {
+  it('stays sorted when returned messages are inserted', () => {
     const mailbox = new IdList();
     for (const id of [5, 9]) mailbox.add(messageId(id));
     mailbox.insertAll([2, 7].map(messageId));
@@ -154,33 +154,30 @@ describe('a mailbox', () => {
     expect(mailbox.size).toBe(8);
   });
 
-  it.each([3, 256, 300, 511])(
-    'stays as it was while its copy changes, and the copy while it does, with %d messages',
-    (count) => {
-      const before = Array.from({ length: count }, (_, place) => messageId(2 * (place + 1)));
-      const changes: ((mailbox: IdList) => void)[] = [
-        (mailbox) => mailbox.add(messageId(9_999)),
-        (mailbox) => mailbox.insertAll([messageId(9_998)]),
-        (mailbox) => mailbox.insertAll([messageId(1)]),
-        (mailbox) => mailbox.takeAll(),
-      ];
-      const after = [[...before, 9_999], [...before, 9_998], [1, ...before], []];
-      const pairs = changes.flatMap((_, first) => changes.map((_, second) => ({ first, second })));
-      for (const { first, second } of pairs) {
-        const older = new IdList();
-        for (const id of before) older.add(id);
-        const newer = older.copy();
-        const { lists } = older;
-        changes[first]?.(newer);
-        expect(lists.flat(), 'a snapshot is reading them').toEqual(before);
-        expect([[...older], older.size, older.last]).toEqual([before, count, before.at(-1)]);
-        changes[second]?.(older);
-        for (const mailbox of [newer, older])
-          for (let id = 10_000; id < 10_300; id += 1) mailbox.add(messageId(id + mailbox.size));
-        expect([...newer].slice(0, -300)).toEqual(after[first]);
-        expect([...older].slice(0, -300)).toEqual(after[second]);
-        expect([newer.last, newer.size]).toEqual([[...newer].at(-1), [...newer].length]);
-      }
-    },
-  );
+  it.each([3, 256, 300, 511])('is independent of its copy in both directions, with %d messages', (count) => {
+    const before = Array.from({ length: count }, (_, position) => messageId(2 * (position + 1)));
+    const changes: ((mailbox: IdList) => void)[] = [
+      (mailbox) => mailbox.add(messageId(9_999)),
+      (mailbox) => mailbox.insertAll([messageId(9_998)]),
+      (mailbox) => mailbox.insertAll([messageId(1)]),
+      (mailbox) => mailbox.takeAll(),
+    ];
+    const after = [[...before, 9_999], [...before, 9_998], [1, ...before], []];
+    const pairs = changes.flatMap((_, first) => changes.map((_, second) => ({ first, second })));
+    for (const { first, second } of pairs) {
+      const older = new IdList();
+      for (const id of before) older.add(id);
+      const newer = older.copy();
+      const { lists } = older;
+      changes[first]?.(newer);
+      expect(lists.flat(), 'a snapshot is reading them').toEqual(before);
+      expect([[...older], older.size, older.last]).toEqual([before, count, before.at(-1)]);
+      changes[second]?.(older);
+      for (const mailbox of [newer, older])
+        for (let id = 10_000; id < 10_300; id += 1) mailbox.add(messageId(id + mailbox.size));
+      expect([...newer].slice(0, -300)).toEqual(after[first]);
+      expect([...older].slice(0, -300)).toEqual(after[second]);
+      expect([newer.last, newer.size]).toEqual([[...newer].at(-1), [...newer].length]);
+    }
+  });
 });

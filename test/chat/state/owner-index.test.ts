@@ -39,22 +39,22 @@ function stateWith(rooms: number): ChatState {
   return state;
 }
 
-describe('the index of owners', () => {
-  it('follows a change of owner, also beyond its first size', () => {
+describe('the index of room owners', () => {
+  it('follows a change of owner, also after growing', () => {
     const state = stateWith(5_000);
     setOwner(state, { room: conversationIndex(3), owner: bob });
     setOwner(state, { room: conversationIndex(5_002), owner: bob });
     expect([ann, bob].map((it) => state.conversations.countOwnedBy(it))).toEqual([4_998, 2]);
   });
 
-  it('spares a deletion the lookups of rooms when it ends direct conversations', () => {
+  it('lets leavePairs end direct conversations without looking up rooms', () => {
     const state = stateWith(500);
     const lookups = vi.spyOn(state.conversations.table, 'get');
     leavePairs(state, ann);
     expect(new Set(lookups.mock.calls.flat())).toEqual(new Set([1, 2]));
   });
 
-  it('spares a deletion the lookups of direct conversations when it leaves rooms', () => {
+  it('lets leaveSomeRooms leave rooms without looking up direct conversations', () => {
     const state = stateWith(1);
     const lookups = vi.spyOn(state.conversations.table, 'get');
     leaveSomeRooms(state, { index: bob, name: 'bob' });
@@ -62,7 +62,7 @@ describe('the index of owners', () => {
   });
 });
 
-it('a long list of conversations stays complete when its positions are indexed after many removals', () => {
+it("an account's list of conversations stays complete after many removals", () => {
   const state = stateWith(2_000);
   const { conversations } = state;
   const all = [...conversations.ascendingOf(bob)];

@@ -8,14 +8,14 @@ import { Account, Client, Connection } from '../../../src/chat/state/records.ts'
 import { nodeId } from '../../../src/base/ordered-log.ts';
 
 setFlagsFromString('--allow-natives-syntax');
-/** Whether V8 takes two objects to be of one kind, so that code that is made for the one is good for the other. */
-const areOfOneKind = runInThisContext('(a, b) => %HaveSameMap(a, b)') as (a: object, b: object) => boolean;
+/** Whether two objects share a V8 hidden class, so that code optimized for one also suits the other. */
+const haveSameShape = runInThisContext('(a, b) => %HaveSameMap(a, b)') as (a: object, b: object) => boolean;
 
 const owner = accountIndex(1);
 const at = { node: nodeId('n1'), number: connectionNumber(7) };
 const key = clientKey('0'.repeat(32));
 
-/** No two fields of a record are alike, and nothing is empty. */
+/** Every field gets a distinct, non-default value, so that a missed or swapped field is noticed. */
 const account: Account = Account.create({ index: owner, name: 'ann', passwordHash: 'a hash' });
 account.credentialVersion = 3;
 account.version = 4;
@@ -41,7 +41,7 @@ client.lastUse = 5;
 client.results.set(6, { fingerprint: 'f', result: { kind: 'hello' } });
 client.held.set(7, { account: owner, messages: [messageId(8)] });
 
-test('a copied record has in each field what the record has', () => {
+test('copy preserves every field of a record', () => {
   const { mailbox, ...others } = account;
   expect(Account.copy(account)).toMatchObject(others);
   expect([...Account.copy(account).mailbox]).toEqual([...mailbox]);
@@ -51,12 +51,12 @@ test('a copied record has in each field what the record has', () => {
   expect(Client.copy(client)).toEqual(client);
 });
 
-test('copied records are to V8 what new ones are: code that is fast before a snapshot is so after it', () => {
-  expect(areOfOneKind(Account.copy(account), account)).toBe(true);
-  expect(areOfOneKind(Connection.copy(connection), connection)).toBe(true);
-  expect(areOfOneKind(Client.copy(client), client)).toBe(true);
-  expect(areOfOneKind(account, connection)).toBe(false);
+test('copied and decoded records share the hidden class of new ones, so code stays optimized', () => {
+  expect(haveSameShape(Account.copy(account), account)).toBe(true);
+  expect(haveSameShape(Connection.copy(connection), connection)).toBe(true);
+  expect(haveSameShape(Client.copy(client), client)).toBe(true);
+  expect(haveSameShape(account, connection)).toBe(false);
   const writer = new ByteWriter();
   Account.write(writer, account);
-  expect(areOfOneKind(Account.read(new ByteReader(writer.take())), account)).toBe(true);
+  expect(haveSameShape(Account.read(new ByteReader(writer.take())), account)).toBe(true);
 });

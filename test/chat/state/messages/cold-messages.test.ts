@@ -1,3 +1,8 @@
+/*
+ * Cold messages are stored in the history file instead of in memory. `idle` runs the file's background work,
+ * optionally for a number of simulated hours.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ChatMachine } from '../../../../src/chat/chat-machine.ts';
@@ -17,7 +22,7 @@ import { piecesOf, restore } from '../../snapshot/carry.ts';
 
 const ANN = accountIndex(1);
 
-/** Searches as the command does. */
+/** Runs a search to its end, as the search command does. */
 function search(machine: ChatMachine, history: SmallHistory, account: AccountIndex, word: string): Line[] {
   const views = machine.conversations()!;
   const found: Line[] = [];
@@ -32,7 +37,7 @@ function search(machine: ChatMachine, history: SmallHistory, account: AccountInd
   return found;
 }
 
-/** Ann writes in #tea, on a node with a history file. */
+/** A chat with a history file, in which ann writes to #tea. */
 class Room {
   readonly history: SmallHistory;
   readonly chat: Chat;
@@ -75,16 +80,16 @@ describe('messages in the history file', () => {
     outstandingPerClient: 50,
     stateBytes: 500_000,
   };
-  const BY_NODES = new Set(LOGGED.flatMap(({ kind, by }) => (by === 'node' ? [kind] : [])));
+  const NODE_COMMANDS = new Set(LOGGED.flatMap(({ kind, by }) => (by === 'node' ? [kind] : [])));
 
-  /** What each account finds, reads and has not read. */
-  function everythingSeen(machine: ChatMachine, history: SmallHistory): unknown {
+  /** Every account's search results, lines and conversation list. */
+  function allViews(machine: ChatMachine, history: SmallHistory): unknown {
     const views = machine.conversations();
     if (views === null) return null;
     return Array.from({ length: 12 }, (_, at) => {
       const account = accountIndex(at + 1);
       const searches = ['x', 'ann', 'text', '✓', 'zzz'].map((it) => search(machine, history, account, it));
-      // Each node caches what was received, also for messages that are gone.
+      // `receivedUpTo` comes from a per-node cache that includes deleted messages, so ignore it.
       const chats = views.chats(account).map((it) => ({ ...it, receivedUpTo: 0 }));
       return { searches, lines: views.linesAfter(account, 0, Infinity, 'all'), chats };
     });
@@ -99,8 +104,8 @@ describe('messages in the history file', () => {
         const machineWith = ({ file }: SmallHistory) => new ChatMachine({ rules: NEXT_RULES, cold: file });
         const plain = new Chat(LIMITS, new ChatMachine({ rules: NEXT_RULES, cold: null }));
         let cold = new Chat(LIMITS, machineWith(history));
-        const commands = new AllCommands(plain, random, BY_NODES);
-        /** A snapshot that is written while commands are applied. */
+        const commands = new AllCommands(plain, random, NODE_COMMANDS);
+        /** A snapshot that is read piece by piece while commands are applied. */
         let slow: { of: Iterator<Uint8Array, undefined>; hash: string; pieces: Uint8Array[] } | null = null;
         const version = 1 + random.below(NEXT);
         for (let at = 0; at < 800; at += 1) {
@@ -123,7 +128,7 @@ describe('messages in the history file', () => {
             }
           }
           if (random.below(100) > 0) continue;
-          expect(everythingSeen(cold.machine, history)).toEqual(everythingSeen(plain.machine, history));
+          expect(allViews(cold.machine, history)).toEqual(allViews(plain.machine, history));
           const copy = machineWith(history);
           restore(copy, piecesOf(cold.machine));
           cold = plain.with(copy);
@@ -138,7 +143,7 @@ describe('messages in the history file', () => {
     expect(reads).toBeGreaterThan(0);
   });
 
-  it('are found at any time, with and without search texts', () => {
+  it('are searchable at all times, before and after background indexing', () => {
     const room = new Room();
     for (let at = 1; at <= 200; at += 1) {
       room.say(`Grüße ${at}`);
@@ -147,7 +152,7 @@ describe('messages in the history file', () => {
     }
   });
 
-  it('are found by their new text after an edit, and by the text that a removed file leaves', () => {
+  it('are found by their edited text, and by the marker of a removed file', () => {
     const room = new Room();
     const message = messageId(room.say('the old word'));
     room.say(`/files/${'a'.repeat(32)}/plan.pdf?bytes=1`);
@@ -172,7 +177,7 @@ describe('messages in the history file', () => {
     expect(room.find('needle')).toEqual(['needle']);
   });
 
-  it('are overwritten within a day of their deletion, and their neighbours stay', () => {
+  it('are overwritten within a day of deletion or edit, leaving their neighbours intact', () => {
     const room = new Room();
     const deleted = messageId(room.say('first secret'));
     const edited = messageId(room.say('second secret'));
@@ -214,7 +219,7 @@ describe('messages in the history file', () => {
     expect(room.history.raw.bytes.includes('secret')).toBe(false);
   });
 
-  it('stay as they are in a result that holds them, although the memory of slabs is reused', () => {
+  it('stay intact in a collected result when their memory is reused', () => {
     const room = new Room();
     const ben = room.chat.person('ben');
     room.chat.do(ben, { kind: 'logout' });
@@ -224,7 +229,7 @@ describe('messages in the history file', () => {
     expect(textsOf(result)).toEqual(['for ben']);
   });
 
-  it('interrupt a command if they cannot be read, and a poisoned machine shows nothing any more', () => {
+  it('throw HistoryReadError when unreadable, as does every read of the poisoned machine', () => {
     const room = new Room();
     const message = messageId(room.say('hello'));
     room.fill(200);
@@ -232,12 +237,12 @@ describe('messages in the history file', () => {
     const { machine } = room.chat;
     expect(() => room.chat.do(room.ann, { kind: 'edit', message, text: 'x' })).toThrow(HistoryReadError);
     machine.poison(room.history.failures[0]!);
-    for (const look of [
+    for (const read of [
       () => machine.conversations(),
       () => machine.stateHash(),
       () => machine.takeSnapshot(),
     ])
-      expect(look).toThrow(HistoryReadError);
+      expect(read).toThrow(HistoryReadError);
   });
 });
 

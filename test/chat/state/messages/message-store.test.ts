@@ -1,3 +1,8 @@
+/*
+ * `MessageStore` packs messages into slabs outside the JavaScript heap, and compacts sparse slabs. A
+ * message's "fact" is its contribution to the state hash and size.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { messageId } from '../../../../src/chat/ids.ts';
@@ -31,8 +36,8 @@ const append = (store: MessageStore, { from, wallTimeMs, text }: Message) =>
 
 const sorted = (messages: Iterable<Message>): Message[] => [...messages].sort((a, b) => a.id - b.id);
 
-describe('the store of messages', () => {
-  it('behaves like a map, its frozen versions stay as they were, and a removed message gives the fact it was stored as', () => {
+describe('MessageStore', () => {
+  it('behaves like a Map, never changes a frozen version, and returns the fact on removal', () => {
     fc.assert(
       fc.property(fc.array(step, { size: 'max', maxLength: 400 }), (steps) => {
         const store = new MessageStore();
@@ -68,27 +73,27 @@ describe('the store of messages', () => {
     );
   });
 
-  it('stores and hashes bytes alike wherever they come from and whatever their length is', () => {
-    const places = Array.from({ length: 9 }, (_, i) => i);
+  it('stores and hashes a text the same at any buffer offset and length', () => {
+    const offsets = Array.from({ length: 9 }, (_, i) => i);
     for (const length of [...Array.from({ length: 24 }, (_, i) => i), 99, 600, 70_000]) {
-      for (const place of places) {
+      for (const offset of offsets) {
         const it = message(1, 'äbcdefg'.repeat(length).slice(0, length));
-        // What lies before and behind must make no difference.
-        const among = (bytes: Uint8Array): BytesInPlace => {
-          const memory = new Uint8Array(place + bytes.length + 5).fill(0xa5);
-          memory.set(bytes, place);
-          return { view: new DataView(memory.buffer), start: place, end: place + bytes.length };
+        // Surrounding bytes must make no difference.
+        const embedded = (bytes: Uint8Array): BytesInPlace => {
+          const memory = new Uint8Array(offset + bytes.length + 5).fill(0xa5);
+          memory.set(bytes, offset);
+          return { view: new DataView(memory.buffer), start: offset, end: offset + bytes.length };
         };
         const { low, high, bytes } = messageFact(it.id, encodeMessage(it));
         const store = new MessageStore();
-        const fact = store.append(it.from, it.wallTimeMs, among(new TextEncoder().encode(it.text)));
+        const fact = store.append(it.from, it.wallTimeMs, embedded(new TextEncoder().encode(it.text)));
         expect([fact.low, fact.high, fact.bytes]).toEqual([low, high, bytes]);
         expect(store.get(it.id)).toEqual(it);
       }
     }
   });
 
-  it('filled with the records of another is the same store, without what was removed from that', () => {
+  it("restores from another store's records, without its removed messages", () => {
     const text = (id: number) => `text ${id} ${'x'.repeat(id % 400)}`;
     const [one, other] = [new MessageStore(), new MessageStore()];
     for (let id = 1; id <= 5_000; id++) append(one, message(id, text(id)));
@@ -111,7 +116,7 @@ describe('the store of messages', () => {
     expect([other.live, one.live]).toEqual([0, 0]);
   });
 
-  it('moves a message with the digest that it was stored with, also where a letter of it flipped', () => {
+  it("keeps a message's digest through compaction, even if its text is corrupted", () => {
     const [one, store] = [new MessageStore(), new MessageStore()];
     const long = 'x'.repeat(10_000);
     const { low } = append(one, message(1, 'a text'));
@@ -128,7 +133,7 @@ describe('the store of messages', () => {
     expect(store.remove(messageId(1))?.low).toBe(low);
   });
 
-  it('lets the memory go of what was removed, and keeps the rest as it was', () => {
+  it('frees the memory of removed messages, and keeps the others intact', () => {
     const store = new MessageStore();
     const long = 'x'.repeat(10_000);
     for (let id = 1; id <= 4_000; id++) append(store, message(id, `${id} ${long}`));
@@ -146,7 +151,7 @@ describe('the store of messages', () => {
     expect([...frozen.values()]).toHaveLength(4_000);
   });
 
-  it('shows a frozen version to the end while messages come, go and are moved', () => {
+  it('iterates a frozen version fully while messages are added, removed and compacted', () => {
     const store = new MessageStore();
     const long = 'x'.repeat(10_000);
     for (let id = 1; id <= 4_000; id++) append(store, message(id, `${id} ${long}`));
@@ -154,7 +159,7 @@ describe('the store of messages', () => {
     const seen: number[] = [];
     for (const { id } of store.freeze().values()) {
       seen.push(id);
-      // Three go for each that comes, so that what is left is moved to where others lay.
+      // Remove three for each one added, so that compaction reuses memory.
       for (let gone = 0; gone < 3; gone++)
         store.remove(messageId(1 + ((7 * (3 * seen.length + gone)) % 4_000)));
       append(store, message(store.length + 1, long));
@@ -164,17 +169,17 @@ describe('the store of messages', () => {
     expect(store.live).toBeLessThan(4_000);
   });
 
-  it('leaves a frozen version alone where messages are only moved, for the sake of others on the next page', () => {
+  it('keeps a frozen version intact when compaction moves messages of an untouched page', () => {
     const store = new MessageStore();
     const ids = (of: Iterable<{ readonly id: number }>) =>
       Array.from(of, ({ id }) => id).sort((a, b) => a - b);
     for (let id = 1; id <= 4_000; id++) append(store, message(id, 'x'.repeat(10_000)));
-    // Nearly so much is waste that a slab is emptied.
+    // Stop just short of the waste that triggers compaction.
     for (let id = 1; id <= 3_960; id += 2) store.remove(messageId(id));
     const frozen = store.freeze();
     const stored = ids(frozen.values());
     const bytes = store.heapBytes;
-    // Its page begins here, and its slab before.
+    // This ID is at the start of an index page, but in the middle of a slab.
     const first = 2_562;
     let next = first;
     for (; store.heapBytes >= bytes; next += 2) store.remove(messageId(next));
@@ -185,7 +190,7 @@ describe('the store of messages', () => {
     );
   });
 
-  it('lets chunks go in which nothing is left', () => {
+  it('frees index chunks that become empty', () => {
     const store = new MessageStore();
     for (let id = 1; id <= 1_000; id++) append(store, message(id, 'x'));
     const full = store.chunkBytes;
@@ -194,7 +199,7 @@ describe('the store of messages', () => {
     expect([store.length, store.live]).toEqual([1_000, 0]);
   });
 
-  it('passes a long gap without looking at each page, and stops at the pages where it would have stopped', () => {
+  it('skips long gaps in the IDs without missing a stored message', () => {
     const lengths = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 2, maxLength: 12 });
     fc.assert(
       fc.property(lengths, (gaps) => {
@@ -207,7 +212,7 @@ describe('the store of messages', () => {
         });
         expect(store.newest).toBe(stored.at(-1));
         const found: number[] = [];
-        // As history is forgotten: from what was looked at last.
+        // Continue from the last visited ID, as trimming does.
         for (let last = 0; last < store.length;) {
           const before = last;
           last = store.skipGap(messageId(last + 1));
