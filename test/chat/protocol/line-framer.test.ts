@@ -1,3 +1,8 @@
+/*
+ * `LineFramer` splits a byte stream into lines. Until a client sends its first newline, a pause of
+ * `unframedAfterMs` also ends a line.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { LineFramer, type FramedLine } from '../../../src/chat/protocol/line-framer.ts';
@@ -17,8 +22,8 @@ const line = (text: string, endedBy: 'newline' | 'pause' | 'end-of-input' = 'new
   endedBy,
 });
 
-describe('the line framer', () => {
-  it('gives the same lines however the bytes are cut', () => {
+describe('LineFramer', () => {
+  it('yields the same lines however the bytes are chunked', () => {
     fc.assert(
       fc.property(
         fc.array(
@@ -43,13 +48,10 @@ describe('the line framer', () => {
   });
 
   it.each([
-    ['a character beyond ASCII behind many lines', `${'\n'.repeat(60_000)}é\n`],
-    [
-      'a line that is no UTF-8 behind many lines',
-      Uint8Array.from([...bytes('a\n'.repeat(30_000)), 0xff, 10]),
-    ],
-    ['lines of both kinds by turns', 'a\né\n'.repeat(15_000)],
-  ])('decodes each byte twice at most: %s', (_, chunk) => {
+    ['a non-ASCII character after many lines', `${'\n'.repeat(60_000)}é\n`],
+    ['invalid UTF-8 after many lines', Uint8Array.from([...bytes('a\n'.repeat(30_000)), 0xff, 10])],
+    ['alternating ASCII and non-ASCII lines', 'a\né\n'.repeat(15_000)],
+  ])('decodes each byte at most twice: %s', (_, chunk) => {
     const decode = vi.spyOn(TextDecoder.prototype, 'decode');
     const framer = new LineFramer({ maxLineBytes: 8_192, unframedAfterMs: 0 });
     const sent = typeof chunk === 'string' ? bytes(chunk) : chunk;
@@ -60,7 +62,7 @@ describe('the line framer', () => {
     expect(decoded).toBeLessThanOrEqual(2 * sent.length);
   });
 
-  it('takes a line of exactly the limit, with either ending', () => {
+  it('accepts a line of exactly the limit, ending in LF or CRLF', () => {
     const framer = new LineFramer({ maxLineBytes: 5, unframedAfterMs: 0 });
     framer.push(bytes('12345\n12345\r\n123'));
     framer.push(bytes('45\r'));
@@ -73,7 +75,7 @@ describe('the line framer', () => {
     ]);
   });
 
-  it('says once that a line is too long, and is itself again after its newline', () => {
+  it('reports an overlong line once, and recovers after its newline', () => {
     const framer = new LineFramer({ maxLineBytes: 10, unframedAfterMs: 0 });
     const lines: FramedLine[] = [];
     for (let i = 0; i < 100; i += 1) {
@@ -84,7 +86,7 @@ describe('the line framer', () => {
     expect([...lines, ...pullAll(framer, 0)]).toEqual([{ kind: 'too-long', head: 'xxxxxxx' }, line('ok')]);
   });
 
-  it('a too long first burst without a newline ends with the pause', () => {
+  it('ends an overlong first line without a newline at the pause', () => {
     const framer = new LineFramer({ maxLineBytes: 10, unframedAfterMs: 40 });
     framer.push(bytes('x'.repeat(50)));
     expect(pullAll(framer, 0)).toEqual([{ kind: 'too-long', head: 'x'.repeat(50) }]);
@@ -93,7 +95,7 @@ describe('the line framer', () => {
     expect([...pullAll(framer, 50), ...pullAll(framer, 90)]).toEqual([line('2', 'pause')]);
   });
 
-  it('tells when the pause would end a command', () => {
+  it('reports when a pause would end the pending line', () => {
     const framer = new LineFramer({ maxLineBytes: 10, unframedAfterMs: 40 });
     expect(framer.pauseEndsAtMs()).toBeNull();
     framer.push(bytes('2'));
@@ -104,7 +106,7 @@ describe('the line framer', () => {
     expect(framer.pauseEndsAtMs()).toBeNull();
   });
 
-  it('keeps the rest for the end of input', () => {
+  it('yields an unterminated last line at the end of input', () => {
     const framer = new LineFramer({ maxLineBytes: 10, unframedAfterMs: 0 });
     framer.push(bytes('a\nb'));
     expect(pullAll(framer, 0)).toEqual([line('a')]);
@@ -114,7 +116,7 @@ describe('the line framer', () => {
     expect(framer.hasBacklog).toBe(false);
   });
 
-  it('refuses what is not UTF-8, and overlong forms', () => {
+  it('reports invalid UTF-8, including overlong encodings and surrogates', () => {
     const framer = new LineFramer({ maxLineBytes: 10, unframedAfterMs: 0 });
     framer.push(new Uint8Array([0xc0, 0xaf, 10, 0xed, 0xa0, 0x80, 10, 0x41, 10]));
     expect(pullAll(framer, 0).map((it) => it.kind)).toEqual(['not-utf8', 'not-utf8', 'line']);

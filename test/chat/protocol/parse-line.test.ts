@@ -5,7 +5,7 @@ import { commandNumber, parseLine, unreadableLine } from '../../../src/chat/prot
 const limits = { maxPatternLength: 128 };
 const requestOf = (line: string) => parseLine(line, limits).request;
 
-describe('parsing a line', () => {
+describe('parseLine', () => {
   it.each([
     ['1|ann', { kind: 'create', name: 'ann', password: null }],
     ['1|ann|', { kind: 'create', name: 'ann', password: null }],
@@ -24,7 +24,7 @@ describe('parsing a line', () => {
       'hello|0123456789abcdefghij_-|3',
       { kind: 'hello', clientId: '0123456789abcdefghij_-', floor: 3, as: 'program' },
     ],
-  ])('understands %s', (line, request) => {
+  ])('parses %s, with and without a tag', (line, request) => {
     expect(requestOf(line)).toEqual(request);
     expect(parseLine(`#t|${line}`, limits)).toEqual({ tag: 't', command: line, request });
   });
@@ -45,19 +45,19 @@ describe('parsing a line', () => {
     ['HELP', 'help'],
     ['?', 'help'],
     ['/help', 'help'],
-  ])('takes %j for %j: spaces around fields do not matter, but in texts and passwords', (typed, meant) => {
+  ])('parses %j the same as %j', (typed, meant) => {
     expect(requestOf(typed)).toEqual(requestOf(meant));
     expect(requestOf(meant).kind).not.toBe('invalid');
   });
 
   it.each(['CAP LS 302', 'NICK ann', 'USER ann 0 * :Ann', 'PASS word'])(
-    'knows an IRC client by %s',
+    'detects an IRC client from %s',
     (line) => {
       expect(requestOf(line)).toEqual({ kind: 'irc' });
     },
   );
 
-  it('makes something of any line, and never a throw', () => {
+  it('never throws, and puts no control characters in its errors', () => {
     const field = fc.oneof(
       fc.constantFrom('0', '1', '2', '3', '4', '5', '6', 'bye', 'hello', '#', '#x', ''),
       fc.string(),
@@ -70,14 +70,14 @@ describe('parsing a line', () => {
     );
   });
 
-  it('never quotes a client ID', () => {
+  it('never quotes the secret client ID in an error', () => {
     const secret = 'Secret-'.repeat(4);
     for (const line of [`hello|${secret}!|1`, `hello|${secret}|x`, `hello|${secret}`]) {
       expect(JSON.stringify(requestOf(line))).not.toContain('Secret');
     }
   });
 
-  it('finds the tag of a line of which only the beginning is known', () => {
+  it('unreadableLine recovers the tag from the start of a line', () => {
     expect(unreadableLine('#7|3|x', 'why')).toMatchObject({
       tag: '7',
       request: { kind: 'invalid', why: 'why' },
@@ -85,7 +85,7 @@ describe('parsing a line', () => {
     expect(unreadableLine('#7', 'why').tag).toBeNull();
   });
 
-  it("knows a client's numbers", () => {
+  it('commandNumber accepts only positive safe integers in plain decimal', () => {
     expect(
       ['1', '42', '9007199254740991', '0', '01', '1e3', '', 'x', '9007199254740992'].map(commandNumber),
     ).toEqual([1, 42, 9007199254740991, null, null, null, null, null, null]);

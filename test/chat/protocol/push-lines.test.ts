@@ -24,7 +24,7 @@ import { nameFault } from '../../../src/chat/text/visible-text.ts';
 import type { Request } from '../../../src/chat/protocol/requests.ts';
 
 const name = fc.stringMatching(/^[A-Za-z0-9_.-]{1,32}$/).filter((it) => nameFault(it) === null);
-/** Texts that try to look like something else, among others. */
+/** Random texts, and texts that imitate the server's own lines. */
 const text = fc.oneof(
   fc.string({ unit: 'binary', minLength: 1 }).map((it) => it.replaceAll('\n', '')),
   fc.constantFrom('hi', ' ann is now logged in', "wayne doesn't exist", 'hello to wayne', '\u001b[2J'),
@@ -40,7 +40,9 @@ const wholeText = (tag: string | null, lines: Iterable<string>): string => {
   return whole + piece.value;
 };
 
-/** Every line that the server itself may write to a plain connection, with people's names and texts in it. */
+/**
+ * Every line that the server itself may write to a plain connection, filled with the given names and text.
+ */
 const serverLines = (who: string, other: string, body: string): string[] => {
   const requests: Request[] = [
     { kind: 'send', to: other, text: body },
@@ -99,9 +101,9 @@ const serverLines = (who: string, other: string, body: string): string[] => {
   ].flatMap((lines) => lines.replace(/\n$/u, '').split('\n'));
 };
 
-describe('pushes', () => {
-  it('no name and text make a push that equals a reply or a notice', () => {
-    // Whatever the text: a push begins with a name, a colon and a blank, and no line of the server does.
+describe('pushed message lines', () => {
+  it('cannot be confused with a reply or notice, whatever the name and text', () => {
+    // A push starts with "NAME: ". A server line may start like that only with a reserved name.
     const looksLikePush = /^[A-Za-z0-9_.-]{1,32}: /u;
     fc.assert(
       fc.property(name, name, text, (who, other, body) => {
@@ -113,7 +115,7 @@ describe('pushes', () => {
     );
   });
 
-  it('are one line of nothing that acts on a terminal, or for a person one for each line of the text', () => {
+  it('contain no control characters, and only plain connections get several lines', () => {
     fc.assert(
       fc.property(name, fc.string({ unit: 'binary' }), (who, body) => {
         const plain = pushLine(message(who, body)).match(/[^\n]*\n/g) ?? [];
@@ -126,7 +128,7 @@ describe('pushes', () => {
     );
   });
 
-  it('leave what people write as it is', () => {
+  it('leave ordinary text unchanged', () => {
     expect(pushLine(message('mason', 'Grüße, 你好 👨‍👩‍👧 | \\n'))).toBe('mason: Grüße, 你好 👨‍👩‍👧 | \\n\n');
     expect(clientPushLine(message('mason', 'a|b'))).toBe('@1|mason|1970-01-01T00:00:00.000Z|a|b\n');
   });

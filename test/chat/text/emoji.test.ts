@@ -12,11 +12,11 @@ it.each([
   '👨‍👩‍👧‍👦',
   '👩🏽‍❤️‍💋‍👨🏽',
   '🏳️‍🌈',
-])('%s is an emoji', (emoji) => {
+])('emojiOf accepts %s', (emoji) => {
   expect(emojiOf(emoji)).toBe(emoji);
 });
 
-it('is written in one way, however it was typed', () => {
+it('emojiOf normalizes variation selectors', () => {
   expect(emojiOf('❤')).toBe('❤️');
   expect(emojiOf('❤\u{fe0e}')).toBe('❤️');
   expect(emojiOf('👍️')).toBe('👍');
@@ -24,7 +24,7 @@ it('is written in one way, however it was typed', () => {
   expect(emojiOf('1\u{20e3}')).toBe('1️⃣');
 });
 
-it('is the same with all signs for pictures, with some and with none, whichever it is', () => {
+it('emojiOf gives the same form for every emoji, with or without variation selectors', () => {
   for (const { emoji } of gemoji) {
     expect(emojiOf(emoji)).toBe(emoji);
     expect(emojiOf(emoji.replaceAll('\u{fe0f}', ''))).toBe(emoji);
@@ -32,13 +32,13 @@ it('is the same with all signs for pictures, with some and with none, whichever 
   }
 });
 
-it('is counted where a text is nothing else', () => {
+it('countOnlyEmoji counts emoji up to the limit, and returns 0 for any other text', () => {
   expect(['🎉', '🎉❤👩‍🚀', '🇩🇪🏴󠁧󠁢󠁳󠁣󠁴󠁿'].map((text) => countOnlyEmoji(text, 3))).toEqual([1, 3, 2]);
   expect(['', 'a', '🎉a', '🎉🎉🎉🎉', '1'].map((text) => countOnlyEmoji(text, 3))).toEqual([0, 0, 0, 0, 0]);
 });
 
 it.each(['', 'a', '1', '#', '👍👍', '👍 ', 'ok👍', '👍|', ':+1:', '\u{200d}', '\u{fe0f}', '👩‍'.repeat(9)])(
-  '"%s" is none',
+  'emojiOf rejects "%s"',
   (typed) => {
     expect(emojiOf(typed)).toBeUndefined();
   },
@@ -49,6 +49,6 @@ it.each([
   ['\u{1f9d1}\u{1f3fe}\ufe0f\u200d\u{1f680}\ufe0f', '\u{1f9d1}\u{1f3fe}\u200d\u{1f680}'],
   ['\u{1f1e9}\u{1f1ea}\ufe0f', '\u{1f1e9}\u{1f1ea}'],
   ['1\u20e3\ufe0f', '1\ufe0f\u20e3'],
-])('a variation selector at the end of %s makes no other emoji', (typed, emoji) => {
+])('emojiOf ignores a stray variation selector in %s', (typed, emoji) => {
   expect(emojiOf(typed)).toBe(emoji);
 });

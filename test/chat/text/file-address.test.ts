@@ -20,15 +20,20 @@ const photo = {
   isGone: false,
 };
 
-describe('the text that brings a file', () => {
-  it.each(['', 'look', 'two\nlines', 'see /files/ there'])('says what was said with it: %j', (caption) => {
-    const text = textWithFile(caption, photo);
-    expect(fileIn(text)).toEqual({ caption, site: null, file: photo });
-    expect(fileIn(withAbsoluteFileAddress(text, SITE))).toEqual({ caption, site: SITE, file: photo });
-    expect(withAbsoluteFileAddress(withAbsoluteFileAddress(text, SITE), 'http://elsewhere')).toContain(SITE);
-  });
+describe('a message text with a file address', () => {
+  it.each(['', 'look', 'two\nlines', 'see /files/ there'])(
+    'round-trips the file and the caption %j',
+    (caption) => {
+      const text = textWithFile(caption, photo);
+      expect(fileIn(text)).toEqual({ caption, site: null, file: photo });
+      expect(fileIn(withAbsoluteFileAddress(text, SITE))).toEqual({ caption, site: SITE, file: photo });
+      expect(withAbsoluteFileAddress(withAbsoluteFileAddress(text, SITE), 'http://elsewhere')).toContain(
+        SITE,
+      );
+    },
+  );
 
-  it('reads well where files are not shown', () => {
+  it('has a readable plain-text form', () => {
     const text = withAbsoluteFileAddress(textWithFile('look', { ...photo, name: 'a b.jpg' }), SITE);
     expect(plainFileText(text)).toBe(`look a b.jpg (81 kB) ${SITE}/files/${ID}/a%20b.jpg`);
     expect(plainFileText(textWithFile('', { ...photo, name: 'a.jpg', isGone: true }))).toBe(
@@ -42,7 +47,7 @@ describe('the text that brings a file', () => {
     `/files/${ID}/a.jpg?bytes=1 and more`,
     `x/files/${ID}/a.jpg?bytes=1`,
     `/files/${ID}/%E0%A4%A?bytes=1`,
-  ])('is none: %s', (text) => {
+  ])('is not detected in %s', (text) => {
     expect(fileIn(text)).toBeNull();
     expect(plainFileText(text)).toBe(text);
   });
@@ -57,7 +62,7 @@ it.each([
   ['', 'file'],
   ['..', 'file'],
   [`${'x'.repeat(300)}.jpeg`, `${'x'.repeat(95)}.jpeg`],
-])('a file that is called %j is kept as %j', (given, name) => {
+])('sanitizeFileName turns %j into %j', (given, name) => {
   expect(sanitizeFileName(given)).toBe(name);
 });
 
@@ -69,6 +74,6 @@ it.each([
   [999_700, '1.0 MB'],
   [3_400_000, '3.4 MB'],
   [120_000_000, '120 MB'],
-])('%d is said as %s', (bytes, words) => {
+])('fileSizeText formats %d as %s', (bytes, words) => {
   expect(fileSizeText(bytes)).toBe(words);
 });

@@ -1,7 +1,9 @@
+/* Searches compare folded texts, which ignore case, accents and typographic variants. */
+
 import { describe, expect, it } from 'vitest';
 import { folded, searchableText } from '../../../src/chat/text/search-terms.ts';
 
-describe('a text as searches compare it', () => {
+describe('folded', () => {
   it.each([
     ['Café', 'cafe\u{301}'],
     ['Café', 'CAFE'],
@@ -22,7 +24,7 @@ describe('a text as searches compare it', () => {
     ['Łódź', 'lodz'],
     ['Ærø', 'aero'],
     ['كي', 'کی'],
-  ])('takes %s for %s', (one, other) => {
+  ])('treats %s and %s as equal', (one, other) => {
     expect(folded(one)).toBe(folded(other));
   });
 
@@ -31,7 +33,7 @@ describe('a text as searches compare it', () => {
     ['가', '각'],
     ['क', 'कि'],
     ['น', 'นี'],
-  ])('takes %s for no part of %s but where it is one', (one, other) => {
+  ])('keeps %s distinct from %s', (one, other) => {
     expect(folded(one)).not.toBe(folded(other));
   });
 });
@@ -41,6 +43,6 @@ it.each([
   ['/files/1/M%C3%A4rz%202.pdf?bytes=1', 'm%c3%a4rz'],
   ['https://de.wikipedia.org/wiki/M%C3%BCnchen', 'München'],
   ['100% of %E0%A4%A and %zz', '%zz'],
-])('%s is found by %s', (text, words) => {
+])('searchableText makes %s match the query %s', (text, words) => {
   expect(searchableText(text)).toContain(folded(words));
 });

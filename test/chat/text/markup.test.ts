@@ -6,23 +6,23 @@ import { ADDRESSES, AROUND_ADDRESSES, LINKED_TEXTS, MARKED_TEXTS, PLAIN_TEXTS } 
 import type { Markup } from '../../../src/chat/text/marks.ts';
 import { markup, plainText } from '../../../src/chat/text/markup.ts';
 
-/** What is shown, with a letter for how: `b(bold)`. */
-const shown = (parts: readonly Markup[]): string =>
+/** Renders parsed markup compactly, with each styled part as `type(content)`. */
+const render = (parts: readonly Markup[]): string =>
   parts
     .map((part) => {
       if ('text' in part) return part.type === 'words' ? part.text : `${part.type}(${part.text})`;
       if (part.type === 'link') return `link(${part.url})`;
-      if ('content' in part) return `${part.type}(${shown(part.content)})`;
+      if ('content' in part) return `${part.type}(${render(part.content)})`;
       if (part.type === 'list')
-        return `list(${part.items.map(({ number, content }) => `${number ?? '•'} ${shown(content)}`).join(', ')})`;
+        return `list(${part.items.map(({ number, content }) => `${number ?? '•'} ${render(content)}`).join(', ')})`;
       if (part.type === 'table')
-        return `table(${part.columns.join()}: ${part.rows.map((row) => row.map(shown).join('¦')).join(' / ')})`;
+        return `table(${part.columns.join()}: ${part.rows.map((row) => row.map(render).join('¦')).join(' / ')})`;
       return `${part.type}(${part.name})`;
     })
     .join('');
 
-it.each(MARKED_TEXTS)('%j is shown as %s', (text, expected) => {
-  expect(shown(markup(text))).toBe(expected);
+it.each(MARKED_TEXTS)('markup parses %j as %s', (text, expected) => {
+  expect(render(markup(text))).toBe(expected);
 });
 
 it.each([
@@ -34,12 +34,12 @@ it.each([
   ['ls | wc\nps | wc', 'ls | wc\nps | wc'],
   ['|\n|', '|\n|'],
   ['```\n|a|\n|-|\n```', 'block(|a|\n|-|)'],
-])('tables: %j is shown as %j', (text, expected) => {
-  expect(shown(markup(text))).toBe(expected);
+])('markup parses the possible table %j as %j', (text, expected) => {
+  expect(render(markup(text))).toBe(expected);
 });
 
-it.each(PLAIN_TEXTS)('%s stays as it was typed', (text) => {
-  // Names are links only if there is such a person or room.
+it.each(PLAIN_TEXTS)('markup leaves %s as plain text', (text) => {
+  // Names count as plain text here, because they become links only if the user or room exists.
   const parts = markup(text).map((part) => ('name' in part ? part.name : part.type === 'words' && part.text));
   expect(parts.join('')).toBe(text);
 });
@@ -49,20 +49,20 @@ const linksIn = (parts: readonly Markup[]): readonly string[] =>
     part.type === 'link' ? [part.url] : 'content' in part ? linksIn(part.content) : [],
   );
 
-it.each(LINKED_TEXTS)('%s leads to %j', (text, links) => {
+it.each(LINKED_TEXTS)('markup finds in %s the links %j', (text, links) => {
   expect(linksIn(markup(text))).toEqual(links);
 });
 
-it('words that name another site have the real one behind them', () => {
+it("plainText reveals the real host when a link's label imitates another", () => {
   const words = (text: string): string => plainText(text);
   expect(words('[bank.example.com](https://evil.example/x)')).toBe('bank.example.com (evil.example)');
   expect(words('[https://bank.example](https://evil.example)')).not.toBe('https://bank.example');
   expect(words('[README.md](https://example.com/README.md)')).toBe('README.md');
 });
 
-it.each(AROUND_ADDRESSES)('%s…%s around an address are no part of it', (before, behind) => {
+it.each(AROUND_ADDRESSES)('markup excludes the surrounding %s…%s from a URL', (before, after) => {
   for (const address of ADDRESSES) {
-    const text = before + address + behind;
+    const text = before + address + after;
     expect(linksIn(markup(text))).toEqual([address]);
     expect(linksIn(markup(`a ${text} b ${address}`))).toEqual([address, address]);
   }
@@ -94,33 +94,33 @@ it.each([
     'https://example.com/a/ https://example.com/?q=50%',
     ['https://example.com/a/', 'https://example.com/?q=50%'],
   ],
-])('in %s are the links %j', (text, links) => {
+])('markup finds in %s the URLs %j', (text, links) => {
   expect(linksIn(markup(text))).toEqual(links);
 });
 
 it.each([
   ['closing brackets', `https://example.com/${')'.repeat(7_800)}`, ['https://example.com/']],
   ['broken addresses', `${'http://['.repeat(300)}${'!'.repeat(5_000)}`, []],
-])('an address may be followed by thousands of %s', (_, text, links) => {
+])('markup handles a URL with thousands of %s', (_, text, links) => {
   expect(linksIn(markup(text))).toEqual(links);
 });
 
-it('previews call files by their names, whatever signs these have', () => {
+it("plainText shows a file's name without treating it as markup", () => {
   const address = `/files/${'a'.repeat(32)}/_old_%20*x*.png?bytes=1`;
   expect(plainText(address)).toBe('_old_ _x_.png');
   expect(plainText(`*look* ${address}`)).toBe('look (_old_ _x_.png)');
 });
 
-it('previews are one line without signs', () => {
+it('plainText strips markup, and joins the lines', () => {
   expect(plainText('**Hi** @ann:\n- a\n- `b`\n```\ncode\n```\n> said')).toBe('Hi @ann: • a • b code “said”');
 });
 
-it('previews show the cells of tables, and actions behind a star', () => {
+it('plainText flattens tables, and shows /me as a star', () => {
   expect(plainText('|a|b|\n|-|-|\n|1|2|')).toBe('a, b; 1, 2');
   expect(plainText('/me waves **twice**')).toBe('* waves twice');
 });
 
-/** Signs that somebody may repeat to the end of a long message. */
+/** Fragments to repeat up to the maximum message length. */
 const REPEATED = [
   ...Array.from("*_~`[]()@#>+1\\:|'\n aé好😀.-\u200b\u0301"),
   ...'~~ ]( - http:// https://a.b/ www. a@b.cd 0171 ``` > 1. #'.split(' '),
@@ -136,7 +136,7 @@ const MAX_STEPS = 100;
 it.each([
   ['markup.ts', 'markup'],
   ['links.ts', 'splitProse'],
-])('%s takes a bounded number of steps for each character, whatever is repeated', async (file, name) => {
+])('%s takes linear time on repeated fragments', async (file, name) => {
   const repeated = fc.array(fc.constantFrom(...REPEATED), { minLength: 1, maxLength: 6 });
   const units = [
     ...REPEATED.map((it) => [it]),
@@ -145,11 +145,11 @@ it.each([
   const texts = units.map((unit) => unit.join('').repeat(LONGEST / unit.join('').length));
   const module = new URL(`../../../src/chat/text/${file}`, import.meta.url);
   const steps = await stepsOf(module, name, texts);
-  for (const [place, text] of texts.entries())
-    expect((steps[place] ?? Infinity) / text.length, units[place]?.join('')).toBeLessThan(MAX_STEPS);
+  for (const [position, text] of texts.entries())
+    expect((steps[position] ?? Infinity) / text.length, units[position]?.join('')).toBeLessThan(MAX_STEPS);
 });
 
-it('the worst tables take a bounded number of steps, and no more cells than characters', async () => {
+it('markup takes linear time on worst-case tables, with fewer cells than characters', async () => {
   const wide = `${'|a'.repeat(1_000)}\n${'|-'.repeat(1_000)}\n`;
   const texts = [
     wide + '|\n'.repeat(2_000),
@@ -161,8 +161,8 @@ it('the worst tables take a bounded number of steps, and no more cells than char
     `|a\n|-\n${'\\|'.repeat(LONGEST / 2)}`,
   ];
   const steps = await stepsOf(new URL('../../../src/chat/text/markup.ts', import.meta.url), 'markup', texts);
-  for (const [place, text] of texts.entries()) {
-    expect((steps[place] ?? Infinity) / text.length, text.slice(0, 12)).toBeLessThan(MAX_STEPS);
+  for (const [position, text] of texts.entries()) {
+    expect((steps[position] ?? Infinity) / text.length, text.slice(0, 12)).toBeLessThan(MAX_STEPS);
     const cells = markup(text).flatMap((part) => (part.type === 'table' ? part.rows.flat() : []));
     expect(cells.length).toBeLessThan(text.length);
   }

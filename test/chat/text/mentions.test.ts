@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { mentionMatcher, mentions } from '../../../src/chat/text/links.ts';
 
-describe('a mention', () => {
+describe('mention detection', () => {
   it.each([
     '@ann',
     'hi @Ann!',
@@ -13,12 +13,12 @@ describe('a mention', () => {
     '@all',
     '@ALL: lunch',
     'ü@ann',
-  ])('is in %s', (text) => {
+  ])('finds a mention of ann in %s', (text) => {
     expect(mentions(text, 'ann')).toBe(true);
   });
 
   it.each(['ann', '@anna', '@ann.b', '@ann-1', 'mail@ann', 'x.@ann', '@ann_', '@allan', '@ ann', '@axn'])(
-    'is not in %s',
+    'finds no mention of ann in %s',
     (text) => {
       expect(mentions(text, 'ann')).toBe(false);
     },
@@ -32,24 +32,24 @@ describe('a mention', () => {
     '``a ` @ann``',
     'https://example.com/@ann',
     'see www.example.com/@ann.',
-  ])('is not in %j, which nobody says', (text) => {
+  ])('ignores the name in the code or URL %j', (text) => {
     expect(mentions(text, 'ann')).toBe(false);
     expect(mentions(`${text} @ann`, 'ann')).toBe(true);
   });
 
   it.each(['I`m @ann, it`s', '` @ann', '``` @ann', '`a` @ann `b`', '`a`@ann', 'https://example.com @ann'])(
-    'is in %j, which is no code',
+    'finds the mention outside code and URLs in %j',
     (text) => {
       expect(mentions(text, 'ann')).toBe(true);
     },
   );
 
-  it('takes the letters of a name as they are', () => {
+  it('matches a dot in a name literally', () => {
     expect(mentions('@a.n', 'a.n')).toBe(true);
     expect(mentions('@axn', 'a.n')).toBe(false);
   });
 
-  it('does not mean bots where it means all', () => {
+  it('excludes bots from @all', () => {
     expect(mentionMatcher('robot', true)('@all')).toBe(false);
     expect(mentionMatcher('robot', true)('@robot')).toBe(true);
   });

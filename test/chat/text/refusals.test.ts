@@ -9,7 +9,7 @@ import { refused } from '../../../src/chat/state/result.ts';
 import { REFUSALS, refusalIn, refusalText, type Refusal } from '../../../src/chat/text/refusals.ts';
 import { nameFault } from '../../../src/chat/text/visible-text.ts';
 
-it('every refusal of the rules is read back with its reason, subject and limit', () => {
+it('refusalIn recovers the reason, subject and limit from every refusal text', () => {
   for (const reason of Object.keys(REFUSALS) as readonly Refusal[]) {
     const [, sentence, withoutSubject]: readonly [string, string, string?] = REFUSALS[reason];
     expect(refusalIn(conversationReply(refused(reason, '#den', 12)).text)).toEqual({
@@ -39,10 +39,10 @@ it.each([
     '[an operator has closed this account: ann owns the room]',
     { reason: 'banned', subject: 'ann owns the room' },
   ],
-])('the reason is read from "%s"', (text, expected) => {
+])('refusalIn finds the reason in "%s"', (text, expected) => {
   expect(refusalIn(text)).toMatchObject(expected);
 });
 
-it('a sentence that is not declared has no reason', () => {
+it('refusalIn returns null for a reply that is not a refusal', () => {
   expect(refusalIn('[you are in #general]')).toBeNull();
 });

@@ -17,7 +17,7 @@ it.each([
     { sinceMs: MARCH, untilMs: MARCH },
   ],
   ['has:file Has:File', { hasFile: true }],
-  // What only looks like one of them.
+  // Invalid filters are ordinary words.
   [
     'from: from:a|b after:noon after:2026-02-31 before:2026-13-01 has:cake',
     {
@@ -25,6 +25,6 @@ it.each([
     },
   ],
   ['', {}],
-])('"%s" looks for this', (typed, terms) => {
+])('searchTerms parses "%s"', (typed, terms) => {
   expect(searchTerms(typed)).toEqual({ ...ANY, ...terms });
 });

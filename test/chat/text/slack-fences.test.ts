@@ -1,3 +1,8 @@
+/*
+ * Slack shows the word right after an opening code fence, but Markdown hides it as a language name. An import
+ * therefore moves it to the next line.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { codeIn } from '../../../src/chat/text/links.ts';
 import { breakAfterFences, breakAfterFencesExceptLanguages } from '../../../src/chat/text/slack-fences.ts';
@@ -18,7 +23,7 @@ describe('breakAfterFences', () => {
   });
 
   it.each(['run ```ls``` now', '```ls```', '```\na\n```', '```two words\nb```', '```open\nend', '`a`\nb'])(
-    'leaves %j unchanged, which hides nothing',
+    'leaves %j unchanged, because no text would be hidden',
     (text) => expect(breakAfterFences(text)).toBe(text),
   );
 

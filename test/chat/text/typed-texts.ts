@@ -1,10 +1,11 @@
 /*
- * What people write, and how it must come out. These tables go through every door: the page, `nc`, IRC, history, search and notifications.
+ * Sample messages and how they must be displayed. Tests of the page, `nc`, IRC, history, search and
+ * notifications share these tables.
  */
 
 const lines = (texts: string): readonly string[] => texts.trim().split('\n');
 
-/** Nothing in these is a mark, an address or a name, though it may look like one. */
+/** Texts that look like markup, links or names, but must stay plain. */
 export const PLAIN_TEXTS: readonly string[] = [
   // Smileys.
   ...lines(String.raw`
@@ -58,7 +59,7 @@ f: x -> x_1, g: y -> y_1
 $x_1$ and $y_1$
 5* hotel, 4* food
 `),
-  // Names of files, and other names.
+  // File names and identifiers.
   ...lines(String.raw`
 snake_case_name __init__ _config_.yml
 *.ts and *.js
@@ -80,7 +81,7 @@ s**t, f***
 **** off
 price* is *without tax
 `),
-  // What only looks like a quote, a list or a heading.
+  // Lookalikes of quotes, lists and headings.
   ...lines(String.raw`
 - 5 °C today
 * without tax
@@ -94,7 +95,7 @@ price* is *without tax
 1.5 kg
 ...and so on
 `),
-  // Markup of others.
+  // Other markup languages.
   ...lines(String.raw`
 <b onclick="x()">a</b> &amp; <script>
 [click](javascript:alert(1)) ![x](data:x)
@@ -124,7 +125,7 @@ v1.2.3-beta.4
 007
 50%
 `),
-  // No mail addresses.
+  // Lookalikes of email addresses.
   ...lines(String.raw`
 icon@2x.png
 git@github.com:team/tool.git
@@ -136,7 +137,7 @@ x@y
 ann@
 @@
 `),
-  // No web addresses.
+  // Lookalikes of URLs.
   ...lines(String.raw`
 javascript:alert(1)
 data:text/html,x
@@ -154,7 +155,7 @@ example.com
   '5` 6',
 ];
 
-/** What stands in these beside plain words, as `type(…)`. */
+/** Texts with markup, and the expected parts as `type(…)`. */
 export const MARKED_TEXTS: readonly (readonly [typed: string, shown: string])[] = [
   ['**a** *b* _c_ ~~d~~ `e`', 'bold(a) italic(b) italic(c) struck(d) code(e)'],
   ['**a *b* c** *a **b** c* ***x***', 'bold(a italic(b) c) italic(a bold(b) c) bold(italic(x))'],
@@ -201,7 +202,7 @@ export const MARKED_TEXTS: readonly (readonly [typed: string, shown: string])[] 
   ['in #lobby, a#b', 'in room(#lobby), a#b'],
 ];
 
-/** Addresses that end with what they seem to end with. */
+/** URLs that must be linked in full. */
 export const ADDRESSES: readonly string[] = [
   'https://example.com',
   'HTTP://EXAMPLE.COM:8443/',
@@ -224,7 +225,7 @@ export const ADDRESSES: readonly string[] = [
   'https://पुस्तक.भारत/एक',
 ];
 
-/** What people put around an address, before and behind it. */
+/** Punctuation before and after a URL that is not part of it. */
 export const AROUND_ADDRESSES: readonly (readonly [before: string, behind: string])[] = [
   ['', ''],
   ...lines(`
@@ -263,13 +264,13 @@ _…_
 请看…。
 「…」を見て
 `).map((around): [string, string] => {
-    const [before = '', behind = ''] = around.split('…');
-    return [before, behind];
+    const [before = '', after = ''] = around.split('…');
+    return [before, after];
   }),
-  ...Array.from('.,;!?…。、，！？；؟،؛۔।॥׃·։።', (behind): [string, string] => ['', behind]),
+  ...Array.from('.,;!?…。、，！？；؟،؛۔।॥׃·։።', (after): [string, string] => ['', after]),
   ['', '?!'],
   ['', '...'],
-  // Telephones and lists of contacts add these.
+  // Phones and contact lists add these invisible characters.
   ['\u2068', '\u2069'],
   ['\u202a', '\u202c'],
   ['\u200e', '\u200e'],
@@ -277,7 +278,7 @@ _…_
   ['\ufeff', '\u00a0'],
 ];
 
-/** Mail addresses, telephone numbers and words that lead somewhere. */
+/** Email addresses, phone numbers and labelled links, with their targets. */
 export const LINKED_TEXTS: readonly (readonly [typed: string, links: readonly string[]])[] = [
   [
     'Ask ann.b+c@example.co.uk, or <ben@bücher.de>.',
@@ -308,7 +309,7 @@ export const LINKED_TEXTS: readonly (readonly [typed: string, links: readonly st
   ],
 ];
 
-/** Signs that nobody sees, as telephones, lists of contacts, keyboards and web pages add them. */
+/** Texts with invisible characters that phones, contact lists, keyboards and web pages add. */
 export const HIDDEN_SIGNS: readonly string[] = [
   'Scotland 🏴\u{e0067}\u{e0062}\u{e0073}\u{e0063}\u{e0074}\u{e007f}, Wales 🏴\u{e0067}\u{e0062}\u{e0077}\u{e006c}\u{e0073}\u{e007f}',
   'England 🏴\u{e0067}\u{e0062}\u{e0065}\u{e006e}\u{e0067}\u{e007f}! 🇩🇪',

@@ -4,7 +4,7 @@ import { stepsOf } from '../../support/steps.ts';
 import { HIDDEN_SIGNS } from './typed-texts.ts';
 import { safeLine, safeLines, visibleText } from '../../../src/chat/text/visible-text.ts';
 
-/** Every character there is. */
+/** Every Unicode code point except surrogates. */
 function* everyCharacter(): Generator<string> {
   for (let code = 0; code <= 0x10ffff; code += 1)
     if (code < 0xd800 || code > 0xdfff) yield String.fromCodePoint(code);
@@ -13,8 +13,8 @@ function* everyCharacter(): Generator<string> {
 /** Needed to write words and emoji, and harmless: joiners and variation selectors. */
 const NEEDED = /[\u{200c}\u{200d}\p{Variation_Selector}]/u;
 
-describe('a text that others read', () => {
-  it('holds nothing that acts on a terminal, turns the text around, or cannot be seen', () => {
+describe('visibleText', () => {
+  it('escapes control, bidirectional and invisible characters', () => {
     const harmful = /[\p{Cc}\p{Bidi_Control}\p{Default_Ignorable_Code_Point}\u{2028}\u{2029}]/u;
     for (const character of everyCharacter()) {
       const shown = visibleText(character);
@@ -24,19 +24,19 @@ describe('a text that others read', () => {
   });
 
   it.each(['Grüße', '你好', 'می‌خواهم', 'क्‍ष', '👨‍👩‍👧 ❤️', 'ᠮᠣᠩᠭᠣᠯ᠋', '\u{0600} ١٢'])(
-    'stays as it is: %s',
+    'leaves %s unchanged',
     (text) => {
       expect(visibleText(text)).toBe(text);
     },
   );
 });
 
-describe('what others wrote', () => {
-  it.each(HIDDEN_SIGNS)('keeps what telephones and web pages add: %j', (text) => {
+describe('safeLine', () => {
+  it.each(HIDDEN_SIGNS)('keeps the harmless invisible characters in %j', (text) => {
     expect(safeLine(text)).toBe(text);
   });
 
-  it('keeps single signs only if nothing moves, whatever follows them', () => {
+  it('escapes every single character that could hide or reorder the text after it', () => {
     const harmful =
       /[\p{Cc}\u{2028}\u{2029}\u{202b}\u{202d}\u{202e}\u{2067}\u{2068}\u{3164}\u{ffa0}\u{e0001}-\u{e007f}]/u;
     for (const character of everyCharacter())
@@ -54,12 +54,12 @@ describe('what others wrote', () => {
     'a\u{3164}b',
     'a\u{2028}b',
     'a\u{1b}[2Jb',
-  ])('writes out what turns letters around, or hides: %j', (text) => {
+  ])('escapes the characters that reorder or hide text in %j', (text) => {
     expect(safeLine(text)).toContain('\\u{');
     expect(safeLine(text)).not.toMatch(/[\p{Cc}\u{2028}\u{202e}]/u);
   });
 
-  it('takes a bounded number of steps for each character', async () => {
+  it('takes linear time on nested bidirectional controls', async () => {
     const signs = [
       '\u{202a}',
       '\u{202b}',
@@ -80,13 +80,13 @@ describe('what others wrote', () => {
     const texts = units.map((unit) => `${'\u{202a}'.repeat(2_000)}${unit.join('').repeat(1_000)}`);
     const module = new URL('../../../src/chat/text/visible-text.ts', import.meta.url);
     const steps = await stepsOf(module, 'safeLines', texts);
-    for (const [place, text] of texts.entries())
-      expect((steps[place] ?? Infinity) / text.length).toBeLessThan(50);
+    for (const [position, text] of texts.entries())
+      expect((steps[position] ?? Infinity) / text.length).toBeLessThan(50);
   });
 });
 
-describe('a text of several lines', () => {
-  it('is escaped like each of its lines, except for tabs', () => {
+describe('safeLines', () => {
+  it('escapes like safeLine, except for tabs and newlines', () => {
     const differing: string[] = [];
     for (const character of everyCharacter()) {
       if (character === '\n' || character === '\t' || /[\p{L}\p{Co}]|[\u{30000}-\u{dffff}]/u.test(character))
@@ -96,7 +96,7 @@ describe('a text of several lines', () => {
     expect(differing).toEqual([]);
   });
 
-  it('is not scanned line by line if nothing in it needs an escape', () => {
+  it('does not scan line by line if nothing needs escaping', () => {
     const text = 'ß\u{200b}\t👩‍👩‍👧‍👦\n'.repeat(100);
     const scans = vi.spyOn(String.prototype, 'matchAll');
     const escaped = safeLines(text);

@@ -1,3 +1,8 @@
+/*
+ * The Activity index finds a user's mentions, and replies in their threads. The line `3|#hall|TEXT` sends a
+ * message.
+ */
+
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { runView } from '../../../src/base/run-view.ts';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -9,7 +14,7 @@ import { Asking } from './asking.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** Only views are given the state. */
+/** Captures the machine's private state by spying on a view, which receives it. */
 function stateOf(chat: Asking): ChatState {
   const spy = vi.spyOn(ActivityIndexer.prototype, 'current');
   chat.ask('ann', 'activity');
@@ -29,7 +34,7 @@ function hall(...others: readonly string[]): Asking {
 }
 
 describe('the Activity index', () => {
-  it('takes no memory for the people whom a line names, and keeps earlier entries', async () => {
+  it('uses no memory per mentioned user, and keeps earlier entries', async () => {
     const names = Array.from({ length: 200 }, (_, at) => `user${at}x`);
     const bytesAfter = async (sign: string): Promise<number> => {
       const chat = hall(...names);
@@ -53,7 +58,7 @@ describe('the Activity index', () => {
   it.each([
     ['bytes', 250_000],
     ['lines', Infinity],
-  ])('keeps to its limit of %s while it catches up', async (limit, maxBytes) => {
+  ])('stays within its limit of %s while it catches up', async (limit, maxBytes) => {
     const chat = hall();
     const state = stateOf(chat);
     const indexer = new ActivityIndexer(10, maxBytes);
@@ -76,7 +81,7 @@ describe('the Activity index', () => {
     expect(writes.reduce((sum, { mock }) => sum + mock.calls.length, 0)).toBeLessThan(100);
   });
 
-  it('charges for each name that it looks up', () => {
+  it('counts each name lookup toward the work of a step', () => {
     const stepsFor = (text: string): number => {
       const chat = hall();
       chat.repeat('ben', 50, `3|#hall|${text.repeat(60)}`);
@@ -85,7 +90,7 @@ describe('the Activity index', () => {
     expect(stepsFor(` @a${'.'.repeat(30)}`)).toBeGreaterThan(5 * stepsFor(` @a${'a'.repeat(30)}`));
   });
 
-  it('pauses among lines that concern others, and returns a rounded cursor if it is late', () => {
+  it("pauses while skipping others' lines, and returns a rounded cursor after the deadline", () => {
     const chat = hall();
     chat.type('ben', '3|#hall|hello @ann');
     chat.repeat('ben', 10_000, '3|#hall|hello');

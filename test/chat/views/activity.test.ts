@@ -1,3 +1,8 @@
+/*
+ * Activity is a user's list of mentions, and of replies in their threads. Queries are generators that yield
+ * to the event loop, and a "turn" is the work between two yields.
+ */
+
 import { describe, expect, it, vi } from 'vitest';
 import type { ChatResult } from '../../../src/chat/state/result.ts';
 import { messageId } from '../../../src/chat/ids.ts';
@@ -7,7 +12,7 @@ import { runView } from '../../../src/base/run-view.ts';
 import { send } from '../harness.ts';
 import { PeopleByName } from '../conversations/people-by-name.ts';
 
-/** Three people in an open room. */
+/** Ann, ben and cleo in the open room #hall. */
 class Hall extends PeopleByName {
   constructor() {
     super(['ann', 'ben', 'cleo'], { limits: { storedMessages: 20_000 } });
@@ -15,11 +20,11 @@ class Hall extends PeopleByName {
     for (const name of ['ben', 'cleo']) this.do(name, { kind: 'join', room: '#hall' });
   }
 
-  says(name: string, text: string, about = 0): number {
+  says(name: string, text: string, parent = 0): number {
     return idOf(
-      about === 0
+      parent === 0
         ? this.do(name, send('#hall', text))
-        : this.do(name, { kind: 'reply', message: messageId(about), text }),
+        : this.do(name, { kind: 'reply', message: messageId(parent), text }),
     );
   }
 
@@ -33,7 +38,7 @@ class Hall extends PeopleByName {
     }
   }
 
-  /** What concerns somebody, newest first, and how many turns it took to find. */
+  /** The texts in the user's Activity, newest first, and how many turns the query took. */
   activity(
     name: string,
     query: Partial<ActivityQuery> = {},
@@ -48,11 +53,11 @@ class Hall extends PeopleByName {
 
 const idOf = (result: ChatResult): number => ('id' in result ? Number(result.id) : 0);
 
-describe('what concerns somebody', () => {
-  it('is what mentions them, and what others answer in threads in which they have written', () => {
+describe("a user's Activity", () => {
+  it("lists mentions, and others' replies in threads that the user wrote in", () => {
     const hall = new Hall();
-    const question = hall.says('ann', 'who has the stove?');
-    const answer = hall.says('ben', 'not me', question);
+    const root = hall.says('ann', 'who has the stove?');
+    const answer = hall.says('ben', 'not me', root);
     hall.says('cleo', 'me neither', answer);
     hall.says('cleo', 'hello @ben. and `@ann`');
     hall.says('ben', 'nobody is meant');
@@ -63,11 +68,11 @@ describe('what concerns somebody', () => {
       'hello @ben. and `@ann`',
       'me neither',
     ]);
-    // She came when Ben had answered already.
+    // Ben's reply came before Cleo joined the thread.
     expect(hall.activity('cleo').texts).toEqual(['then I buy one, @all']);
   });
 
-  it('follows texts that are changed or deleted, blocks, and who leaves the room', () => {
+  it('reflects edits, deletions, blocks and leaving the room', () => {
     const hall = new Hall();
     const [first, second] = [hall.says('ben', 'hello'), hall.says('ben', 'hello @ann')];
     expect(hall.activity('ann').texts).toEqual(['hello @ann']);
@@ -84,7 +89,7 @@ describe('what concerns somebody', () => {
     expect(hall.activity('ben').texts).toEqual([]);
   });
 
-  it('has cursors that name no hidden message, and lose no entry', async () => {
+  it('pages without losing entries, and its cursors reveal no hidden message IDs', async () => {
     const hall = new Hall();
     hall.do('ben', { kind: 'found', room: '#secret', entry: 'invited', shows: 'joining' });
     const visible: number[] = [];
@@ -104,7 +109,7 @@ describe('what concerns somebody', () => {
     expect([found, cursors]).toEqual([visible, [2_048, 1_024, 0]]);
   });
 
-  it('is found in short turns, and the next time without reading old lines again', () => {
+  it('is indexed in short turns, and later queries reuse the index', () => {
     const hall = new Hall();
     for (let at = 0; at < 4_500; at += 1) hall.says('ben', at % 1_000 === 0 ? `${at} @ann` : 'hello');
     expect(hall.activity('ann').turns).toBeGreaterThanOrEqual(18);
@@ -142,7 +147,7 @@ describe("an account's threads", () => {
     expect(hall.activity('ann', { of: 'threads' }).texts).toEqual([]);
   });
 
-  it('are each listed once, page by page, however many there are', async () => {
+  it('are each listed once across pages', async () => {
     const hall = new Hall();
     const firsts = Array.from({ length: 600 }, (_, at) => hall.says(at % 10 === 0 ? 'cleo' : 'ann', `${at}`));
     for (const first of [...firsts, ...firsts]) hall.says('ben', 'reply', first);
@@ -156,10 +161,10 @@ describe("an account's threads", () => {
   });
 });
 
-describe('the index of a long history', () => {
-  it('covers the newest lines, also across a gap in the IDs, and does not grow without end', async () => {
+describe('ActivityIndexer', () => {
+  it('covers only the newest lines, also across a gap in the IDs', async () => {
     const hall = new Hall();
-    // Only views are given the state.
+    // Capture the machine's private state by spying on a view, which receives it.
     const spy = vi.spyOn(ActivityIndexer.prototype, 'current');
     hall.activity('ann');
     const [state] = spy.mock.calls[0]!;
@@ -184,12 +189,12 @@ describe('the index of a long history', () => {
 });
 
 describe('unread mentions', () => {
-  it('count however many unread texts follow them, until they are read, edited away or deleted', () => {
+  it('are counted behind any number of unread texts, until read, edited away or deleted', () => {
     const hall = new Hall();
     hall.says('ben', 'before she wrote, @ann');
-    const question = hall.says('ann', 'who has the stove?');
+    const root = hall.says('ann', 'who has the stove?');
     const [first, second] = [hall.says('ben', 'hello @ann'), hall.says('ben', 'hello @all, hello @ann')];
-    const reply = hall.says('ben', 'I do', question);
+    const reply = hall.says('ben', 'I do', root);
     hall.says('ben', '`@ann` is code');
     for (let at = 0; at < 2_000; at += 1) hall.says('ben', 'hello');
     expect(hall.counts('cleo').turns).toBeGreaterThanOrEqual(8);
@@ -210,16 +215,16 @@ describe('unread mentions', () => {
 
   it('stay unread when the user replies in a thread, and are read when the user writes in the room', () => {
     const hall = new Hall();
-    const question = hall.says('ben', 'who has the stove?');
+    const root = hall.says('ben', 'who has the stove?');
     hall.says('ben', 'hello @ann');
-    hall.says('ann', 'I do', question);
+    hall.says('ann', 'I do', root);
     expect(hall.counts('ann')).toMatchObject({ unread: 2, mentions: 1 });
     hall.says('ann', 'hello');
     expect(hall.counts('ann')).toMatchObject({ unread: 0, mentions: 0 });
   });
 });
 
-describe('activity in a restored chat', () => {
+describe('Activity in a restored chat', () => {
   it('crosses the gap in message IDs in a few turns', () => {
     const hall = new Hall();
     hall.says('ben', '@ann before');

@@ -12,7 +12,7 @@ export type Storage = (typeof STORAGES)[number];
 
 const parsed = (line: string) => parseLine(line, { maxPatternLength: 100 }).request;
 
-/** A chat whose users send lines of the protocol, and whose queries run step by step. */
+/** A test chat whose users send lines of the pipe protocol, and whose queries run step by step. */
 export class Asking extends PeopleByName {
   readonly disk = new SmallHistory({ slabBytes: 8_000, pageBytes: 1_024, cachedPages: 512 });
 
@@ -45,12 +45,12 @@ export class Asking extends PeopleByName {
     return this;
   }
 
-  /** Answers a query. `onPause` is called between two steps. */
+  /** Runs a query to its end. `onPause` is called between steps, and `isLate` simulates a passed deadline. */
   ask(name: string, line: string, { isLate = false, onPause = (): unknown => null } = {}) {
     const request = parsed(line);
     if (request.kind !== 'question') throw new Error(`${line} is not a query`);
     const { answer } = QUESTIONS.find(({ kind }) => kind === request.question.kind)!;
-    const asker: QuestionContext = {
+    const context: QuestionContext = {
       views: this.views,
       account: this.account(name),
       reader: 'program',
@@ -59,7 +59,10 @@ export class Asking extends PeopleByName {
       watchPeople: () => undefined,
       watchActivity: () => undefined,
     };
-    const answering = (answer as (by: QuestionContext, asked: unknown) => Answering)(asker, request.question);
+    const answering = (answer as (by: QuestionContext, query: unknown) => Answering)(
+      context,
+      request.question,
+    );
     if (!(Symbol.iterator in answering)) throw new Error(`${line} never pauses`);
     for (let steps = 1; ; steps += 1) {
       const { done, value } = answering.next();

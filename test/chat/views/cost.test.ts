@@ -1,3 +1,8 @@
+/*
+ * Queries run in steps, so that they do not block the event loop. These tests bound the work of one step. The
+ * line `3|#hall|TEXT` sends a message.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { PipeHarness } from '../../transport/pipe/pipe-harness.ts';
@@ -6,7 +11,7 @@ import { MessageStore } from '../../../src/chat/state/messages/message-store.ts'
 import type { ChatState } from '../../../src/chat/state/chat-state.ts';
 import type { ConversationIndex, MessageId } from '../../../src/chat/ids.ts';
 
-/** Conversations that hold these IDs, as far as `merged` looks. */
+/** A stub state whose conversations hold these IDs, with only the parts that `mergeConversationIds` reads. */
 const stateOf = (conversations: readonly (readonly number[])[]): ChatState =>
   ({
     conversations: {
@@ -23,8 +28,8 @@ const stateOf = (conversations: readonly (readonly number[])[]): ChatState =>
     },
   }) as unknown as ChatState;
 
-describe('what a question looks at', () => {
-  it('is all lines of its conversations in the order of their IDs, in both directions (property)', () => {
+describe('query cost', () => {
+  it('mergeConversationIds yields all lines in ID order, in both directions', () => {
     fc.assert(
       fc.property(
         fc.array(fc.nat({ max: 20 }), { maxLength: 200 }),
@@ -49,7 +54,7 @@ describe('what a question looks at', () => {
     );
   });
 
-  it('is bounded for one step of a search, however long the texts are', () => {
+  it('a search step is bounded, however long the texts are', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const ann = chat.person('ann');
     ann.says('create|#hall');
@@ -66,7 +71,7 @@ describe('what a question looks at', () => {
     expect(steps).toBeGreaterThanOrEqual(20);
   });
 
-  it('is bounded for one step of a search without words, however long the texts are and many people are named', () => {
+  it('a search step without words is bounded, even with long texts or many from: filters', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const ann = chat.person('ann');
     ann.says('create|#hall');
@@ -83,11 +88,11 @@ describe('what a question looks at', () => {
       return steps;
     };
     expect(stepsFor(new Map([['ann', null]]))).toBeGreaterThanOrEqual(10);
-    const nobody = Array.from({ length: 100 }, (_, at) => [`x${at}`, `from:x${at}`] as const);
-    expect(stepsFor(new Map(nobody))).toBeGreaterThanOrEqual(50);
+    const unknownAuthors = Array.from({ length: 100 }, (_, at) => [`x${at}`, `from:x${at}`] as const);
+    expect(stepsFor(new Map(unknownAuthors))).toBeGreaterThanOrEqual(50);
   });
 
-  it('is bounded for one step of a search, however many words are looked for', () => {
+  it('a search step is bounded, however many words the query has', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const ann = chat.person('ann');
     ann.says('create|#hall');
@@ -101,13 +106,13 @@ describe('what a question looks at', () => {
       { conversation: '#hall', words: [...words, 'none'], below: Infinity },
       250,
     );
-    const looks = includes.mock.calls.length;
+    const comparisons = includes.mock.calls.length;
     vi.restoreAllMocks();
     expect(step).toMatchObject({ found: [] });
-    expect(looks).toBeLessThan(1_100);
+    expect(comparisons).toBeLessThan(1_100);
   });
 
-  it('is not looked at again as long as nothing has changed: the counts of a conversation are kept', () => {
+  it('unread counts are cached while the conversation is unchanged', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('create|#hall');
@@ -120,13 +125,13 @@ describe('what a question looks at', () => {
     const texts = vi.spyOn(MessageStore.prototype, 'line');
     const heads = vi.spyOn(MessageStore.prototype, 'lineHead');
     expect(machine.conversations()!.chats(account)).toEqual([first]);
-    // The time of the last line.
+    // One read remains, for the time of the last line.
     expect(texts).toHaveBeenCalledTimes(1);
     expect(heads).not.toHaveBeenCalled();
     vi.restoreAllMocks();
   });
 
-  it('is bounded where a device goes on behind lines that it may not see', () => {
+  it('a device catches up past hidden lines in bounded steps', () => {
     const chat = new PipeHarness({ commandBurst: 100_000 });
     const [ann, bob] = [chat.person('ann'), chat.person('bob')];
     ann.says('create|#hall');

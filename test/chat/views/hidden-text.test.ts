@@ -1,9 +1,14 @@
+/*
+ * Guards against side channels. A query's reply, step count and disk reads must not depend on text that the
+ * user may not read.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { Asking, STORAGES, type Storage } from './asking.ts';
 
 const LINES = 1_100;
 
-/** Each writes a text in #board, often enough to fill a step of a query, so that eve cannot read it. */
+/** Ways to hide a text in #board from eve. Each writes it often enough to fill one step of a query. */
 const HIDDEN: Readonly<Record<string, (chat: Asking, text: string) => unknown>> = {
   'a banned member': (chat, text) => {
     chat.type('eve', 'join|#board');
@@ -38,7 +43,7 @@ const HIDDEN: Readonly<Record<string, (chat: Asking, text: string) => unknown>> 
 
 const QUERIES = ['search|6543', 'search|6543 after:1970-01-01', 'search|has:file', 'activity', 'chats'];
 
-/** Everything that eve learns from her queries, including their steps and their reads from the disk. */
+/** Everything that eve can observe from her queries, including step counts and disk reads. */
 function observed(hide: (chat: Asking, text: string) => unknown, text: string, storage: Storage): unknown {
   const chat = new Asking(['ann', 'ben', 'eve']);
   chat.type('ann', 'create|#board|invited', 'invite|#board|ben', 'invite|#board|eve');

@@ -9,13 +9,13 @@ import { Chat, n1, send } from '../harness.ts';
 const HOUR_MS = 3_600_000;
 
 /** A chat in which ann writes `perHour` lines to #tea every hour, for this many days. */
-function after(
+function chatAfterDays(
   days: number,
   perHour: number,
   limits: Partial<ConversationLimits>,
-  ofChat: Partial<ChatLimits> = {},
+  chatLimits: Partial<ChatLimits> = {},
 ) {
-  const chat = new Chat({ storedMessages: 1_000_000, ...ofChat });
+  const chat = new Chat({ storedMessages: 1_000_000, ...chatLimits });
   chat.machine.behaviourChanged(5);
   chat.do(
     { node: n1, number: 0 },
@@ -33,27 +33,31 @@ function after(
   return { chat, write, figures: () => chat.machine.historyFigures()! };
 }
 
-describe('the figures of history', () => {
-  it('report no deletions while all limits are far away, and no growth in the first days', () => {
-    expect(after(2, 2, {}).figures()).toMatchObject({ lines: 97, addedPerDay: null, deletedPerDay: 0 });
+describe('ChatMachine.historyFigures', () => {
+  it('reports no deletions far from the limits, and no growth rate in the first days', () => {
+    expect(chatAfterDays(2, 2, {}).figures()).toMatchObject({
+      lines: 97,
+      addedPerDay: null,
+      deletedPerDay: 0,
+    });
   });
 
-  it('count the lines that expire in a day', () => {
-    const { addedPerDay, deletedPerDay } = after(8, 5, { historyDays: 4 }).figures();
+  it('counts the lines that expire per day', () => {
+    const { addedPerDay, deletedPerDay } = chatAfterDays(8, 5, { historyDays: 4 }).figures();
     expect(addedPerDay).toBe(120);
     expect(deletedPerDay).toBeGreaterThanOrEqual(120);
     expect(deletedPerDay).toBeLessThanOrEqual(125);
   });
 
-  it('count the lines that a full conversation displaces in a day', () => {
-    expect(after(4, 5, { historyLines: 200 }).figures()).toMatchObject({
+  it('counts the lines that a full conversation displaces per day', () => {
+    expect(chatAfterDays(4, 5, { historyLines: 200 }).figures()).toMatchObject({
       fullConversations: 1,
       deletedPerDay: 120,
     });
   });
 
-  it('take neither one flood nor the gap in IDs after a restore for growth', () => {
-    const { chat, write, figures } = after(4, 5, {});
+  it('ignores a single flood, and the ID gap after a restore, in the growth rate', () => {
+    const { chat, write, figures } = chatAfterDays(4, 5, {});
     chat.machine.skipMessageNumbers(400_000_000);
     write(2_000);
     expect(figures().addedPerDay).toBe(120);
@@ -62,8 +66,8 @@ describe('the figures of history', () => {
   it.each([
     ['memoryMB', { stateBytes: 1_000_000 }],
     ['storedMessages', { storedMessages: 5_000 }],
-  ])('predict how many lines fit below %s', (limitedBy, limits) => {
-    const { write, figures } = after(1, 50, {}, limits);
+  ])('predicts how many more lines fit under %s', (limitedBy, limits) => {
+    const { write, figures } = chatAfterDays(1, 50, {}, limits);
     const { lines, linesLeft } = figures();
     write(Math.floor(0.97 * linesLeft));
     expect(figures()).toMatchObject({ lines: lines + Math.floor(0.97 * linesLeft), deletedPerDay: 0 });

@@ -9,7 +9,7 @@ const KEEP = { ...DEFAULT_CONVERSATION_LIMITS, historyDays: 36_500, historyLines
 const UNCHANGED = { memoryMB: null, storedMessages: null, accounts: null, mailboxMessages: null };
 
 /** A chat in which ann has written 400 lines a day for ten days, a quarter of them in a second room. */
-function chatOf(rules: number, lineLength = 90) {
+function chatWithHistory(rules: number, lineLength = 90) {
   const chat = new Chat({ storedMessages: 1_000_000 });
   chat.machine.behaviourChanged(rules);
   chat.do(NODE, { kind: 'configure', limits: KEEP });
@@ -39,7 +39,7 @@ describe('deletionsByLimit', () => {
     ['historyLines', 2_000, { kind: 'configure', limits: { ...KEEP, historyLines: 2_000 } }],
     ['storedMessages', 5_000, { kind: 'limit-chat', ...UNCHANGED, storedMessages: 5_000 }],
   ] as const)('predicts how many messages a lower %s deletes', (name, limit, change) => {
-    const { chat } = chatOf(6);
+    const { chat } = chatWithHistory(6);
     expect(estimate(chat, name, 30_000)).toBe(0);
     const count = estimate(chat, name, limit);
     expect(count).toBeGreaterThan(1_000);
@@ -51,7 +51,7 @@ describe('deletionsByLimit', () => {
     [5, 90],
     [6, 2_200],
   ])('predicts within 2 percent what a lower memoryMB deletes under rules %i', (rules, lineLength) => {
-    const { chat } = chatOf(rules, lineLength);
+    const { chat } = chatWithHistory(rules, lineLength);
     const count = estimate(chat, 'memoryMB', 1);
     const deleted = deletedBy(chat, { kind: 'limit-chat', ...UNCHANGED, memoryMB: 1 });
     expect(deleted).toBeGreaterThan(0);
@@ -59,12 +59,12 @@ describe('deletionsByLimit', () => {
   });
 
   it('counts nothing for a limit that is refused because it is below current use', () => {
-    const { chat } = chatOf(5, 400);
+    const { chat } = chatWithHistory(5, 400);
     expect([estimate(chat, 'storedMessages', 100), estimate(chat, 'memoryMB', 1)]).toEqual([0, 0]);
   });
 
   it('counts the oldest files above filesMB, and the accounts above filesOfSenderMB', () => {
-    const { chat, ann } = chatOf(6);
+    const { chat, ann } = chatWithHistory(6);
     for (const [at, megabytes] of [1, 1, 5, 2].entries()) {
       const id = String(at).repeat(32);
       const file = { id, name: 'a.png', type: 'image/png', bytes: megabytes * MEGABYTE, checksum: 'c' };

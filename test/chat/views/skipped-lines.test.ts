@@ -1,14 +1,19 @@
+/*
+ * Queries must stay exact and run in short steps, even when they skip many lines that do not count as unread.
+ * `chats` is the query for a user's conversations and unread counts.
+ */
+
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { MessageStore } from '../../../src/chat/state/messages/message-store.ts';
 import { Asking, STORAGES } from './asking.ts';
 
 const FLOOD = 2_000;
-/** The most reads of messages that one step may take. */
+/** The maximum number of message reads in one step. */
 const READS_PER_STEP = 1_500;
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** Counts reads of messages. `pause` ends a step. */
+/** Counts message reads per step. `pause` ends a step. */
 function countReads() {
   const spies = [vi.spyOn(MessageStore.prototype, 'lineHead'), vi.spyOn(MessageStore.prototype, 'line')];
   const steps: number[] = [];
@@ -20,7 +25,7 @@ function countReads() {
   return { pause, longest: () => Math.max(...pause()), total: () => pause().reduce((a, b) => a + b) };
 }
 
-/** Each adds lines that do not count as unread for eve. `first` is a message of ann. */
+/** Ways to add many lines that do not count as unread for eve. `first` is one of ann's messages. */
 const FLOODS: Readonly<Record<string, (chat: Asking, first: number) => unknown>> = {
   comments: (chat, first) => chat.repeat('ann', FLOOD, `comment|${first}|more`),
   'lines of a blocked author': (chat) => {
@@ -42,17 +47,20 @@ function flooded(flood: (chat: Asking, first: number) => unknown): Asking {
   return chat;
 }
 
-describe.each(STORAGES)('scans of messages in %s', (storage) => {
-  it.each(Object.entries(FLOODS))('answer chats exactly and in short steps behind many %s', (_, flood) => {
-    const chat = flooded(flood).keepIn(storage);
-    const reads = countReads();
-    const { lines } = chat.ask('eve', 'chats', { onPause: reads.pause });
-    expect(lines).toEqual([expect.stringMatching(/unread=2;.*mentions=1/)]);
-    expect(reads.longest()).toBeLessThan(READS_PER_STEP);
-    expect(chat.disk.file.status.blockingReads).toBe(0);
-  });
+describe.each(STORAGES)('queries with messages in %s', (storage) => {
+  it.each(Object.entries(FLOODS))(
+    'count unread texts exactly and in short steps despite many %s',
+    (_, flood) => {
+      const chat = flooded(flood).keepIn(storage);
+      const reads = countReads();
+      const { lines } = chat.ask('eve', 'chats', { onPause: reads.pause });
+      expect(lines).toEqual([expect.stringMatching(/unread=2;.*mentions=1/)]);
+      expect(reads.longest()).toBeLessThan(READS_PER_STEP);
+      expect(chat.disk.file.status.blockingReads).toBe(0);
+    },
+  );
 
-  it('answer chats in short steps if the unread texts are long', () => {
+  it('count long unread texts in short steps', () => {
     const chat = flooded((it) => it.repeat('ann', 40, `3|#hall|@eve ${'www.a.b/( '.repeat(790)}`));
     chat.keepIn(storage);
     const texts = vi.spyOn(MessageStore.prototype, 'line');
@@ -66,7 +74,7 @@ describe.each(STORAGES)('scans of messages in %s', (storage) => {
     expect(chat.disk.file.status.blockingReads).toBe(0);
   });
 
-  it('answer chats without reading a full mailbox', () => {
+  it('count unread texts without reading a whole mailbox', () => {
     const chat = new Asking(['ann', 'eve']);
     chat.do('eve', { kind: 'logout' });
     chat.repeat('ann', FLOOD, '3|eve|hello');
@@ -78,7 +86,7 @@ describe.each(STORAGES)('scans of messages in %s', (storage) => {
     expect(reads.total()).toBeLessThan(READS_PER_STEP);
   });
 
-  it('read missed lines in short steps behind many lines of a blocked author', () => {
+  it('load missed lines in short steps despite many lines of a blocked author', () => {
     const chat = flooded(FLOODS['lines of a blocked author']!);
     chat.type('ben', '3|#hall|second', '3|#hall|third');
     const { views } = chat.keepIn(storage);
@@ -95,8 +103,8 @@ describe.each(STORAGES)('scans of messages in %s', (storage) => {
   });
 });
 
-describe('the marks that are pushed to a device', () => {
-  it.each(Object.entries(FLOODS))('take few reads behind many %s', (name, flood) => {
+describe('the read marks that are pushed to a device', () => {
+  it.each(Object.entries(FLOODS))('need few message reads despite many %s', (name, flood) => {
     const chat = flooded(flood);
     const eve = chat.account('eve');
     const [room] = chat.views.conversationsOf(eve);
@@ -112,7 +120,7 @@ describe('the marks that are pushed to a device', () => {
   });
 });
 
-describe('a count of unread texts that takes many steps', () => {
+describe('an unread count that takes many steps', () => {
   it('continues where an abandoned query stopped, and includes lines that arrived since', () => {
     const chat = flooded(FLOODS['comments']!).keepIn('memory');
     const [room] = chat.views.conversationsOf(chat.account('eve'));
@@ -124,7 +132,7 @@ describe('a count of unread texts that takes many steps', () => {
     expect(reads.total()).toBeLessThan(FLOOD * 0.6);
   });
 
-  it('ends while lines keep arriving, and misses none of them later', () => {
+  it('finishes while lines keep arriving, and counts them all later', () => {
     const chat = flooded(FLOODS['comments']!).keepIn('memory');
     const { steps } = chat.ask('eve', 'chats', { onPause: () => chat.type('ben', '3|#hall|new') });
     expect(chat.ask('eve', 'chats').lines).toEqual([expect.stringContaining(`unread=${steps + 1};`)]);

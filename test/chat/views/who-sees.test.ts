@@ -28,13 +28,13 @@ const read = (conversation: string, id: number): CommandBody => ({
   seen: false,
 });
 
-/** What one message looks like: its kind and its text. */
+/** A message as displayed: its kind and its text. */
 type Shown = readonly [kind: string, text: string];
 
-/** A device of one account that is always connected, and goes by what the protocol page says. */
+/** A model of an always-connected device, which applies pushed lines as docs/protocol.md describes. */
 class Device {
   readonly account: AccountIndex;
-  /** By conversation and message. */
+  /** Keyed by conversation, then by message ID. */
   readonly messages = new Map<string, Map<number, Shown>>();
   #upTo = 0;
 
@@ -63,10 +63,10 @@ class Device {
 const isMessage = (kind: string): boolean => kind === 'text' || kind === 'edited' || kind === 'deleted';
 const isText = (kind: string): boolean => kind === 'text' || kind === 'edited';
 
-/** Three people, one room that shows what was said since one joined, and one that shows all. */
-class Talk extends PeopleByName {
+/** Three users and two rooms. New members see earlier history in #open, but not in #hall. */
+class ThreeUsers extends PeopleByName {
   readonly devices: Device[] = [];
-  readonly #said: (readonly [by: string, id: number])[] = [];
+  readonly #sent: (readonly [by: string, id: number])[] = [];
 
   constructor() {
     super(PEOPLE, { limits: { storedMessages: 10_000 } });
@@ -75,15 +75,15 @@ class Talk extends PeopleByName {
     this.devices.push(...PEOPLE.map((name) => new Device(this.account(name))));
   }
 
-  /** One of the last texts that somebody wrote. */
+  /** The ID of one of the user's recent messages, counting back from the last. */
   ownText(name: string, back: number): number {
-    return this.#said.filter(([by]) => by === name).at(-1 - back)?.[1] ?? 1;
+    return this.#sent.filter(([sender]) => sender === name).at(-1 - back)?.[1] ?? 1;
   }
 
   override do(name: string, body: CommandBody): ChatResult {
     const result = super.do(name, body);
     if (result.kind === 'sent' || (result.kind === 'done' && result.deed === 'said'))
-      this.#said.push([name, result.id]);
+      this.#sent.push([name, result.id]);
     for (const device of this.devices) device.receive(this.views);
     return result;
   }
@@ -99,15 +99,15 @@ class Talk extends PeopleByName {
   }
 }
 
-/** Every door lets the account see the same. */
-function compareDoors(talk: Talk, device: Device): void {
+/** Asserts that pushed lines, history, the conversation list and search all agree for this account. */
+function expectViewsAgree(users: ThreeUsers, device: Device): void {
   const { account } = device;
-  const { views } = talk;
+  const { views } = users;
   const name = views.nameOf(account)!;
   const found = views.search(account, { conversation: null, words: ['t'], below: Infinity }, ALL);
   const texts: Line[] = [];
   for (const { name: conversation, last, lastMs, unread, readUpTo } of views.chats(account)) {
-    const lines = talk.history(name, conversation);
+    const lines = users.history(name, conversation);
     const messages = lines.filter(({ kind }) => isMessage(kind));
     texts.push(...lines.filter(({ kind }) => isText(kind)));
     const live = device.messages.get(conversation) ?? new Map<number, Shown>();
@@ -132,132 +132,134 @@ function compareDoors(talk: Talk, device: Device): void {
 const who = fc.constantFrom(...PEOPLE);
 const where = fc.constantFrom(...ROOMS, ...PEOPLE);
 const room = fc.constantFrom(...ROOMS);
-/** How many messages ago: most changes are about new ones. */
+/** How many messages back a change applies. Most changes concern recent messages. */
 const ago = fc.integer({ min: 0, max: 3 });
-type Step = readonly [by: string, body: (talk: Talk) => CommandBody];
+type Step = readonly [by: string, body: (users: ThreeUsers) => CommandBody];
 const step: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 4,
     arbitrary: fc
       .tuple(who, where, fc.constantFrom('text', 'text for @bob', 'text for @all'))
-      .map(([by, to, text]): Step => [by, () => send(to, text)]),
+      .map(([sender, to, text]): Step => [sender, () => send(to, text)]),
   },
-  { weight: 2, arbitrary: fc.tuple(who, room).map(([by, to]): Step => [by, () => join(to)]) },
-  fc.tuple(who, room).map(([by, to]): Step => [by, () => leave(to)]),
-  { weight: 2, arbitrary: fc.tuple(who, who).map(([by, whom]): Step => [by, () => block(whom)]) },
-  { weight: 2, arbitrary: fc.tuple(who, who).map(([by, whom]): Step => [by, () => unblock(whom)]) },
+  { weight: 2, arbitrary: fc.tuple(who, room).map(([sender, to]): Step => [sender, () => join(to)]) },
+  fc.tuple(who, room).map(([sender, to]): Step => [sender, () => leave(to)]),
+  { weight: 2, arbitrary: fc.tuple(who, who).map(([sender, whom]): Step => [sender, () => block(whom)]) },
+  { weight: 2, arbitrary: fc.tuple(who, who).map(([sender, whom]): Step => [sender, () => unblock(whom)]) },
   {
     weight: 4,
     arbitrary: fc
       .tuple(who, ago, fc.integer({ min: 0, max: 9 }))
-      .map(([by, back, n]): Step => [by, (talk) => edit(talk.ownText(by, back), `text ${n}`)]),
+      .map(([sender, back, n]): Step => [sender, (users) => edit(users.ownText(sender, back), `text ${n}`)]),
   },
   {
     weight: 2,
-    arbitrary: fc.tuple(who, ago).map(([by, back]): Step => [by, (talk) => erase(talk.ownText(by, back))]),
+    arbitrary: fc
+      .tuple(who, ago)
+      .map(([sender, back]): Step => [sender, (users) => erase(users.ownText(sender, back))]),
   },
   fc
     .tuple(who, where, ago)
-    .map(([by, to, back]): Step => [by, (talk) => read(to, Math.max(1, talk.views.last - back))]),
+    .map(([sender, to, back]): Step => [sender, (users) => read(to, Math.max(1, users.views.last - back))]),
 );
 
-describe('who sees what', () => {
-  it('is the same at all doors, in whatever order people join, leave, block, unblock, edit and delete', () => {
+describe('message visibility', () => {
+  it('agrees across all views after random joins, leaves, blocks, edits and deletions', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
-        const talk = new Talk();
-        for (const name of ['bob', 'cleo']) for (const room of ROOMS) talk.do(name, join(room));
-        for (const [at, [by, body]] of steps.entries()) {
-          talk.do(by, body(talk));
-          if (at % 5 === 0) for (const device of talk.devices) compareDoors(talk, device);
+        const users = new ThreeUsers();
+        for (const name of ['bob', 'cleo']) for (const room of ROOMS) users.do(name, join(room));
+        for (const [at, [sender, body]] of steps.entries()) {
+          users.do(sender, body(users));
+          if (at % 5 === 0) for (const device of users.devices) expectViewsAgree(users, device);
         }
-        for (const device of talk.devices) compareDoors(talk, device);
-        // Nothing of it depends on what this node has looked up before.
-        const other = copyOf(talk.chat.machine, RULES).conversations()!;
-        for (const { account } of talk.devices)
-          expect(other.chats(account)).toEqual(talk.views.chats(account));
+        for (const device of users.devices) expectViewsAgree(users, device);
+        // A restored replica has no caches, and must give the same answers.
+        const other = copyOf(users.chat.machine, RULES).conversations()!;
+        for (const { account } of users.devices)
+          expect(other.chats(account)).toEqual(users.views.chats(account));
       }),
       { numRuns: randomRuns(150) },
     );
   });
 
-  it('keeps from newcomers what was said before them, though it is edited or deleted later', () => {
-    const talk = new Talk();
-    talk.do('ann', send('#hall', 'about bob'));
-    const id = talk.views.last;
-    talk.do('bob', join('#hall'));
-    talk.do('ann', edit(id, 'still about bob'));
-    talk.do('ann', erase(id));
-    expect(talk.history('bob', '#hall')).toMatchObject([{ kind: 'joined', from: 'bob' }]);
-    expect(talk.summary('bob')).toMatchObject({ last: id + 1, unread: 0 });
+  it('hides earlier messages from new members, even if they are edited or deleted later', () => {
+    const users = new ThreeUsers();
+    users.do('ann', send('#hall', 'about bob'));
+    const id = users.views.last;
+    users.do('bob', join('#hall'));
+    users.do('ann', edit(id, 'still about bob'));
+    users.do('ann', erase(id));
+    expect(users.history('bob', '#hall')).toMatchObject([{ kind: 'joined', from: 'bob' }]);
+    expect(users.summary('bob')).toMatchObject({ last: id + 1, unread: 0 });
   });
 
-  it('tells of changes to older messages where newcomers may read those', () => {
-    const talk = new Talk();
-    talk.do('ann', send('#open', 'welcome'));
-    const id = talk.views.last;
-    talk.do('bob', join('#open'));
-    talk.do('ann', edit(id, 'welcome, all'));
-    const [device] = talk.devices.filter(({ account }) => account === talk.account('bob'));
-    expect(talk.views.linesAfter(device!.account, id + 1, 9, 'all')).toMatchObject([
+  it('shows new members edits of earlier messages if the room shows all history', () => {
+    const users = new ThreeUsers();
+    users.do('ann', send('#open', 'welcome'));
+    const id = users.views.last;
+    users.do('bob', join('#open'));
+    users.do('ann', edit(id, 'welcome, all'));
+    const [device] = users.devices.filter(({ account }) => account === users.account('bob'));
+    expect(users.views.linesAfter(device!.account, id + 1, 9, 'all')).toMatchObject([
       { kind: 'edit', about: id, text: 'welcome, all' },
     ]);
   });
 
-  it('hides from who blocks the author what was written or edited meanwhile, and lets deletions through', () => {
-    const talk = new Talk();
-    talk.do('bob', join('#hall'));
-    const first = talk.views.last + 1;
-    for (const text of ['edited later', 'deleted later', 'stays']) talk.do('ann', send('#hall', text));
-    talk.do('bob', block('ann'));
-    talk.do('ann', edit(first, 'worse'));
-    talk.do('ann', erase(first + 1));
-    talk.do('ann', send('#hall', 'unseen'));
-    const unseen = talk.views.last;
-    expect(talk.texts('bob')).toEqual(['stays']);
-    expect(talk.views.linesAfter(talk.account('bob'), first + 2, 9, 'all')).toMatchObject([
+  it('hides what an author wrote or edited while blocked, but shows their deletions', () => {
+    const users = new ThreeUsers();
+    users.do('bob', join('#hall'));
+    const first = users.views.last + 1;
+    for (const text of ['edited later', 'deleted later', 'stays']) users.do('ann', send('#hall', text));
+    users.do('bob', block('ann'));
+    users.do('ann', edit(first, 'worse'));
+    users.do('ann', erase(first + 1));
+    users.do('ann', send('#hall', 'unseen'));
+    const unseen = users.views.last;
+    expect(users.texts('bob')).toEqual(['stays']);
+    expect(users.views.linesAfter(users.account('bob'), first + 2, 9, 'all')).toMatchObject([
       { kind: 'deletion', about: first, text: '' },
       { kind: 'deletion', about: first + 1, text: '' },
     ]);
-    expect(talk.summary('bob')?.last).toBe(unseen - 1);
-    talk.do('bob', unblock('ann'));
-    talk.do('ann', edit(unseen, 'still unseen'));
-    expect(talk.texts('bob')).toEqual(['stays']);
-    talk.do('ann', edit(first, 'better'));
-    expect(talk.texts('bob')).toEqual(['better', 'stays']);
+    expect(users.summary('bob')?.last).toBe(unseen - 1);
+    users.do('bob', unblock('ann'));
+    users.do('ann', edit(unseen, 'still unseen'));
+    expect(users.texts('bob')).toEqual(['stays']);
+    users.do('ann', edit(first, 'better'));
+    expect(users.texts('bob')).toEqual(['better', 'stays']);
   });
 
   it('counts unread texts behind any number of hidden lines and edits', () => {
-    const talk = new Talk();
-    for (const name of ['bob', 'cleo']) talk.do(name, join('#hall'));
-    talk.do('bob', block('cleo'));
-    for (const text of ['1', '2', '3', '4', '5']) talk.do('ann', send('#hall', text));
-    const last = talk.views.last;
-    for (let n = 0; n < 350; n += 1) talk.chat.do(talk.seat('cleo'), send('#hall', 'spam'));
-    for (let n = 0; n < 350; n += 1) talk.chat.do(talk.seat('ann'), edit(last, `${n}`));
-    expect(talk.summary('bob')?.unread).toBe(5);
-    talk.do('ann', erase(last));
-    expect(talk.summary('bob')?.unread).toBe(4);
-    talk.do('bob', read('#hall', last - 3));
-    expect(talk.summary('bob')?.unread).toBe(2);
+    const users = new ThreeUsers();
+    for (const name of ['bob', 'cleo']) users.do(name, join('#hall'));
+    users.do('bob', block('cleo'));
+    for (const text of ['1', '2', '3', '4', '5']) users.do('ann', send('#hall', text));
+    const last = users.views.last;
+    for (let n = 0; n < 350; n += 1) users.chat.do(users.seat('cleo'), send('#hall', 'spam'));
+    for (let n = 0; n < 350; n += 1) users.chat.do(users.seat('ann'), edit(last, `${n}`));
+    expect(users.summary('bob')?.unread).toBe(5);
+    users.do('ann', erase(last));
+    expect(users.summary('bob')?.unread).toBe(4);
+    users.do('bob', read('#hall', last - 3));
+    expect(users.summary('bob')?.unread).toBe(2);
   });
 
   it('counts up to 100 unread texts, and finds older ones when some of those are deleted', () => {
-    const talk = new Talk();
-    talk.do('bob', join('#hall'));
-    for (let n = 0; n < 130; n += 1) talk.do('ann', send('#hall', 'text'));
-    const last = talk.views.last;
-    expect(talk.summary('bob')?.unread).toBe(100);
-    for (let n = 0; n < 40; n += 1) talk.do('ann', erase(last - n));
-    expect(talk.summary('bob')?.unread).toBe(90);
+    const users = new ThreeUsers();
+    users.do('bob', join('#hall'));
+    for (let n = 0; n < 130; n += 1) users.do('ann', send('#hall', 'text'));
+    const last = users.views.last;
+    expect(users.summary('bob')?.unread).toBe(100);
+    for (let n = 0; n < 40; n += 1) users.do('ann', erase(last - n));
+    expect(users.summary('bob')?.unread).toBe(90);
   });
 
-  it('takes as read what was there when the account wrote, even if it deletes its own text again', () => {
-    const talk = new Talk();
-    talk.do('bob', join('#hall'));
-    talk.do('ann', send('#hall', 'question'));
-    talk.do('bob', send('#hall', 'answer'));
-    talk.do('bob', erase(talk.views.last));
-    expect(talk.summary('bob')?.unread).toBe(0);
+  it('marks earlier messages as read when the user writes, even if they delete that text', () => {
+    const users = new ThreeUsers();
+    users.do('bob', join('#hall'));
+    users.do('ann', send('#hall', 'question'));
+    users.do('bob', send('#hall', 'answer'));
+    users.do('bob', erase(users.views.last));
+    expect(users.summary('bob')?.unread).toBe(0);
   });
 });
