@@ -1,3 +1,8 @@
+/*
+ * Creating, logging in to and deleting accounts. In the pipe protocol, an account's login ID is its name
+ * followed by "123".
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   Chat,
@@ -13,27 +18,27 @@ import {
   textsOf,
 } from './harness.ts';
 
-describe('creating an account', () => {
-  it('logs the connection in', () => {
+describe('account creation', () => {
+  it('logs the connection in to the new account', () => {
     const chat = new Chat();
-    const seat = chat.seat();
-    expect(chat.do(seat, create('Mason'))).toEqual({ kind: 'created', name: 'Mason' });
-    expect(chat.view(seat)?.account).toEqual({ index: 1, name: 'Mason' });
+    const connection = chat.seat();
+    expect(chat.do(connection, create('Mason'))).toEqual({ kind: 'created', name: 'Mason' });
+    expect(chat.view(connection)?.account).toEqual({ index: 1, name: 'Mason' });
   });
 
-  it('refuses a name that is taken, without regard to case', () => {
+  it('refuses a name that is taken, ignoring case', () => {
     const chat = new Chat();
     chat.person('Mason');
     expect(chat.do(chat.seat(), create('mASON'))).toEqual({ kind: 'name-taken', name: 'mASON' });
   });
 
-  it("refuses a name that is somebody's ID", () => {
+  it("refuses a name that equals another account's login ID", () => {
     const chat = new Chat();
     chat.person('mason');
     expect(chat.do(chat.seat(), create('Mason123')).kind).toBe('name-taken');
   });
 
-  it("refuses a name whose own ID is somebody's name", () => {
+  it("refuses a name whose login ID equals another account's name", () => {
     const chat = new Chat();
     chat.person('mason123');
     expect(chat.do(chat.seat(), create('MASON')).kind).toBe('name-taken');
@@ -41,32 +46,32 @@ describe('creating an account', () => {
   });
 
   it.each(['__proto__', 'constructor', 'toString', 'hasOwnProperty', 'valueOf'])(
-    'takes %s as an ordinary name',
+    'treats %s as an ordinary name',
     (name) => {
       const chat = new Chat();
       const sender = chat.person('ann');
       expect(chat.do(sender, send(name, 'hi'))).toEqual({ kind: 'no-recipient', to: name });
       expect(chat.do(chat.seat(), login(`${name}123`)).kind).toBe('not-recognized');
-      const seat = chat.person(name);
+      const connection = chat.person(name);
       expect(chat.do(sender, send(name, 'hi'))).toMatchObject({ kind: 'sent', recipient: name });
-      expect(chat.textsInFlight(seat)).toEqual(['hi']);
+      expect(chat.textsInFlight(connection)).toEqual(['hi']);
       expect(chat.do(chat.seat(), create(name)).kind).toBe('name-taken');
     },
   );
 
-  it('switches on a logged-in connection, and leaves the other account offline', () => {
+  it('switches a logged-in connection to the new account, and takes the old one offline', () => {
     const chat = new Chat();
-    const seat = chat.person('ann');
+    const connection = chat.person('ann');
     const bob = chat.person('bob');
     chat.do(bob, send('ann', 'one'));
-    chat.do(seat, create('carl'));
-    expect(chat.view(seat)).toMatchObject({ account: { name: 'carl' }, loggedOutBecause: null });
-    expect(chat.textsInFlight(seat)).toEqual([]);
+    chat.do(connection, create('carl'));
+    expect(chat.view(connection)).toMatchObject({ account: { name: 'carl' }, loggedOutBecause: null });
+    expect(chat.textsInFlight(connection)).toEqual([]);
     expect(chat.do(bob, send('ann', 'two'))).toMatchObject({ state: 'kept' });
     expect(textsOf(chat.do(bob, collect('ann123')))).toEqual(['one', 'two']);
   });
 
-  it('is refused when the cluster has as many accounts as its limit allows, until one is deleted', () => {
+  it('is refused at the account limit, until an account is deleted', () => {
     const chat = new Chat({ accounts: 1 });
     const ann = chat.person('ann');
     expect(chat.do(chat.seat(), create('bob'))).toEqual({ kind: 'full', what: 'accounts', limit: 1 });
@@ -74,7 +79,7 @@ describe('creating an account', () => {
     expect(chat.do(chat.seat(), create('bob')).kind).toBe('created');
   });
 
-  it('lists names in order of creation, as they were made, and without the deleted', () => {
+  it('lists names in creation order and original case, without deleted accounts', () => {
     const chat = new Chat();
     chat.person('Wayne');
     const gone = chat.person('gone');
@@ -93,43 +98,43 @@ describe('creating an account', () => {
   });
 });
 
-describe('logging in', () => {
-  it('finds the account by its ID only, without regard to case', () => {
+describe('login', () => {
+  it('finds the account by its login ID only, ignoring case', () => {
     const chat = new Chat();
     chat.do(chat.person('Mason'), logout);
-    const seat = chat.seat();
-    expect(chat.do(seat, login('mason'))).toEqual({ kind: 'not-recognized', id: 'mason' });
-    expect(chat.view(seat)).toBeUndefined();
-    expect(chat.do(seat, login('MASON123'))).toEqual({ kind: 'logged-in', name: 'Mason' });
-    expect(chat.view(seat)?.account?.name).toBe('Mason');
+    const connection = chat.seat();
+    expect(chat.do(connection, login('mason'))).toEqual({ kind: 'not-recognized', id: 'mason' });
+    expect(chat.view(connection)).toBeUndefined();
+    expect(chat.do(connection, login('MASON123'))).toEqual({ kind: 'logged-in', name: 'Mason' });
+    expect(chat.view(connection)?.account?.name).toBe('Mason');
   });
 
-  it('does not know letters that only look like ASCII ones', () => {
+  it('does not match Unicode letters that look like ASCII ones', () => {
     const chat = new Chat();
     chat.person('kim');
     expect(chat.do(chat.seat(), login('\u212Aim123')).kind).toBe('not-recognized');
   });
 
-  it('takes an open account whatever password is given with it', () => {
+  it('accepts any password for an account that has none', () => {
     const chat = new Chat();
     chat.person('ann');
     expect(chat.do(chat.seat(), checkedLogin(chat, 'ann123', false)).kind).toBe('logged-in');
   });
 
-  it('takes an account with a password only with a proof of it', () => {
+  it('requires a successful password check for an account with a password', () => {
     const chat = new Chat();
     chat.person('ann', n2, 'hash');
-    const seat = chat.seat();
-    expect(chat.do(seat, login('ann123')).kind).toBe('check-again');
-    expect(chat.do(seat, checkedLogin(chat, 'ann123', false))).toEqual({
+    const connection = chat.seat();
+    expect(chat.do(connection, login('ann123')).kind).toBe('check-again');
+    expect(chat.do(connection, checkedLogin(chat, 'ann123', false))).toEqual({
       kind: 'not-recognized',
       id: 'ann123',
     });
-    expect(chat.view(seat)).toBeUndefined();
-    expect(chat.do(seat, checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
+    expect(chat.view(connection)).toBeUndefined();
+    expect(chat.do(connection, checkedLogin(chat, 'ann123', true)).kind).toBe('logged-in');
   });
 
-  it('asks for another check when the proof is of the deleted account that had the name before', () => {
+  it('returns check-again if the password was checked for a deleted account of that name', () => {
     const chat = new Chat();
     const old = chat.person('ann', n2, 'hash');
     const proof = checkedLogin(chat, 'ann123', true);
@@ -138,7 +143,7 @@ describe('logging in', () => {
     expect(chat.do(chat.seat(), proof)).toEqual({ kind: 'check-again' });
   });
 
-  it('takes over from the older connection, which is told why and stays', () => {
+  it('logs the older connection out with a reason, and leaves it usable', () => {
     const chat = new Chat();
     const older = chat.person('ann');
     const newer = chat.seat(n2);
@@ -150,7 +155,7 @@ describe('logging in', () => {
     expect(chat.view(older)).toMatchObject({ account: { name: 'bob' }, loggedOutBecause: null });
   });
 
-  it('returns what the older connection had not been delivered to the mailbox, in its old order', () => {
+  it("returns the older connection's undelivered messages to the mailbox, in order", () => {
     const chat = new Chat();
     const older = chat.person('ann');
     const bob = chat.person('bob');
@@ -164,7 +169,7 @@ describe('logging in', () => {
     expect(textsOf(chat.do(newer, collect('ann123')))).toEqual(['two', 'three']);
   });
 
-  it('changes nothing when the same connection is logged in as the account already', () => {
+  it('changes nothing if the connection is already logged in to the account', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     chat.do(ann, send('ann', 'to myself'));
@@ -175,15 +180,15 @@ describe('logging in', () => {
   });
 });
 
-describe('deleting an account', () => {
-  it('answers that there is no such ID', () => {
+describe('account deletion', () => {
+  it('returns no-account for an unknown login ID', () => {
     const chat = new Chat();
     expect(chat.do(chat.seat(), remove('ann'))).toEqual({ kind: 'no-account', id: 'ann' });
     chat.person('ann');
     expect(chat.do(chat.seat(), remove('ann')).kind).toBe('no-account');
   });
 
-  it('works for whoever knows the ID of an open account, and tells who was logged in', () => {
+  it('needs only the login ID if there is no password, and logs the owner out', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     const other = chat.seat();
@@ -193,14 +198,14 @@ describe('deleting an account', () => {
     expect(chat.do(ann, send('ann', 'x')).kind).toBe('not-logged-in');
   });
 
-  it('logs its own connection out without a reason', () => {
+  it('logs out the deleting connection without a logout reason', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     chat.do(ann, remove('ann123'));
     expect(chat.view(ann)).toMatchObject({ account: null, loggedOutBecause: null });
   });
 
-  it('needs the login of an account with a password', () => {
+  it('requires a login if the account has a password', () => {
     const chat = new Chat();
     const ann = chat.person('ann', n2, 'hash');
     expect(chat.do(chat.person('bob'), remove('ann123'))).toEqual({ kind: 'login-first' });
@@ -215,7 +220,7 @@ describe('deleting an account', () => {
     expect(chat.do(bob, remove('ann123'))).toEqual({ kind: 'mailbox-not-empty' });
   });
 
-  it('counts mail in flight to the asking connection as read, pushed or collected', () => {
+  it('treats messages in flight to the deleting connection as read', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     const bob = chat.person('bob');
@@ -230,7 +235,7 @@ describe('deleting an account', () => {
     expect(chat.machine.counts().messages).toBe(0);
   });
 
-  it('is refused while mail is in flight to another connection', () => {
+  it('is refused while messages are in flight to another connection', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     const bob = chat.person('bob');
@@ -240,7 +245,7 @@ describe('deleting an account', () => {
     expect(chat.do(bob, remove('ann123')).kind).toBe('deleted');
   });
 
-  it('frees the name for an account that has nothing of the old one', () => {
+  it('frees the name for a new account that inherits nothing', () => {
     const chat = new Chat();
     const old = chat.person('ann', n2, 'hash');
     const bob = chat.person('bob');
@@ -258,7 +263,7 @@ describe('deleting an account', () => {
     });
   });
 
-  it('no longer stands in the way of the name whose ID its name was', () => {
+  it('frees a name whose login ID clashed with the deleted name', () => {
     const chat = new Chat();
     const ann = chat.person('ann123');
     chat.do(ann, remove('ann123123'));

@@ -1,3 +1,8 @@
+/*
+ * Fuzzes two replicas with commands of every kind, corrupted commands, changes of the rules version, and
+ * snapshots.
+ */
+
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ByteWriter } from '../../src/chat/bytes/byte-writer.ts';
@@ -17,7 +22,7 @@ import { Chat, lyingIn, n1 } from './harness.ts';
 import { take, type Step } from './random-log.ts';
 import { copyOf } from './snapshot/carry.ts';
 
-const SMALL = {
+const SMALL_LIMITS = {
   mailboxMessages: 30,
   storedMessages: 400,
   accounts: 8,
@@ -27,18 +32,25 @@ const SMALL = {
   stateBytes: 500_000,
 };
 const STEPS = 800;
-const BY_NODES = new Set(LOGGED.flatMap(({ kind, by }) => (by === 'node' ? [kind] : [])));
+const NODE_COMMANDS = new Set(LOGGED.flatMap(({ kind, by }) => (by === 'node' ? [kind] : [])));
 
-/** Fails unless hash and size are those of what is in the state. */
-function checkSums(machine: ChatMachine): void {
+/** Asserts that the incrementally maintained hash and size equal the recomputed ones. */
+function expectHashAndSize(machine: ChatMachine): void {
   expect(machine.recomputeHash()).toBe(machine.stateHash());
   expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
 }
 
-/** The same command with a few other bytes: whatever it is then, no replica may stop for it. */
-function damaged(chat: Chat, step: Step, random: ReturnType<typeof seededRandom>): CommittedCommand | null {
+/**
+ * For one command in four, returns a copy with a few corrupted bytes, which must not crash a replica.
+ * Otherwise returns null.
+ */
+function maybeCorrupted(
+  chat: Chat,
+  step: Step,
+  random: ReturnType<typeof seededRandom>,
+): CommittedCommand | null {
   if (step.kind !== 'command' || random.below(4) > 0) return null;
-  const { node, number } = step.seat;
+  const { node, number } = step.connection;
   const bytes = encodeCommand({ connection: connectionNumber(number), request: null, body: step.body });
   for (let left = 1 + random.below(3); left > 0; left -= 1)
     bytes[2 + random.below(bytes.length - 2)] =
@@ -49,8 +61,8 @@ function damaged(chat: Chat, step: Step, random: ReturnType<typeof seededRandom>
 
 const NODE = { node: n1, number: 0 };
 
-/** Takes back what was imported, and deletes all accounts. What is left of conversations goes step by step. */
-function deleteEverybody(chat: Chat): void {
+/** Undoes all imports, deletes all accounts, and runs the incremental cleanup to its end. */
+function deleteAllAccounts(chat: Chat): void {
   const origins = chat.machine
     .whole()
     .facts()
@@ -58,16 +70,16 @@ function deleteEverybody(chat: Chat): void {
   chat.do(NODE, { kind: 'unbring', by: 'root', from: '', origins: origins.filter((it) => it !== '') });
   for (const name of chat.names())
     chat.do(NODE, { kind: 'operate', by: 'root', order: { kind: 'delete', name } });
-  for (let at = 0; at < SMALL.storedMessages; at += 1) {
+  for (let at = 0; at < SMALL_LIMITS.storedMessages; at += 1) {
     chat.do(NODE, { kind: 'depart' });
     chat.do(NODE, { kind: 'trim' });
   }
 }
 
-/** Kinds of records that belong to the chat, and to nobody in it. */
-const OF_THE_CHAT: readonly number[] = [Setting.item, AuditEntry.item, Invitation.item];
+/** Kinds of records that belong to no account, and so survive the deletion of all accounts. */
+const GLOBAL_RECORD_KINDS: readonly number[] = [Setting.item, AuditEntry.item, Invitation.item];
 
-function leftIn(machine: ChatMachine) {
+function remainingData(machine: ChatMachine) {
   const { conversations, tables } = machine.freeze();
   const writer = new ByteWriter();
   const kinds = tables.flatMap((table) => Array.from(table.writeItems(writer), () => writer.view()[0] ?? 0));
@@ -76,34 +88,35 @@ function leftIn(machine: ChatMachine) {
     accounts,
     messages,
     conversations: [...conversations.table.values()].length,
-    records: kinds.filter((kind) => !OF_THE_CHAT.includes(kind)),
+    records: kinds.filter((kind) => !GLOBAL_RECORD_KINDS.includes(kind)),
   };
 }
 
-it('all commands together come to the same on every replica, by whatever way it got there, and leave nothing behind', () => {
+it('replicas agree on random commands, and deleting all accounts leaves no data', () => {
   fc.assert(
     fc.property(fc.nat(), (seed) => {
       const random = seededRandom(seed);
-      const chat = new Chat(SMALL, new ChatMachine({ rules: NEXT_RULES }));
-      let other = new Chat(SMALL, new ChatMachine({ rules: NEXT_RULES }));
-      const commands = new AllCommands(chat, random, BY_NODES);
-      const [first, last] = [random.below(100), 100 + random.below(200)];
+      const chat = new Chat(SMALL_LIMITS, new ChatMachine({ rules: NEXT_RULES }));
+      let other = new Chat(SMALL_LIMITS, new ChatMachine({ rules: NEXT_RULES }));
+      const commands = new AllCommands(chat, random, NODE_COMMANDS);
+      const [firstUpgradeStep, lastUpgradeStep] = [random.below(100), 100 + random.below(200)];
       for (let at = 0; at < STEPS; at += 1) {
-        const version = at === first ? 1 + random.below(NEXT - 1) : at === last ? NEXT : 0;
+        const version =
+          at === firstUpgradeStep ? 1 + random.below(NEXT - 1) : at === lastUpgradeStep ? NEXT : 0;
         for (const { machine } of [chat, other]) machine.behaviourChanged(version);
         const step = commands.next();
         const result = take(chat, step);
         expect(take(other, step), JSON.stringify(step)).toEqual(result);
         expect(other.machine.stateHash(), JSON.stringify(step)).toBe(chat.machine.stateHash());
-        const odd = damaged(chat, step, random);
-        if (odd !== null) {
-          const what = Buffer.from(odd.bytes).toString('hex');
-          expect(other.machine.apply(odd), what).toEqual(chat.machine.apply(odd));
-          expect(other.machine.stateHash(), what).toBe(chat.machine.stateHash());
+        const corrupted = maybeCorrupted(chat, step, random);
+        if (corrupted !== null) {
+          const hex = Buffer.from(corrupted.bytes).toString('hex');
+          expect(other.machine.apply(corrupted), hex).toEqual(chat.machine.apply(corrupted));
+          expect(other.machine.stateHash(), hex).toBe(chat.machine.stateHash());
         }
         if (random.below(100) > 0) continue;
-        checkSums(chat.machine);
-        // From here on, the other one is a node that was given a snapshot.
+        expectHashAndSize(chat.machine);
+        // Replace the second replica with one that is restored from a snapshot.
         other = chat.with(copyOf(chat.machine, NEXT_RULES));
         expect(other.machine.room()).toEqual(chat.machine.room());
         expect(other.machine.counts()).toEqual(chat.machine.counts());
@@ -115,10 +128,15 @@ it('all commands together come to the same on every replica, by whatever way it 
         }
         expect(other.machine.stateHash()).toBe(chat.machine.stateHash());
       }
-      checkSums(chat.machine);
-      deleteEverybody(chat);
-      checkSums(chat.machine);
-      expect(leftIn(chat.machine)).toEqual({ accounts: 0, messages: 0, conversations: 0, records: [] });
+      expectHashAndSize(chat.machine);
+      deleteAllAccounts(chat);
+      expectHashAndSize(chat.machine);
+      expect(remainingData(chat.machine)).toEqual({
+        accounts: 0,
+        messages: 0,
+        conversations: 0,
+        records: [],
+      });
     }),
     { numRuns: randomRuns(60), endOnFailure: true },
   );

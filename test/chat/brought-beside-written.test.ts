@@ -1,3 +1,8 @@
+/*
+ * Interleaves random imports with random user commands. In the log, `bring` imports a batch, `bring-people`
+ * imports users, `unbring` undoes an import, and `unsay` purges messages.
+ */
+
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { ChatMachine } from '../../src/chat/chat-machine.ts';
@@ -14,16 +19,16 @@ import { copyOf } from './snapshot/carry.ts';
 const NODE: Seat = { node: n1, number: 0 };
 const STEPS = 1_000;
 const IMPORTS = new Set(['bring', 'bring-people', 'unbring']);
-/** Of what nodes do, so that much of it is done. */
-const BY_NODES = new Set(['unsay', 'operate']);
-/** With the first limits, nothing is removed because there is too much of it. */
+/** The node commands to mix in. The set is small, so that each occurs often. */
+const NODE_COMMANDS = new Set(['unsay', 'operate']);
+/** Commands that change limits are skipped, so that no message is trimmed for lack of space. */
 const LIMITING = new Set(['configure', 'limit-chat', 'limit-files']);
-/** Lines about people and rooms make way for an import. */
-const NEWS = new Set(['joined', 'left', 'topic', 'owner', 'room']);
+/** Kinds of event lines, which an import may remove. */
+const EVENT_KINDS = new Set(['joined', 'left', 'topic', 'owner', 'room']);
 
 const kindOf = (step: Step): string => (step.kind === 'command' ? step.body.kind : step.kind);
 
-/** The next one of these kinds. */
+/** Draws commands until one has one of the given kinds. */
 function nextOf(commands: AllCommands, kinds: ReadonlySet<string>): Step {
   for (;;) {
     const step = commands.next();
@@ -31,25 +36,33 @@ function nextOf(commands: AllCommands, kinds: ReadonlySet<string>): Step {
   }
 }
 
-/** What somebody can read, and an import has not brought. */
-function writtenHere(machine: ChatMachine, brought: ReadonlySet<MessageId>): ReadonlyMap<MessageId, object> {
-  const whole = machine.whole();
-  const isThere = ({ account }: { readonly account: AccountIndex }) => whole.nameOf(account) !== undefined;
-  const living = new Set([
-    ...whole.rooms().flatMap(({ index, members }) => (members > 0 ? [index] : [])),
-    ...whole.pairs().flatMap(({ index, first, second }) => ([first, second].some(isThere) ? [index] : [])),
+/** The messages that were not imported, in conversations that at least one account can still read. */
+function nativeMessages(
+  machine: ChatMachine,
+  imported: ReadonlySet<MessageId>,
+): ReadonlyMap<MessageId, object> {
+  const state = machine.whole();
+  const exists = ({ account }: { readonly account: AccountIndex }) => state.nameOf(account) !== undefined;
+  const readable = new Set([
+    ...state.rooms().flatMap(({ index, members }) => (members > 0 ? [index] : [])),
+    ...state.pairs().flatMap(({ index, first, second }) => ([first, second].some(exists) ? [index] : [])),
   ]);
   const lines: StoredLine[] = [];
   for (const record of machine.freeze().messages.records()) {
     const line = decodeLine(record.id, record);
-    if (line !== null && living.has(line.conversation) && !brought.has(line.id) && !NEWS.has(line.kind))
+    if (
+      line !== null &&
+      readable.has(line.conversation) &&
+      !imported.has(line.id) &&
+      !EVENT_KINDS.has(line.kind)
+    )
       lines.push(line);
   }
-  return new Map(lines.sort((a, b) => a.id - b.id).map((it) => [it.id, whole.text(it.id) ?? it]));
+  return new Map(lines.sort((a, b) => a.id - b.id).map((it) => [it.id, state.text(it.id) ?? it]));
 }
 
-it('whatever people do meanwhile, an import and its end leave all that was written here as it is', () => {
-  let ended = 0;
+it('importing and undoing an import never change messages that users wrote', () => {
+  let undone = 0;
   fc.assert(
     fc.property(fc.nat(), (seed) => {
       const random = seededRandom(seed);
@@ -57,9 +70,9 @@ it('whatever people do meanwhile, an import and its end leave all that was writt
       chat.machine.behaviourChanged(NEXT);
       chat.do(NODE, { kind: 'clock', wallTimeMs: 1.7e12 });
       chat.do(NODE, { kind: 'limit-files', file: 30, inAll: 60, ofSender: 60 });
-      const others = new AllCommands(chat, random, BY_NODES);
+      const others = new AllCommands(chat, random, NODE_COMMANDS);
       const imports = new AllCommands(chat, random, IMPORTS);
-      const brought = new Set<MessageId>();
+      const imported = new Set<MessageId>();
       for (let at = 0; at < STEPS; at += 1) {
         const step = random.below(4) === 0 ? nextOf(imports, IMPORTS) : others.next();
         const kind = kindOf(step);
@@ -68,20 +81,20 @@ it('whatever people do meanwhile, an import and its end leave all that was writt
           take(chat, step);
           continue;
         }
-        const before = writtenHere(chat.machine, brought);
+        const before = nativeMessages(chat.machine, imported);
         const last = chat.machine.freeze().messages.length;
         const result = take(chat, step);
         for (let id = last + 1; id <= chat.machine.freeze().messages.length; id += 1)
-          brought.add(messageId(id));
-        // Whatever there is too much of goes with this.
+          imported.add(messageId(id));
+        // Trim now, in case the import exceeded a limit.
         chat.do(NODE, { kind: 'trim' });
-        expect(writtenHere(chat.machine, brought), JSON.stringify(step)).toEqual(before);
+        expect(nativeMessages(chat.machine, imported), JSON.stringify(step)).toEqual(before);
         if (kind !== 'unbring') continue;
-        if (result?.kind === 'ordered') ended += result.count;
+        if (result?.kind === 'ordered') undone += result.count;
         expect(copyOf(chat.machine, NEXT_RULES).room()).toEqual(chat.machine.room());
       }
     }),
     { numRuns: randomRuns(24), endOnFailure: true },
   );
-  expect(ended).toBeGreaterThan(0);
+  expect(undone).toBeGreaterThan(0);
 });

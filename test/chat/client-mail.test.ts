@@ -1,3 +1,8 @@
+/*
+ * Delivery of direct messages to clients. A client is a connection that sent `hello`: it numbers its requests
+ * and acknowledges messages explicitly.
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   acknowledge,
@@ -15,8 +20,8 @@ import {
   textsOf,
 } from './harness.ts';
 
-describe("a client's messages", () => {
-  it('are delivered by acknowledging, not by the socket', () => {
+describe('message delivery to a client', () => {
+  it('completes on acknowledge, not when the socket write is confirmed', () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     const ann = chat.person('ann');
@@ -30,7 +35,7 @@ describe("a client's messages", () => {
     expect(chat.textsInFlight(bot)).toEqual(['3']);
   });
 
-  it('are pushed at login before anything newer, in one order', () => {
+  it('pushes the mailbox at login, before newer messages', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     chat.do(chat.person('bot'), logout);
@@ -46,7 +51,7 @@ describe("a client's messages", () => {
     ]);
   });
 
-  it('are kept while it has no connection, and pushed under the same IDs when it comes back', () => {
+  it('keeps messages while disconnected, and pushes the same IDs after a reconnect', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     const bot = loggedIn(chat, 'k', 'bot');
@@ -58,15 +63,15 @@ describe("a client's messages", () => {
     expect(chat.inFlight(back).map((it) => it.message.id)).toEqual([1, 2]);
   });
 
-  it('keep its login over the end of a node', () => {
+  it('keeps the client logged in when its node restarts', () => {
     const chat = new Chat();
-    const seat = chat.program('k', 1, n2);
-    chat.ask(seat, 1, create('bot'));
+    const connection = chat.program('k', 1, n2);
+    chat.ask(connection, 1, create('bot'));
     chat.restart(n2);
     expect(chat.view(chat.program('k'))?.account?.name).toBe('bot');
   });
 
-  it('that went back to the mailbox are not acknowledged by a program that is logged in no more', () => {
+  it('refuses an acknowledge from a client whose login was taken over', () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     chat.ask(bot, 2, send('bot', 'x'));
@@ -76,7 +81,7 @@ describe("a client's messages", () => {
     expect(chat.textsInFlight(other)).toEqual(['x']);
   });
 
-  it('stop the account from being deleted until they are acknowledged', () => {
+  it('blocks account deletion until all messages are acknowledged', () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     chat.ask(bot, 2, send('bot', 'x'));
@@ -87,38 +92,38 @@ describe("a client's messages", () => {
     expect(chat.ask(bot, 5, remove('bot123'))).toEqual({ kind: 'deleted' });
   });
 
-  it('are pushed when they come back to the mailbox while it is online, and acknowledged apart', () => {
+  it('pushes messages that return to the mailbox, and acknowledges them separately', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     chat.do(chat.person('bot'), logout);
     chat.do(ann, send('bot', 'old'));
-    const stranger = chat.seat();
-    chat.do(stranger, collect('bot123'));
+    const collector = chat.seat();
+    chat.do(collector, collect('bot123'));
     const bot = chat.program('k');
     chat.ask(bot, 1, login('bot123'));
     chat.do(ann, send('bot', 'new'));
-    chat.do(stranger, logout);
+    chat.do(collector, logout);
     expect(chat.textsInFlight(bot)).toEqual(['new', 'old']);
     chat.ask(bot, 2, acknowledge(2));
     expect(chat.textsInFlight(bot)).toEqual(['old']);
   });
 
-  it("leave alone, when acknowledged, what the connection had collected before it was a client's", () => {
+  it('does not acknowledge messages that the connection collected before hello', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     chat.do(chat.person('bob'), logout);
     chat.do(ann, send('bob', 'collected'));
-    const seat = chat.seat();
-    chat.do(seat, collect('bob123'));
-    chat.do(seat, hello('k'));
-    chat.ask(seat, 1, create('bot'));
+    const connection = chat.seat();
+    chat.do(connection, collect('bob123'));
+    chat.do(connection, hello('k'));
+    chat.ask(connection, 1, create('bot'));
     chat.do(ann, send('bot', 'pushed'));
-    chat.ask(seat, 2, acknowledge(2));
-    expect(chat.textsInFlight(seat)).toEqual(['collected']);
+    chat.ask(connection, 2, acknowledge(2));
+    expect(chat.textsInFlight(connection)).toEqual(['collected']);
   });
 });
 
-describe('what a client collects', () => {
+describe('messages that a client collects', () => {
   function collected(chat: Chat) {
     const ann = chat.person('ann');
     chat.do(chat.person('bob'), logout);
@@ -129,7 +134,7 @@ describe('what a client collects', () => {
     return { ann, bot, result };
   }
 
-  it('is given again under the same number, on any connection, until the floor passes it', () => {
+  it('are returned again for the same request number until the floor passes it', () => {
     const chat = new Chat();
     const { bot, result } = collected(chat);
     expect(textsOf(result)).toEqual(['1', '2']);
@@ -142,7 +147,7 @@ describe('what a client collects', () => {
     expect(chat.machine.counts().messages).toBe(0);
   });
 
-  it('counts as in flight: in the limit of the mailbox, and against deleting the account', () => {
+  it('count toward the mailbox limit, and block account deletion', () => {
     const chat = new Chat({ mailboxMessages: 2 });
     const { ann, bot } = collected(chat);
     expect(chat.do(ann, send('bob', '3')).kind).toBe('mailbox-full');
@@ -152,7 +157,7 @@ describe('what a client collects', () => {
     expect(chat.ask(bot, 3, remove('bob123')).kind).toBe('deleted');
   });
 
-  it('goes back to the mailbox if the client is forgotten', () => {
+  it('return to the mailbox when the client is evicted', () => {
     const chat = new Chat({ clientsWithoutAccount: 1 });
     const { ann, bot } = collected(chat);
     chat.do(bot, logout);

@@ -1,3 +1,8 @@
+/*
+ * A connection that sends `hello` becomes a client, which keeps its identity across connections. It numbers
+ * its commands so that each runs once. Its floor is the lowest number whose reply it may still need.
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   acknowledge,
@@ -16,35 +21,35 @@ import {
 } from './harness.ts';
 
 describe('hello', () => {
-  it('makes the connection that of a client', () => {
+  it('turns the connection into a client', () => {
     const chat = new Chat();
-    const seat = chat.seat();
-    expect(chat.do(seat, hello('k'))).toEqual({ kind: 'hello' });
-    expect(chat.view(seat)).toMatchObject({ client: 'current', account: null });
+    const connection = chat.seat();
+    expect(chat.do(connection, hello('k'))).toEqual({ kind: 'hello' });
+    expect(chat.view(connection)).toMatchObject({ client: 'current', account: null });
   });
 
-  it('answers expired for a client that nobody knows under a number above 1, and executes nothing behind it', () => {
+  it('returns expired for an unknown client with a floor above 1, and blocks its commands', () => {
     const chat = new Chat();
-    const seat = chat.person('ann');
-    expect(chat.do(seat, hello('k', 2))).toEqual({ kind: 'expired' });
-    expect(chat.ask(seat, 2, send('ann', 'x'))).toEqual({ kind: 'expired' });
-    expect(chat.do(seat, send('ann', 'x'))).toEqual({ kind: 'expired' });
-    expect(chat.view(seat)).toMatchObject({ client: 'none', account: null });
-    expect(chat.do(seat, hello('fresh', 1))).toEqual({ kind: 'hello' });
-    expect(chat.ask(seat, 1, create('bob')).kind).toBe('created');
+    const connection = chat.person('ann');
+    expect(chat.do(connection, hello('k', 2))).toEqual({ kind: 'expired' });
+    expect(chat.ask(connection, 2, send('ann', 'x'))).toEqual({ kind: 'expired' });
+    expect(chat.do(connection, send('ann', 'x'))).toEqual({ kind: 'expired' });
+    expect(chat.view(connection)).toMatchObject({ client: 'none', account: null });
+    expect(chat.do(connection, hello('fresh', 1))).toEqual({ kind: 'hello' });
+    expect(chat.ask(connection, 1, create('bob')).kind).toBe('created');
   });
 
-  it('ends the login that the connection had by itself', () => {
+  it("ends the connection's earlier login", () => {
     const chat = new Chat();
-    const seat = chat.person('ann');
-    chat.do(seat, send('ann', 'unread'));
-    chat.do(seat, hello('k'));
-    expect(chat.view(seat)).toMatchObject({ account: null, loggedOutBecause: null });
-    chat.ask(seat, 1, login('ann123'));
-    expect(chat.inFlight(seat).map((it) => [it.ordinal, it.message.text])).toEqual([[2, 'unread']]);
+    const connection = chat.person('ann');
+    chat.do(connection, send('ann', 'unread'));
+    chat.do(connection, hello('k'));
+    expect(chat.view(connection)).toMatchObject({ account: null, loggedOutBecause: null });
+    chat.ask(connection, 1, login('ann123'));
+    expect(chat.inFlight(connection).map((it) => [it.ordinal, it.message.text])).toEqual([[2, 'unread']]);
   });
 
-  it('moves the client, its login and what it has not acknowledged, under ordinals from 1', () => {
+  it('moves the login and unacknowledged messages to a new connection, with ordinals from 1', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     const old = loggedIn(chat, 'k', 'bot');
@@ -63,38 +68,38 @@ describe('hello', () => {
     expect(chat.do(old, hello('k'))).toEqual({ kind: 'replaced' });
   });
 
-  it('is a conflict on the connection of another client', () => {
+  it('returns conflict on a connection that belongs to another client', () => {
     const chat = new Chat();
-    const seat = loggedIn(chat, 'k', 'bot');
-    expect(chat.do(seat, hello('other'))).toEqual({ kind: 'conflict' });
-    expect(chat.view(seat)).toMatchObject({ client: 'current', account: { name: 'bot' } });
+    const connection = loggedIn(chat, 'k', 'bot');
+    expect(chat.do(connection, hello('other'))).toEqual({ kind: 'conflict' });
+    expect(chat.view(connection)).toMatchObject({ client: 'current', account: { name: 'bot' } });
   });
 
-  it('raises the floor on the same connection without moving anything, and never lowers it', () => {
+  it('only raises the floor when repeated on the same connection', () => {
     const chat = new Chat();
-    const seat = loggedIn(chat, 'k', 'bot');
-    chat.ask(seat, 2, send('bot', 'x'));
-    chat.do(seat, hello('k', 3));
-    chat.do(seat, hello('k', 1));
-    expect(chat.inFlight(seat).map((it) => it.ordinal)).toEqual([1]);
-    expect(chat.ask(seat, 2, send('bot', 'x'))).toEqual({ kind: 'below-floor', floor: 3 });
+    const connection = loggedIn(chat, 'k', 'bot');
+    chat.ask(connection, 2, send('bot', 'x'));
+    chat.do(connection, hello('k', 3));
+    chat.do(connection, hello('k', 1));
+    expect(chat.inFlight(connection).map((it) => it.ordinal)).toEqual([1]);
+    expect(chat.ask(connection, 2, send('bot', 'x'))).toEqual({ kind: 'below-floor', floor: 3 });
   });
 
-  it('delivers in the plain way what the connection had collected before', () => {
+  it('lets `delivered` confirm messages that were collected before it', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     chat.do(chat.person('bob'), logout);
     chat.do(ann, send('bob', 'x'));
-    const seat = chat.seat();
-    chat.do(seat, collect('bob123'));
-    chat.do(seat, hello('k'));
-    chat.do(seat, delivered(1));
+    const connection = chat.seat();
+    chat.do(connection, collect('bob123'));
+    chat.do(connection, hello('k'));
+    chat.do(connection, delivered(1));
     expect(chat.machine.counts().messages).toBe(0);
   });
 });
 
-describe('a numbered command', () => {
-  it('takes effect once, and is answered the same each time, on any connection', () => {
+describe('numbered commands', () => {
+  it('run once, and return the same result on any connection', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     const first = loggedIn(chat, 'k', 'bot');
@@ -107,7 +112,7 @@ describe('a numbered command', () => {
     expect(chat.machine.counts().messages).toBe(1);
   });
 
-  it('remembers refusals too', () => {
+  it('return the stored refusal when repeated', () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     expect(chat.ask(bot, 2, send('ann', 'x')).kind).toBe('no-recipient');
@@ -116,7 +121,7 @@ describe('a numbered command', () => {
     expect(chat.ask(bot, 3, send('ann', 'x')).kind).toBe('sent');
   });
 
-  it('is a conflict if its number was used for another command', () => {
+  it('return conflict if the number was used for a different command', () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     const result = chat.ask(bot, 2, send('bot', 'a'));
@@ -124,7 +129,7 @@ describe('a numbered command', () => {
     expect(chat.ask(bot, 2, send('bot', 'a'))).toEqual(result);
   });
 
-  it('is never executed below the floor, even if it never was before', () => {
+  it('never run with a number below the floor', () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     chat.do(bot, hello('k', 5));
@@ -132,7 +137,7 @@ describe('a numbered command', () => {
     expect(chat.machine.counts().messages).toBe(0);
   });
 
-  it('may be numbered below the floor plus the limit, and no higher', () => {
+  it('are refused from the floor plus outstandingPerClient upwards', () => {
     const chat = new Chat({ outstandingPerClient: 4 });
     const bot = loggedIn(chat, 'k', 'bot');
     expect(chat.ask(bot, 4, send('bot', 'x')).kind).toBe('sent');
@@ -141,22 +146,22 @@ describe('a numbered command', () => {
     expect(chat.ask(bot, 5, send('bot', 'x')).kind).toBe('sent');
   });
 
-  it('that has to be checked again is not remembered: the same number decides later', () => {
+  it('do not store check-again, so the same number can be retried', () => {
     const chat = new Chat();
     chat.do(chat.person('ann', n2, 'hash'), logout);
-    const seat = chat.program('k');
-    expect(chat.ask(seat, 1, login('ann123'), 'f').kind).toBe('check-again');
+    const connection = chat.program('k');
+    expect(chat.ask(connection, 1, login('ann123'), 'f').kind).toBe('check-again');
     const proof = {
       kind: 'checked',
       account: 1 as never,
       credentialVersion: 1,
       passwordMatches: true,
     } as const;
-    expect(chat.ask(seat, 1, login('ann123', proof), 'f').kind).toBe('logged-in');
-    expect(chat.ask(seat, 1, login('ann123'), 'f').kind).toBe('logged-in');
+    expect(chat.ask(connection, 1, login('ann123', proof), 'f').kind).toBe('logged-in');
+    expect(chat.ask(connection, 1, login('ann123'), 'f').kind).toBe('logged-in');
   });
 
-  it("is refused on a connection that is no client's", () => {
+  it('are refused on a connection that is not a client', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     expect(chat.ask(ann, 1, send('ann', 'x'))).toEqual({ kind: 'not-a-client' });
@@ -164,7 +169,7 @@ describe('a numbered command', () => {
     expect(chat.ask(chat.seat(), 1, create('bob'))).toEqual({ kind: 'not-a-client' });
   });
 
-  it('is what every command of a client must be: one without a number changes nothing', () => {
+  it('are mandatory for clients, whose unnumbered commands change nothing', () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     expect(chat.do(bot, send('bot', 'x'))).toEqual({ kind: 'unreadable' });
@@ -172,8 +177,8 @@ describe('a numbered command', () => {
   });
 });
 
-describe('logins of clients', () => {
-  it('are taken over by a newer login, plain or of a client', () => {
+describe('client logins', () => {
+  it('are taken over by a newer login, from a plain connection or a client', () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     chat.ask(bot, 2, send('bot', 'x'));
@@ -187,14 +192,14 @@ describe('logins of clients', () => {
     expect(chat.textsInFlight(bot)).toEqual(['x']);
   });
 
-  it('are lost while it has no connection, and it is told when it is back', () => {
+  it('report a takeover when the client reconnects', () => {
     const chat = new Chat();
     chat.do(loggedIn(chat, 'k', 'bot'), logout);
     chat.do(chat.seat(), login('bot123'));
     expect(chat.view(chat.program('k'))).toMatchObject({ account: null, loggedOutBecause: 'elsewhere' });
   });
 
-  it('switch like any other, and the older account gets its mail back', () => {
+  it('return unacknowledged messages to the old account when switching accounts', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     const bot = loggedIn(chat, 'k', 'bot');
@@ -204,7 +209,7 @@ describe('logins of clients', () => {
     expect(textsOf(chat.do(ann, collect('bot123')))).toEqual(['x']);
   });
 
-  it('end when their account is deleted by another, and the client goes on as nobody', () => {
+  it('end when another connection deletes the account, and the client stays usable', () => {
     const chat = new Chat();
     const bot = loggedIn(chat, 'k', 'bot');
     const sent = chat.ask(bot, 2, send('nobody', 'x'));
@@ -215,8 +220,8 @@ describe('logins of clients', () => {
   });
 });
 
-describe('forgetting clients', () => {
-  it('happens to the oldest idle one that never logged in, when there are too many of them', () => {
+describe('client eviction', () => {
+  it('evicts the oldest disconnected client above clientsWithoutAccount', () => {
     const chat = new Chat({ clientsWithoutAccount: 2 });
     const first = chat.program('first');
     chat.do(chat.program('second'), logout);
@@ -227,7 +232,7 @@ describe('forgetting clients', () => {
     expect(chat.machine.counts().clients).toBe(2);
   });
 
-  it('happens to the oldest one with a connection if none is idle, which is told so', () => {
+  it('evicts the oldest connected client if none is disconnected, and marks it replaced', () => {
     const chat = new Chat({ clientsWithoutAccount: 2 });
     const first = chat.program('first');
     const second = chat.program('second');
@@ -238,7 +243,7 @@ describe('forgetting clients', () => {
     expect(chat.view(second)?.client).toBe('current');
   });
 
-  it('counts the clients of an account when one more logs in', () => {
+  it('enforces clientsPerAccount at login', () => {
     const chat = new Chat({ clientsPerAccount: 2 });
     loggedIn(chat, 'first', 'bot');
     const second = chat.program('second');
@@ -249,10 +254,10 @@ describe('forgetting clients', () => {
     expect(chat.do(chat.seat(), hello('second', 2))).toEqual({ kind: 'expired' });
     expect(chat.do(chat.seat(), hello('first', 2))).toEqual({ kind: 'hello' });
     chat.ask(third, 2, login('bot123'));
-    expect(chat.machine.counts().clients, 'and one of whom only that is known').toBe(3);
+    expect(chat.machine.counts().clients, 'includes the marker of the evicted client').toBe(3);
   });
 
-  it('is told to one that never had a reply and sends all again: nothing happens twice', () => {
+  it('returns expired to an evicted client that resends everything, so nothing runs twice', () => {
     const chat = new Chat({ clientsPerAccount: 1 });
     const ann = chat.person('ann');
     chat.do(chat.seat(), create('bot'));
@@ -268,7 +273,7 @@ describe('forgetting clients', () => {
     expect(chat.textsInFlight(ann)).toEqual(['pay']);
   });
 
-  it('is remembered longest of the one that was forgotten last, whenever it was there', () => {
+  it('keeps the marker of the most recently evicted client longest', () => {
     const chat = new Chat({ clientsPerAccount: 1, clientsWithoutAccount: 3 });
     for (const name of ['bot', 'cat']) chat.do(chat.seat(), create(name));
     const old = chat.program('old');
@@ -280,7 +285,7 @@ describe('forgetting clients', () => {
     expect(chat.do(chat.seat(), hello('old', 1))).toEqual({ kind: 'expired' });
   });
 
-  it('is remembered of as many as there may be clients without an account', () => {
+  it('keeps at most clientsWithoutAccount markers of evicted clients', () => {
     const chat = new Chat({ clientsPerAccount: 1, clientsWithoutAccount: 2 });
     chat.do(chat.seat(), create('bot'));
     for (const name of ['a', 'b', 'c', 'd']) chat.ask(chat.program(name), 1, login('bot123'));
@@ -290,7 +295,7 @@ describe('forgetting clients', () => {
     expect(chat.do(chat.seat(), hello('a', 1))).toEqual({ kind: 'hello' });
   });
 
-  it('ends the login and returns the messages of one that is logged in', () => {
+  it('logs the evicted client out, and returns its messages to the mailbox', () => {
     const chat = new Chat({ clientsPerAccount: 1 });
     const first = loggedIn(chat, 'first', 'bot');
     chat.ask(first, 2, send('bot', 'x'));
@@ -301,7 +306,7 @@ describe('forgetting clients', () => {
     expect(chat.do(chat.seat(), hello('first', 1))).toEqual({ kind: 'expired' });
   });
 
-  it('does not count a client that has logged in among those that never did', () => {
+  it('does not count a logged-in client toward clientsWithoutAccount', () => {
     const chat = new Chat({ clientsWithoutAccount: 1 });
     const bot = loggedIn(chat, 'bot', 'bot');
     chat.program('other');

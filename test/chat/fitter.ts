@@ -9,57 +9,65 @@ const NAMES = ['ann', 'Bob', 'cleo'];
 type Of<Kind> = Extract<CommandBody, { readonly kind: Kind }>;
 type Numbered = Of<'create' | 'login' | 'send' | 'collect' | 'delete' | 'acknowledge'>;
 
-/** Stands for a talk that the account is in: its name depends on what came before. */
+/** A placeholder for any group conversation of the account. Its real name depends on earlier steps. */
 export const SOME_TALK = '#~';
 
-/** Makes steps of drawn ones: most of these, taken as they are, would be refused for one of the duller reasons. */
+/**
+ * Adapts randomly drawn steps to the current state. Unadapted, most would be refused for trivial reasons,
+ * such as a missing login.
+ */
 export class Fitter {
   readonly #chat: Chat;
-  readonly #asked: { readonly client: ClientKey; readonly number: number; readonly body: CommandBody }[] = [];
+  readonly #requests: { readonly client: ClientKey; readonly number: number; readonly body: CommandBody }[] =
+    [];
 
   constructor(chat: Chat) {
     this.#chat = chat;
   }
 
-  /** The step to take in the chat as it is now; null if there is none. */
+  /** Returns the step to run in the current state, or null to skip it. */
   fit(raw: RawStep): Step | null {
-    if (raw.kind === 'again') return this.#again(raw.pick);
+    if (raw.kind === 'again') return this.#repeatRequest(raw.pick);
     const step: Step = raw.kind === 'fitted' ? { ...this.#fitted(raw), kind: 'command' } : raw;
     if (step.kind === 'command' && step.number !== null) {
-      const client = this.#clientAt(step.seat);
+      const client = this.#clientAt(step.connection);
       if (client !== undefined)
-        this.#asked.push({ client: client.key, number: step.number, body: step.body });
+        this.#requests.push({ client: client.key, number: step.number, body: step.body });
     }
     return step;
   }
 
-  #again(pick: number): Step | null {
-    const before = this.#asked[pick % Math.max(1, this.#asked.length)];
+  #repeatRequest(pick: number): Step | null {
+    const before = this.#requests[pick % Math.max(1, this.#requests.length)];
     const at = this.#clients().find((it) => it.key === before?.client)?.connection;
     if (before === undefined || at === undefined || at === null) return null;
-    return { kind: 'command', seat: at, number: before.number, body: before.body };
+    return { kind: 'command', connection: at, number: before.number, body: before.body };
   }
 
-  #fitted({ seat, number, body }: Submission): Submission {
-    if (this.#chat.view(seat)?.client === 'replaced') return { seat, number: null, body: logout };
+  #fitted({ connection, number, body }: Submission): Submission {
+    if (this.#chat.view(connection)?.client === 'replaced') return { connection, number: null, body: logout };
     switch (body.kind) {
       case 'hello':
       case 'hello-device': {
         const known = this.#clients().find((it) => it.key === body.client)?.floor ?? 1;
-        // One that was forgotten does not know it.
+        // An evicted client does not know that it was evicted.
         const floor = known === EXPIRED_FLOOR ? 1 : known;
-        return { seat, number: null, body: { ...body, floor: floor + body.floor - 1 } };
+        return { connection, number: null, body: { ...body, floor: floor + body.floor - 1 } };
       }
       case 'logout':
       case 'delivered':
-        return { seat, number: null, body };
+        return { connection, number: null, body };
       case 'create':
       case 'login':
       case 'send':
       case 'collect':
       case 'delete':
       case 'acknowledge':
-        return { seat, number: this.#number(seat, number ?? 1), body: this.#body(seat, body) };
+        return {
+          connection,
+          number: this.#number(connection, number ?? 1),
+          body: this.#body(connection, body),
+        };
       case 'operate':
       case 'limit-files':
       case 'post':
@@ -69,30 +77,38 @@ export class Fitter {
       case 'rest':
       case 'set-mail':
       case 'mailed':
-        return { seat: { ...seat, number: 0 }, number: null, body };
+        return { connection: { ...connection, number: 0 }, number: null, body };
       case 'attach':
-        return { seat, number: this.#number(seat, number ?? 1), body };
+        return { connection, number: this.#number(connection, number ?? 1), body };
       case 'log-in-app':
       case 'vouch':
       case 'renew-password':
       case 'register':
       case 'make-pass':
       case 'enter':
-        if (this.#isExpired(seat)) return { seat, number: null, body: logout };
-        return { seat, number: this.#number(seat, number ?? 1), body };
+        if (this.#isExpired(connection)) return { connection, number: null, body: logout };
+        return { connection, number: this.#number(connection, number ?? 1), body };
       case 'change-password':
       case 'choose-password':
-        if (this.#isExpired(seat)) return { seat, number: null, body: logout };
-        return { seat, number: this.#number(seat, number ?? 1), body: this.#proven(seat, body) };
+        if (this.#isExpired(connection)) return { connection, number: null, body: logout };
+        return {
+          connection,
+          number: this.#number(connection, number ?? 1),
+          body: this.#withProof(connection, body),
+        };
       default:
-        if (this.#isExpired(seat)) return { seat, number: null, body: logout };
-        return { seat, number: this.#number(seat, number ?? 1), body: this.#talk(seat, body) };
+        if (this.#isExpired(connection)) return { connection, number: null, body: logout };
+        return {
+          connection,
+          number: this.#number(connection, number ?? 1),
+          body: this.#conversationCommand(connection, body),
+        };
     }
   }
 
-  /** Mostly the client's next number, sometimes another one from its floor on. */
-  #number(seat: Seat, drawn: number): number | null {
-    const client = this.#clientAt(seat);
+  /** Usually the client's next request number, and sometimes another one at or above its floor. */
+  #number(connection: Seat, drawn: number): number | null {
+    const client = this.#clientAt(connection);
     if (client === undefined) return null;
     if (drawn > 5) return client.floor + (drawn % 5);
     let next = client.floor;
@@ -100,20 +116,22 @@ export class Fitter {
     return next;
   }
 
-  #body(seat: Seat, body: Numbered): CommandBody {
-    const view = this.#chat.view(seat);
+  #body(connection: Seat, body: Numbered): CommandBody {
+    const view = this.#chat.view(connection);
     switch (body.kind) {
       case 'login':
-        return this.#checked(body.id);
+        return this.#checkedLogin(body.id);
       case 'send':
         if (body.to.startsWith('#')) {
           const account = view?.account ?? null;
-          return account === null ? this.#enter(seat) : this.#inRoom(account.index, body.to, body);
+          return account === null
+            ? this.#createOrLogIn(connection)
+            : this.#inRoom(account.index, body.to, body);
         }
         if ((view?.account ?? null) !== null) return body;
         return this.#chat.machine.credentialById(`${body.to}123`) === undefined
           ? create(body.to)
-          : this.#checked(`${body.to}123`);
+          : this.#checkedLogin(`${body.to}123`);
       case 'acknowledge': {
         if ((view?.receivedUpTo ?? null) !== null)
           return { ...body, message: messageId((view?.receivedUpTo ?? 0) + (body.message % 7)) };
@@ -132,51 +150,51 @@ export class Fitter {
     }
   }
 
-  #talk(seat: Seat, body: CommandBody): CommandBody {
-    const account = this.#chat.view(seat)?.account ?? null;
-    if (account === null) return this.#enter(seat);
+  #conversationCommand(connection: Seat, body: CommandBody): CommandBody {
+    const account = this.#chat.view(connection)?.account ?? null;
+    if (account === null) return this.#createOrLogIn(connection);
     if ('room' in body) return this.#inRoom(account.index, body.room, body);
     if (body.kind === 'notice' && body.to.startsWith('#')) return this.#inRoom(account.index, body.to, body);
     if (body.kind === 'file' && body.to.startsWith('#')) return this.#inRoom(account.index, body.to, body);
     if (!('message' in body)) return body;
-    // Of lately, for the older ones are gone.
+    // Pick a recent message, because older ones have been trimmed.
     const last = this.#chat.machine.conversations()?.last ?? 0;
     return { ...body, message: messageId(Math.max(1, last - (body.message % 12) + 1)) };
   }
 
-  /** With the right password, mostly: it was drawn whether it matches. */
-  #proven(seat: Seat, body: Of<'change-password' | 'choose-password'>): CommandBody {
-    const name = this.#chat.view(seat)?.account?.name;
-    if (body.kind === 'change-password' && name === undefined) return this.#enter(seat);
+  /** Fills in the account's current credential, but keeps the drawn `passwordMatches`. */
+  #withProof(connection: Seat, body: Of<'change-password' | 'choose-password'>): CommandBody {
+    const name = this.#chat.view(connection)?.account?.name;
+    if (body.kind === 'change-password' && name === undefined) return this.#createOrLogIn(connection);
     const id = body.kind === 'choose-password' ? body.id : `${name}123`;
-    const checked = this.#checked(id);
+    const checked = this.#checkedLogin(id);
     if (checked.kind !== 'login' || checked.proof.kind === 'none') return body;
     const passwordMatches = body.proof.kind === 'none' || body.proof.passwordMatches;
     return { ...body, proof: { ...checked.proof, passwordMatches } };
   }
 
-  /** In a room there are others to talk to: it is founded, or joined, before anything else. */
+  /** Replaces the command with one that creates or joins the room if the account is not in it yet. */
   #inRoom(account: AccountIndex, room: string, body: CommandBody): CommandBody {
     const known = this.#chat.machine.conversations()?.rooms(account) ?? [];
     if (room === SOME_TALK) {
-      const talk = known.find((it) => it.talk !== null)?.name;
-      if (talk === undefined) return { kind: 'talk', names: NAMES.slice(0, 3) };
-      return ('to' in body ? { ...body, to: talk } : { ...body, room: talk }) as CommandBody;
+      const group = known.find((it) => it.talk !== null)?.name;
+      if (group === undefined) return { kind: 'talk', names: NAMES.slice(0, 3) };
+      return ('to' in body ? { ...body, to: group } : { ...body, room: group }) as CommandBody;
     }
     const role = known.find(({ name }) => name === room)?.role;
     if (role === undefined) return { kind: 'found', room, entry: 'open', shows: 'joining' };
     return role === 'none' || role === 'invited' ? { kind: 'join', room } : body;
   }
 
-  /** Who talks is somebody: as a rule not who is on other connections. */
-  #enter(seat: Seat): CommandBody {
+  /** Creates an account or logs in. Different connections usually get different accounts. */
+  #createOrLogIn(connection: Seat): CommandBody {
     const names = this.#chat.names();
     const free = NAMES.find((name) => !names.includes(name));
     if (names.length < NAMES.length && free !== undefined) return create(free);
-    return this.#checked(`${names[seat.number % names.length]}123`);
+    return this.#checkedLogin(`${names[connection.number % names.length]}123`);
   }
 
-  #checked(id: string): CommandBody {
+  #checkedLogin(id: string): CommandBody {
     const credential = this.#chat.machine.credentialById(id);
     if (credential === undefined) return login(id);
     const { account, credentialVersion } = credential;
@@ -184,13 +202,13 @@ export class Fitter {
   }
 
   #isExpired({ node, number }: Seat): boolean {
-    const there = this.#chat.machine.freeze().nodes.find((it) => it.node === node);
-    return there?.connections.get(connectionNumber(number))?.standing.kind === 'expired';
+    const nodeState = this.#chat.machine.freeze().nodes.find((it) => it.node === node);
+    return nodeState?.connections.get(connectionNumber(number))?.standing.kind === 'expired';
   }
 
-  #clientAt(seat: Seat): Readonly<Client> | undefined {
+  #clientAt(connection: Seat): Readonly<Client> | undefined {
     return this.#clients().find(
-      (it) => it.connection?.node === seat.node && it.connection.number === seat.number,
+      (it) => it.connection?.node === connection.node && it.connection.number === connection.number,
     );
   }
 

@@ -22,18 +22,18 @@ export const LIMITS: ChatLimits = {
   stateBytes: 1_000_000_000,
 };
 
-/** A connection of a node: where the commands of one person come from. */
+/** Identifies a connection by its node and number. Number 0 stands for the node itself. */
 export interface Seat {
   readonly node: NodeId;
   readonly number: number;
 }
 
-/** A chat that is spoken to in commands, over the same bytes that a log would carry. */
+/** Drives a `ChatMachine` without Raft. Commands are encoded to the same bytes that the log would carry. */
 export class Chat {
   machine: ChatMachine;
   readonly incarnations = new Map<NodeId, number>();
   #index = 0;
-  #seats = 0;
+  #connections = 0;
   #passedMs = 0;
 
   constructor(limits: Partial<ChatLimits> = {}, machine = new ChatMachine()) {
@@ -43,13 +43,13 @@ export class Chat {
     this.restart(n2);
   }
 
-  /** The same place in the same log, on another machine: one that is in the same state. */
+  /** Returns a chat at the same log position that drives `machine`, which must be in the same state. */
   with(machine: ChatMachine): Chat {
     const other = new Chat();
     other.machine = machine;
     for (const [node, incarnation] of this.incarnations) other.incarnations.set(node, incarnation);
     other.#index = this.#index;
-    other.#seats = this.#seats;
+    other.#connections = this.#connections;
     other.#passedMs = this.#passedMs;
     return other;
   }
@@ -59,12 +59,12 @@ export class Chat {
     return this.#index + this.#passedMs;
   }
 
-  /** Nobody does anything for so long. */
+  /** Advances the cluster time. */
   pass(ms: number): void {
     this.#passedMs += ms;
   }
 
-  /** A new incarnation of the node. */
+  /** Starts a new incarnation of the node, which ends its connections. */
   restart(node: NodeId): void {
     const incarnation = (this.incarnations.get(node) ?? 0) + 1;
     this.incarnations.set(node, incarnation);
@@ -73,71 +73,75 @@ export class Chat {
   }
 
   seat(node: NodeId = n1): Seat {
-    return { node, number: ++this.#seats };
+    return { node, number: ++this.#connections };
   }
 
-  /** A plain command. */
-  do(seat: Seat, body: CommandBody): ChatResult {
-    return this.#apply(seat, body, null);
+  /** Applies a command without a request number. */
+  do(connection: Seat, body: CommandBody): ChatResult {
+    return this.#apply(connection, body, null);
   }
 
-  /** A client's numbered command. */
-  ask(seat: Seat, number: number, body: CommandBody, fingerprint = fingerprintOf(body)): ChatResult {
-    return this.#apply(seat, body, { number, fingerprint });
+  /** Applies a client's command with a request number. */
+  ask(connection: Seat, number: number, body: CommandBody, fingerprint = fingerprintOf(body)): ChatResult {
+    return this.#apply(connection, body, { number, fingerprint });
   }
 
-  /** A fresh connection, logged in as a new account. */
+  /** Opens a connection, and creates an account on it. */
   person(name: string, node: NodeId = n1, passwordHash: string | null = null): Seat {
-    const seat = this.seat(node);
-    this.do(seat, create(name, passwordHash));
-    return seat;
+    const connection = this.seat(node);
+    this.do(connection, create(name, passwordHash));
+    return connection;
   }
 
-  /** A fresh connection that has become a client's. */
+  /** Opens a connection, and makes it a client with `hello`. */
   program(secret: string, floor = 1, node: NodeId = n1): Seat {
-    const seat = this.seat(node);
-    this.do(seat, hello(secret, floor));
-    return seat;
+    const connection = this.seat(node);
+    this.do(connection, hello(secret, floor));
+    return connection;
   }
 
-  view(seat: Seat): ConnectionView | undefined {
-    return this.machine.connection(seat.node, connectionNumber(seat.number));
+  view(connection: Seat): ConnectionView | undefined {
+    return this.machine.connection(connection.node, connectionNumber(connection.number));
   }
 
-  inFlight(seat: Seat): readonly InFlight[] {
-    return this.view(seat)?.inFlightAfter(0, 1000) ?? [];
+  inFlight(connection: Seat): readonly InFlight[] {
+    return this.view(connection)?.inFlightAfter(0, 1000) ?? [];
   }
 
-  textsInFlight(seat: Seat): readonly string[] {
-    return this.inFlight(seat).map((it) => it.message.text);
+  textsInFlight(connection: Seat): readonly string[] {
+    return this.inFlight(connection).map((it) => it.message.text);
   }
 
   names(): readonly string[] {
     const names = this.machine.freezeNames();
-    return Array.from({ length: names.length }, (_, place) => names.at(place)).filter(
+    return Array.from({ length: names.length }, (_, position) => names.at(position)).filter(
       (name) => name !== undefined,
     );
   }
 
-  #apply(seat: Seat, body: CommandBody, request: { number: number; fingerprint: string } | null): ChatResult {
+  #apply(
+    connection: Seat,
+    body: CommandBody,
+    request: { number: number; fingerprint: string } | null,
+  ): ChatResult {
     return this.machine.apply({
       index: ++this.#index,
-      node: seat.node,
-      incarnation: this.incarnations.get(seat.node) ?? 0,
+      node: connection.node,
+      incarnation: this.incarnations.get(connection.node) ?? 0,
       clusterTimeMs: this.nowMs,
-      ...lyingIn(encodeCommand({ connection: connectionNumber(seat.number), request, body })),
+      ...lyingIn(encodeCommand({ connection: connectionNumber(connection.number), request, body })),
     });
   }
 }
 
-/** A chat that goes by the rules that are being built. */
+/** A chat under the next, unreleased version of the rules. */
 export function nextChat(limits: Partial<ChatLimits> = {}): Chat {
   const chat = new Chat(limits, new ChatMachine({ rules: NEXT_RULES }));
   chat.machine.behaviourChanged(NEXT);
   return chat;
 }
 
-/** A command's bytes with nothing around them. */
+/** The byte range that covers all of `bytes`. */
 export const lyingIn = (bytes: Uint8Array) => ({ bytes, start: 0, end: bytes.length });
 
 export const create = (name: string, passwordHash: string | null = null): CommandBody => ({
@@ -169,11 +173,11 @@ export const acknowledge = (id: number): CommandBody => ({ kind: 'acknowledge', 
 
 export const fingerprintOf = (body: CommandBody): string => JSON.stringify(body);
 
-/** The messages that a result or a view carries, by their texts. */
+/** The texts of the messages in a `collected` result. */
 export const textsOf = (result: ChatResult): readonly string[] =>
   result.kind === 'collected' ? Array.from(result.messages, (it: Message) => it.text) : [];
 
-/** A log in with a password that was checked against the account as it is now. */
+/** A login command whose password was checked against the account's current credential. */
 export function checkedLogin(chat: Chat, id: string, passwordMatches: boolean): CommandBody {
   const credential = chat.machine.credentialById(id);
   if (credential === undefined) throw new Error(`Nobody has the ID ${id}.`);
@@ -181,9 +185,9 @@ export function checkedLogin(chat: Chat, id: string, passwordMatches: boolean): 
   return login(id, { kind: 'checked', account, credentialVersion, passwordMatches });
 }
 
-/** A client that is logged in under a new account. */
+/** Connects a client, and creates an account with its request number 1. */
 export function loggedIn(chat: Chat, secret: string, name: string): Seat {
-  const seat = chat.program(secret);
-  chat.ask(seat, 1, create(name));
-  return seat;
+  const connection = chat.program(secret);
+  chat.ask(connection, 1, create(name));
+  return connection;
 }

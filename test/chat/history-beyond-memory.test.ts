@@ -8,8 +8,11 @@ import { piecesOf, restore } from './snapshot/carry.ts';
 
 const STATE_BYTES = 200_000;
 
-/** A chat with little memory, after this many lines. */
-function after(lines: number, version: number, characters = 200): ChatMachine {
+/**
+ * Returns a machine with a small memory limit, after sending `lines` messages under the given version of the
+ * rules.
+ */
+function machineWithLines(lines: number, version: number, characters = 200): ChatMachine {
   const machine = new ChatMachine({ rules: NEXT_RULES });
   const chat = new Chat({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 }, machine);
   machine.behaviourChanged(version);
@@ -22,20 +25,20 @@ function after(lines: number, version: number, characters = 200): ChatMachine {
   return machine;
 }
 
-describe('the text of history', () => {
-  it('counts against the memory limit up to version 5 of the rules', () => {
-    expect(after(2_000, 5).counts().messages).toBeLessThan(500);
+describe('message text in history', () => {
+  it('counts toward the memory limit up to version 5 of the rules', () => {
+    expect(machineWithLines(2_000, 5).counts().messages).toBeLessThan(500);
   });
 
-  it('takes at most 8.5 times the memory limit in version 6, so that long messages cannot fill the disk', () => {
-    const machine = after(1_000, 6, 8_000);
+  it('is capped at 8.5 times the memory limit in version 6, to protect the disk', () => {
+    const machine = machineWithLines(1_000, 6, 8_000);
     expect((machine.counts().messages * 8_000) / STATE_BYTES).toBeCloseTo(8.4, 0);
     expect(machine.historyFigures()?.linesLeft).toBeLessThan(100);
     expect(recomputeBytes(machine.freeze())).toBe(machine.room().usedBytes);
   });
 
-  it('does not count from version 6 on, also after a snapshot', () => {
-    const machine = after(2_000, 6);
+  it('does not count toward the memory limit in version 6, also after a snapshot', () => {
+    const machine = machineWithLines(2_000, 6);
     expect(machine.counts().messages).toBeGreaterThanOrEqual(2_000);
     const copy = new ChatMachine({ rules: NEXT_RULES });
     restore(copy, piecesOf(machine));
@@ -43,13 +46,13 @@ describe('the text of history', () => {
     expect(copy.room().usedBytes).toBeLessThan(STATE_BYTES / 2);
   });
 
-  it('is still deleted in version 6 when its index fills the memory, and no message is refused', () => {
-    const machine = after(10_000, 6);
+  it('is trimmed in version 6 when its index fills the memory, without refusing messages', () => {
+    const machine = machineWithLines(10_000, 6);
     expect(machine.counts().messages).toBeGreaterThan(5_000);
     expect(machine.room().usedBytes).toBeLessThan(STATE_BYTES);
   });
 
-  it('may be imported in version 6 until its index nearly fills the memory, and displaces nothing', () => {
+  it('can be imported in version 6 until its index nearly fills the memory', () => {
     const chat = nextChat({ stateBytes: STATE_BYTES, storedMessages: 1_000_000 });
     const node = { node: n1, number: 0 };
     chat.do(node, { kind: 'clock', wallTimeMs: 1_700_000_000_000 });
@@ -63,7 +66,7 @@ describe('the text of history', () => {
       file: null,
       isPinned: false,
     } as const;
-    const bring = (after: number) =>
+    const importBatch = (after: number) =>
       chat.do(node, {
         kind: 'bring',
         origin: 'slack T1 C1',
@@ -73,15 +76,15 @@ describe('the text of history', () => {
         lines: Array.from({ length: 100 }, () => line),
         opening: null,
       });
-    let brought = 0;
-    while (bring(brought).kind === 'done') brought += 100;
-    expect(bring(brought)).toMatchObject({ kind: 'full', what: 'bytes' });
-    expect(brought).toBeGreaterThan(4_000);
-    expect(chat.machine.counts().messages).toBe(brought);
+    let imported = 0;
+    while (importBatch(imported).kind === 'done') imported += 100;
+    expect(importBatch(imported)).toMatchObject({ kind: 'full', what: 'bytes' });
+    expect(imported).toBeGreaterThan(4_000);
+    expect(chat.machine.counts().messages).toBe(imported);
   });
 
-  it('stops counting when a chat is upgraded from version 5', () => {
-    const machine = after(200, 5);
+  it('stops counting toward the memory limit on an upgrade from version 5', () => {
+    const machine = machineWithLines(200, 5);
     const before = machine.room().usedBytes;
     machine.behaviourChanged(6);
     expect(machine.room().usedBytes).toBeLessThan(before - 200 * 200);

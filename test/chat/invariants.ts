@@ -3,18 +3,19 @@ import { loginKey, placesOf, type Place } from './places.ts';
 import type { ChatMachine } from '../../src/chat/chat-machine.ts';
 import type { MessageId } from '../../src/chat/ids.ts';
 
-/** Fails unless the state is one that can be. Gives the one place of every stored message. */
+/** Asserts the invariants of mailboxes, logins and clients. Returns the location of every stored message. */
 export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Place> {
   const state = machine.freeze();
-  const places = placesOf(state);
+  const locations = placesOf(state);
   const outstanding = new Map<number, number>();
-  for (const place of places.values()) {
-    if (place.kind !== 'kept') outstanding.set(place.account, (outstanding.get(place.account) ?? 0) + 1);
+  for (const location of locations.values()) {
+    if (location.kind !== 'kept')
+      outstanding.set(location.account, (outstanding.get(location.account) ?? 0) + 1);
   }
   const stored = [...state.messages.values()].map((it) => it.id).sort((a, b) => a - b);
   expect(
-    [...places.keys()].sort((a, b) => a - b),
-    'every stored message has a place',
+    [...locations.keys()].sort((a, b) => a - b),
+    'every stored message has a location',
   ).toEqual(stored);
 
   const logins = new Map<string, number>();
@@ -56,10 +57,10 @@ export function checkInvariants(machine: ChatMachine): ReadonlyMap<MessageId, Pl
     expect(logins.get(session.kind === 'client' ? session.client : loginKey(session.at))).toBe(index);
     const at = session.kind === 'client' ? (state.clients.get(session.client)?.connection ?? null) : null;
     if (at !== null) {
-      expect(mailbox.size, 'nothing waits for a program that is online').toBe(0);
+      expect(mailbox.size, 'a connected client has an empty mailbox').toBe(0);
     }
   }
   expect(sessions, 'one session an account').toBe(logins.size);
   expect(boundClients).toBe(bound.size);
-  return places;
+  return locations;
 }

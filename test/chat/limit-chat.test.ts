@@ -6,33 +6,33 @@ import { NEXT_RULES } from '../support/next-rules.ts';
 
 type Limits = Extract<CommandBody, { readonly kind: 'limit-chat' }>;
 
-const NOTHING = { memoryMB: null, storedMessages: null, accounts: null, mailboxMessages: null };
+const UNCHANGED = { memoryMB: null, storedMessages: null, accounts: null, mailboxMessages: null };
 
-const limit = (chat: Chat, changes: Partial<Limits>) =>
-  chat.do({ node: n1, number: 0 }, { kind: 'limit-chat', ...NOTHING, ...changes });
+const setLimits = (chat: Chat, changes: Partial<Limits>) =>
+  chat.do({ node: n1, number: 0 }, { kind: 'limit-chat', ...UNCHANGED, ...changes });
 
-describe('the limits of the chat', () => {
-  it('hold from the next command on, and the others stay', () => {
+describe('the limit-chat command', () => {
+  it('applies the given limits from the next command on, and keeps the others', () => {
     const chat = nextChat({ accounts: 1 });
     const before = chat.machine.limits;
     const ann = chat.person('ann');
-    const full = { kind: 'create', name: 'bob', passwordHash: null } as const;
-    expect(chat.do(chat.seat(), full)).toMatchObject({ kind: 'full', what: 'accounts' });
-    expect(limit(chat, { accounts: 2, memoryMB: 2_000 })).toEqual({ kind: 'noted' });
-    expect(chat.do(chat.seat(), full)).toMatchObject({ kind: 'created' });
+    const createBob = { kind: 'create', name: 'bob', passwordHash: null } as const;
+    expect(chat.do(chat.seat(), createBob)).toMatchObject({ kind: 'full', what: 'accounts' });
+    expect(setLimits(chat, { accounts: 2, memoryMB: 2_000 })).toEqual({ kind: 'noted' });
+    expect(chat.do(chat.seat(), createBob)).toMatchObject({ kind: 'created' });
     expect(chat.machine.limits).toEqual({ ...before, accounts: 2, stateBytes: 2_000 * 2 ** 20 });
     chat.do(ann, send('bob', 'hi'));
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     expect(copyOf(chat.machine, NEXT_RULES).limits).toEqual(chat.machine.limits);
   });
 
-  it('are no larger than a snapshot can hold', () => {
+  it('accepts the largest memory limit without breaking snapshots', () => {
     const chat = nextChat();
-    limit(chat, { memoryMB: Number.MAX_SAFE_INTEGER });
+    setLimits(chat, { memoryMB: Number.MAX_SAFE_INTEGER });
     expect(copyOf(chat.machine, NEXT_RULES).limits).toEqual(chat.machine.limits);
   });
 
-  it('are refused below what is in use, with how much that is, and then none of them changes', () => {
+  it('refuses a limit below current usage, reports the usage, and changes nothing', () => {
     const chat = nextChat();
     const ann = chat.person('ann');
     chat.do(chat.person('bob'), logout);
@@ -46,11 +46,11 @@ describe('the limits of the chat', () => {
     ];
     for (const [changes, used] of refusals) {
       const [subject] = Object.keys(changes);
-      const result = limit(chat, { accounts: 50, ...changes });
+      const result = setLimits(chat, { accounts: 50, ...changes });
       expect(result).toEqual({ kind: 'refused', why: 'limit-in-use', subject, limit: used });
     }
     expect(chat.machine.stateHash()).toBe(before);
-    expect(limit(chat, { accounts: 2, storedMessages: 3, mailboxMessages: 3, memoryMB: 1 })).toEqual({
+    expect(setLimits(chat, { accounts: 2, storedMessages: 3, mailboxMessages: 3, memoryMB: 1 })).toEqual({
       kind: 'noted',
     });
   });

@@ -8,8 +8,8 @@ import { recomputeHash } from '../../src/chat/state/chat-state.ts';
 import { nodeId } from '../../src/base/ordered-log.ts';
 import { Chat, create, delivered, hello, login, logout, lyingIn, n1, n2, remove, send } from './harness.ts';
 
-describe('the chat machine', () => {
-  it('passes over a command of an incarnation that is not current', () => {
+describe('ChatMachine', () => {
+  it('ignores a command from a node incarnation that is not the current one', () => {
     const chat = new Chat();
     const body = encodeCommand({ connection: connectionNumber(1), request: null, body: create('ann') });
     const before = chat.machine.stateHash();
@@ -27,7 +27,7 @@ describe('the chat machine', () => {
     expect(chat.machine.stateHash()).toBe(before);
   });
 
-  it('takes an incarnation once, and never an older one', () => {
+  it('ignores a repeated or older incarnation', () => {
     const chat = new Chat();
     chat.restart(n1);
     const ann = chat.person('ann');
@@ -37,7 +37,7 @@ describe('the chat machine', () => {
     expect(chat.view(ann)?.account?.name).toBe('ann');
   });
 
-  it('answers unreadable to bytes that it cannot read, and changes nothing', () => {
+  it('returns unreadable for undecodable bytes, and changes nothing', () => {
     const chat = new Chat();
     const before = chat.machine.stateHash();
     const body = Uint8Array.of(99, 1, 2, 3);
@@ -52,7 +52,7 @@ describe('the chat machine', () => {
     expect(chat.machine.stateHash()).toBe(before);
   });
 
-  it('refuses everything that needs room when it was founded with bytes that it cannot read', () => {
+  it('has an account limit of 0 if its genesis bytes are undecodable', () => {
     const machine = new ChatMachine();
     machine.genesis(Uint8Array.of(7));
     machine.incarnationChanged({ index: 1, node: n1, incarnation: 1, clusterTimeMs: 0 });
@@ -66,7 +66,7 @@ describe('the chat machine', () => {
     );
   });
 
-  it('has a hash of sixteen hex digits that depends on everything', () => {
+  it('has a 16-digit hex state hash that changes with every kind of command', () => {
     const chat = new Chat();
     const seen = new Set([new Chat({ accounts: 7 }).machine.stateHash()]);
     const expectNew = () => {
@@ -95,7 +95,7 @@ describe('the chat machine', () => {
     expectNew();
   });
 
-  it('has a hash that tells which client was used last, as that decides which one is forgotten', () => {
+  it('hashes the order in which clients were used, because it decides evictions', () => {
     const hashAfter = (...order: readonly number[]) => {
       const chat = new Chat();
       for (const number of order) chat.do({ node: n1, number }, hello(`k${number}`));
@@ -105,7 +105,7 @@ describe('the chat machine', () => {
     expect(hashAfter(1, 2)).not.toBe(hashAfter(2, 1));
   });
 
-  it('names the connections whose view may have changed, once', () => {
+  it('reports each changed connection once', () => {
     const chat = new Chat();
     const ann = chat.person('ann', n1);
     const bob = chat.person('bob', n2);
@@ -120,7 +120,7 @@ describe('the chat machine', () => {
     expect(chat.machine.takeChangedConnections(nodeId('n9'))).toEqual([]);
   });
 
-  it('does not name connections that are over', () => {
+  it('does not report closed connections as changed', () => {
     const chat = new Chat();
     chat.do(chat.person('ann', n1), logout);
     chat.person('bob', n2);
@@ -137,7 +137,7 @@ describe('the chat machine', () => {
     expect(chat.machine.counts()).toEqual({ accounts: 1, messages: 1, connections: 2, clients: 1 });
   });
 
-  it('can be frozen: the frozen state stays as it was while commands are applied', () => {
+  it('keeps a frozen state unchanged while later commands are applied', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     const bot = chat.program('k');
@@ -157,28 +157,28 @@ describe('the chat machine', () => {
   });
 });
 
-describe('the time of a state, for people', () => {
+describe('ChatMachine.wallTimeAt', () => {
   const NOON = Date.UTC(2026, 10, 27, 12);
   const MINUTE_MS = 60_000;
   const minutesAfterNoon = ({ machine, nowMs }: Chat): number =>
     Math.floor(((machine.wallTimeAt(nowMs) ?? 0) - NOON) / MINUTE_MS);
 
-  it('is no earlier than its last message, in a room or after a weekend without power', () => {
+  it('keeps up with the last room message, and with the clock after a long outage', () => {
     const chat = new Chat();
     expect(chat.machine.wallTimeAt(chat.nowMs)).toBeNull();
     chat.machine.behaviourChanged(RULES.length);
     const ann = chat.person('ann');
-    const tellTime = (wallTimeMs: number): void => {
+    const setClock = (wallTimeMs: number): void => {
       chat.do({ node: n1, number: 0 }, { kind: 'clock', wallTimeMs });
     };
-    tellTime(NOON);
+    setClock(NOON);
     chat.do(ann, { ...send('ann', 'a note'), wallTimeMs: NOON } as CommandBody);
     chat.do(ann, { kind: 'found', room: '#ops', entry: 'open', shows: 'joining' });
     chat.pass(MINUTE_MS);
     chat.do(ann, { ...send('#ops', 'a line'), wallTimeMs: NOON + MINUTE_MS } as CommandBody);
     expect(minutesAfterNoon(chat)).toBe(1);
     chat.restart(n1);
-    tellTime(NOON + 3_000 * MINUTE_MS);
+    setClock(NOON + 3_000 * MINUTE_MS);
     expect(minutesAfterNoon(chat)).toBe(3_000);
   });
 });

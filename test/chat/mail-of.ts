@@ -1,5 +1,5 @@
 import type { Mail, Message } from '../../src/chat/state/result.ts';
 
-/** Messages at hand, as a result carries them. */
+/** Wraps messages as the `Mail` that a `collected` result carries. */
 export const mailOf = (...messages: readonly Message[]): Mail =>
   Object.assign([...messages], { ids: messages.map(({ id }) => id) });

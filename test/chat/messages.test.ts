@@ -1,19 +1,24 @@
+/*
+ * Direct messages on plain connections. A message is either kept in the recipient's mailbox, or in flight
+ * until `delivered` confirms it.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { Chat, collect, delivered, login, logout, n1, n2, send, textsOf } from './harness.ts';
 
-describe('sending', () => {
-  it('needs a login', () => {
+describe('sending a direct message', () => {
+  it('requires a login', () => {
     const chat = new Chat();
     chat.person('ann');
     expect(chat.do(chat.seat(), send('ann', 'hi'))).toEqual({ kind: 'not-logged-in' });
   });
 
-  it('answers that nobody has this name or ID', () => {
+  it('returns no-recipient for an unknown name', () => {
     const chat = new Chat();
     expect(chat.do(chat.person('ann'), send('Bob', 'hi'))).toEqual({ kind: 'no-recipient', to: 'Bob' });
   });
 
-  it('reaches a name or an ID, without regard to case, and names people as they were made', () => {
+  it('accepts a name or login ID in any case, and replies with the original names', () => {
     const chat = new Chat();
     const mason = chat.person('Mason');
     const wayne = chat.person('Wayne', n2);
@@ -40,21 +45,21 @@ describe('sending', () => {
     ]);
   });
 
-  it('reaches oneself', () => {
+  it('works with oneself as the recipient', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     expect(chat.do(ann, send('ann', 'note'))).toMatchObject({ state: 'pushed' });
     expect(chat.textsInFlight(ann)).toEqual(['note']);
   });
 
-  it('is kept for a recipient who is offline', () => {
+  it('keeps the message in the mailbox of an offline recipient', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     chat.do(chat.person('bob'), logout);
     expect(chat.do(ann, send('bob', 'hi'))).toMatchObject({ state: 'kept' });
   });
 
-  it('is refused when the mailbox and what is in flight reach the limit', () => {
+  it('is refused when kept and in-flight messages together reach the mailbox limit', () => {
     const chat = new Chat({ mailboxMessages: 2 });
     const ann = chat.person('ann');
     const bob = chat.person('bob');
@@ -67,7 +72,7 @@ describe('sending', () => {
     expect(chat.do(ann, send('bob', '3')).kind).toBe('sent');
   });
 
-  it('is refused when the cluster stores as many messages as its limit allows', () => {
+  it('is refused at the limit of stored messages', () => {
     const chat = new Chat({ storedMessages: 1 });
     const ann = chat.person('ann');
     chat.do(ann, send('ann', '1'));
@@ -77,16 +82,16 @@ describe('sending', () => {
   });
 });
 
-describe('collecting', () => {
-  it('answers for IDs that nobody has, and for empty mailboxes', () => {
+describe('collecting a mailbox', () => {
+  it('reports an unknown login ID, and an empty mailbox', () => {
     const chat = new Chat();
     chat.person('ann');
-    const seat = chat.seat();
-    expect(chat.do(seat, collect('ann'))).toEqual({ kind: 'no-account', id: 'ann' });
-    expect(chat.do(seat, collect('ann123'))).toEqual({ kind: 'nothing-kept' });
+    const connection = chat.seat();
+    expect(chat.do(connection, collect('ann'))).toEqual({ kind: 'no-account', id: 'ann' });
+    expect(chat.do(connection, collect('ann123'))).toEqual({ kind: 'nothing-kept' });
   });
 
-  it('needs the login of an account with a password, but not of an open one', () => {
+  it('requires a login only if the account has a password', () => {
     const chat = new Chat();
     const bob = chat.person('bob');
     chat.do(chat.person('open'), logout);
@@ -97,7 +102,7 @@ describe('collecting', () => {
     expect(textsOf(chat.do(chat.seat(), collect('open123')))).toEqual(['x']);
   });
 
-  it('puts the whole mailbox in flight to the connection, after what was pushed to it', () => {
+  it('puts all its messages in flight, after those already pushed', () => {
     const chat = new Chat();
     const bob = chat.person('bob');
     chat.do(chat.person('Ann'), logout);
@@ -119,20 +124,20 @@ describe('collecting', () => {
     expect(chat.machine.counts().messages).toBe(0);
   });
 
-  it('goes back to its mailbox when the connection of a stranger ends before it was delivered', () => {
+  it('returns the messages to the mailbox if the connection closes before delivery', () => {
     const chat = new Chat();
     const bob = chat.person('bob');
     chat.do(chat.person('ann'), logout);
     chat.do(bob, send('ann', 'one'));
-    const stranger = chat.seat();
-    chat.do(stranger, collect('ann123'));
-    expect(chat.view(stranger)).toMatchObject({ account: null, client: 'none' });
-    chat.do(stranger, logout);
-    expect(chat.view(stranger)).toBeUndefined();
+    const collector = chat.seat();
+    chat.do(collector, collect('ann123'));
+    expect(chat.view(collector)).toMatchObject({ account: null, client: 'none' });
+    chat.do(collector, logout);
+    expect(chat.view(collector)).toBeUndefined();
     expect(textsOf(chat.do(bob, collect('ann123')))).toEqual(['one']);
   });
 
-  it('stays in flight to a connection that logs in as somebody else: its reply is on its way', () => {
+  it('leaves the messages in flight if the connection switches accounts', () => {
     const chat = new Chat();
     const bob = chat.person('bob');
     chat.do(chat.person('ann'), logout);
@@ -147,8 +152,8 @@ describe('collecting', () => {
   });
 });
 
-describe('delivery', () => {
-  it('is a watermark: everything up to it is delivered, and nothing behind it', () => {
+describe('message delivery', () => {
+  it('confirms all messages up to the given ordinal, and no later ones', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     for (const text of ['1', '2', '3']) chat.do(ann, send('ann', text));
@@ -158,12 +163,12 @@ describe('delivery', () => {
     expect(chat.machine.counts().messages).toBe(1);
   });
 
-  it('is passed over on a connection that is not known', () => {
+  it('ignores a confirmation from an unknown connection', () => {
     const chat = new Chat();
     expect(chat.do(chat.seat(), delivered(7))).toEqual({ kind: 'noted' });
   });
 
-  it('puts what was not delivered back before what was kept meanwhile, when the connection ends', () => {
+  it('returns undelivered messages to the mailbox on logout, ahead of newer ones', () => {
     const chat = new Chat();
     const bob = chat.person('bob');
     const ann = chat.person('ann');
@@ -174,7 +179,7 @@ describe('delivery', () => {
     expect(textsOf(chat.do(bob, collect('ann123')))).toEqual(['2', '3', '4']);
   });
 
-  it('puts everything back when the node of the connection ends', () => {
+  it("returns in-flight messages to the mailbox when the connection's node restarts", () => {
     const chat = new Chat();
     const bob = chat.person('bob', n1);
     const ann = chat.person('ann', n2);
@@ -186,21 +191,21 @@ describe('delivery', () => {
     expect(textsOf(chat.do(bob, collect('ann123')))).toEqual(['1', '2']);
   });
 
-  it('merges what several connections give back in the order of the messages', () => {
+  it('merges messages that several connections return, in ID order', () => {
     const chat = new Chat();
     const bob = chat.person('bob', n1);
     chat.do(chat.person('ann', n2), logout);
-    const strangers = [chat.seat(n2), chat.seat(n1), chat.seat(n2)];
-    for (const [at, stranger] of strangers.entries()) {
+    const collectors = [chat.seat(n2), chat.seat(n1), chat.seat(n2)];
+    for (const [at, collector] of collectors.entries()) {
       chat.do(bob, send('ann', String(at)));
-      chat.do(stranger, collect('ann123'));
+      chat.do(collector, collect('ann123'));
     }
     chat.restart(n2);
-    chat.do(strangers[1]!, logout);
+    chat.do(collectors[1]!, logout);
     expect(textsOf(chat.do(bob, collect('ann123')))).toEqual(['0', '1', '2']);
   });
 
-  it('gives the view what lies behind an ordinal, as many as asked for', () => {
+  it('pages through in-flight messages by ordinal', () => {
     const chat = new Chat();
     const ann = chat.person('ann');
     for (let i = 1; i <= 200; i++) {

@@ -8,8 +8,8 @@ import { NEXT, NEXT_RULES } from '../support/next-rules.ts';
 import { Chat, nextChat, send } from './harness.ts';
 import { copyOf } from './snapshot/carry.ts';
 
-describe('the rules that are being built', () => {
-  it('are switched off: no machine goes by them unless it is told to', () => {
+describe('the next, unreleased version of the rules', () => {
+  it('is unknown to a default ChatMachine, and no command needs a later one', () => {
     expect(RULES).toHaveLength(NEWEST);
     expect(() => new Chat().machine.behaviourChanged(NEXT)).toThrowError(
       'start this node with a newer program',
@@ -18,17 +18,17 @@ describe('the rules that are being built', () => {
     expect(later).toEqual([]);
   });
 
-  it('write snapshots of format 8 like version 6, while version 5 keeps format 7', () => {
+  it('writes snapshot format 8 like version 6, while version 5 keeps format 7', () => {
     const formats = [5, 6, NEXT].map((version) => {
       const { machine } = new Chat({}, new ChatMachine({ rules: NEXT_RULES }));
       machine.behaviourChanged(version);
-      // The length and the kind of the first item come before it.
+      // The format is the third byte, after the first item's length and kind.
       return machine.takeSnapshot().next().value?.[2];
     });
     expect(formats).toEqual([7, 8, 8]);
   });
 
-  it('keep what was stored by the rules before them, and their own snapshots have the same state', () => {
+  it('restores the same state from its own snapshot', () => {
     const chat = nextChat();
     const ann = chat.person('ann');
     chat.do(ann, send('ann', 'hi'));

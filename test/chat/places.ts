@@ -2,7 +2,10 @@ import type { AccountIndex, MessageId } from '../../src/chat/ids.ts';
 import type { FrozenState } from '../../src/chat/state/chat-state.ts';
 import type { ConnectionRef } from '../../src/chat/state/records.ts';
 
-/** Where a message is, and whose it is there. */
+/**
+ * Where an undelivered message is, and whose it is: kept in a mailbox, in flight to a connection, or held for
+ * a client that collected it.
+ */
 export interface Place {
   readonly kind: 'kept' | 'in-flight' | 'held';
   readonly account: AccountIndex;
@@ -10,12 +13,12 @@ export interface Place {
 
 export const loginKey = (ref: ConnectionRef): string => `${ref.node}/${ref.number}`;
 
-/** The place of every message. Throws if one has two. */
+/** The location of every undelivered message. Throws if one has two. */
 export function placesOf(state: FrozenState): ReadonlyMap<MessageId, Place> {
-  const places = new Map<MessageId, Place>();
-  const put = (id: MessageId, place: Place) => {
-    if (places.has(id)) throw new Error(`Message ${id} is in two places.`);
-    places.set(id, place);
+  const locations = new Map<MessageId, Place>();
+  const put = (id: MessageId, location: Place) => {
+    if (locations.has(id)) throw new Error(`Message ${id} is in two places.`);
+    locations.set(id, location);
   };
   for (const { index, mailbox } of state.accounts.values()) {
     for (const id of mailbox) put(id, { kind: 'kept', account: index });
@@ -30,5 +33,5 @@ export function placesOf(state: FrozenState): ReadonlyMap<MessageId, Place> {
       for (const id of messages) put(id, { kind: 'held', account });
     }
   }
-  return places;
+  return locations;
 }

@@ -12,18 +12,18 @@ import { randomRuns } from '../support/random-runs.ts';
 
 const RUNS = { numRuns: randomRuns(100) };
 
-/** What may be answered to a number that was executed before, other than what was answered then. */
+/** The results that a repeated request may get instead of its stored result. */
 const NOT_EXECUTED = new Set(['below-floor', 'replaced', 'expired', 'not-a-client']);
 const NEVER_REMEMBERED = new Set([...NOT_EXECUTED, 'conflict', 'too-many-outstanding', 'check-again']);
 
-describe('over random logs', () => {
-  it('two machines have the same state and the same results', () => {
+describe('ChatMachine on random logs', () => {
+  it('gives the same results and state on two replicas', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const [a, b] = [new Chat(TIGHT), new Chat(TIGHT)];
         for (const step of fitted(a, log)) {
           const result = take(a, step);
-          // Freezing, and asking for views, is one node's own business.
+          // These node-local calls must not affect the replicated state.
           b.machine.freeze();
           b.machine.takeChangedConnections(n1);
           expect(take(b, step)).toEqual(result);
@@ -34,7 +34,7 @@ describe('over random logs', () => {
     );
   });
 
-  it('the maintained hash is the hash made from scratch', () => {
+  it('maintains a state hash that equals the recomputed one', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT);
@@ -47,7 +47,7 @@ describe('over random logs', () => {
     );
   });
 
-  it('a frozen state stays as it was', () => {
+  it('never changes a frozen state', () => {
     fc.assert(
       fc.property(randomLog, fc.nat(100), (log, at) => {
         const chat = new Chat(TIGHT);
@@ -61,7 +61,7 @@ describe('over random logs', () => {
     );
   });
 
-  it("every sent message is in exactly one place, always the same account's, until it is delivered", () => {
+  it('keeps each message in one location, owned by one account, until it is delivered', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT);
@@ -73,10 +73,10 @@ describe('over random logs', () => {
           const changed = chat.machine.stateHash() !== hash;
           const arrived = [...after.keys()].filter((id) => !before.has(id));
           expect(arrived).toEqual(result?.kind === 'sent' && changed ? [result.id] : []);
-          for (const [id, place] of before) {
+          for (const [id, location] of before) {
             const now = after.get(id);
             if (now === undefined) expect(mayDeliver(step, result)).toBe(true);
-            else expect(now.account).toBe(place.account);
+            else expect(now.account).toBe(location.account);
           }
           if (result?.kind === 'collected' && changed) expectOwn(chat, result, before);
           before = after;
@@ -86,7 +86,7 @@ describe('over random logs', () => {
     );
   });
 
-  it('a numbered command takes effect once, and is always answered the same', () => {
+  it('runs a numbered command once, and repeats its result', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT);
@@ -102,14 +102,14 @@ describe('over random logs', () => {
           } else if (key !== null && result !== null && !NEVER_REMEMBERED.has(result.kind)) {
             answered.set(key, result);
           }
-          forgetWithClients(chat, answered);
+          dropEvictedClients(chat, answered);
         }
       }),
       RUNS,
     );
   });
 
-  it('a log in which every numbered command is submitted three times comes to the same as the log itself', () => {
+  it('reaches the same state if every numbered command is submitted three times', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const [once, thrice] = [new Chat(TIGHT), new Chat(TIGHT)];
@@ -126,7 +126,7 @@ describe('over random logs', () => {
     );
   });
 
-  it('apply never throws, whatever the bytes', () => {
+  it('never throws on arbitrary command bytes', () => {
     const chat = new Chat(TIGHT);
     fc.assert(
       fc.property(
@@ -146,7 +146,7 @@ describe('over random logs', () => {
   });
 });
 
-/** The steps of a drawn log, each made when the one before has been taken. */
+/** Fits the steps lazily, so that each sees the state after the one before. */
 function* fitted(chat: Chat, log: readonly RawStep[]): Generator<Step> {
   const fitter = new Fitter(chat);
   for (const raw of log) {
@@ -155,37 +155,43 @@ function* fitted(chat: Chat, log: readonly RawStep[]): Generator<Step> {
   }
 }
 
-/** Only these deliver: the socket's watermark, an acknowledgement, a raised floor, and a deletion by the reader. */
+/**
+ * Only these may remove a message: `delivered`, `acknowledge`, a `hello` that raises the floor, and account
+ * deletion.
+ */
 function mayDeliver(step: Step, result: ChatResult | null): boolean {
   if (step.kind !== 'command') return false;
   const { kind } = step.body;
   return kind === 'delivered' || kind === 'acknowledge' || kind === 'hello' || result?.kind === 'deleted';
 }
 
-/** What is collected belongs to the account that has the ID now, and to no earlier one of that name. */
+/**
+ * Asserts that collected messages belong to the current account with that ID, and not to an earlier one of
+ * the same name.
+ */
 function expectOwn(
   chat: Chat,
   { id, messages }: Extract<ChatResult, { kind: 'collected' }>,
-  places: ReadonlyMap<MessageId, Place>,
+  locations: ReadonlyMap<MessageId, Place>,
 ): void {
   const account = chat.machine.credentialById(id)?.account;
-  for (const message of messages) expect(places.get(message.id)).toEqual({ kind: 'kept', account });
+  for (const message of messages) expect(locations.get(message.id)).toEqual({ kind: 'kept', account });
 }
 
-/** Which client asks what under which number, if the step is a client's numbered command. */
+/** Identifies a numbered command by its client, number and fingerprint. Null for other steps. */
 function numberedKey(chat: Chat, step: Step): string | null {
   if (step.kind !== 'command' || step.number === null) return null;
   for (const client of chat.machine.freeze().clients.values()) {
     const at = client.connection;
-    if (at?.node === step.seat.node && at.number === step.seat.number) {
+    if (at?.node === step.connection.node && at.number === step.connection.number) {
       return `${client.key} ${step.number} ${fingerprintOf(step.body)}`;
     }
   }
   return null;
 }
 
-/** A forgotten client is another one when it says hello under 1 again. */
-function forgetWithClients(chat: Chat, answered: Map<string, ChatResult>): void {
+/** Drops the results of evicted clients, because a `hello` with floor 1 then starts a new client. */
+function dropEvictedClients(chat: Chat, answered: Map<string, ChatResult>): void {
   const known = new Set([...chat.machine.freeze().clients.values()].map((it): string => it.key));
   for (const key of answered.keys()) {
     if (!known.has(key.slice(0, key.indexOf(' ')))) answered.delete(key);

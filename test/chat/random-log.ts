@@ -18,27 +18,27 @@ import {
   type Seat,
 } from './harness.ts';
 
-/** One step of a log over a world so small that everything meets everything. */
+/** One step of a random log. There are few names and connections, so that steps often interact. */
 export type Step =
   | { readonly kind: 'restart'; readonly node: NodeId }
   | { readonly kind: 'pass'; readonly ms: number }
   | ({ readonly kind: 'command' } & Submission);
 
 export interface Submission {
-  readonly seat: Seat;
+  readonly connection: Seat;
   readonly number: number | null;
   readonly body: CommandBody;
 }
 
-/** A step as it is drawn. */
+/** A step as generated, before `StepFitter` adapts it. */
 export type RawStep =
   | Step
-  /** To be made one that may do something in the state in which it is taken. */
+  /** A command to adapt to the current state, so that it is likely to have an effect. */
   | ({ readonly kind: 'fitted' } & Submission)
-  /** A numbered command of before, from where its client is now. */
+  /** Repeats an earlier numbered command on its client's current connection. */
   | { readonly kind: 'again'; readonly pick: number };
 
-/** Limits that random logs run into. */
+/** Limits that are low enough for random logs to reach. */
 export const TIGHT = {
   mailboxMessages: 5,
   storedMessages: 9,
@@ -52,9 +52,9 @@ export const TIGHT = {
 const names = ['ann', 'Bob', 'bob', 'ann123', '__proto__'];
 const name = fc.constantFrom(...names);
 const id = fc.constantFrom(...names).map((it) => `${it}123`);
-const seat = fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 2 }) });
+const connection = fc.record({ node: fc.constantFrom(n1, n2), number: fc.integer({ min: 1, max: 2 }) });
 const secret = fc.constantFrom('k1', 'k2', 'k3');
-/** How far above the floor that the client has. */
+/** Relative to the client's current floor, which 1 leaves unchanged. */
 const floor = fc.constantFrom(1, 1, 1, 2, 2, 3);
 
 const proof = fc.oneof(
@@ -67,7 +67,7 @@ const proof = fc.oneof(
   }),
 );
 
-const asked: fc.Arbitrary<CommandBody> = fc.oneof(
+const userCommand: fc.Arbitrary<CommandBody> = fc.oneof(
   {
     weight: 2,
     arbitrary: fc.tuple(name, fc.constantFrom(null, null, null, 'hash')).map((it) => create(...it)),
@@ -79,7 +79,7 @@ const asked: fc.Arbitrary<CommandBody> = fc.oneof(
 );
 
 const numbered: fc.Arbitrary<CommandBody> = fc.oneof(
-  { weight: 4, arbitrary: asked },
+  { weight: 4, arbitrary: userCommand },
   { weight: 1, arbitrary: fc.integer({ min: 1, max: 20 }).map(acknowledge) },
 );
 
@@ -95,7 +95,7 @@ const command = (
 ): fc.Arbitrary<RawStep> =>
   fc.record({
     kind: fc.constantFrom('fitted', 'fitted', 'fitted', 'fitted', 'fitted', 'fitted', 'command'),
-    seat,
+    connection,
     number,
     body,
   });
@@ -112,7 +112,7 @@ const rawStep: fc.Arbitrary<RawStep> = fc.oneof(
 
 export const randomLog = fc.array(rawStep, { maxLength: 150, size: 'max' });
 
-/** Carries out a step; null for one that has no result. */
+/** Runs a step. Returns null for a step without a result. */
 export function take(chat: Chat, step: Step): ChatResult | null {
   if (step.kind === 'restart') {
     chat.restart(step.node);
@@ -122,5 +122,7 @@ export function take(chat: Chat, step: Step): ChatResult | null {
     chat.pass(step.ms);
     return null;
   }
-  return step.number === null ? chat.do(step.seat, step.body) : chat.ask(step.seat, step.number, step.body);
+  return step.number === null
+    ? chat.do(step.connection, step.body)
+    : chat.ask(step.connection, step.number, step.body);
 }

@@ -1,3 +1,8 @@
+/*
+ * The chat's memory limit, `stateBytes`. `machine.room()` reports memory use, and has nothing to do with chat
+ * rooms.
+ */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { recomputeBytes } from '../../src/chat/state/chat-state.ts';
@@ -23,20 +28,23 @@ const RESERVE = LIMIT / 8;
 const FULL = { kind: 'full', what: 'bytes', limit: LIMIT };
 const TEXT = 'x'.repeat(900);
 
-/** Sends until there is no more room. */
+/** Sends messages until the chat is full. */
 const fill = (chat: Chat, from: Seat, to: string): void => {
   while (chat.do(from, send(to, TEXT)).kind === 'sent');
 };
 
-/** A client whose results use up the reserve as well. Its last number that was carried out. */
+/**
+ * Uses up the reserve above the limit with a client's stored results. Returns the last request number that
+ * ran.
+ */
 const fillReserve = (chat: Chat, client: Seat): number => {
   let number = 1;
   while (chat.ask(client, number + 1, collect('nobody123')).kind === 'no-account') number += 1;
   return number;
 };
 
-describe('the room of the chat', () => {
-  it('is reckoned as the sum of what is in it, whatever happens', () => {
+describe('memory accounting', () => {
+  it('equals the recomputed size after every step of a random log', () => {
     fc.assert(
       fc.property(randomLog, (log) => {
         const chat = new Chat(TIGHT);
@@ -51,7 +59,7 @@ describe('the room of the chat', () => {
     );
   });
 
-  it('is given back: an emptied chat takes what it took at first', () => {
+  it('returns to about its initial value when the chat is emptied', () => {
     const chat = new Chat();
     const empty = chat.machine.room().usedBytes;
     const ann = chat.person('ann');
@@ -60,11 +68,11 @@ describe('the room of the chat', () => {
     chat.do(ann, delivered(90));
     chat.do(ann, remove('ann123'));
     chat.do(ann, logout);
-    // The chunks that the next message and the next account go into stay.
+    // The chunks for the next message and the next account stay allocated.
     expect(chat.machine.room().usedBytes).toBeLessThan(empty + 5_000);
   });
 
-  it('counts two bytes for letters that take them', () => {
+  it('counts at least two bytes for a non-ASCII letter', () => {
     const [ascii, wide] = [new Chat(), new Chat()];
     for (const [chat, letter] of [
       [ascii, 'x'],
@@ -77,8 +85,8 @@ describe('the room of the chat', () => {
   });
 });
 
-describe('a full chat', () => {
-  it('refuses messages and accounts, and says how much is too much', () => {
+describe('a chat at its memory limit', () => {
+  it('refuses messages and accounts, and reports the limit', () => {
     const chat = new Chat({ stateBytes: LIMIT });
     const ann = chat.person('ann');
     fill(chat, ann, 'ann');
@@ -90,7 +98,7 @@ describe('a full chat', () => {
     expect(chat.machine.stateHash()).toBe(hash);
   });
 
-  it('takes everything that makes room, and messages again when there is some', () => {
+  it('accepts commands that free memory, and then accepts messages again', () => {
     const chat = new Chat({ stateBytes: LIMIT });
     const ann = chat.person('ann');
     chat.do(chat.person('bob'), logout);
@@ -108,7 +116,7 @@ describe('a full chat', () => {
     expect(chat.do(ann, send('ann', TEXT)).kind).toBe('sent');
   });
 
-  it('does not remember that it refused: the number is free when there is room again', () => {
+  it('does not store the refusal, so the same request number can be retried', () => {
     const chat = new Chat({ stateBytes: LIMIT });
     const ann = chat.person('ann');
     const bot = loggedIn(chat, 'k', 'bot');
@@ -118,7 +126,7 @@ describe('a full chat', () => {
     expect(chat.ask(bot, 2, send('ann', 'x')).kind).toBe('sent');
   });
 
-  it('has a reserve for those who come to empty it, and an end to that', () => {
+  it('has a bounded reserve for clients that come to free memory', () => {
     const chat = new Chat({ stateBytes: LIMIT });
     const ann = chat.person('ann');
     const bot = loggedIn(chat, 'k', 'bot');
@@ -133,7 +141,7 @@ describe('a full chat', () => {
       expect(chat.ask(bot, number, collect('nobody123'))).toEqual(FULL);
     }
     expect(chat.machine.room().usedBytes).toBe(before);
-    // What frees more than it takes, a repetition and a raised floor still go.
+    // These still work: a command that frees more than it uses, a repeated request, and raising the floor.
     expect(chat.ask(bot, last + 1, acknowledge(1))).toEqual({ kind: 'acknowledged' });
     expect(chat.ask(bot, last, collect('nobody123')).kind).toBe('no-account');
     expect(chat.do(bot, hello('k', last + 2))).toEqual({ kind: 'hello' });

@@ -4,18 +4,18 @@ import { RULES, type Rules } from '../../src/chat/versions.ts';
 import { Chat, send } from './harness.ts';
 import { copyOf } from './snapshot/carry.ts';
 
-/** A next version, in which nobody is sent anything. */
-const silent: Rules = (state, from, command) =>
+/** A made-up next version of the rules, which refuses every message. */
+const refuseAllMessages: Rules = (state, from, command) =>
   command.body.kind === 'send'
     ? { result: { kind: 'no-recipient', to: command.body.to }, changes: [] }
     : RULES.at(-1)!(state, from, command);
 
-const rules = [...RULES, silent];
+const rules = [...RULES, refuseAllMessages];
 const NEXT = rules.length;
 const withNext = (): Chat => new Chat({}, new ChatMachine({ rules }));
 
-describe("the version of the chat's rules", () => {
-  it('decides what a command comes to, from the place in the log where it changes', () => {
+describe('the version of the rules', () => {
+  it('takes effect at the log position where it changes', () => {
     const chat = withNext();
     const ann = chat.person('ann');
     expect(chat.do(ann, send('ann', 'x')).kind).toBe('sent');
@@ -23,7 +23,7 @@ describe("the version of the chat's rules", () => {
     expect(chat.do(ann, send('ann', 'x'))).toEqual({ kind: 'no-recipient', to: 'ann' });
   });
 
-  it('is part of the state, of its hash and of its snapshot', () => {
+  it('is part of the state hash and of snapshots', () => {
     const [before, after] = [withNext(), withNext()];
     after.machine.behaviourChanged(NEXT);
     expect(after.machine.stateHash()).not.toBe(before.machine.stateHash());
@@ -34,7 +34,7 @@ describe("the version of the chat's rules", () => {
     expect(copy.do(ann, send('ann', 'x')).kind).toBe('no-recipient');
   });
 
-  it('never falls, and is the same for a program that knows more versions than are in use', () => {
+  it('never decreases, and knowing unused versions does not change the hash', () => {
     const [older, newer] = [new Chat(), withNext()];
     expect(newer.machine.stateHash()).toBe(older.machine.stateHash());
     newer.machine.behaviourChanged(NEXT);
@@ -44,7 +44,7 @@ describe("the version of the chat's rules", () => {
     expect(newer.machine.stateHash()).toBe(hash);
   });
 
-  it('cannot become one that this program does not have: it must stop rather than go by other rules', () => {
+  it('throws on a version that this release lacks, and changes nothing', () => {
     const chat = new Chat();
     expect(chat.machine.newestBehaviour).toBe(RULES.length);
     const hash = chat.machine.stateHash();

@@ -1,14 +1,16 @@
+/* A cluster that is restored from a backup skips message IDs, because the old cluster may have used them. */
+
 import { describe, expect, it } from 'vitest';
 import { Chat, send } from './harness.ts';
 import { checkInvariants } from './invariants.ts';
 import { copyOf } from './snapshot/carry.ts';
 
 const DAY_MS = 24 * 3_600_000;
-/** So many that to look at each would take hours. */
+/** So many that visiting each would take hours. */
 const SKIPPED = 1e14;
 
-describe('the state that a new cluster begins with', () => {
-  const begun = (): Chat => {
+describe('ChatMachine.skipMessageNumbers', () => {
+  const chatWithGap = (): Chat => {
     const chat = new Chat();
     chat.machine.behaviourChanged(3);
     const ann = chat.person('ann');
@@ -21,16 +23,16 @@ describe('the state that a new cluster begins with', () => {
     return restored;
   };
 
-  it('numbers new messages from above all that may have been given out, and keeps the old ones', () => {
-    const chat = begun();
+  it('numbers new messages above the gap, and keeps the old ones', () => {
+    const chat = chatWithGap();
     expect(chat.do(chat.person('eve'), send('bob', 'new'))).toMatchObject({ kind: 'sent', id: SKIPPED + 41 });
     expect(chat.machine.counts().messages).toBe(41);
     expect(chat.machine.recomputeHash()).toBe(chat.machine.stateHash());
     checkInvariants(chat.machine);
   });
 
-  it('forgets its history by the day as any other, without looking at the numbers that were left out', () => {
-    const chat = begun();
+  it('lets history expire across the gap without visiting each skipped ID', () => {
+    const chat = chatWithGap();
     const eve = chat.person('eve');
     for (let day = 0; day < 800; day += 1) {
       chat.pass(DAY_MS);

@@ -11,7 +11,7 @@ import { accountIndex, clientKey, connectionNumber, messageId } from '../../../s
 import { plainly } from '../../support/plain-command.ts';
 import { LIMITS, send } from '../harness.ts';
 
-const whole = fc.oneof(fc.nat(300), fc.maxSafeNat());
+const wholeNumber = fc.oneof(fc.nat(300), fc.maxSafeNat());
 const text = fc.oneof(
   fc.string({ maxLength: 400 }),
   fc.string({ unit: 'binary', maxLength: 400 }),
@@ -31,29 +31,29 @@ const body: fc.Arbitrary<CommandBody> = fc.oneof(
       fc.constant({ kind: 'none' as const }),
       fc.record({
         kind: fc.constant('checked' as const),
-        account: whole.map(accountIndex),
-        credentialVersion: whole,
+        account: wholeNumber.map(accountIndex),
+        credentialVersion: wholeNumber,
         passwordMatches: fc.boolean(),
       }),
     ),
   }),
   fc.constant({ kind: 'logout' as const }),
-  fc.record({ kind: fc.constant('send' as const), to: text, text, wallTimeMs: whole }),
+  fc.record({ kind: fc.constant('send' as const), to: text, text, wallTimeMs: wholeNumber }),
   fc.record({ kind: fc.constant('collect' as const), id: text }),
-  fc.record({ kind: fc.constant('delivered' as const), upTo: whole }),
+  fc.record({ kind: fc.constant('delivered' as const), upTo: wholeNumber }),
   fc.record({ kind: fc.constant('delete' as const), id: text }),
-  fc.record({ kind: fc.constant('hello' as const), client: digest.map(clientKey), floor: whole }),
-  fc.record({ kind: fc.constant('acknowledge' as const), message: whole.map(messageId) }),
+  fc.record({ kind: fc.constant('hello' as const), client: digest.map(clientKey), floor: wholeNumber }),
+  fc.record({ kind: fc.constant('acknowledge' as const), message: wholeNumber.map(messageId) }),
 );
 
 const command: fc.Arbitrary<ChatCommand> = fc.record({
-  connection: whole.map(connectionNumber),
-  request: fc.option(fc.record({ number: whole, fingerprint: digest })),
+  connection: wholeNumber.map(connectionNumber),
+  request: fc.option(fc.record({ number: wholeNumber, fingerprint: digest })),
   body,
 });
 
-describe('the command codec', () => {
-  it('reads back what it wrote', () => {
+describe('encodeCommand and decodeCommand', () => {
+  it('round-trip any command', () => {
     fc.assert(
       fc.property(command, (it) => {
         expect(plainly(decodeCommand(encodeCommand(it)))).toEqual(it);
@@ -61,7 +61,7 @@ describe('the command codec', () => {
     );
   });
 
-  it('reads a command wherever it lies, and no further', () => {
+  it('decode a command inside a larger buffer, without reading past its end', () => {
     fc.assert(
       fc.property(
         command,
@@ -70,15 +70,15 @@ describe('the command codec', () => {
         (it, before, after) => {
           const bytes = encodeCommand(it);
           const end = before.length + bytes.length;
-          const among = Uint8Array.of(...before, ...bytes, ...after);
-          expect(plainly(decodeCommand(among, before.length, end))).toEqual(it);
-          expect(decodeCommand(among, before.length, end - 1)).toBeNull();
+          const buffer = Uint8Array.of(...before, ...bytes, ...after);
+          expect(plainly(decodeCommand(buffer, before.length, end))).toEqual(it);
+          expect(decodeCommand(buffer, before.length, end - 1)).toBeNull();
         },
       ),
     );
   });
 
-  it('reads nothing from bytes that are cut short or go on too long', () => {
+  it('decode truncated or overlong bytes as null', () => {
     fc.assert(
       fc.property(command, fc.nat(), (it, at) => {
         const bytes = encodeCommand(it);
@@ -88,7 +88,7 @@ describe('the command codec', () => {
     );
   });
 
-  it('answers null, and never throws, for bytes of any other kind', () => {
+  it('decode arbitrary bytes as null or a valid command, and never throw', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         const found = plainly(decodeCommand(bytes));
@@ -99,7 +99,7 @@ describe('the command codec', () => {
     expect(decodeCommand(Uint8Array.of(1, 4, 1, 1, 0xff, 0, 0))).toBeNull();
   });
 
-  it('takes few bytes for a message', () => {
+  it('encode a message compactly', () => {
     const bytes = encodeCommand({
       connection: connectionNumber(7),
       request: null,
@@ -108,7 +108,7 @@ describe('the command codec', () => {
     expect(bytes.length).toBe(1 + 1 + 1 + 6 + 6 + 12);
   });
 
-  it('refuses to write a number that it could not read', () => {
+  it('throw RangeError for a negative, fractional, NaN or unsafe number', () => {
     for (const wrong of [-1, 0.5, Number.NaN, 2 ** 53]) {
       const it = { connection: connectionNumber(wrong), request: null, body: send('a', 'b') };
       expect(() => encodeCommand(it)).toThrow(RangeError);
@@ -116,8 +116,8 @@ describe('the command codec', () => {
   });
 });
 
-describe('the genesis codec', () => {
-  it('reads back what it wrote, and nothing else', () => {
+describe('encodeGenesis and decodeGenesis', () => {
+  it('round-trip the limits, and decode malformed bytes as null', () => {
     const bytes = encodeGenesis(LIMITS);
     expect(decodeGenesis(bytes)).toEqual(LIMITS);
     expect(decodeGenesis(bytes.subarray(1))).toBeNull();

@@ -1,3 +1,8 @@
+/*
+ * Checks that each command's declaration agrees with the docs, the help texts, the parser and the terminal
+ * client.
+ */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { COMMANDS, LOGGED, PROTOCOL_REQUESTS } from '../../../src/chat/commands/index.ts';
@@ -14,7 +19,7 @@ import { hasRow } from '../../../src/web/chat/model/history.ts';
 
 const PROTOCOL = readFileSync(new URL('../../../docs/protocol.md', import.meta.url), 'utf8');
 
-/** What a person may type for the words in capitals. */
+/** Example values for the upper-case placeholders in a command's usage. */
 const EXAMPLES: Readonly<Record<string, string>> = {
   EMOJI: '👍',
   LEVEL: 'all',
@@ -30,27 +35,27 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   '#ROOM': '#hall',
 };
 
-describe('what a command declares', () => {
+describe('command declarations', () => {
   const codes = LOGGED.map(({ code }) => code);
 
-  it(`is a code of its own: the next free one is ${Math.max(...codes) + 1}`, () => {
+  it(`have unique codes (the next free code is ${Math.max(...codes) + 1})`, () => {
     expect(new Set(codes).size).toBe(codes.length);
   });
 
   it.each(PROTOCOL_REQUESTS.filter(({ since }) => since <= NEWEST))(
-    '$kind is on the protocol page',
+    '$kind is documented in docs/protocol.md',
     ({ spoken }) => {
-      const named = new RegExp(`\`${commandWordOf(spoken.line)}(?:\\||\`)`);
-      // The page itself would bury the message.
+      const pattern = new RegExp(`\`${commandWordOf(spoken.line)}(?:\\||\`)`);
+      // Compare a boolean, so that a failure does not print the whole page.
       expect(
-        named.test(PROTOCOL.replaceAll('\\|', '|')),
+        pattern.test(PROTOCOL.replaceAll('\\|', '|')),
         `docs/protocol.md says what ${spoken.line} does`,
       ).toBe(true);
     },
   );
 
   it.each(PROTOCOL_REQUESTS)(
-    '$kind is explained by help, or named where another command is',
+    "$kind has its own help text, or is mentioned in another command's",
     ({ spoken }) => {
       const { help, line } = spoken;
       if (help === null || typeof help === 'string') return;
@@ -62,7 +67,7 @@ describe('what a command declares', () => {
   );
 
   it.each([1, 2, 3, 4, 5, 6])(
-    'the help of version %i has what is typed in one column, and what it does in another',
+    'the help of version %i aligns commands and descriptions in two columns',
     (version) => {
       const { before, text } = pipeHelpFor(version);
       const second = text.indexOf('log off');
@@ -70,7 +75,7 @@ describe('what a command declares', () => {
     },
   );
 
-  it.each(PROTOCOL_REQUESTS)('$kind is read by its word', ({ spoken }) => {
+  it.each(PROTOCOL_REQUESTS)('$kind is recognized by parseLine', ({ spoken }) => {
     const { request } = parseLine(spoken.line, { maxPatternLength: 100 });
     if (request.kind === 'invalid') expect(request.why).not.toContain('is no command');
   });
@@ -79,7 +84,7 @@ describe('what a command declares', () => {
     PROTOCOL_REQUESTS.flatMap(({ kind, since, spoken }) =>
       formsOf(spoken.terminal).map((form) => ({ kind, since, ...form })),
     ).filter(({ since }) => since <= NEWEST),
-  )('$typed can be typed in the terminal, is completed there, and explained', ({ typed, page, kind }) => {
+  )('$typed is parsed, completed and explained by the terminal client', ({ typed, page, kind }) => {
     const verb = typed.split(' ', 1)[0] ?? '';
     const situation = {
       who: 'person',
@@ -88,36 +93,37 @@ describe('what a command declares', () => {
       last: { id: 17 },
       isRepeated: true,
     } as const;
-    // An example for each word in capitals.
+    // Replace each placeholder with an example.
     const example = typed
       .replaceAll(/[[\]]/g, '')
-      .replaceAll(/#?[A-Z]{2,}/g, (sign) => EXAMPLES[sign] ?? '17');
-    const meant = readTypedLine(example, situation);
-    expect(meant.kind === 'explain' ? meant.text : '').toBe('');
-    const sent = 'line' in meant ? meant.line : 'first' in meant ? meant.first : null;
+      .replaceAll(/#?[A-Z]{2,}/g, (placeholder) => EXAMPLES[placeholder] ?? '17');
+    const parsed = readTypedLine(example, situation);
+    expect(parsed.kind === 'explain' ? parsed.text : '').toBe('');
+    const sent = 'line' in parsed ? parsed.line : 'first' in parsed ? parsed.first : null;
     if (sent !== null) {
       const { request } = parseLine(sent, { maxPatternLength: 100 });
       expect(request, sent).not.toMatchObject({ kind: 'invalid' });
-      const meantKind = 'question' in request ? request.question.kind : request.kind;
-      expect(meantKind, `${typed} means one command: another one is typed ${verb}, too`).toBe(kind);
+      const parsedKind = 'question' in request ? request.question.kind : request.kind;
+      expect(parsedKind, `${typed} means one command: another one is typed ${verb}, too`).toBe(kind);
     }
     expect(SLASH_WORDS).toContain(verb);
     expect(helpFor('device')).toMatch(new RegExp(`${verb}\\b`));
     expect(helpFor('device', page)).toContain(typed);
   });
 
-  it('adds lines of kinds that programs, the page and the protocol page know', () => {
-    // What is missing in `LineKind` of the client does not compile here.
+  it('add only line kinds that the client library, the page and the docs know', () => {
+    // This does not compile if the client's `LineKind` lacks a kind.
     const kinds: readonly LineKind[] = LINE_KINDS;
     const shown = kinds.filter((kind) => hasRow({ kind }));
     expect(kinds.filter((kind) => !shown.includes(kind))).toEqual(['edit', 'deletion']);
     expect(kinds.filter((kind) => !PROTOCOL.includes(`\`${kind}\``))).toEqual([]);
   });
 
-  it('says each thing in one place, with names that a reply knows', () => {
-    const said = COMMANDS.flatMap(({ spoken }) => Object.entries(spoken.says));
-    expect(new Set(said.map(([deed]) => deed)).size).toBe(said.length);
-    for (const [, words] of said) expect(words.replaceAll(/\{(subject|name|id)\}/g, '')).not.toMatch(/[{}]/);
+  it("define each outcome's reply once, using only known placeholders", () => {
+    const replies = COMMANDS.flatMap(({ spoken }) => Object.entries(spoken.says));
+    expect(new Set(replies.map(([outcome]) => outcome)).size).toBe(replies.length);
+    for (const [, words] of replies)
+      expect(words.replaceAll(/\{(subject|name|id)\}/g, '')).not.toMatch(/[{}]/);
     for (const [, ...texts] of Object.values(REFUSALS))
       expect(texts.join().replaceAll(/\{(subject|limit)\}/g, '')).not.toMatch(/[{}]/);
   });

@@ -15,7 +15,8 @@ import { NO_MAIL, REFUSALS, chatResult, type ChatResult } from '../../../src/cha
 import { plainly } from '../../support/plain-command.ts';
 
 /*
- * The bytes of commands and results as releases have stored them, in hexadecimal: the code, then the fields. Add lines for new ones. Never change one.
+ * Golden bytes of the commands and results that releases have stored, in hexadecimal: the code, then the
+ * fields. Add a row for each new command. Never change an existing row.
  */
 
 const KEY = '00112233445566778899aabbccddeeff';
@@ -136,8 +137,8 @@ const COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [{ kind: 'enter', id: 'ann123', key: KEY }, '1f 06616e6e3132330100112233445566778899aabbccddeeff'],
 ];
 
-/** Of version 4 of the rules. */
-const WITH_MARGINS: readonly (readonly [CommandBody, string])[] = [
+/** Added in version 4 of the rules, except for the three import commands of version 5. */
+const VERSION_4_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [{ kind: 'reply', message: messageId(300), text: 'Hi' }, '28 ac02024869'],
   [{ kind: 'notice', to: '#den', text: 'Hi' }, '29 042364656e024869'],
   [{ kind: 'react', message: messageId(300), emoji: '👍' }, '2a ac0204f09f918d'],
@@ -239,8 +240,8 @@ const WITH_MARGINS: readonly (readonly [CommandBody, string])[] = [
   ],
 ];
 
-/** Of version 5 of the rules. */
-const WITH_LOGINS: readonly (readonly [CommandBody, string])[] = [
+/** Added in version 5 of the rules. */
+const VERSION_5_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [{ kind: 'room', room: '#den', setting: 'writes', to: 'nobody' }, '34 042364656e03066e6f626f6479'],
   [{ kind: 'room', room: '#den', setting: 'topics', to: 'all' }, '34 042364656e0403616c6c'],
   [{ kind: 'rank', room: '#den', name: 'bob', rank: 'speaker' }, '35 042364656e03626f6204'],
@@ -331,8 +332,8 @@ const WITH_LOGINS: readonly (readonly [CommandBody, string])[] = [
 const CAT = { id: KEY, name: 'cat.png', type: 'image/png', bytes: 300, checksum: 'ff' } as const;
 const CAT_BYTES = `01${KEY}076361742e706e6709696d6167652f706e67ac02026666`;
 
-/** Of version 6 of the rules. */
-const WITH_COMMENTS: readonly (readonly [CommandBody, string])[] = [
+/** Added in version 6 of the rules. */
+const VERSION_6_COMMANDS: readonly (readonly [CommandBody, string])[] = [
   [{ kind: 'comment', message: messageId(42), text: 'hi' }, '56 2a026869'],
   [
     {
@@ -397,7 +398,7 @@ const WITH_COMMENTS: readonly (readonly [CommandBody, string])[] = [
   ],
 ];
 
-const ALL_COMMANDS = [...COMMANDS, ...WITH_MARGINS, ...WITH_LOGINS, ...WITH_COMMENTS];
+const ALL_COMMANDS = [...COMMANDS, ...VERSION_4_COMMANDS, ...VERSION_5_COMMANDS, ...VERSION_6_COMMANDS];
 
 const RESULTS: readonly (readonly [ChatResult, string])[] = [
   [{ kind: 'created', name: 'Ann' }, '00 03416e6e'],
@@ -444,8 +445,8 @@ const RESULTS: readonly (readonly [ChatResult, string])[] = [
   [{ kind: 'refused', why: 'no-room', subject: '#den', limit: 300 }, '1c 00042364656eac02'],
 ];
 
-/** Their places are their codes. */
-const RELEASED_DEEDS =
+/** Released outcome words and refusals. Each word's position is its stored code. */
+const RELEASED_OUTCOMES =
   'founded joined left said invited removed handed-on topic-set edited deleted read blocked unblocked configured topic-cleared password-changed pass-made';
 const RELEASED_REFUSALS =
   'no-room no-person no-message room-taken not-a-member not-invited not-the-owner no-member member-already not-your-message blocked-by too-many-rooms too-many-rooms-of-yours room-full too-many-blocked other-kind-of-client no-conversation not-yourself banned registration-closed invitation-needed no-invitation too-many-invitations choose-password password-lapsed wrong-password unread-by unread-in-all rooms-owned no-pass deleted-message too-many-emoji too-many-reactions not-an-operator file-too-large file-sent files-full too-many-pins owns-the-room banned-there no-place banned-from no-such-rooms name-of-another only-posts no-hook hook-name bot-taken code-taken too-many-hooks hooks-by-operators hook-busy push-off no-contact no-such-services no-upload operators-write nobody-writes only-logs-in too-many-apps no-provider other-login rests no-such-provider no-such-server no-mail-address mail-taken no-ticket link-used no-app limit-in-use talk-stays talk-of-two talk-too-large too-many-talks too-many-talks-of-yours in-too-many-talks too-many-talks-begun';
@@ -459,20 +460,20 @@ const codeOf = (result: ChatResult): number | undefined => {
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-describe('what releases have stored', () => {
-  it.each(LOGGED.filter(({ since }) => since <= NEWEST))('$kind is among it', ({ kind }) => {
-    const isThere = ALL_COMMANDS.some(([body]) => body.kind === kind);
-    expect(isThere, `a line above with ${kind} and the bytes that it has had since its release`).toBe(true);
+describe('released encodings', () => {
+  it.each(LOGGED.filter(({ since }) => since <= NEWEST))('include a golden row for $kind', ({ kind }) => {
+    const hasRow = ALL_COMMANDS.some(([body]) => body.kind === kind);
+    expect(hasRow, `a line above with ${kind} and the bytes that it has had since its release`).toBe(true);
   });
 
-  it.each(ALL_COMMANDS)('%j', (body, bytes) => {
+  it.each(ALL_COMMANDS)('keep the bytes of the command %j', (body, bytes) => {
     const [code, fields = ''] = bytes.split(' ');
     const written = encodeCommand({ connection: connectionNumber(7), request: null, body });
     expect(hex(written)).toBe(`01${code}07${fields}`);
     expect(plainly(decodeCommand(written))?.body).toEqual(body);
   });
 
-  it('a numbered command has a bit in its code, its number and its fingerprint', () => {
+  it('keep the flag bit, number and fingerprint of a numbered command', () => {
     const written = encodeCommand({
       connection: connectionNumber(300),
       request: { number: 9, fingerprint: KEY },
@@ -481,7 +482,7 @@ describe('what releases have stored', () => {
     expect(hex(written)).toBe(`0185ac020901${KEY}06616e6e313233`);
   });
 
-  it.each(RESULTS)('%j', (result, bytes) => {
+  it.each(RESULTS)('keep the bytes of the result %j', (result, bytes) => {
     const writer = new ByteWriter();
     chatResult.write(writer, result);
     const written = writer.take();
@@ -489,8 +490,8 @@ describe('what releases have stored', () => {
     expect(chatResult.read(new ByteReader(written))).toEqual(result);
   });
 
-  it('deeds and refusals keep their codes', () => {
-    expect(RELEASED_DEEDS.split(' ').map((deed) => codeOf({ ...DONE, deed }))).toEqual(
+  it('keep the codes of outcomes and refusals', () => {
+    expect(RELEASED_OUTCOMES.split(' ').map((deed) => codeOf({ ...DONE, deed }))).toEqual(
       Array.from({ length: 17 }, (_, i) => i),
     );
     expect(Object.keys(REFUSALS).join(' ').startsWith(RELEASED_REFUSALS)).toBe(true);
