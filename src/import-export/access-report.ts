@@ -7,7 +7,11 @@ import type { NewMembers } from './new-members.ts';
 import type { Plan } from './plan.ts';
 import { counted, dayOf, section, truncatedList, type Commands } from './report.ts';
 
-/* What `conclave import` prints about access and about an earlier import, in a dry run and after an import. */
+/*
+ * The sections of the report of `conclave import` that compare an export (`Archive`) with the cluster: who
+ * gets access, and which messages cannot be added to an earlier import. They are printed in a dry run and
+ * after an import.
+ */
 
 /** How the cluster differs from the export. */
 export interface Differences {
@@ -29,33 +33,33 @@ export function accessReport(
 ): readonly string[] {
   return [
     ...section('access', [
-      ...withoutAccount(archive, plan),
+      ...peopleWithoutAccount(archive, plan),
       ...roomAccess(plan),
       ...sharedMail(plan, commands),
     ]),
     ...section('revokes', lostRightsReport(differences?.lost ?? NOTHING_LOST, archive.format)),
     ...section('members', memberLines(differences?.newMembers ?? [], archive)),
     ...section('fix access', differences === null ? [] : accessFixes(archive, differences, commands)),
-    ...section('appends', appended(differences?.gaps ?? [])),
-    ...section('cannot add', cannotAdd(differences?.gaps ?? [], commands)),
+    ...section('appends', lateMessageLines(differences?.gaps ?? [])),
+    ...section('cannot add', skippedMessageLines(differences?.gaps ?? [], commands)),
   ];
 }
 
 /** Indents a command that the operator should run. */
 const indented = (command: string): string => `  ${command}`;
 
-function withoutAccount({ people }: Archive, plan: Plan): readonly string[] {
+function peopleWithoutAccount({ people }: Archive, plan: Plan): readonly string[] {
   const planned = new Set(plan.people.map(({ source }) => source.id));
-  const named = (standing: ArchivePerson['standing'], title: string): readonly string[] => {
+  const listPeople = (category: ArchivePerson['standing'], title: string): readonly string[] => {
     const names = people
-      .filter((it) => it.standing === standing && !planned.has(it.id))
+      .filter((it) => it.standing === category && !planned.has(it.id))
       .map(({ name }) => name);
     // The operator chooses among them, so the list is complete.
     return names.length === 0 ? [] : [`${title}: ${visibleText(names.join(', '))}`];
   };
   const lines = [
-    ...named('guest', 'Guests get no account'),
-    ...named('external', 'People from outside the workspace get no account'),
+    ...listPeople('guest', 'Guests get no account'),
+    ...listPeople('external', 'People from outside the workspace get no account'),
   ];
   return lines.length === 0
     ? []
@@ -68,7 +72,7 @@ function withoutAccount({ people }: Archive, plan: Plan): readonly string[] {
 function roomAccess(plan: Plan): readonly string[] {
   const rooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
   const open = rooms.filter(({ entry }) => entry === 'open');
-  const filled = rooms.filter(({ entry, members }) => entry === 'open' || members.length > 0);
+  const importedRooms = rooms.filter(({ entry, members }) => entry === 'open' || members.length > 0);
   const list = (title: string, names: readonly string[]): readonly string[] =>
     names.length === 0 ? [] : [`${title}: ${truncatedList(names)}`];
   return [
@@ -78,7 +82,7 @@ function roomAccess(plan: Plan): readonly string[] {
     ),
     ...list(
       'By invitation, because not everybody is in their team or workspace',
-      filled
+      importedRooms
         .filter(({ source, entry }) => source.kind === 'open' && entry !== 'open')
         .map(({ name }) => name),
     ),
@@ -88,7 +92,7 @@ function roomAccess(plan: Plan): readonly string[] {
     ),
     ...list(
       'Owned by an ordinary member, because no creator or admin can own them',
-      filled
+      importedRooms
         .filter(
           ({ source, hasFallbackOwner, members }) =>
             hasFallbackOwner && source.name !== '' && members.length > 0,
@@ -118,6 +122,10 @@ function memberLines(newMembers: readonly NewMembers[], { format }: Archive): re
     : [...lines, "Those who are not here may have left. The room's owner can invite them."];
 }
 
+/**
+ * Why an account should not exist, by the person's category in the export. A regular member (`here`) is never
+ * reported.
+ */
 const STALE_ACCOUNT_TEXT: Readonly<Record<StaleAccount['standing'], string>> = {
   left: 'is deactivated in the export, but can log in here',
   guest: 'is a guest in the export, but can join every open room here',
@@ -135,7 +143,7 @@ function accessFixes(
 ): readonly string[] {
   const { vanished, accounts, owners, isIncomplete } = review;
   // Rooms whose only difference is members who were invited or joined in the cluster. That may be intended, so they get a separate command.
-  const widened = review.exposures.filter(
+  const withExtraMembers = review.exposures.filter(
     ({ room, access, isOpen, isWritable, outsiders }) =>
       !isOpen &&
       !isWritable &&
@@ -143,7 +151,7 @@ function accessFixes(
         (it) => access.invited.includes(it.account) || joined.get(room.origin)?.includes(it.name),
       ),
   );
-  const exposures = review.exposures.filter((it) => !widened.includes(it));
+  const exposures = review.exposures.filter((it) => !withExtraMembers.includes(it));
   const restrict = (rooms: readonly Exposure[]): string =>
     indented(commands.again(`--restrict=${rooms.map(({ room }) => room.name.slice(1)).join(',')}`));
   return [
@@ -161,13 +169,16 @@ function accessFixes(
     ...(exposures.length === 0
       ? []
       : ['To apply the access of the export to these rooms:', restrict(exposures)]),
-    ...widened.map(
+    ...withExtraMembers.map(
       ({ room, outsiders }) =>
         `${room.name} has members who were invited here or joined while it was open: ${outsiders.map(({ name }) => name).join(', ')}`,
     ),
-    ...(widened.length === 0
+    ...(withExtraMembers.length === 0
       ? []
-      : [`They have no access in ${format}. If they should have none here either:`, restrict(widened)]),
+      : [
+          `They have no access in ${format}. If they should have none here either:`,
+          restrict(withExtraMembers),
+        ]),
     ...(vanished.length === 0
       ? []
       : [
@@ -187,12 +198,12 @@ function describeExposure(
   joined: readonly string[],
 ): readonly string[] {
   const names = outsiders.map(({ name }) => name);
-  const since =
+  const joinsText =
     joined.length === 0
       ? 'Its history shows no joins since the import.'
       : `Joined since the import: ${joined.join(', ')}`;
   return [
-    ...(isOpen ? [`${room.name} is private in ${format} and open here. ${since}`] : []),
+    ...(isOpen ? [`${room.name} is private in ${format} and open here. ${joinsText}`] : []),
     ...(names.length > 0
       ? [`${room.name} has members here who have no access in ${format}: ${names.join(', ')}`]
       : []),
@@ -203,12 +214,15 @@ function describeExposure(
   ];
 }
 
-/** Direct and group conversations are reported as one total, because their names would reveal who talks to whom. */
+/**
+ * Formats one line for each room with messages that cannot be added in order. Direct and group conversations
+ * are reported as one total, because their names would reveal their participants.
+ */
 function gapLines(gaps: readonly Gap[], adjective: string): readonly string[] {
-  const line = (where: string, some: readonly Gap[]): string => {
-    const count = some.reduce((sum, gap) => sum + gap.count, 0);
-    const first = dayOf(some.reduce((ms, gap) => Math.min(ms, gap.firstMs), Infinity));
-    const last = dayOf(some.reduce((ms, gap) => Math.max(ms, gap.lastMs), 0));
+  const line = (where: string, selected: readonly Gap[]): string => {
+    const count = selected.reduce((sum, gap) => sum + gap.count, 0);
+    const first = dayOf(selected.reduce((ms, gap) => Math.min(ms, gap.firstMs), Infinity));
+    const last = dayOf(selected.reduce((ms, gap) => Math.max(ms, gap.lastMs), 0));
     return `${where}: ${counted(count, `${adjective} message`)} (${first === last ? first : `${first} to ${last}`})`;
   };
   const isNamed = ({ room }: Gap): boolean => room !== '' && !room.includes('~');
@@ -219,7 +233,7 @@ function gapLines(gaps: readonly Gap[], adjective: string): readonly string[] {
   ];
 }
 
-function appended(gaps: readonly Gap[]): readonly string[] {
+function lateMessageLines(gaps: readonly Gap[]): readonly string[] {
   const late = gaps.filter(({ reason }) => reason === 'late');
   return late.length === 0
     ? []
@@ -229,9 +243,12 @@ function appended(gaps: readonly Gap[]): readonly string[] {
       ];
 }
 
-function cannotAdd(gaps: readonly Gap[], { again }: Commands): readonly string[] {
-  const group = (some: readonly Gap[], adjective: string, ...advice: readonly string[]): readonly string[] =>
-    some.length === 0 ? [] : [...gapLines(some, adjective), ...advice];
+function skippedMessageLines(gaps: readonly Gap[], { again }: Commands): readonly string[] {
+  const group = (
+    selected: readonly Gap[],
+    adjective: string,
+    ...advice: readonly string[]
+  ): readonly string[] => (selected.length === 0 ? [] : [...gapLines(selected, adjective), ...advice]);
   const older = gaps.filter(({ reason }) => reason === 'older');
   return [
     ...group(

@@ -2,13 +2,18 @@ import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/vi
 import type { Archive, ArchivePerson, ArchiveRoom } from './archive.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 
-/* Compares the access that an earlier import granted with the access that an export grants. `lost-rights.ts` chooses what an import revokes automatically. */
+/*
+ * Compares the access that an earlier import granted with the access that an export (`Archive`) grants.
+ * `lost-rights.ts` chooses what an import revokes automatically.
+ * People and rooms are matched by origin: the workspace and their ID in the export. A room's `entry` says who
+ * may join it, and `writes` who may post. `writes: 'nobody'` means that it is archived.
+ */
 
 /** An imported room that allows more in the cluster than in the export. */
 export interface Exposure {
   readonly room: KnownRoom;
   readonly access: RoomAccess;
-  /** Anybody can join it in the cluster, but not in the export. */
+  /** Every user can join it in the cluster, but not in the export. */
   readonly isOpen: boolean;
   /** It is archived in the export, but not in the cluster. */
   readonly isWritable: boolean;
@@ -30,9 +35,12 @@ export interface AccessReview {
   readonly accounts: readonly StaleAccount[];
   /** Open rooms of an earlier import that this export lacks. A channel that became private disappears from a standard export. */
   readonly vanished: readonly Exposure[];
-  /** Rooms whose owner in the cluster is an ordinary member in the export. `rightful` is who should own the room. */
+  /**
+   * Rooms whose owner in the cluster is an ordinary member in the export. `rightful` is the user who should
+   * own the room.
+   */
   readonly owners: readonly { readonly room: string; readonly owner: string; readonly rightful: string }[];
-  /** The node that answered is too old to report access. */
+  /** The node that responded is too old to report access. */
   readonly isIncomplete: boolean;
 }
 
@@ -66,21 +74,21 @@ export function reviewAccess(
     { source, entry }: PlannedRoom,
   ): readonly KnownPerson[] {
     if (entry === 'open' || !listsMembers(source) || peopleByOrigin.size === 0) return [];
-    const listed = new Set(source.members);
+    const memberIds = new Set(source.members);
     const personHasAccess = (person: ArchivePerson | undefined): boolean =>
       person !== undefined &&
       person.standing !== 'left' &&
-      (listed.has(person.id) || (source.kind === 'open' && source.team?.members?.has(person.id) === true));
+      (memberIds.has(person.id) || (source.kind === 'open' && source.team?.members?.has(person.id) === true));
     const accountHasAccess = (account: number): boolean =>
       personHasAccess(peopleByOrigin.get(accounts.get(account)?.origin ?? ''));
     // Accounts that were invited in the cluster are exempt. In an open room, an invitation counts only if the inviter has access in the export.
-    const invitedHere = new Set(
+    const invitedInCluster = new Set(
       invitedBy
         .filter(([, inviter]) => clusterEntry !== 'open' || accountHasAccess(inviter))
         .map(([invitee]) => invitee),
     );
     return [...members, ...invited]
-      .filter((account) => !invitedHere.has(account))
+      .filter((account) => !invitedInCluster.has(account))
       .flatMap((account) => accounts.get(account) ?? [])
       .filter(({ origin, isBanned }) => isBanned !== true && !personHasAccess(peopleByOrigin.get(origin)));
   }

@@ -1,3 +1,5 @@
+/* Reads the files of a chat export, from a zip, a folder or a single file. */
+
 import { createReadStream } from 'node:fs';
 import { opendir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -22,7 +24,7 @@ export interface ArchiveFiles {
 }
 
 /** Metadata files that operating systems add. */
-const CLUTTER = /(?:^|\/)(?:__MACOSX\/|\.DS_Store$|\._|Thumbs\.db$|desktop\.ini$)/;
+const SYSTEM_FILES = /(?:^|\/)(?:__MACOSX\/|\.DS_Store$|\._|Thumbs\.db$|desktop\.ini$)/;
 /** A safety limit, far above the size of any real export. */
 const MAX_FILES = 5_000_000;
 const MAX_DEPTH = 12;
@@ -35,7 +37,7 @@ export async function openFiles(path: string): Promise<ArchiveFiles> {
     );
   });
   if (stats.isDirectory()) return folderFiles(path);
-  if (/\.(?:z\d\d|zip\.\d{3}|\d{3})$/i.test(path)) throw splitArchive(path);
+  if (/\.(?:z\d\d|zip\.\d{3}|\d{3})$/i.test(path)) throw splitZipError(path);
   if (/\.(?:jsonl?|txt)$/i.test(path)) return singleFile(path, stats.size);
   if (/\.(?:sqlite|db)$/i.test(path)) throw slackdumpArchive(path);
   if (/\.(?:tar|t?gz|bz2|xz|zst|7z|rar)$/i.test(path))
@@ -51,7 +53,7 @@ export const slackdumpArchive = (path: string): ArchiveError =>
     `${path} is in one of slackdump's own formats. Convert it with "slackdump convert -f export -o slack.zip", followed by its path, and import slack.zip.`,
   );
 
-const splitArchive = (path: string): ArchiveError => {
+const splitZipError = (path: string): ArchiveError => {
   const whole = path.replace(/\.(?:z\d\d|\d{3})$/i, '').replace(/\.zip$/i, '');
   return new ArchiveError(
     `${path} is one part of an archive that was split. Join the parts first: ${
@@ -76,17 +78,17 @@ function singleFile(path: string, bytes: number): ArchiveFiles {
 async function folderFiles(folder: string): Promise<ArchiveFiles> {
   const sizes = new Map<string, number>();
   const pendingFolders: string[] = [''];
-  for (let at = pendingFolders.pop(); at !== undefined; at = pendingFolders.pop()) {
-    const directory = await opendir(join(folder, at)).catch((error: Error) => throwUnreadable(error));
+  for (let subfolder = pendingFolders.pop(); subfolder !== undefined; subfolder = pendingFolders.pop()) {
+    const directory = await opendir(join(folder, subfolder)).catch((error: Error) => throwUnreadable(error));
     for await (const entry of directory) {
-      const name = `${at}${entry.name}`;
-      if (CLUTTER.test(name) || CLUTTER.test(`${name}/`)) continue;
+      const name = `${subfolder}${entry.name}`;
+      if (SYSTEM_FILES.test(name) || SYSTEM_FILES.test(`${name}/`)) continue;
       if (entry.isDirectory() && name.split('/').length < MAX_DEPTH) pendingFolders.push(`${name}/`);
       if (entry.isFile()) {
         const { size } = await stat(join(folder, name)).catch((error: Error) => throwUnreadable(error));
         sizes.set(name, size);
       }
-      if (sizes.size > MAX_FILES) throw tooManyFiles(folder);
+      if (sizes.size > MAX_FILES) throw tooManyFilesError(folder);
     }
   }
   const byName = new Map([...sizes.keys()].map((name) => [name.normalize('NFC'), name]));
@@ -109,7 +111,7 @@ function throwUnreadable({ path = '', code }: NodeJS.ErrnoException): never {
   );
 }
 
-const tooManyFiles = (path: string): ArchiveError =>
+const tooManyFilesError = (path: string): ArchiveError =>
   new ArchiveError(
     `${path} has more than ${MAX_FILES.toLocaleString('en')} files, which is too many for an export. Check the path.`,
   );
@@ -124,7 +126,10 @@ type EntryLocation = Pick<
   | 'generalPurposeBitFlag'
 >;
 
-const [STORED, DEFLATE] = [0, 8];
+/** The zip compression methods that are supported. */
+const STORED = 0;
+const DEFLATE = 8;
+/** The names of other compression methods, for the error message. */
 const METHODS: Readonly<Record<number, string>> = {
   9: 'Deflate64',
   12: 'BZip2',
@@ -138,20 +143,20 @@ async function zipFiles(path: string): Promise<ArchiveFiles> {
   const locations = new Map<string, EntryLocation>();
   try {
     for await (const entry of zip.eachEntry()) {
-      const name = nameOf(entry);
-      if (name.endsWith('/') || CLUTTER.test(name)) continue;
+      const name = entryName(entry);
+      if (name.endsWith('/') || SYSTEM_FILES.test(name)) continue;
       if (entry.isEncrypted())
         throw new ArchiveError(`${path} is encrypted. Unpack it, and import the folder.`);
       if (entry.compressionMethod !== STORED && entry.compressionMethod !== DEFLATE)
         throw new ArchiveError(
           `${path} is compressed with ${METHODS[entry.compressionMethod] ?? 'a method'}, which is not supported. Unpack it, and import the folder.`,
         );
-      if (locations.size >= MAX_FILES) throw tooManyFiles(path);
+      if (locations.size >= MAX_FILES) throw tooManyFilesError(path);
       locations.set(name, locationOf(entry));
     }
   } catch (error) {
     zip.close();
-    throw error instanceof ArchiveError ? error : damaged(path, error);
+    throw error instanceof ArchiveError ? error : damagedZipError(path, error);
   }
   return {
     get names() {
@@ -171,12 +176,12 @@ async function openZip(path: string): Promise<ZipFile> {
   try {
     return await yauzl.openPromise(path, { lazyEntries: true, autoClose: false, decodeStrings: false });
   } catch (error) {
-    if (/multi-disk/.test((error as Error).message)) throw splitArchive(path);
-    throw damaged(path, error);
+    if (/multi-disk/.test((error as Error).message)) throw splitZipError(path);
+    throw damagedZipError(path, error);
   }
 }
 
-const damaged = (path: string, cause: unknown): ArchiveError =>
+const damagedZipError = (path: string, cause: unknown): ArchiveError =>
   new ArchiveError(
     `${path} is not a zip file, or is damaged: ${(cause as Error).message}. If it was downloaded, compare its size with the original, and download it again.`,
     { cause },
@@ -193,7 +198,7 @@ const locationOf = (entry: Entry): EntryLocation => ({
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** Decodes and normalizes an entry's name. Many programs write UTF-8 without declaring it, and macOS decomposes umlauts. */
-function nameOf({ fileNameRaw, generalPurposeBitFlag, extraFields }: Entry): string {
+function entryName({ fileNameRaw, generalPurposeBitFlag, extraFields }: Entry): string {
   let name: string;
   try {
     name = utf8.decode(fileNameRaw);
@@ -266,6 +271,7 @@ export async function readList(
 }
 
 const MEGABYTE = 2 ** 20;
+const NEWLINE = 0x0a;
 
 /** A part of an export is too large to read into memory. The message continues a sentence that begins with the part's name. */
 export class TooLargeError extends Error {
@@ -286,7 +292,7 @@ export async function* linesOf(
   let parts: Uint8Array[] = [];
   let bytes = 0;
   let lineNumber = 0;
-  const take = (): string | TooLargeError => {
+  const finishLine = (): string | TooLargeError => {
     lineNumber += 1;
     const line =
       bytes > maxBytes
@@ -296,19 +302,19 @@ export async function* linesOf(
     bytes = 0;
     return line;
   };
-  const hold = (part: Uint8Array): void => {
+  const append = (part: Uint8Array): void => {
     bytes += part.length;
     if (bytes > maxBytes) parts = [];
     else if (part.length > 0) parts.push(part);
   };
   for await (const piece of utf8Chunks(await files.open(name), name)) {
     let from = 0;
-    for (let end = piece.indexOf(10); end !== -1; end = piece.indexOf(10, from)) {
-      hold(piece.subarray(from, end));
+    for (let end = piece.indexOf(NEWLINE); end !== -1; end = piece.indexOf(NEWLINE, from)) {
+      append(piece.subarray(from, end));
       from = end + 1;
-      yield take();
+      yield finishLine();
     }
-    hold(piece.subarray(from));
+    append(piece.subarray(from));
   }
-  if (bytes > 0) yield take();
+  if (bytes > 0) yield finishLine();
 }

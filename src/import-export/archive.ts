@@ -1,4 +1,8 @@
-/* The common model of all export formats. Each format has a reader, which provides the people and rooms, and then streams the lines. */
+/*
+ * The common model of all export formats. Each format has a reader, which provides the people and rooms, and
+ * then streams the lines. A line is one item of a conversation's history, with one text and at most one file.
+ * In names, an export is called `Archive`, because `export` is a reserved word.
+ */
 
 /** A file or folder that cannot be imported at all. The message is a sentence that says what to do. */
 export class ArchiveError extends Error {
@@ -15,7 +19,10 @@ export interface ArchivePerson {
   readonly displayName: string;
   /** Empty if there is none. */
   readonly mail: string;
-  /** `here` is an active, regular member, who gets an account. A `guest` or `external` person gets one only if the operator names them. */
+  /**
+   * `here` is an active, regular member, who gets an account. A `guest` or `external` person gets one only if
+   * the operator names them. A person who has `left` is deactivated.
+   */
   readonly standing: 'here' | 'guest' | 'external' | 'left' | 'bot';
 }
 
@@ -28,7 +35,10 @@ export interface ArchiveTeam {
 
 export interface ArchiveRoom {
   readonly id: string;
-  /** `direct` has one or two people. `group` is an unnamed conversation of several people. */
+  /**
+   * `open` is a public channel, and `invited` a private one. `direct` has one or two people. `group` is an
+   * unnamed conversation of several people.
+   */
   readonly kind: 'open' | 'invited' | 'direct' | 'group';
   /** Without `#`. Empty for `direct` and `group`. */
   readonly name: string;
@@ -40,13 +50,16 @@ export interface ArchiveRoom {
   readonly members: readonly string[];
   /** The people who may own it, best first: its creator or admins, then those of its workspace. */
   readonly owners?: readonly string[];
-  /** Members who may do more than others. */
+  /**
+   * Members with extra rights. An operator manages the room. A speaker may post even where only operators
+   * may.
+   */
   readonly ranks: ReadonlyMap<string, 'operator' | 'speaker'>;
   /** Who may post. `nobody` means that the room is archived. */
   readonly writes: 'all' | 'operators' | 'nobody';
   /** Who may change the topic. */
   readonly topics: 'all' | 'operators';
-  /** How much history new members can read. */
+  /** How much history new members can read: all of it, or only from the time of joining. */
   readonly shows: 'all' | 'joining';
 }
 
@@ -111,7 +124,7 @@ export interface Archive {
   readonly origin: string;
   /** Whether an earlier import of the same workspace can have used this origin. */
   couldHaveOrigin(origin: string): boolean;
-  /** Replacement IDs for people whose own ID belonged to somebody else in an earlier import. */
+  /** Replacement IDs for people whose own ID belonged to another person in an earlier import. */
   readonly storedIds?: ReadonlyMap<string, string>;
   readonly people: readonly ArchivePerson[];
   /** The names of people who appear only in messages, by ID. They get no account. */

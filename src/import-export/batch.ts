@@ -2,7 +2,10 @@ import { sanitizeFileName, fileSizeText, textWithFile } from '../chat/text/file-
 import type { ArchiveFile, ArchiveRoom } from './archive.ts';
 import type { SortedLine } from './survey.ts';
 
-/* The body of `POST /import`: some lines of one conversation. */
+/*
+ * The body of `POST /import`, which carries a batch of lines (messages) of one conversation. The field names
+ * are part of the HTTP API.
+ */
 
 /** A file that is stored on the nodes, in the form in which messages refer to it. */
 export interface UploadedFile {
@@ -15,13 +18,13 @@ export interface UploadedFile {
   readonly height: number | null;
 }
 
-/** A line in the format of the import command (`bring` in the log). */
+/** One line of a batch. */
 export interface BatchLine {
   /** The author's index in `Batch.authors`. */
   readonly by: number;
-  /** The time since the previous line. */
+  /** The time since the previous line. For the first line, the time since `Batch.after`. */
   readonly laterMs: number;
-  /** How much older the line is that this one replies to; 0 if this is not a reply. */
+  /** For a reply, how much older the line is that it replies to. 0 if this is not a reply. */
   readonly answersBeforeMs: number;
   readonly kind: 'text' | 'edited' | 'notice';
   readonly text: string;
@@ -45,7 +48,7 @@ export interface RoomSetup extends Pick<ArchiveRoom, 'shows' | 'writes' | 'topic
   readonly entry: 'open' | 'invited';
 }
 
-/** Some lines of one conversation. */
+/** A batch of lines of one conversation. */
 export interface Batch {
   /** The key that links the conversation to the export (see `originOf`). */
   readonly origin: string;
@@ -55,7 +58,9 @@ export interface Batch {
   readonly after: number;
   readonly authors: { account: number; name: string }[];
   readonly lines: BatchLine[];
-  /** The members and settings to apply after these lines. Null while more history follows. */
+  /**
+   * The members and settings with which the room opens after these lines. Null while more history follows.
+   */
   readonly opening: RoomSetup | null;
   /** Set if the lines are appended after posts made in the cluster. */
   readonly isLate?: true;

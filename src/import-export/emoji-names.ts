@@ -8,7 +8,7 @@ const TONE_NAMES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
 const TONE_SUFFIX =
   /::skin-tone-([2-6])(?:-([2-6]))?$|(?:_(?:medium_)?(?:light|medium|dark)_skin_tone){1,2}$/;
 /** Mattermost aborts an import if an emoji name is longer than this. */
-const MAX_NAME = 64;
+const MAX_NAME_LENGTH = 64;
 const FIRST_TONE = 0x1f3fb;
 const TONES = /[\u{1f3fb}-\u{1f3ff}]/gu;
 /** Selects the emoji form of a character that is text by default, such as ☀. */
@@ -18,8 +18,8 @@ const TONE_BASE = /(?!(?<=\u200d)\u{1f91d})(\p{Emoji_Modifier_Base})\ufe0f?/gu;
 
 const withoutModifiers = (emoji: string): string => emoji.replaceAll(EMOJI_FORM, '').replace(TONES, '');
 
-const byName = new Map<string, string>();
-const names = new Map<string, string>();
+const emojisByName = new Map<string, string>();
+const namesByEmoji = new Map<string, string>();
 
 for (const shortcodes of [github, iamcal])
   for (const [codes, aliases] of Object.entries(shortcodes)) {
@@ -27,14 +27,15 @@ for (const shortcodes of [github, iamcal])
     const isText = !/\p{Emoji_Presentation}/u.test(characters) && !codes.includes('-');
     const emoji = isText ? `${characters}${EMOJI_FORM}` : characters;
     const [first = '', ...others] = [aliases].flat();
-    if (shortcodes === iamcal) names.set(withoutModifiers(emoji), first);
-    for (const name of [first, ...others]) byName.set(name, emoji);
+    if (shortcodes === iamcal) namesByEmoji.set(withoutModifiers(emoji), first);
+    for (const name of [first, ...others]) emojisByName.set(name, emoji);
   }
 
 /** The emoji for `tada`, `clap::skin-tone-2` or `clap_light_skin_tone`. Undefined for a custom emoji. */
 export function emojiByName(name: string): string | undefined {
   const suffix = TONE_SUFFIX.exec(name);
-  if (suffix === null) return byName.get(name);
+  if (suffix === null) return emojisByName.get(name);
+  // Slack writes tones as numbers, and Mattermost as words. An emoji with two people can have two tones.
   const [text, first, second = first] = suffix;
   const tones =
     first === undefined
@@ -44,17 +45,17 @@ export function emojiByName(name: string): string | undefined {
           .map((tone) => TONE_NAMES.indexOf(tone.slice(1)))
       : [Number(first) - 2, Number(second) - 2];
   if (tones.includes(-1)) return undefined;
-  let person = 0;
-  return byName.get(name.slice(0, suffix.index))?.replace(TONE_BASE, (_, base: string) => {
-    const tone = tones[Math.min(person++, tones.length - 1)] ?? 0;
+  let nextPerson = 0;
+  return emojisByName.get(name.slice(0, suffix.index))?.replace(TONE_BASE, (_, base: string) => {
+    const tone = tones[Math.min(nextPerson++, tones.length - 1)] ?? 0;
     return `${base}${String.fromCodePoint(FIRST_TONE + tone)}`;
   });
 }
 
 /** Mattermost's name of an emoji, with its first skin tone. Undefined if it has no name. */
 export function nameOfEmoji(emoji: string): string | undefined {
-  const name = names.get(withoutModifiers(emoji));
+  const name = namesByEmoji.get(withoutModifiers(emoji));
   const tone = TONE_NAMES[(emoji.match(TONES)?.[0].codePointAt(0) ?? 0) - FIRST_TONE];
   const toned = `${name}_${tone}_skin_tone`;
-  return name === undefined || tone === undefined || toned.length > MAX_NAME ? name : toned;
+  return name === undefined || tone === undefined || toned.length > MAX_NAME_LENGTH ? name : toned;
 }

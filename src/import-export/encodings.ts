@@ -14,7 +14,7 @@ export async function* utf8Chunks(chunks: AsyncIterable<Buffer>, name: string): 
     if (decoder === undefined) {
       const utf32 = UTF_32.exec(chunk.toString('hex', 0, 4));
       const encoding = utf32?.groups?.['little'] === undefined ? 'UTF-32BE' : 'UTF-32LE';
-      if (utf32 !== null) throw new ArchiveError(`${visibleText(name)} is UTF-32. ${conversion(encoding)}`);
+      if (utf32 !== null) throw new ArchiveError(`${visibleText(name)} is UTF-32. ${iconvAdvice(encoding)}`);
       decoder = new TextDecoder(encodingOf(chunk));
     }
     yield decoder.encoding === 'utf-8' ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
@@ -34,11 +34,11 @@ export function decodeUtf8(bytes: Buffer, where: string): string {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: true });
   } catch (cause) {
     throw new ArchiveError(
-      `${visibleText(where)} is not UTF-8. It may be Windows-1252, or the code page of another language. ${conversion('WINDOWS-1252')} If it is UTF-8 with a few damaged bytes, use "-c -f UTF-8" to drop them.`,
+      `${visibleText(where)} is not UTF-8. It may be Windows-1252, or the code page of another language. ${iconvAdvice('WINDOWS-1252')} If it is UTF-8 with a few damaged bytes, use "-c -f UTF-8" to drop them.`,
       { cause },
     );
   }
 }
 
-const conversion = (encoding: string): string =>
+const iconvAdvice = (encoding: string): string =>
   `Import the original export, or convert the file with "iconv -f ${encoding} -t UTF-8 FILE > NEW".`;

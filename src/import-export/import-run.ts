@@ -12,12 +12,11 @@ import {
 } from './batch.ts';
 import { isLeaking, reviewAccess } from './access.ts';
 import type { ReadClusterLines } from './earlier-import.ts';
+import { hasNoLocalPosts, importedUpToMs, lateAppendStartMs } from './imported-times.ts';
 import { findNewMembers, type NewMembers } from './new-members.ts';
 import {
   authorName,
   authorNames,
-  hasNoLocalPosts,
-  appendLateAfter,
   namedPeople,
   originOf,
   topicOf,
@@ -61,7 +60,9 @@ export interface ImportResult {
   readonly alreadyImported: number;
   /** The number of oldest lines skipped for lack of space. */
   readonly skippedForSpace: number;
-  /** Rooms in which somebody has posted since the last import, so that newer lines of the export were skipped. */
+  /**
+   * Rooms in which a user has posted since the last import, so that newer lines of the export were skipped.
+   */
   readonly changedRooms: readonly string[];
   /** The number of private rooms skipped because no member has an account. */
   readonly desertedRooms: number;
@@ -90,7 +91,7 @@ interface RoomProgress {
   lastMs: number;
   /**
    * - `appendable`: lines can be appended.
-   * - `blocked-by-posts`: somebody has posted after the last imported line, so nothing can be appended.
+   * - `blocked-by-posts`: a user has posted after the last imported line, so nothing can be appended.
    * - `skipped-for-posts`: lines of the export were skipped because of such a post.
    * - `deserted`: it is private, and no member has an account.
    * - `exposed`: people without access in the export can read it.
@@ -112,18 +113,22 @@ interface RoomProgress {
   earlierTimes?: ReadonlySet<number>;
 }
 
-/** Imports an export into a cluster. It can be interrupted at any time and run again, without importing anything twice. */
+/**
+ * Imports an export (`Archive`) into a cluster. It creates the accounts, sends each conversation's history in
+ * batches, and finally adds the members and settings. It can be interrupted at any time and run again,
+ * without importing anything twice.
+ */
 export class ImportRun {
   readonly #archive: Archive;
   readonly #survey: Survey;
   readonly #plan: Plan;
   readonly #target: ImportTarget;
   readonly #onProgress: (done: Progress) => void;
-  readonly #accounts = new Map<string, number>();
+  readonly #accountsByPersonId = new Map<string, number>();
   #authorNames: ReadonlyMap<string, string> = new Map();
   #rooms: readonly RoomProgress[] = [];
-  /** Whether the cluster's version supports the newer import features (see `ImportFacts`). */
-  #takesUpdates = false;
+  /** Whether the cluster supports repeated imports, display names and reactions without an account. */
+  #supportsUpdates = false;
   #lines = 0;
   #alreadyImported = 0;
   #skippedForSpace = 0;
@@ -150,14 +155,16 @@ export class ImportRun {
         this.#onProgress({ people }),
       );
     const facts = await this.#target.facts();
-    this.#takesUpdates = facts.takesUpdates === true;
+    this.#supportsUpdates = facts.takesUpdates === true;
     const byOrigin = new Map(facts.people.map(({ origin, account }) => [origin, account]));
     for (const person of this.#archive.people) {
       const account = byOrigin.get(originOf(this.#archive, person));
-      if (account !== undefined) this.#accounts.set(person.id, account);
+      if (account !== undefined) this.#accountsByPersonId.set(person.id, account);
     }
     const roomsByOrigin = new Map(facts.rooms.map((room) => [room.origin, room]));
-    this.#authorNames = authorNames(namedPeople(this.#archive).filter(({ id }) => !this.#accounts.has(id)));
+    this.#authorNames = authorNames(
+      namedPeople(this.#archive).filter(({ id }) => !this.#accountsByPersonId.has(id)),
+    );
     this.#rooms = this.#plan.rooms.map((room, at) => this.#progressOf(room, at, roomsByOrigin, facts));
     // Nothing is imported into a room that people without access in the export can read.
     const review = reviewAccess(this.#archive, this.#plan, facts);
@@ -167,8 +174,8 @@ export class ImportRun {
       newcomers,
       findNewMembers(this.#archive, this.#survey, this.#plan, facts, review),
     );
-    // Without an account, a person's messages would belong to nobody, and that cannot be corrected.
-    const [refused] = newcomers.filter(({ source }) => !this.#accounts.has(source.id));
+    // Without an account, a person's messages would have no author, and that cannot be corrected.
+    const [refused] = newcomers.filter(({ source }) => !this.#accountsByPersonId.has(source.id));
     if (refused !== undefined)
       throw new ArchiveError(
         `no messages were imported, because no account could be created for ${refused.name}. Raise the limit "accounts" as a dry run shows, or if the name was just taken, run the command again.`,
@@ -207,20 +214,21 @@ export class ImportRun {
     const existing = roomsByOrigin.get(origin);
     const members = new Map(
       planned.members.flatMap((id) => {
-        const account = this.#accounts.get(id);
+        const account = this.#accountsByPersonId.get(id);
         return account === undefined ? [] : [[account, id]];
       }),
     );
     const [one = 0, other = one] = members.keys();
-    const aside =
+    const existingRoomNewName =
       [...this.#plan.roomRenames].find(([old]) => old.toLowerCase() === name.toLowerCase())?.[1] ?? '';
     const isDeserted = members.size === 0 && entry !== 'open';
     const lines = this.#survey.linesPerRoom[at] ?? 0;
-    const lateMs = appendLateAfter(existing, lines, facts.limits.historyLines);
-    const isBlockedByPosts = lateMs === null && existing !== undefined && !hasNoLocalPosts(existing);
+    const isLate = lateAppendStartMs(existing, lines, facts.limits.historyLines) !== null;
+    const isBlockedByPosts = !isLate && existing !== undefined && !hasNoLocalPosts(existing); // `isComing` marks a room whose import was interrupted.
+    const finishedRoom = existing?.isComing === false ? existing : null;
     return {
       planned,
-      isLate: lateMs !== null,
+      isLate,
       displayName: planned.displayName ?? '',
       hasComments: facts.takesUpdates === true,
       origin,
@@ -229,32 +237,36 @@ export class ImportRun {
           ? { kind: 'pair', one, other }
           : form === 'talk'
             ? this.#groupSpecOf(room, members)
-            : { kind: 'room', name, topic: topicOf(planned), aside },
+            : { kind: 'room', name, topic: topicOf(planned), aside: existingRoomNewName },
       members,
-      finishedRoom: existing?.isComing === false ? existing : null,
-      lastMs: existing?.lateMs ?? existing?.broughtMs ?? 0,
+      finishedRoom,
+      lastMs: existing === undefined ? 0 : importedUpToMs(existing),
       state: isDeserted ? 'deserted' : isBlockedByPosts ? 'blocked-by-posts' : 'appendable',
       linesOverRoomLimit: lines - facts.limits.historyLines,
       // Exports also list conversations that have no messages.
-      needsSetup:
-        form !== 'pair' && !isDeserted && existing?.isComing !== false && (form === 'room' || lines > 0),
+      needsSetup: form !== 'pair' && !isDeserted && finishedRoom === null && (form === 'room' || lines > 0),
       authors: new Set(),
       addedAccounts: [],
     };
   }
 
-  /** Describes a group conversation, or a direct conversation with somebody who has no account. The topic names the missing participants. */
+  /**
+   * Describes a group conversation (`talk` in the HTTP API). A direct conversation with a person who has no
+   * account also becomes one. The topic names the missing participants.
+   */
   #groupSpecOf(room: ArchiveRoom, members: RoomProgress['members']): ConversationSpec {
     const withAccount = new Set(members.values());
-    const nameOf = (id: string): string =>
+    const participantName = (id: string): string =>
       accountName([this.#plan.person(id) ?? '', 'somebody'], () => false);
-    const withoutAccount = room.members.filter((id) => !withAccount.has(id)).map((id) => `${nameOf(id)}~`);
+    const withoutAccount = room.members
+      .filter((id) => !withAccount.has(id))
+      .map((id) => `${participantName(id)}~`);
     const { format } = this.#archive;
     const from = `from ${format}${withoutAccount.length === 0 ? '' : `, with ${withoutAccount.join(', ')}`}`;
     return {
       kind: 'talk',
       people: [...members.keys()],
-      names: room.members.map(nameOf),
+      names: room.members.map(participantName),
       topic: format === 'Conclave' ? room.topic : from,
     };
   }
@@ -288,8 +300,8 @@ export class ImportRun {
     for (const range of this.#survey.lines.ranges()) {
       while (running.size >= CONCURRENCY) await Promise.race(running);
       if (failure !== null) break;
-      const before = lastWorkByRoom.get(range.room) ?? Promise.resolve();
-      const work: Promise<void> = before
+      const previousWork = lastWorkByRoom.get(range.room) ?? Promise.resolve();
+      const work: Promise<void> = previousWork
         .then(() => (failure === null ? this.#importRange(range, firstFitting) : undefined))
         .catch((error: unknown) => void (failure ??= error))
         .finally(() => running.delete(work));
@@ -340,13 +352,13 @@ export class ImportRun {
   }
 
   async #send(progress: RoomProgress, batch: Batch): Promise<void> {
-    const answer = await this.#target.importBatch(batch);
-    switch (answer.kind) {
+    const response = await this.#target.importBatch(batch);
+    switch (response.kind) {
       case 'done': {
-        progress.lastMs = answer.lastMs;
+        progress.lastMs = response.lastMs;
         const lastMs = batch.lines.reduce((ms, { laterMs }) => ms + laterMs, batch.after);
-        // A different end means that somebody posted first, and the batch was not applied.
-        if (answer.lastMs !== lastMs) progress.state = 'skipped-for-posts';
+        // A different end means that a user posted first, and the batch was not applied.
+        if (response.lastMs !== lastMs) progress.state = 'skipped-for-posts';
         return;
       }
       case 'taken':
@@ -354,13 +366,13 @@ export class ImportRun {
         progress.beginning =
           progress.beginning.kind === 'pair'
             ? this.#groupSpecOf(progress.planned.source, progress.members)
-            : anotherName(progress, this.#plan);
+            : renamedRoomSpec(progress, this.#plan);
         progress.needsSetup = true;
         return this.#send(progress, { ...batch, beginning: progress.beginning });
       case 'full':
         throw new FullError();
       default:
-        return answer satisfies never;
+        return response satisfies never;
     }
   }
 
@@ -371,7 +383,7 @@ export class ImportRun {
     const isListed = source.members.length > 0 || entry !== 'open';
     const accounts = new Set([...members.keys(), ...(isListed && members.size > 0 ? [] : authors)]);
     if (accounts.size === 0)
-      accounts.add([...this.#plan.admitted].flatMap((id) => this.#accounts.get(id) ?? [])[0] ?? 0);
+      accounts.add([...this.#plan.admitted].flatMap((id) => this.#accountsByPersonId.get(id) ?? [])[0] ?? 0);
     const { shows, writes, topics } = source;
     return {
       members: [...accounts].slice(0, MAX_MEMBERS).map((it) => withRank(progress, it)),
@@ -383,7 +395,7 @@ export class ImportRun {
   }
 
   #authorOf({ by, from }: SortedLine): { readonly account: number; readonly name: string } {
-    const account = this.#accounts.get(by);
+    const account = this.#accountsByPersonId.get(by);
     // The cluster shows an account's own name, so `name` is only a placeholder here.
     if (account !== undefined) return { account, name: 'somebody' };
     const listed = this.#archive.format === 'Conclave' ? undefined : this.#authorNames.get(by);
@@ -392,9 +404,9 @@ export class ImportRun {
 
   #reactionsTo({ reactions }: SortedLine): BatchLine['reactions'] {
     return reactions.slice(0, MAX_EMOJI).flatMap(({ emoji, by }) => {
-      const reactors = [...new Set(by)].map((id) => this.#accounts.get(id) ?? 0);
-      // Each 0 is somebody without an account. They come last, so that the limit drops them first.
-      const withoutAccount = this.#takesUpdates ? reactors.filter((it) => it === 0) : [];
+      const reactors = [...new Set(by)].map((id) => this.#accountsByPersonId.get(id) ?? 0);
+      // Each 0 is a person without an account. They come last, so that the limit drops them first.
+      const withoutAccount = this.#supportsUpdates ? reactors.filter((it) => it === 0) : [];
       const accounts = [...new Set(reactors.filter((it) => it !== 0)), ...withoutAccount];
       return accounts.length === 0 ? [] : [{ emoji, by: accounts.slice(0, MAX_REACTIONS) }];
     });
@@ -409,9 +421,12 @@ export class ImportRun {
     { id }: ArchiveRoom,
   ): Promise<UploadedFile | ArchiveFile | null> {
     if (file === null) return null;
-    const [anybody = 0] = this.#accounts.values();
+    const [anyAccount = 0] = this.#accountsByPersonId.values();
     const perMessageFile = { ...file, id: `${id} ${atMs} ${file.id}` };
-    const uploaded = await this.#target.upload(perMessageFile, this.#accounts.get(by) ?? anybody);
+    const uploaded = await this.#target.upload(
+      perMessageFile,
+      this.#accountsByPersonId.get(by) ?? anyAccount,
+    );
     if (uploaded === null) this.#missingFiles += 1;
     return uploaded ?? file;
   }
@@ -449,10 +464,10 @@ export async function addMembers(
   } as const;
   let after = room.lastMs;
   for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
-    const answer = await target.importBatch({ ...batch, after, authors: [], lines: [] });
-    if (answer.kind !== 'done' || answer.lastMs === after) return;
-    // Somebody has just posted there.
-    after = answer.lastMs;
+    const response = await target.importBatch({ ...batch, after, authors: [], lines: [] });
+    if (response.kind !== 'done' || response.lastMs === after) return;
+    // A user has just posted there, so retry after that post.
+    after = response.lastMs;
   }
 }
 
@@ -462,15 +477,15 @@ export class FullError extends Error {
 }
 
 const MAX_MEMBERS = 10_000;
-/** Attempts to add members, because a concurrent post makes one fail. */
+/** How often adding members is tried, because a concurrent post makes an attempt fail. */
 const MAX_ATTEMPTS = 10;
 const MAX_EMOJI = 20;
 const MAX_REACTIONS = 50;
 
-function anotherName({ beginning, planned }: RoomProgress, plan: Plan): ConversationSpec {
-  const before = beginning.kind === 'room' ? beginning.name.slice(1) : '';
+function renamedRoomSpec({ beginning, planned }: RoomProgress, plan: Plan): ConversationSpec {
+  const takenName = beginning.kind === 'room' ? beginning.name.slice(1) : '';
   const people = planned.source.members.map((id) => plan.person(id) ?? '').join('-');
-  const name = accountName([before, people, 'room'], (it) => it === before);
+  const name = accountName([takenName, people, 'room'], (it) => it === takenName);
   return { kind: 'room', name: `#${name}`, topic: topicOf(planned), aside: '' };
 }
 

@@ -4,18 +4,20 @@ import type { ImportFacts, KnownPerson, KnownRoom, RoomAccess } from '../chat/vi
 import { reviewAccess } from './access.ts';
 import type { Archive } from './archive.ts';
 import { endsBeforeEarlierImport, type ReadClusterLines } from './earlier-import.ts';
+import { endsWithImport } from './imported-times.ts';
 import { originOf, type Plan, type PlannedRoom } from './plan.ts';
 import { counted, truncatedList } from './report.ts';
 import type { Survey } from './survey.ts';
 
 /*
- * Revokes the rights that an earlier import granted and a newer export does not. Changes that people made in the cluster are kept, and `access.ts`
- * reports them.
+ * Revokes the rights that an earlier import granted and a newer export (`Archive`) does not. Changes that
+ * people made in the cluster are kept, and `access.ts` reports them. People and rooms are matched by origin:
+ * the workspace and their ID in the export.
  */
 
 /** A member who is removed from a room or demoted. */
 interface Revoked extends Pick<KnownPerson, 'account' | 'name'> {
-  /** The highest rank that they keep. */
+  /** The highest rank that they keep. `none` removes them from the room. */
   readonly rank: 'none' | 'member' | 'speaker';
 }
 
@@ -25,6 +27,7 @@ interface RoomRevocation {
   readonly members: readonly Revoked[];
   /** Whether the room becomes invitation-only. */
   readonly closes: boolean;
+  /** Whether the room becomes archived, and so read-only. */
   readonly archives: boolean;
 }
 
@@ -57,6 +60,7 @@ export async function findLostRights(
   facts: ImportFacts,
   readClusterLines: ReadClusterLines,
 ): Promise<LostRights> {
+  // Older clusters cannot revoke rights.
   if (facts.takesUpdates !== true) return NOTHING_LOST;
   const isFromThisExport = ({ origin }: KnownPerson | KnownRoom): boolean =>
     origin.startsWith(`${archive.origin} `);
@@ -68,23 +72,26 @@ export async function findLostRights(
 
   const rooms: RoomRevocation[] = [];
   for (const room of facts.rooms) {
-    const [{ access }, plannedRoom] = [room, planned.get(room.origin)];
+    const { access } = room;
+    const plannedRoom = planned.get(room.origin);
+    // `isComing` marks an unfinished import.
     if (access === undefined || plannedRoom === undefined || room.isComing) continue;
     const { isOpen = false, isWritable = false, outsiders = [] } = exposures.get(room.origin) ?? {};
     const demoted = demotedIn(access, plannedRoom, archive.format, people);
     if (!exposures.has(room.origin) && demoted.length === 0) continue;
     const { joined = [], events = [] } = (await readClusterLines(room.origin)) ?? {};
+    // A room that its members opened in the cluster stays open.
     const closes = isOpen && !events.some(({ kind }) => kind === 'opened');
     // Releases before version 6 did not store who was invited in the cluster. In a private room, everybody who joined was invited.
-    const isImported = (it: KnownPerson): boolean =>
+    const wasAddedByImport = (it: KnownPerson): boolean =>
       isFromThisExport(it) && !joined.includes(it.name) && !access.invited.includes(it.account);
-    const removed = isOpen && !closes ? [] : outsiders.filter((it) => closes || isImported(it));
+    const removed = isOpen && !closes ? [] : outsiders.filter((it) => closes || wasAddedByImport(it));
     const members = [
       ...removed.map(({ account, name }): Revoked => ({ account, name, rank: 'none' })),
       ...demoted.filter(({ name }) => !isPromoted(name, events) && !removed.some((it) => it.name === name)),
     ];
     // A team that has moved to the cluster may archive its old channels. So a room is archived only if nobody has posted in it or unarchived it.
-    const archives = isWritable && room.lastMs === room.broughtMs && !events.some(isUnarchiving);
+    const archives = isWritable && endsWithImport(room) && !events.some(isUnarchiving);
     if (closes || archives || members.length > 0) rooms.push({ room, members, closes, archives });
   }
 
@@ -136,19 +143,19 @@ export async function revokeLostRights(
 ): Promise<void> {
   for (const name of banned) await target.ban(name, `deactivated in ${format}`);
   for (const { room, members, closes, archives } of rooms) {
-    // The owner goes last, so that the room passes to somebody who stays.
+    // The owner goes last, so that the room passes to a member who stays.
     const remaining = members
       .map(({ account, rank }) => ({ account, rank }))
       .toSorted(
         (a, b) => Number(a.account === room.access?.owner) - Number(b.account === room.access?.owner),
       );
     do {
-      const some = remaining.splice(0, MAX_REVOKED);
+      const chunk = remaining.splice(0, MAX_REVOKED);
       // The room is closed in the last request, because afterwards the cluster no longer removes members who accepted an invitation.
       const isLast = remaining.length === 0;
       await target.revoke({
         origin: room.origin,
-        members: some,
+        members: chunk,
         closes: closes && isLast,
         archives: archives && isLast,
       });
@@ -159,12 +166,13 @@ export async function revokeLostRights(
 /** Returns the cluster's state as it would be after revoking, for a dry run. It has no side effects. */
 export function afterRevoking(facts: ImportFacts, { rooms, banned }: LostRights): ImportFacts {
   const losses = new Map(rooms.map((it) => [it.room.origin, it]));
-  const isBanned = new Set(banned);
+  const bannedNames = new Set(banned);
   return {
     ...facts,
-    people: facts.people.map((it) => (isBanned.has(it.name) ? { ...it, isBanned: true } : it)),
+    people: facts.people.map((it) => (bannedNames.has(it.name) ? { ...it, isBanned: true } : it)),
     rooms: facts.rooms.map((room) => {
-      const [{ access }, loss] = [room, losses.get(room.origin)];
+      const { access } = room;
+      const loss = losses.get(room.origin);
       if (access === undefined || loss === undefined) return room;
       const removed = new Set(
         loss.members.filter(({ rank }) => rank === 'none').map(({ account }) => account),
@@ -189,10 +197,10 @@ export function lostRightsReport(
 ): readonly string[] {
   const list = (title: string, names: readonly string[]): readonly string[] =>
     names.length === 0 ? [] : [`${title}: ${names.join(', ')}`];
-  const namesOf = (test: (loss: RoomRevocation) => boolean): readonly string[] =>
+  const roomNames = (test: (loss: RoomRevocation) => boolean): readonly string[] =>
     rooms.filter(test).map(({ room }) => room.name);
-  const closed = namesOf((it) => it.closes);
-  const archived = namesOf((it) => it.archives);
+  const closed = roomNames((it) => it.closes);
+  const archived = roomNames((it) => it.archives);
   return [
     ...(doubt === undefined ? [] : [doubt]),
     ...list(`Ban ${counted(banned.length, 'account')} of people who are deactivated in ${format}`, banned),
@@ -201,11 +209,11 @@ export function lostRightsReport(
       ? []
       : [`Archive rooms that are archived in ${format}: ${truncatedList(archived)}`]),
     ...rooms.flatMap(({ room, members }) => {
-      const named = (isRemoved: boolean): readonly string[] =>
+      const memberNames = (isRemoved: boolean): readonly string[] =>
         members.filter(({ rank }) => (rank === 'none') === isRemoved).map(({ name }) => name);
       return [
-        ...list(`Remove from ${room.name}`, named(true)),
-        ...list(`Demote in ${room.name}`, named(false)),
+        ...list(`Remove from ${room.name}`, memberNames(true)),
+        ...list(`Demote in ${room.name}`, memberNames(false)),
       ];
     }),
   ];

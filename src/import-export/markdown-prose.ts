@@ -1,8 +1,8 @@
-import { codeIn } from '../chat/text/links.ts';
+import { codeIn } from '../chat/text/code-spans.ts';
 
 /*
- * Tells prose from code and URLs in a Markdown text. It knows more forms than Conclave's own markup. In doubt
- * it chooses code, because an unconverted `:tada:` does less harm than a rewritten command.
+ * Distinguishes prose from code and URLs in a Markdown text. It recognizes more forms than Conclave's own
+ * markup. In doubt it chooses code, because an unconverted `:tada:` does less harm than a rewritten command.
  */
 
 /** Quote markers, indentation and a list marker, then a fence. Backticks closed on their line are a span. */
@@ -19,12 +19,12 @@ const URL_REST = /(?::\/\/|\bwww\.|\bmailto:|\]\(|\w\.[a-z]{2,24}\/)[^\s`]*/gi;
 
 /** Returns a test for whether the character at an index of the text is outside code and URLs. */
 export function proseTest(text: string): (index: number) => boolean {
-  const rest = blankCodeBlocks(text);
+  const withoutBlocks = blankCodeBlocks(text);
   const isVerbatim = new Uint8Array(text.length);
-  for (const { start, end } of codeIn(rest)) isVerbatim.fill(1, start, end);
-  for (const { 0: match, index } of [...rest.matchAll(SPAN), ...rest.matchAll(URL_REST)])
+  for (const { start, end } of codeIn(withoutBlocks)) isVerbatim.fill(1, start, end);
+  for (const { 0: match, index } of [...withoutBlocks.matchAll(SPAN), ...withoutBlocks.matchAll(URL_REST)])
     isVerbatim.fill(1, index, index + match.length);
-  return (index) => rest[index] !== '\n' && isVerbatim[index] === 0;
+  return (index) => withoutBlocks[index] !== '\n' && isVerbatim[index] === 0;
 }
 
 /** Replaces each character of fenced and indented code by a line break. An unclosed fence runs to the end. */
@@ -37,7 +37,8 @@ function blankCodeBlocks(text: string): string {
       return true;
     }
     const content = line.replace(QUOTE_MARKERS, '');
-    const [isIndented, isItem] = [INDENTED.test(content), LIST_ITEM.test(content)];
+    const isIndented = INDENTED.test(content);
+    const isItem = LIST_ITEM.test(content);
     if (!isIndented && content.trim() !== '') isInList = isItem;
     opening = isIndented && !isInList ? null : OPENING_FENCE.exec(line);
     return opening !== null || (isIndented && !(isInList && isItem));

@@ -18,15 +18,17 @@ import { linesOf, type ArchiveFiles } from './archive-files.ts';
 import { PostReader } from './mattermost-posts.ts';
 
 /*
- * Reads Mattermost's bulk export, which has one JSON object per line. Other programs write this format too. `conclave export` adds what the format
- * lacks in `props.conclave`.
+ * Reads Mattermost's bulk export, which has one JSON record per line. Converters from other chats write this
+ * format too. So does `conclave export`, which adds what the format lacks in properties named `conclave`.
  */
 
 /** The name of the file with the records; null if this is not a Mattermost export. */
 export function mattermostFile(files: ArchiveFiles): string | null {
   const names = [...files.names].filter((name) => /\.jsonl?$/i.test(name));
-  const [named] = names.filter((name) => /\.jsonl$/i.test(name)).toSorted((a, b) => a.length - b.length);
-  return named ?? (names.length === 1 ? (names[0] ?? null) : null);
+  const [shortestJsonl] = names
+    .filter((name) => /\.jsonl$/i.test(name))
+    .toSorted((a, b) => a.length - b.length);
+  return shortestJsonl ?? (names.length === 1 ? (names[0] ?? null) : null);
 }
 
 const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') + 1);
@@ -35,6 +37,8 @@ const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/') +
 export const GENERATOR = 'conclave';
 /** The domain of placeholder addresses. Mattermost requires an email address for each person. */
 export const PLACEHOLDER_DOMAIN = '@conclave.invalid';
+/** The `type` of a public team or channel. */
+const OPEN_TYPE = 'O';
 
 /** Receives a record's type, its fields and its line number in the file. */
 type RecordHandler = (kind: string, record: Fields, lineNumber: number) => void;
@@ -48,8 +52,9 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
       notes.addMalformed(other, 'is another export: import it separately, or join the files');
   const records = new Records(files, name, maxBytes, notes);
   const directory = new DirectoryBuilder();
-  await records.each((kind, record) => directory.addRecord(kind, record), 'lists');
-  const [people, rooms] = [directory.people(), directory.rooms()];
+  await records.each((kind, record) => directory.addRecord(kind, record), 'directory');
+  const people = directory.people();
+  const rooms = directory.rooms();
   if (rooms.length === 0 && people.size === 0)
     throw new ArchiveError(
       `${visibleText(name)} has neither people nor rooms. Mattermost's bulk format has one JSON object a line, such as {"type":"version","version":1}.`,
@@ -79,7 +84,10 @@ export async function openMattermost(files: ArchiveFiles, name: string, maxBytes
   };
 }
 
-/** Streams the records of the JSON lines file. It is read twice: first for people and rooms (`lists`), then for posts. */
+/**
+ * Streams the records of the JSON lines file. It is read twice: first for people and rooms (the `directory`
+ * pass), then for posts.
+ */
 class Records {
   readonly #files: ArchiveFiles;
   readonly #name: string;
@@ -94,7 +102,7 @@ class Records {
   }
 
   /** Makes one pass over the file. Malformed lines are noted only in the pass for posts. */
-  async each(take: RecordHandler, pass: 'lists' | 'posts'): Promise<void> {
+  async each(onRecord: RecordHandler, pass: 'directory' | 'posts'): Promise<void> {
     let lineNumber = 0;
     for await (const line of linesOf(this.#files, this.#name, this.#maxBytes)) {
       lineNumber += 1;
@@ -102,13 +110,13 @@ class Records {
         if (pass === 'posts') this.#notes.addMalformed(`${this.#name}, line ${lineNumber}`, reason);
       };
       if (typeof line !== 'string') note(line.message);
-      // The pass for lists skips posts, which are most of the lines and slow to parse.
-      else if (line.trim() !== '' && !(pass === 'lists' && line.startsWith('{"type":"post"'))) {
+      // The directory pass skips posts, which are most of the lines and slow to parse.
+      else if (line.trim() !== '' && !(pass === 'directory' && line.startsWith('{"type":"post"'))) {
         const record = parseRecord(line);
         if (record === null) note('is not valid JSON');
         else {
           const kind = textOf(record['type']);
-          take(kind, kind === 'version' ? record : fieldsOf(record[kind]), lineNumber);
+          onRecord(kind, kind === 'version' ? record : fieldsOf(record[kind]), lineNumber);
         }
       }
     }
@@ -128,7 +136,7 @@ const roomKey = (post: Fields): string => `${textOf(post['team'])}/${textOf(post
 const directKey = (members: readonly string[]): string =>
   [...new Set(members.map((name) => name.toLowerCase()))].sort().join(' ');
 
-/** Older exports list names, newer ones list objects. */
+/** The participants of a direct conversation. Older exports list names, and newer ones list objects. */
 const membersIn = (record: Fields): readonly string[] => [
   ...textsOf(record['channel_members'] ?? record['members']),
   ...listOf(record['participants']).map((it) => textOf(fieldsOf(it)['username'])),
@@ -144,7 +152,7 @@ interface Team {
   readonly admins: string[];
 }
 
-/** Who is in a channel. */
+/** The members of a channel, by role. */
 interface Roster {
   readonly owners: string[];
   readonly admins: string[];
@@ -184,8 +192,8 @@ class DirectoryBuilder {
       case 'team':
         this.team ||= textOf(record['name']);
         // A team that is created in Mattermost's UI has the type O even if it is private.
-        this.#teamNamed(record['name']).isOpen =
-          record['type'] === 'O' && (record['allow_open_invite'] ?? true) === true;
+        this.#getOrAddTeam(record['name']).isOpen =
+          record['type'] === OPEN_TYPE && (record['allow_open_invite'] ?? true) === true;
         return;
       case 'channel':
         this.#addChannel(record);
@@ -203,7 +211,10 @@ class DirectoryBuilder {
     }
   }
 
-  /** A user who is in no team and can join none cannot read any channel, and so counts as external. */
+  /**
+   * Returns the people by ID. A regular user (`here`) who is in no team and can join none cannot read any
+   * channel, and so counts as external.
+   */
   people(): ReadonlyMap<string, ArchivePerson> {
     const teams = [...this.#teams.values()];
     const isAnyOpen = teams.some(({ isOpen }) => isOpen) || teams.every(({ members }) => members.size === 0);
@@ -217,6 +228,10 @@ class DirectoryBuilder {
     );
   }
 
+  /**
+   * Returns the rooms. Channels get their team and members only now, because user records may come after
+   * them.
+   */
   rooms(): readonly ArchiveRoom[] {
     const hasMembers = [...this.#teams.values()].some(({ members }) => members.size > 0);
     const teams = new Map<Team, ArchiveTeam>();
@@ -228,9 +243,10 @@ class DirectoryBuilder {
     return Array.from(this.#rooms.values(), (room) => {
       const channel = this.#channels.get(room.id);
       if (channel === undefined) return room;
-      const team = this.#teamNamed(channel['team']);
+      const team = this.#getOrAddTeam(channel['team']);
       const { owners, admins, others, ranks } = this.#rosters.get(room.id) ?? emptyRoster();
-      const isReadOnly = room.writes === 'all' && this.#readOnlySchemes.has(channel['scheme'] ?? NaN);
+      const scheme = channel['scheme'] ?? null;
+      const isReadOnly = room.writes === 'all' && scheme !== null && this.#readOnlySchemes.has(scheme);
       return {
         ...room,
         team: teams.get(team) ?? { name: team.name, members: team.members },
@@ -242,7 +258,7 @@ class DirectoryBuilder {
     });
   }
 
-  #teamNamed(value: unknown): Team {
+  #getOrAddTeam(value: unknown): Team {
     const name = textOf(value).toLowerCase();
     const team = this.#teams.get(name) ?? { name, isOpen: false, members: new Set(), admins: [] };
     this.#teams.set(name, team);
@@ -254,25 +270,28 @@ class DirectoryBuilder {
     if (channelName === '') return;
     // Tools that convert other chats to this format write no team record, because they import into an existing team.
     this.team ||= textOf(record['team']);
-    const id = `${this.#teamNamed(record['team']).name}/${channelName.toLowerCase()}`;
+    const id = `${this.#getOrAddTeam(record['team']).name}/${channelName.toLowerCase()}`;
     const title = nameOf(record['display_name']);
     const conclaveProps = fieldsOf(record['conclave']);
+    // `conclave export` writes a group conversation as a channel with the property `talk`.
     const isGroup = conclaveProps['talk'] === true;
     const isArchived = Number(record['deleted_at'] ?? record['delete_at'] ?? 0) > 0;
     // The name is part of a URL. Mattermost generates one if the display name has no Latin letters.
     const usesTitle = title !== '' && (this.isOurs || /^[a-z0-9]{26}$/.test(channelName));
+    const conclaveName = this.isOurs ? nameOf(conclaveProps['name']) : '';
+    const name = conclaveName || (usesTitle ? title : channelName);
+    const channelKind = record['type'] === OPEN_TYPE ? 'open' : 'invited';
+    const writers = conclaveProps['writes'] === 'operators' ? 'operators' : 'all';
     this.#channels.set(id, record);
     this.#rooms.set(id, {
       id,
-      kind: isGroup ? 'group' : record['type'] === 'O' ? 'open' : 'invited',
-      name: isGroup
-        ? ''
-        : (this.isOurs && nameOf(conclaveProps['name'])) || (usesTitle ? title : channelName),
+      kind: isGroup ? 'group' : channelKind,
+      name: isGroup ? '' : name,
       ...(!isGroup && title !== '' && { title }),
       topic: textOf(record['header']) || textOf(record['purpose']),
       members: [],
       ranks: ROOM_DEFAULTS.ranks,
-      writes: isArchived ? 'nobody' : conclaveProps['writes'] === 'operators' ? 'operators' : 'all',
+      writes: isArchived ? 'nobody' : writers,
       topics: conclaveProps['topics'] === 'operators' ? 'operators' : 'all',
       shows: conclaveProps['shows'] === 'joining' ? 'joining' : 'all',
     });
@@ -291,14 +310,14 @@ class DirectoryBuilder {
       name: nameOf(conclaveProps['name']) || nameOf(name),
       displayName: nameOf(record['nickname']) || fullName || nameOf(record['display_name']),
       mail: mail.endsWith(PLACEHOLDER_DOMAIN) ? '' : mail,
-      standing: kind === 'bot' || conclaveProps['bot'] === true ? 'bot' : statusOf(record, teams),
+      standing: kind === 'bot' || conclaveProps['bot'] === true ? 'bot' : categoryOf(record, teams),
     });
     if (hasRole(record, 'system_admin')) this.#systemAdmins.push(id);
     for (const membership of teams) this.#addMembership(id, membership);
   }
 
   #addMembership(id: string, membership: Fields): void {
-    const team = this.#teamNamed(membership['name']);
+    const team = this.#getOrAddTeam(membership['name']);
     if (!hasRole(membership, 'team_guest')) team.members.add(id);
     if (hasRole(membership, 'team_admin')) team.admins.push(id);
     for (const channel of listOf(membership['channels']).map(fieldsOf)) {
@@ -325,7 +344,8 @@ class DirectoryBuilder {
   }
 }
 
-function statusOf(user: Fields, teams: readonly Fields[]): ArchivePerson['standing'] {
+/** Classifies a user as deactivated (`left`), a guest, external, or a regular member (`here`). */
+function categoryOf(user: Fields, teams: readonly Fields[]): ArchivePerson['standing'] {
   if (Number(user['delete_at'] ?? 0) > 0) return 'left';
   const isTeamGuest = teams.length > 0 && teams.every((team) => hasRole(team, 'team_guest'));
   if (isTeamGuest || hasRole(user, 'system_guest')) return 'guest';

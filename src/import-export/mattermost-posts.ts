@@ -1,5 +1,5 @@
 import { emojiOf } from '../chat/text/letters.ts';
-import { splitProse } from '../chat/text/links.ts';
+import { splitProse } from '../chat/text/mentions.ts';
 import { slackText } from '../chat/text/slack-text.ts';
 import {
   MAX_CHARACTERS,
@@ -23,9 +23,12 @@ import type { ArchiveFiles } from './archive-files.ts';
 import { emojiByName } from './emoji-names.ts';
 import { proseTest } from './markdown-prose.ts';
 
-/* The posts of a Mattermost bulk export. */
+/*
+ * Converts the posts of a Mattermost bulk export to lines of chat history. A post becomes several lines if it
+ * is very long or has several files.
+ */
 
-/** What the posts refer to. */
+/** The context that is needed to read posts. */
 interface PostSource {
   readonly people: ReadonlyMap<string, ArchivePerson>;
   /** Whether `conclave export` wrote it. */
@@ -34,6 +37,7 @@ interface PostSource {
   readonly folder: string;
 }
 
+/** Matches `@person`, `~channel` or `:emoji:`, with one group for each. */
 const MENTION_OR_EMOJI =
   /(?<![\w@./])@([a-z0-9._-]{1,64})|(?<![\w~/])~([a-z0-9_-]{1,64})(?![\w~])|:([a-z0-9_+-]{1,100}):/gi;
 
@@ -64,6 +68,7 @@ function convertConclaveText(text: string, names: Names): string {
     const newName = name === '' ? undefined : names.person(name.toLowerCase());
     return newName === undefined || newName.toLowerCase() === name.toLowerCase() ? all : `@${newName}${end}`;
   };
+  // The parts alternate between prose and code or URLs.
   return splitProse(text)
     .map((part, at) => (at % 2 === 0 ? part.replace(MENTION_OR_EMOJI, rename) : part))
     .join('');
@@ -83,9 +88,10 @@ function splitMention(person: string): readonly [name: string, end: string] {
 
 const timeOf = (post: Fields): number => Math.floor(Number(post['create_at'])) || 0;
 
-const START_OF_TIME_MS = Date.UTC(1990, 0);
+/** An earlier time was probably written in seconds. */
+const MIN_TIME_MS = Date.UTC(1990, 0);
 /** Rejects five-digit years, which occur because some programs write nanoseconds. */
-const END_OF_TIME_MS = Date.UTC(10_000, 0);
+const MAX_TIME_MS = Date.UTC(10_000, 0);
 
 /** Converts the posts of a Mattermost export to lines, and adds them to a `LineSink`. */
 export class PostReader {
@@ -106,27 +112,33 @@ export class PostReader {
   /** Adds a post and its replies. If the post is skipped, its oldest reply starts the thread. */
   addPost(room: number, post: Fields, where: string): void {
     /** Maps message numbers in the source chat to line numbers, because a reply may refer to another reply. */
-    const known = new Map<unknown, number>();
+    const lineByNumber = new Map<unknown, number>();
     const team = textOf(post['team']);
-    let first = this.#add(room, post, team, where, -1);
+    let threadRoot = this.#add(room, post, team, where, -1);
     const replies = listOf(post['replies']).map((it, at) => ({ reply: fieldsOf(it), at }));
-    if (first === -1) replies.sort((a, b) => timeOf(a.reply) - timeOf(b.reply));
+    if (threadRoot === -1) replies.sort((a, b) => timeOf(a.reply) - timeOf(b.reply));
     for (const { reply, at } of replies) {
-      const { number, answers = null } = this.#conclaveProps(reply);
-      const line = this.#add(room, reply, team, `${where}, reply ${at + 1}`, known.get(answers) ?? first);
-      if (line !== -1) known.set(number, line);
-      if (first === -1) first = line;
+      const { number, answers: parentNumber = null } = this.#conclaveProps(reply);
+      const line = this.#add(
+        room,
+        reply,
+        team,
+        `${where}, reply ${at + 1}`,
+        lineByNumber.get(parentNumber) ?? threadRoot,
+      );
+      if (line !== -1) lineByNumber.set(number, line);
+      if (threadRoot === -1) threadRoot = line;
     }
   }
 
   /** @returns the number of the post's first line; -1 if it has none. */
   #add(room: number, post: Fields, team: string, where: string, replyTo: number): number {
     const atMs = timeOf(post);
-    if (!(atMs > 0 && atMs < END_OF_TIME_MS)) {
+    if (!(atMs > 0 && atMs < MAX_TIME_MS)) {
       this.#notes.addMalformed(where, 'has no time');
       return -1;
     }
-    if (atMs < START_OF_TIME_MS && !this.#source.isOurs) {
+    if (atMs < MIN_TIME_MS && !this.#source.isOurs) {
       this.#notes.addMalformed(where, 'has a time before 1990: create_at must be in milliseconds');
       return -1;
     }
@@ -140,22 +152,24 @@ export class PostReader {
     const props = fieldsOf(post['props']);
     const user = textOf(post['user']).toLowerCase();
     const person = this.#source.people.get(user);
-    const isHook =
+    const isAutomated =
       [props['from_webhook'], props['from_bot']].some((it) => it === 'true' || it === true) ||
       person?.standing === 'bot';
     const from =
       textOf(this.#conclaveProps(post)['from']) ||
-      (isHook ? textOf(props['override_username']) || textOf(props['webhook_display_name']) : '') ||
+      (isAutomated ? textOf(props['override_username']) || textOf(props['webhook_display_name']) : '') ||
       (person?.name ?? textOf(post['user']));
-    const isNotice = isHook || this.#conclaveProps(post)['kind'] === 'notice';
-    const kind = isNotice ? 'notice' : Number(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
+    const isNotice = isAutomated || this.#conclaveProps(post)['kind'] === 'notice';
+    const userKind = Number(post['edit_at'] ?? 0) > 0 ? 'edited' : 'text';
+    const kind = isNotice ? 'notice' : userKind;
     const files = listOf(post['attachments']).flatMap((it) => this.#fileAt(textOf(fieldsOf(it)['path'])));
     const texts = [...splitText(this.#textOf(post, props, team))].filter((text) => text.trim() !== '');
     if (texts.length === 0 && files.length === 0) return [];
+    // A comment is a reply that appears only in its thread, as all replies do in Mattermost.
     const isComment = this.#source.isOurs ? this.#conclaveProps(post)['comment'] === true : isReply;
     return linesOfMessage({
       atMs,
-      by: isHook ? '' : user,
+      by: isAutomated ? '' : user,
       from,
       kind,
       fileKind: kind,
@@ -214,10 +228,10 @@ function reactionsIn(post: Fields, conclaveProps: Fields, notes: ArchiveNotes): 
     const reaction = fieldsOf(it);
     const emoji = emojiByName(textOf(reaction['emoji_name']));
     const by = textOf(reaction['user']).toLowerCase();
-    const known = usersByEmoji.get(emoji ?? '');
+    const users = usersByEmoji.get(emoji ?? '');
     if (emoji === undefined) notes.addUnsupported('reactions with custom emoji');
-    else if (known === undefined) usersByEmoji.set(emoji, [by]);
-    else known.push(by);
+    else if (users === undefined) usersByEmoji.set(emoji, [by]);
+    else users.push(by);
   }
   return [...usersByEmoji].map(([emoji, by]) => ({ emoji, by }));
 }

@@ -1,3 +1,5 @@
+/* `conclave export`: writes the whole chat as a zip in Mattermost's bulk import format. */
+
 import { createWriteStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -174,18 +176,18 @@ class RecordWriter {
   }
 
   get exported(): ExportSummary {
-    const named = this.#rooms.filter(({ talk }) => talk === null);
-    const namesOf = (test: (room: Readonly<Room>) => boolean): readonly string[] =>
-      named.filter(test).map(({ name }) => name);
+    const namedRooms = this.#rooms.filter((room) => room.talk === null);
+    const roomNames = (test: (room: Readonly<Room>) => boolean): readonly string[] =>
+      namedRooms.filter(test).map(({ name }) => name);
     return {
       people: [...this.#users.values()].filter(({ person }) => person !== null).length,
       rooms: this.#channels.size,
       messages: this.#messages,
       files: this.#files,
       missing: this.#missing,
-      closed: namesOf((room) => room.entry === 'open' && !this.#isPublic(room)),
-      withHiddenHistory: namesOf(({ shows, opensFrom }) => shows === 'joining' || opensFrom > 0),
-      moderated: namesOf(({ writes }) => writes === 'operators'),
+      closed: roomNames((room) => room.entry === 'open' && !this.#isPublic(room)),
+      withHiddenHistory: roomNames(({ shows, opensFrom }) => shows === 'joining' || opensFrom > 0),
+      moderated: roomNames(({ writes }) => writes === 'operators'),
     };
   }
 
@@ -214,11 +216,11 @@ class RecordWriter {
     for (const account of reacting) this.#addUser(account, '');
   }
 
-  #nameOf(account: AccountIndex, name = ''): string {
+  #usernameOf(account: AccountIndex, name = ''): string {
     return this.#users.get(userKey(account, name))?.username ?? '';
   }
 
-  /** Whether every active user may join the room. */
+  /** Whether every active user may join the room. A user whose membership is `banned` or `barred` may not. */
   #isPublic({ entry, places }: Readonly<Room>): boolean {
     const isActive = (account: AccountIndex): boolean => this.#users.get(account)?.person?.isBanned === false;
     const excludesSomeone = [...places].some(
@@ -240,14 +242,14 @@ class RecordWriter {
         yield { type: 'post', post: { team: this.#team, channel: this.#channels.get(index), ...post } };
     const pairs = this.#chat.pairs();
     for (const pair of pairs)
-      yield { type: 'direct_channel', direct_channel: { members: this.#sides(pair), header: '' } };
+      yield { type: 'direct_channel', direct_channel: { members: this.#participants(pair), header: '' } };
     for (const pair of pairs)
       for (const post of this.#posts(pair.index))
-        yield { type: 'direct_post', direct_post: { channel_members: this.#sides(pair), ...post } };
+        yield { type: 'direct_post', direct_post: { channel_members: this.#participants(pair), ...post } };
   }
 
-  #sides({ first, second }: Readonly<Pair>): readonly string[] {
-    return [this.#nameOf(first.account), this.#nameOf(second.account)];
+  #participants({ first, second }: Readonly<Pair>): readonly string[] {
+    return [this.#usernameOf(first.account), this.#usernameOf(second.account)];
   }
 
   #channel(room: Readonly<Room>): object {
@@ -255,6 +257,7 @@ class RecordWriter {
     const conclaveProps = {
       // An import otherwise derives the name from the display name.
       ...(displayName !== '' && nameKey(`#${displayName}`) !== nameKey(name) && { name: name.slice(1) }),
+      // Marks a group conversation.
       ...(talk !== null && { talk: true }),
       ...(writes === 'operators' && { writes }),
       ...(topics === 'operators' && { topics }),
@@ -282,16 +285,17 @@ class RecordWriter {
           room.owner === account
             ? { conclave: 'owner' }
             : memberOf(room, account)?.speaks === true && { conclave: 'speaker' };
-        const known = channels.get(account) ?? [];
-        known.push({ name: this.#channels.get(room.index), roles, ...rankProps });
-        channels.set(account, known);
+        const accountChannels = channels.get(account) ?? [];
+        accountChannels.push({ name: this.#channels.get(room.index), roles, ...rankProps });
+        channels.set(account, accountChannels);
       }
     const mails = new Set<string>();
     for (const [key, { username, name, person }] of this.#users) {
       const mail = person?.givenMail.toLowerCase() ?? '';
       const isUsable = mail !== '' && mail.length <= MAX_MAIL && !STRAY_DOT.test(mail) && !mails.has(mail);
       mails.add(mail);
-      const placeholder = `${username}${PLACEHOLDER_DOMAIN}`;
+      const hasStrayDot = STRAY_DOT.test(`${username}${PLACEHOLDER_DOMAIN}`);
+      const placeholder = `${hasStrayDot ? username.replaceAll('.', '+') : username}${PLACEHOLDER_DOMAIN}`;
       const conclaveProps = {
         ...(name !== username && { name }),
         ...(person?.isWebhook === true && { bot: true }),
@@ -299,11 +303,7 @@ class RecordWriter {
       const memberships = [{ name: DEFAULT_CHANNEL, roles: 'channel_user' }, ...(channels.get(key) ?? [])];
       const user = {
         username,
-        email: isUsable
-          ? mail
-          : STRAY_DOT.test(placeholder)
-            ? `${username.replaceAll('.', '+')}${PLACEHOLDER_DOMAIN}`
-            : placeholder,
+        email: isUsable ? mail : placeholder,
         auth_service: null,
         nickname: truncate(person?.displayName ?? '', MAX_NICKNAME),
         first_name: '',
@@ -319,13 +319,16 @@ class RecordWriter {
     }
   }
 
-  /** The messages of a conversation, each with all its replies. */
+  /**
+   * Yields the top-level posts of a conversation, each with its replies. Replies that exceed the size limit
+   * of a thread become posts of their own.
+   */
   *#posts(conversation: ConversationIndex): Generator<object> {
     const threads = this.#chat.threadsIn(conversation);
     const replyIds = new Set([...threads.values()].flat());
-    const moved = this.#movedTimes(conversation);
+    const adjusted = this.#adjustedTimes(conversation);
     const postsOf = (line: LineForExport): readonly Post[] =>
-      this.#postsOf({ ...line, wallTimeMs: moved.get(line.id) ?? line.wallTimeMs });
+      this.#postsOf({ ...line, wallTimeMs: adjusted.get(line.id) ?? line.wallTimeMs });
     for (const line of this.#chat.textsIn(conversation)) {
       if (replyIds.has(line.id)) continue;
       const [first, ...others] = postsOf(line);
@@ -346,15 +349,15 @@ class RecordWriter {
    * Assigns new times to messages that are not later than their predecessor. Mattermost sorts by time, merges equal texts of the same millisecond,
    * and rejects a reaction to a reply that is older than its thread.
    */
-  #movedTimes(conversation: ConversationIndex): ReadonlyMap<MessageId, number> {
-    const moved = new Map<MessageId, number>();
+  #adjustedTimes(conversation: ConversationIndex): ReadonlyMap<MessageId, number> {
+    const adjusted = new Map<MessageId, number>();
     // The earliest time that the next message may have. A long text takes one millisecond for each of its parts.
     let nextFreeMs = 1;
     for (const { id, wallTimeMs, text } of this.#chat.textsIn(conversation)) {
-      if (wallTimeMs < nextFreeMs) moved.set(id, nextFreeMs);
+      if (wallTimeMs < nextFreeMs) adjusted.set(id, nextFreeMs);
       nextFreeMs = Math.max(nextFreeMs, wallTimeMs) + messagesOf(text).length;
     }
-    return moved;
+    return adjusted;
   }
 
   /** One post, or several if the text is too long. The first has the file and the reactions. */
@@ -385,9 +388,9 @@ class RecordWriter {
   }: LineForExport): Post {
     const file = metadata?.file ?? null;
     const isFilePresent = file !== null && this.#source.existingFileIds.has(file.id);
-    const name = this.#nameOf(sender, from);
+    const name = this.#usernameOf(sender, from);
     const reactions = (metadata?.reactions ?? []).map(({ emoji, by }) => {
-      return { emoji, by: by.map((account) => this.#nameOf(account)) };
+      return { emoji, by: by.map((account) => this.#usernameOf(account)) };
     });
     // If an emoji has no Mattermost name, all reactions are also stored in `props.conclave`.
     const isNamed = reactions.every(({ emoji }) => emojiByName(nameOfEmoji(emoji) ?? '') === emoji);

@@ -2,21 +2,29 @@ import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/export-v
 import { isLeaking, type AccessReview } from './access.ts';
 import type { Archive } from './archive.ts';
 import { endsBeforeEarlierImport } from './earlier-import.ts';
-import { hasNoLocalPosts, originOf, type Plan } from './plan.ts';
+import { hasNoLocalPosts } from './imported-times.ts';
+import { originOf, type Plan } from './plan.ts';
 import type { Survey } from './survey.ts';
 
-/** People with an account who are in a private channel of the export, but not in its imported room. */
+/**
+ * People with an account who are members of a private channel in the export, but not of the room that an
+ * earlier import created for it.
+ */
 export interface NewMembers {
   readonly room: KnownRoom;
   readonly people: readonly KnownPerson[];
   /**
-   * Whether the import adds them. The cluster does not record who has left a room, so they are added only if it
-   * holds nothing but the export's messages. A room that outsiders can read gets nothing until that is fixed.
+   * Whether the import adds them. The cluster does not record who has left a room, so they are added only if
+   * no user has posted there since the import. A room that outsiders can read gets no members until that is
+   * fixed.
    */
   readonly isAdded: boolean;
 }
 
-/** Finds the members that private rooms of an earlier import lack. Anybody can join an open room unaided. */
+/**
+ * Finds the members that private rooms of an earlier import lack. Open rooms are skipped, because users can
+ * join them by themselves. `facts` is the cluster's current state.
+ */
 export function findNewMembers(
   archive: Archive,
   survey: Pick<Survey, 'lastMs'>,
@@ -30,6 +38,7 @@ export function findNewMembers(
   const exposed = new Set(exposures.filter(isLeaking).map(({ room }) => room.origin));
   return plan.rooms.flatMap(({ source, members, entry }) => {
     const room = rooms.get(originOf(archive, source));
+    // `entry` says who may join, and `isComing` marks an unfinished import.
     if (entry === 'open' || room?.access?.entry !== 'invited' || room.isComing) return [];
     const present = new Set([...room.access.members, ...room.access.invited]);
     const people = members

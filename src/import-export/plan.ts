@@ -1,3 +1,8 @@
+/*
+ * Plans an import: which people of an export (`Archive`) get an account, which rooms are created, and under
+ * which names. It changes nothing.
+ */
+
 import { accountName, displayNameFault } from '../chat/text/visible-text.ts';
 import { idOfName, mailKey } from '../chat/state/people.ts';
 import type { ImportFacts, KnownPerson, KnownRoom } from '../chat/views/export-views.ts';
@@ -23,7 +28,10 @@ export interface Planned<Source> {
   readonly status: 'new' | 'known' | 'same';
 }
 
-/** `pair` is a direct conversation, or notes to oneself. `talk` is a group conversation. Neither has a name. */
+/**
+ * `pair` is a direct conversation, or notes to oneself. `talk` is a group conversation. Neither has a name.
+ * The words are those of the HTTP API.
+ */
 export type RoomForm = 'room' | 'pair' | 'talk';
 
 export interface PlannedPerson extends Planned<ArchivePerson> {
@@ -31,8 +39,8 @@ export interface PlannedPerson extends Planned<ArchivePerson> {
   readonly hasSharedMail?: boolean;
 }
 
-/** Who is in a room, and who can join it. */
-interface Membership {
+/** A room's members, and who can join it. */
+interface RoomMembers {
   readonly entry: 'open' | 'invited';
   /** The IDs of admitted people, the owner first. */
   readonly members: readonly string[];
@@ -41,7 +49,7 @@ interface Membership {
 }
 
 /** `name` begins with `#`, and is empty for a conversation without a name of its own. */
-export interface PlannedRoom extends Planned<ArchiveRoom>, Membership {
+export interface PlannedRoom extends Planned<ArchiveRoom>, RoomMembers {
   readonly form: RoomForm;
   /** The original name, if the cluster can show it and `name` does not. */
   readonly displayName?: string;
@@ -53,7 +61,7 @@ export interface Plan extends Names {
   /** The IDs of the people who are put into rooms. Others may still have an account from an earlier import. */
   readonly admitted: ReadonlySet<string>;
   readonly rooms: readonly PlannedRoom[];
-  /** Whether the cluster's version supports the newer import features (see `ImportFacts`). */
+  /** Whether the cluster supports repeated imports, display names and reactions without an account. */
   readonly takesUpdates?: boolean;
   /** Existing accounts that have the name of a person in the export, and may or may not belong to that person. */
   readonly ambiguousNames: readonly string[];
@@ -91,6 +99,7 @@ export function planFor(
   const isInvited = ({ name, standing }: ArchivePerson): boolean =>
     (standing === 'guest' || standing === 'external') &&
     (guests.has('all') || guests.has(name.toLowerCase()));
+  // `here` marks the active, regular members of the workspace.
   const regulars = archive.people.filter(({ standing }) => standing === 'here').map(({ id }) => id);
   const admitted = new Set([...regulars, ...archive.people.filter(isInvited).map(({ id }) => id)]);
   const banned = new Set(facts.people.filter(({ isBanned }) => isBanned).map(({ origin }) => origin));
@@ -115,7 +124,7 @@ export function planFor(
     archive,
     facts.rooms,
     choices.takeNames,
-    (room) => ({ form: formOf(room, admitted), ...membershipOf(room, regulars, admitted, trusted) }),
+    (room) => ({ form: formOf(room, admitted), ...chooseMembers(room, regulars, admitted, trusted) }),
     ({ members }) => members.map((id) => personNames.get(id) ?? '').join('-'),
   );
   const roomNames = new Map(rooms.map(({ source, name }) => [source.id, name.slice(1)]));
@@ -134,16 +143,16 @@ export function planFor(
 }
 
 /**
- * Chooses a room's members and owner, and whether it is open. A public channel stays open only if every regular member could join it in the source
- * chat. Nobody is added to a private room just to own it.
+ * Chooses a room's members and owner, and whether it is open. A public channel stays open only if every
+ * regular member could join it in the source chat. No user is added to a private room just to own it.
  * @param trusted the people who may own a room.
  */
-function membershipOf(
+function chooseMembers(
   { kind, team, members, owners = [] }: ArchiveRoom,
   regulars: readonly string[],
   admitted: ReadonlySet<string>,
   trusted: ReadonlySet<string>,
-): Membership {
+): RoomMembers {
   const couldJoin = (id: string): boolean => kind === 'open' && team?.members?.has(id) !== false;
   const present = new Set(members.filter((id) => admitted.has(id)));
   const candidates = owners.filter((id) => trusted.has(id));
@@ -157,6 +166,7 @@ function membershipOf(
   };
 }
 
+/** Marks the people whose email address belongs to more than one account. */
 function withSharedMail(
   people: readonly Planned<ArchivePerson>[],
   known: readonly KnownPerson[],
@@ -241,11 +251,11 @@ class NamesInUse<Known extends { readonly name: string; readonly origin: string 
 function planPeople(
   archive: Pick<Archive, 'origin' | 'storedIds' | 'people'>,
   known: readonly KnownPerson[],
-  same: readonly string[],
+  samePersonNames: readonly string[],
   admitted: ReadonlySet<string>,
 ): Pick<Plan, 'people' | 'ambiguousNames' | 'mailChanges'> {
   const namesInUse = new NamesInUse(known, '', archive.origin);
-  const confirmedNames = new Set(same.map((name) => name.toLowerCase()));
+  const confirmedNames = new Set(samePersonNames.map((name) => name.toLowerCase()));
   // People whose ID has an account from an earlier import, but who got a replacement ID because their address differs.
   const mailChanges = archive.people.flatMap((source) => {
     const earlier = namesInUse.findByOrigin(originOf({ origin: archive.origin }, source));
@@ -274,7 +284,7 @@ function planRooms(
   archive: Pick<Archive, 'origin' | 'storedIds' | 'rooms'>,
   known: readonly KnownRoom[],
   takeNames: boolean,
-  shapeOf: (room: ArchiveRoom) => Membership & { readonly form: RoomForm },
+  shapeOf: (room: ArchiveRoom) => RoomMembers & { readonly form: RoomForm },
   membersOf: (room: ArchiveRoom) => string,
 ): Pick<Plan, 'rooms' | 'conflictingRooms' | 'roomRenames'> {
   const namesInUse = new NamesInUse(known, '#', archive.origin);
@@ -286,8 +296,10 @@ function planRooms(
     const shape = { source, ...shapeOf(source) };
     const imported = namesInUse.findByOrigin(originOf(archive, source));
     if (imported !== undefined) {
-      // It keeps its form, even if a member has got or lost an account since.
-      const form = imported.name === '' ? 'pair' : shape.form === 'pair' ? 'talk' : shape.form;
+      // It keeps its form, even if a member has got or lost an account since. Only direct conversations have
+      // no name in the cluster.
+      const namedForm = shape.form === 'pair' ? 'talk' : shape.form;
+      const form = imported.name === '' ? 'pair' : namedForm;
       return { ...shape, form, name: imported.name, status: 'known' };
     }
     if (shape.form !== 'room') return { ...shape, name: '', status: 'new' };
@@ -301,7 +313,7 @@ function planRooms(
     if (nameHolder !== undefined && takeNames) {
       roomRenames.set(
         nameHolder.name,
-        namesInUse.reserve([`${nameHolder.name.slice(1, MAX_BEFORE_OLD)}.old`]),
+        namesInUse.reserve([`${nameHolder.name.slice(1, MAX_LENGTH_BEFORE_SUFFIX)}.old`]),
       );
       namesInUse.release(nameHolder);
     }
@@ -311,9 +323,9 @@ function planRooms(
 }
 
 /** Where a name is cut, counting its `#`, to leave space for `.old`. */
-const MAX_BEFORE_OLD = 29;
+const MAX_LENGTH_BEFORE_SUFFIX = 29;
 
-const lettersOf = (name: string): string =>
+const lettersAndDigits = (name: string): string =>
   name
     .normalize('NFKD')
     .toLowerCase()
@@ -336,28 +348,6 @@ function withDisplayNames(
   });
 }
 
-/**
- * Whether the room's last line was imported with its original time, so that more lines can follow in order. `broughtMs` is the time of the last such
- * line. `lateMs` is later than that once lines were appended after posts made in the cluster.
- */
-export const hasNoLocalPosts = ({ lastMs, broughtMs, lateMs = broughtMs }: KnownRoom): boolean =>
-  lastMs === broughtMs && lateMs === broughtMs;
-
-/**
- * For a room with posts made in the cluster, returns the original time after which the export's lines are appended behind those posts. Returns null
- * if that is not needed or not possible, for example if they would displace existing lines.
- * @param lines the number of lines that the export has for the conversation.
- */
-export function appendLateAfter(
-  room: KnownRoom | undefined,
-  lines: number,
-  historyLines: number,
-): number | null {
-  return room === undefined || hasNoLocalPosts(room) || room.lines + lines > historyLines
-    ? null
-    : (room.lateMs ?? null);
-}
-
 /** The topic of a room. It begins with the original name if the new names do not show it. */
 export function topicOf({
   source: { name, title = name, topic },
@@ -365,7 +355,9 @@ export function topicOf({
   displayName,
 }: PlannedRoom): string {
   const parts =
-    displayName !== undefined || lettersOf(clusterName).includes(lettersOf(title)) ? [topic] : [title, topic];
+    displayName !== undefined || lettersAndDigits(clusterName).includes(lettersAndDigits(title))
+      ? [topic]
+      : [title, topic];
   const text = parts.filter((it) => it.trim() !== '').join(': ');
   return text.replaceAll(/\s+/g, ' ').trim().slice(0, MAX_TOPIC);
 }
@@ -374,7 +366,9 @@ const MAX_TOPIC = 500;
 /** The maximum length of an author's name, without the `~`. */
 const MAX_AUTHOR = 31;
 
-/** The name under which an author without an account appears. Nobody can register a name that ends in `~`. */
+/**
+ * The name under which an author without an account appears. It ends in `~`, which no registered name can.
+ */
 export const authorName = (...wanted: readonly string[]): string =>
   `${accountName([...wanted, 'somebody'], () => false).slice(0, MAX_AUTHOR)}~`;
 

@@ -8,10 +8,12 @@ import type { Plan } from './plan.ts';
 import type { Survey } from './survey.ts';
 
 /*
- * What a dry run of `conclave import` prints about the contents of an export, its names, and the limits of the cluster.
+ * The report that a dry run of `conclave import` prints: the contents of an export (`Archive`), name
+ * conflicts, and the cluster limits that it exceeds. A `Survey` holds the export's statistics, and a `Plan`
+ * the accounts and rooms to create.
  */
 
-/** Writes commands with the options that the operator passed, so that they work as printed. */
+/** Formats commands with the options that the operator passed, so that they work as printed. */
 export interface Commands {
   /** Formats a command for the cluster that is being imported into. */
   readonly cluster: (words: string, argument?: string) => string;
@@ -21,7 +23,7 @@ export interface Commands {
 
 const DEFAULT_COMMANDS: Pick<Commands, 'cluster'> = { cluster: (words) => `npx --no conclave ${words}` };
 
-const COLUMN = 16;
+const TITLE_WIDTH = 16;
 /** How many names one sentence lists. */
 const MAX_NAMES = 12;
 const DAY_MS = 86_400_000;
@@ -71,8 +73,11 @@ export const lossSections = (archive: Archive, survey: Survey, plan: Plan): read
   ...section('empty', emptyRooms(survey, plan)),
 ];
 
+/**
+ * Formats a section of the report, with its title in a column to the left. Without sentences it is omitted.
+ */
 export function section(title: string, sentences: readonly string[]): readonly string[] {
-  return sentences.map((sentence, at) => `  ${(at === 0 ? title : '').padEnd(COLUMN)}${sentence}`);
+  return sentences.map((sentence, at) => `  ${(at === 0 ? title : '').padEnd(TITLE_WIDTH)}${sentence}`);
 }
 
 export const counted = (count: number, one: string, many = `${one}s`): string =>
@@ -85,11 +90,11 @@ function headline(
   { lines, firstMs, lastMs, files, fileBytes }: Survey,
   { admitted }: Plan,
 ): string {
-  const named = rooms.filter(({ name }) => name !== '').length;
+  const namedRooms = rooms.filter(({ name }) => name !== '').length;
   const parts = [
     counted(admitted.size, 'person', 'people'),
-    counted(named, 'room'),
-    ...(rooms.length > named ? [counted(rooms.length - named, 'private conversation')] : []),
+    counted(namedRooms, 'room'),
+    ...(rooms.length > namedRooms ? [counted(rooms.length - namedRooms, 'private conversation')] : []),
     counted(lines.size, 'message'),
     ...(files > 0
       ? [`${counted(files, 'file')}${fileBytes > 0 ? ` (${fileSizeText(fileBytes)})` : ''}`]
@@ -113,15 +118,18 @@ function diskSpace({ lines, textBytes, fileBytes }: Survey): readonly string[] {
   return bytes < NOTABLE_BYTES ? [] : [`up to ${fileSizeText(bytes)} of disk space on each node`];
 }
 
+/** Lists what looks different after the import. */
 function conversions(
   { people }: Archive,
   { replies }: Survey,
   plan: Plan,
   facts: ImportFacts | null,
 ): readonly string[] {
+  const supportsThreads = facts === null || facts.takesUpdates === true;
+  // The form `talk` is a group conversation.
   const groups = plan.rooms.filter(({ form, status }) => form === 'talk' && status === 'new').length;
   const planned = new Set(plan.people.map(({ source }) => source.id));
-  const left = people.filter(({ id, standing }) => standing === 'left' && !planned.has(id)).length;
+  const deactivated = people.filter(({ id, standing }) => standing === 'left' && !planned.has(id)).length;
   const rooms = plan.rooms.filter(({ displayName }) => displayName === undefined);
   const renamed = [...rooms, ...plan.people].flatMap(({ source, name, status }) =>
     status !== 'new' || name === '' || source.name === '' || sameName(source.name, name)
@@ -129,7 +137,7 @@ function conversions(
       : [`${visibleText(source.name)} becomes ${name}`],
   );
   return [
-    ...(replies > 0 && facts !== null && facts.takesUpdates !== true
+    ...(replies > 0 && !supportsThreads
       ? ['Threads become replies in the room. To keep them apart, run "conclave upgrade" first.']
       : []),
     ...(groups > 0
@@ -137,9 +145,9 @@ function conversions(
           `${counted(groups, 'conversation')} with several people, or with a person without an account, ${groups === 1 ? 'becomes a group conversation' : 'become group conversations'}.`,
         ]
       : []),
-    ...(left > 0
+    ...(deactivated > 0
       ? [
-          `${counted(left, 'deactivated person gets', 'deactivated people get')} no account. Their messages keep their names.`,
+          `${counted(deactivated, 'deactivated person gets', 'deactivated people get')} no account. Their messages keep their names.`,
         ]
       : []),
     ...(renamed.length > 0 ? [`Names: ${truncatedList(renamed)}`] : []),
@@ -171,9 +179,9 @@ function unsupportedContent(
 }
 
 function emptyRooms({ linesPerRoom }: Survey, { rooms }: Plan): readonly string[] {
-  const empty = rooms.filter(({ source }, at) => source.name !== '' && linesPerRoom[at] === 0);
-  const names = truncatedList(empty.map(({ name }) => name));
-  return empty.length === 0 ? [] : [`The export has no messages for ${names}.`];
+  const emptyOnes = rooms.filter(({ source }, at) => source.name !== '' && linesPerRoom[at] === 0);
+  const names = truncatedList(emptyOnes.map(({ name }) => name));
+  return emptyOnes.length === 0 ? [] : [`The export has no messages for ${names}.`];
 }
 
 function malformedRecords({ notes }: Archive): readonly string[] {
@@ -186,91 +194,126 @@ function malformedRecords({ notes }: Archive): readonly string[] {
   ];
 }
 
+/** A limit of the cluster that the export exceeds. */
+interface Excess {
+  readonly problem: string;
+  /** The argument of `conclave limits` that raises the limit. Null if the cluster is too old to change it. */
+  readonly fix: string | null;
+}
+
+const excess = (problem: string, limit: string, needed: number, canRaise = true): Excess => ({
+  problem,
+  fix: canRaise ? `${limit}=${Math.ceil(needed)}` : null,
+});
+
+const formatCount = (count: number): string => Math.max(0, Math.floor(count)).toLocaleString('en');
+
+function* historyExcesses(
+  archive: Archive,
+  survey: Survey,
+  plan: Plan,
+  facts: ImportFacts,
+): Generator<Excess> {
+  const { lines, linesPerRoom, textBytes } = survey;
+  const { limits, takes: supportsImports } = facts;
+  const maxLines = linesPerRoom.reduce((largest, count) => Math.max(largest, count), 0);
+  if (maxLines > limits.historyLines) {
+    const name = plan.rooms[linesPerRoom.indexOf(maxLines)]?.name || 'A private conversation';
+    const problem = `${name} has ${counted(maxLines, 'message')}, but each conversation keeps only ${formatCount(limits.historyLines)}.`;
+    yield excess(problem, 'historyLines', maxLines);
+  }
+  const capacity = Math.floor(limits.storedMessages * HISTORY_SHARE);
+  const existingLines = otherLines(archive.origin, facts);
+  const totalLines = lines.size + existingLines;
+  if (totalLines > capacity / NEARLY_FULL) {
+    const effect =
+      totalLines > capacity ? 'The oldest are skipped.' : 'New messages will soon displace the oldest ones.';
+    const problem = `The export has ${counted(lines.size, 'message')}, and the cluster has space for ${formatCount(capacity - existingLines)}. ${effect}`;
+    yield excess(problem, 'storedMessages', (HEADROOM * totalLines) / HISTORY_SHARE, supportsImports);
+  }
+  // Newer clusters keep old texts on disk. They are exempt from the memory limit, up to a multiple of it.
+  const storedBytes = textBytes + lines.size * LINE_BYTES;
+  const neededBytes = facts.isTextExempt
+    ? Math.max(lines.size * INDEX_BYTES, (storedBytes * IMPORT_SHARE) / MAX_EXEMPT_FACTOR)
+    : storedBytes;
+  const share = facts.isTextExempt ? IMPORT_SHARE : HISTORY_SHARE;
+  const neededMb = neededBytes / MEGABYTE;
+  const historyMb = (limits.stateBytes * share) / MEGABYTE;
+  if (neededMb > historyMb) {
+    const problem = `The messages need about ${formatCount(Math.ceil(neededMb))} MB of memory on each node, but history may use only ${formatCount(historyMb)} MB.`;
+    yield excess(problem, 'memoryMB', (HEADROOM * neededMb) / share, supportsImports);
+  }
+}
+
+function* accountAndRoomExcesses(plan: Plan, facts: ImportFacts): Generator<Excess> {
+  const { limits, people, rooms, takes: supportsImports } = facts;
+  const newAccounts = plan.people.filter(({ status }) => status === 'new').length;
+  if (people.length + newAccounts > limits.accounts) {
+    const problem = `The import adds ${counted(newAccounts, 'account')}, but the cluster has space for ${formatCount(limits.accounts - people.length)}.`;
+    yield excess(problem, 'accounts', people.length + newAccounts, supportsImports);
+  }
+  const newRooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
+  // Direct conversations (no name) and group conversations (a name with `~`) do not count.
+  const existingRooms = rooms.filter(({ name }) => name !== '' && !name.includes('~')).length;
+  if (existingRooms + newRooms.length > limits.rooms) {
+    const problem = `The import adds ${counted(newRooms.length, 'room')}, but the cluster has space for ${formatCount(limits.rooms - existingRooms)}.`;
+    yield excess(problem, 'rooms', existingRooms + newRooms.length);
+  }
+  const [largest] = newRooms.toSorted((a, b) => b.members.length - a.members.length);
+  if (largest !== undefined && largest.members.length > (limits.roomMembers ?? Infinity)) {
+    const problem = `${largest.name} has ${counted(largest.members.length, 'member')}, but a room can have only ${formatCount(limits.roomMembers ?? 0)}.`;
+    yield excess(problem, 'roomMembers', largest.members.length);
+  }
+}
+
+function* fileExcesses(archive: Archive, survey: Survey, facts: ImportFacts): Generator<Excess> {
+  const { largestFile, largestSenderBytes, fileBytes } = survey;
+  const { limits, rooms } = facts;
+  if (largestFile > limits.file) {
+    const problem = `The largest file has ${fileSizeText(largestFile)}, but the limit is ${fileSizeText(limits.file)}.`;
+    yield excess(problem, 'fileMB', largestFile / MEGABYTE);
+  }
+  // After an earlier import, the cluster's files include those of the export.
+  const isFirstImport = rooms.every(({ origin }) => !origin.startsWith(`${archive.origin} `));
+  const otherFileBytes = isFirstImport ? facts.fileBytes : 0;
+  if (fileBytes + otherFileBytes > limits.files) {
+    const problem = `The files have ${fileSizeText(fileBytes)}, but the cluster has space for ${fileSizeText(Math.max(0, limits.files - otherFileBytes))}.`;
+    yield excess(problem, 'filesMB', (fileBytes + otherFileBytes) / MEGABYTE);
+  }
+  if (largestSenderBytes > limits.filesOfSender) {
+    const problem = `One person has ${fileSizeText(largestSenderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.`;
+    yield excess(problem, 'filesOfSenderMB', largestSenderBytes / MEGABYTE);
+  }
+}
+
 /** Lists the cluster limits that the export exceeds, and the commands that raise them. */
 function exceededLimits(
   archive: Archive,
-  { lines, linesPerRoom, textBytes, largestFile, largestSenderBytes, fileBytes }: Survey,
+  survey: Survey,
   plan: Plan,
   facts: ImportFacts,
   nowMs: number,
   cluster: Commands['cluster'],
 ): readonly string[] {
-  const { limits, people, rooms, takes: supportsImports, fileBytes: fileBytesHere } = facts;
-  const sentences: string[] = [];
-  const exceeds = (problem: string, limit: string, needed: number, canRaise = true): void =>
-    void sentences.push(
-      problem,
-      ...(canRaise ? [`  ${cluster(`limits ${limit}=${Math.ceil(needed)}`)}`] : []),
-    );
-  const number = (count: number): string => Math.max(0, Math.floor(count)).toLocaleString('en');
-
-  const maxLines = linesPerRoom.reduce((largest, count) => Math.max(largest, count), 0);
-  if (maxLines > limits.historyLines) {
-    const name = plan.rooms[linesPerRoom.indexOf(maxLines)]?.name || 'A private conversation';
-    const problem = `${name} has ${counted(maxLines, 'message')}, but each conversation keeps only ${number(limits.historyLines)}.`;
-    exceeds(problem, 'historyLines', maxLines);
+  const excesses = [
+    ...historyExcesses(archive, survey, plan, facts),
+    ...accountAndRoomExcesses(plan, facts),
+    ...fileExcesses(archive, survey, facts),
+  ];
+  const { historyDays } = facts.limits;
+  if (historyDays < LONG_RETENTION_DAYS && survey.lines.size > 0) {
+    const problem = `Messages are kept for ${counted(historyDays, 'day')}, so those imported today are deleted on ${dayOf(nowMs + historyDays * DAY_MS)}.`;
+    excesses.push({ problem, fix: 'history=keep' });
   }
-  const kept = Math.floor(limits.storedMessages * HISTORY_SHARE);
-  const others = otherLines(archive.origin, facts);
-  const totalLines = lines.size + others;
-  if (totalLines > kept / NEARLY_FULL) {
-    const effect =
-      totalLines > kept ? 'The oldest are skipped.' : 'New messages will soon displace the oldest ones.';
-    const problem = `The export has ${counted(lines.size, 'message')}, and the cluster has space for ${number(kept - others)}. ${effect}`;
-    exceeds(problem, 'storedMessages', (HEADROOM * totalLines) / HISTORY_SHARE, supportsImports);
-  }
-  const storedBytes = textBytes + lines.size * LINE_BYTES;
-  const [neededBytes, share] = facts.isTextExempt
-    ? [Math.max(lines.size * INDEX_BYTES, (storedBytes * IMPORT_SHARE) / MAX_EXEMPT_FACTOR), IMPORT_SHARE]
-    : [storedBytes, HISTORY_SHARE];
-  const neededMb = neededBytes / MEGABYTE;
-  const historyMb = (limits.stateBytes * share) / MEGABYTE;
-  if (neededMb > historyMb) {
-    const problem = `The messages need about ${number(Math.ceil(neededMb))} MB of memory on each node, but history may use only ${number(historyMb)} MB.`;
-    exceeds(problem, 'memoryMB', (HEADROOM * neededMb) / share, supportsImports);
-  }
-  const newAccounts = plan.people.filter(({ status }) => status === 'new').length;
-  if (people.length + newAccounts > limits.accounts) {
-    const problem = `The import adds ${counted(newAccounts, 'account')}, but the cluster has space for ${number(limits.accounts - people.length)}.`;
-    exceeds(problem, 'accounts', people.length + newAccounts, supportsImports);
-  }
-  const newRooms = plan.rooms.filter(({ form, status }) => form === 'room' && status === 'new');
-  const roomsHere = rooms.filter(({ name }) => name !== '' && !name.includes('~')).length;
-  if (roomsHere + newRooms.length > limits.rooms) {
-    const problem = `The import adds ${counted(newRooms.length, 'room')}, but the cluster has space for ${number(limits.rooms - roomsHere)}.`;
-    exceeds(problem, 'rooms', roomsHere + newRooms.length);
-  }
-  const [largest] = newRooms.toSorted((a, b) => b.members.length - a.members.length);
-  if (largest !== undefined && largest.members.length > (limits.roomMembers ?? Infinity)) {
-    const problem = `${largest.name} has ${counted(largest.members.length, 'member')}, but a room can have only ${number(limits.roomMembers ?? 0)}.`;
-    exceeds(problem, 'roomMembers', largest.members.length);
-  }
-  if (largestFile > limits.file) {
-    const problem = `The largest file has ${fileSizeText(largestFile)}, but the limit is ${fileSizeText(limits.file)}.`;
-    exceeds(problem, 'fileMB', largestFile / MEGABYTE);
-  }
-  // After an earlier import, the cluster's files include those of the export.
-  const isFirstImport = rooms.every(({ origin }) => !origin.startsWith(`${archive.origin} `));
-  const otherFiles = isFirstImport ? fileBytesHere : 0;
-  if (fileBytes + otherFiles > limits.files) {
-    const problem = `The files have ${fileSizeText(fileBytes)}, but the cluster has space for ${fileSizeText(Math.max(0, limits.files - otherFiles))}.`;
-    exceeds(problem, 'filesMB', (fileBytes + otherFiles) / MEGABYTE);
-  }
-  if (largestSenderBytes > limits.filesOfSender) {
-    const problem = `One person has ${fileSizeText(largestSenderBytes)} of files, but the limit is ${fileSizeText(limits.filesOfSender)}. Their next upload deletes the oldest.`;
-    exceeds(problem, 'filesOfSenderMB', largestSenderBytes / MEGABYTE);
-  }
-  if (limits.historyDays < LONG_DAYS && lines.size > 0) {
-    const problem = `Messages are kept for ${counted(limits.historyDays, 'day')}, so those imported today are deleted on ${dayOf(nowMs + limits.historyDays * DAY_MS)}.`;
-    sentences.push(problem, `  ${cluster('limits history=keep')}`);
-  }
-  return sentences;
+  return excesses.flatMap(({ problem, fix }) =>
+    fix === null ? [problem] : [problem, `  ${cluster(`limits ${fix}`)}`],
+  );
 }
 
 /** A retention of at least this many days gets no warning. */
-const LONG_DAYS = 3_650;
+const LONG_RETENTION_DAYS = 3_650;
 
-/** The question to the operator about existing accounts that have the same names as people in the export. */
+/** Asks the operator whether existing accounts belong to the people with the same names in the export. */
 export const sameNameQuestion = ({ ambiguousNames, mailChanges }: Plan): string =>
   [
     `Accounts here have the same names as people in the export: ${truncatedList(ambiguousNames)}.`,

@@ -19,8 +19,8 @@ import { UserClassifier, adminsAmong, hasFlag, isGuest, teamOf } from './slack-p
 
 /* Reads the people and rooms of an export of Slack or slackdump. Enterprise Grid adds a folder below `teams/` for each workspace, with lists of its own. */
 
-/** The lists of rooms, and the kind of room in each. A standard export has only the first. */
-const LISTS: Readonly<Record<string, ArchiveRoom['kind']>> = {
+/** The files that list rooms, and the kind of room in each. A standard export has only the first. */
+const ROOM_LISTS: Readonly<Record<string, ArchiveRoom['kind']>> = {
   'channels.json': 'open',
   'groups.json': 'invited',
   'mpims.json': 'group',
@@ -33,7 +33,7 @@ function listFolders(files: ArchiveFiles): readonly string[] {
   const found = new Set<string>();
   for (const name of files.names) {
     const start = name.lastIndexOf('/') + 1;
-    if (Object.hasOwn(LISTS, name.slice(start))) found.add(name.slice(0, start));
+    if (Object.hasOwn(ROOM_LISTS, name.slice(start))) found.add(name.slice(0, start));
   }
   return [...found].sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
 }
@@ -59,17 +59,18 @@ interface SlackRoom extends ArchiveRoom, Pick<RoomDays, 'pinned'> {
 /** Opens a Slack export and reads its people and rooms. @param maxBytes the maximum number of bytes read into memory at once. */
 export async function openSlack(files: ArchiveFiles, root: string, maxBytes: number): Promise<Archive> {
   const notes = new ArchiveNotes();
-  const list = async (name: string): Promise<readonly Fields[]> =>
+  const readRecords = async (name: string): Promise<readonly Fields[]> =>
     files.sizeOf(name) === undefined ? [] : (await readList(files, name, maxBytes, notes)).map(fieldsOf);
 
   // Read the users of the top folder and of each Enterprise Grid workspace.
-  const [topUsers, orgUsers] = [await list(`${root}users.json`), await list(`${root}org_users.json`)];
+  const topUsers = await readRecords(`${root}users.json`);
+  const orgUsers = await readRecords(`${root}org_users.json`);
   const admins = adminsAmong([...topUsers, ...orgUsers]);
   const grid: Workspace[] = [];
   for (const folder of listFolders(files)) {
     const [, name] = WORKSPACE.exec(folder) ?? [];
     if (name !== undefined && folder === `${root}teams/${name}/`) {
-      const users = await list(`${folder}users.json`);
+      const users = await readRecords(`${folder}users.json`);
       const members = users.filter((user) => !isGuest(user) && !hasFlag(user, 'deleted'));
       const team = { name, members: new Set(members.map((user) => textOf(user['id']))) };
       grid.push({ folder, users, admins: [...adminsAmong(users), ...admins], team });
@@ -86,21 +87,22 @@ export async function openSlack(files: ArchiveFiles, root: string, maxBytes: num
     const person = classifier.personOf(user);
     if (person === null) notes.addMalformed(`users.json, person ${at + 1}`, 'has no ID or no name');
     else if (person.id !== HIDDEN_USER_ID && !people.has(person.id)) {
-      // The export of one workspace also lists the rest of its organization.
-      const isElsewhere = !isOrganization && at >= topUsers.length && person.standing === 'here';
-      people.set(person.id, isElsewhere ? { ...person, standing: 'external' } : person);
+      // The export of one workspace also lists the rest of its organization. Those people are not regular
+      // members (`here`).
+      const isInOtherWorkspace = !isOrganization && at >= topUsers.length && person.standing === 'here';
+      people.set(person.id, isInOtherWorkspace ? { ...person, standing: 'external' } : person);
     }
   }
 
   // Read the rooms. A room that several workspaces list is merged into one.
   const rooms = new Map<string, SlackRoom>();
   for (const workspace of [{ folder: root, users, admins, team: null }, ...grid])
-    for (const [name, kind] of Object.entries(LISTS))
-      for (const [at, channel] of (await list(workspace.folder + name)).entries()) {
+    for (const [name, kind] of Object.entries(ROOM_LISTS))
+      for (const [at, channel] of (await readRecords(workspace.folder + name)).entries()) {
         const team = workspace.team ?? (kind === 'open' ? sharedTeam(channel, grid) : null);
-        const room = roomIn(channel, kind, workspace, team);
+        const room = parseRoom(channel, kind, workspace, team);
         if (room === null) notes.addMalformed(`${name}, room ${at + 1}`, 'has no ID');
-        else rooms.set(room.id, merged(rooms.get(room.id), room));
+        else rooms.set(room.id, mergeRooms(rooms.get(room.id), room));
       }
   if (rooms.size === 0) {
     const [reason = 'Export it from Slack again'] = notes.malformedSamples;
@@ -139,25 +141,25 @@ function isHiddenIn({ kind, members }: ArchiveRoom, mentioned: ArchiveRoom | und
 }
 
 /** A room's kind follows from its list, unless a flag restricts it further. slackdump puts private channels into `channels.json`. */
-function kindOf(channel: Fields, listed: ArchiveRoom['kind']): ArchiveRoom['kind'] {
-  if (listed === 'direct' || hasFlag(channel, 'is_im')) return 'direct';
-  if (listed === 'group' || hasFlag(channel, 'is_mpim')) return 'group';
+function kindOf(channel: Fields, listKind: ArchiveRoom['kind']): ArchiveRoom['kind'] {
+  if (listKind === 'direct' || hasFlag(channel, 'is_im')) return 'direct';
+  if (listKind === 'group' || hasFlag(channel, 'is_mpim')) return 'group';
   // The IDs of direct conversations and of older private channels begin with D and G.
   const hasPrivateId = channel['is_private'] !== false && /^[DG][A-Z0-9]+$/.test(textOf(channel['id']));
-  return hasPrivateId || hasFlag(channel, 'is_private', 'is_group') ? 'invited' : listed;
+  return hasPrivateId || hasFlag(channel, 'is_private', 'is_group') ? 'invited' : listKind;
 }
 
 const NO_NAMES = { person: () => undefined, room: () => undefined };
 
-function roomIn(
+function parseRoom(
   channel: Fields,
-  listed: ArchiveRoom['kind'],
+  listKind: ArchiveRoom['kind'],
   { folder, admins }: Workspace,
   team: ArchiveTeam | null,
 ): SlackRoom | null {
   const id = textOf(channel['id']);
   if (id === '') return null;
-  const kind = kindOf(channel, listed);
+  const kind = kindOf(channel, listKind);
   const name = textOf(channel['name']).normalize('NFC');
   const hasName = kind === 'open' || kind === 'invited';
   const topic = textOf(fieldsOf(channel['topic'])['value']) || textOf(fieldsOf(channel['purpose'])['value']);
@@ -183,7 +185,8 @@ function roomIn(
 /** Who can post in an announcement channel. Null if every member can. */
 function writersOf(channel: Fields, admins: readonly string[]): readonly string[] | null {
   const { type, user } = fieldsOf(fieldsOf(channel['properties'])['posting_restricted_to']);
-  const [roles, users] = [textsOf(type), textsOf(user)];
+  const roles = textsOf(type);
+  const users = textsOf(user);
   const isRestricted = roles.length + users.length > 0 && roles.every((role) => /admin|owner/.test(role));
   return isRestricted || hasFlag(channel, 'is_read_only') ? [...admins, ...users] : null;
 }
@@ -206,9 +209,10 @@ function sharedTeam(channel: Fields, grid: readonly Workspace[]): ArchiveTeam | 
 }
 
 /** Merges two entries for one room. The private entry wins, and the workspaces' members are combined. */
-function merged(first: SlackRoom | undefined, second: SlackRoom): SlackRoom {
+function mergeRooms(first: SlackRoom | undefined, second: SlackRoom): SlackRoom {
   if (first === undefined) return second;
-  const [one, other] = [first.team?.members, second.team?.members];
+  const one = first.team?.members;
+  const other = second.team?.members;
   return {
     ...(first.kind === 'open' && second.kind !== 'open' ? second : first),
     ...(one && other && { team: { name: '', members: new Set([...one, ...other]) } }),
@@ -216,7 +220,7 @@ function merged(first: SlackRoom | undefined, second: SlackRoom): SlackRoom {
   };
 }
 
-/** The day files in each folder. */
+/** The day files in each folder. Slack writes a room's messages into one file per day. */
 function daysByFolder(files: ArchiveFiles, root: string): ReadonlyMap<string, readonly string[]> {
   const days = new Map<string, string[]>();
   for (const name of files.names) {

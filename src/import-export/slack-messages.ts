@@ -23,7 +23,10 @@ import { readList, type ArchiveFiles } from './archive-files.ts';
 import { emojiByName } from './emoji-names.ts';
 import { SLACKBOT } from './slack-people.ts';
 
-/* The messages of a Slack export: a folder for each room, with a file for each day. */
+/*
+ * Converts the messages of a Slack export to lines of chat history. The export has a folder for each room,
+ * with a JSON file for each day. Slack identifies a message by its timestamp (`ts`).
+ */
 
 const LINK = /<([^<>\n]{1,8000})>/g;
 const CODE = /```[^]*?```|`[^`\n]+`/;
@@ -32,7 +35,7 @@ const BARE_URL = /https?:\/\/[^\s<>`]*[^\s<>`*~]/;
 const VERBATIM = new RegExp(`(${CODE.source})|${LINK.source}|${BARE_URL.source}`, 'gi');
 /** A mention with the user's name, as in older exports. */
 const NAMED_MENTION = /<@(\w{1,30})\|@?([^<>\n]{1,100})>/g;
-const STRUCK = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
+const STRIKETHROUGH = /(?<![\w~])~(?=[^\s~])([^~\n]{1,2000})(?<=\S)~(?![\w~])/g;
 const EMOJI = /:([a-z0-9_+'-]{1,100}(?:::skin-tone-[2-6](?:-[2-6])?)?):/g;
 
 /**
@@ -43,22 +46,24 @@ export function convertSlackText(text: string, names: Names): string {
   const parts: string[] = [];
   const masked = text.replaceAll('\0', '').replace(VERBATIM, (all, code?: string, link?: string) => {
     // Slack encodes links and a few characters even inside code.
-    parts.push(link === undefined ? unescaped(code?.replace(LINK, linkInCode) ?? all) : linkOf(link, names));
+    parts.push(
+      link === undefined ? unescaped(code?.replace(LINK, linkInCode) ?? all) : convertLink(link, names),
+    );
     return '\0';
   });
   const plain = unescaped(
     masked
       .replace(BOLD, '**$1**')
-      .replace(STRUCK, '~~$1~~')
+      .replace(STRIKETHROUGH, '~~$1~~')
       .replace(EMOJI, (all, name: string) => emojiByName(name) ?? all),
   );
-  let next = 0;
-  return breakAfterFences(plain.replaceAll('\0', () => parts[next++] ?? ''));
+  let nextIndex = 0;
+  return breakAfterFences(plain.replaceAll('\0', () => parts[nextIndex++] ?? ''));
 }
 
 const linkInCode = (_: string, inside: string): string => inside.split('|').at(-1) ?? '';
 
-function linkOf(inside: string, names: Names): string {
+function convertLink(inside: string, names: Names): string {
   const { kind, target, words } = referenceIn(inside);
   if (kind === 'person') return `@${names.person(target) ?? words}`;
   if (kind === 'room') return `#${names.room(target) ?? words.replace(/^#/, '')}`;
@@ -95,7 +100,7 @@ export class SlackMessages {
   readonly #people: ReadonlyMap<string, ArchivePerson>;
   readonly #notes: ArchiveNotes;
   /** The paths of the files inside the export, by ID. Some export tools include them. */
-  readonly #attached = new Map<string, string>();
+  readonly #bundledFilePaths = new Map<string, string>();
   readonly #unlistedNames = new Map<string, string>();
 
   constructor(
@@ -112,7 +117,7 @@ export class SlackMessages {
     this.#notes = notes;
     for (const name of files.names) {
       const [, id] = /(?:__uploads\/|attachments\/)(F[A-Z0-9]{5,20})[/-]/.exec(name) ?? [];
-      if (id !== undefined) this.#attached.set(id, name);
+      if (id !== undefined) this.#bundledFilePaths.set(id, name);
     }
   }
 
@@ -123,7 +128,7 @@ export class SlackMessages {
       if (!isKnown && name !== '') this.#unlistedNames.set(id, name);
     };
     // `readRoom` reports the malformed files.
-    for await (const { content } of this.#read(days, new ArchiveNotes()))
+    for await (const { content } of this.#readDays(days, new ArchiveNotes()))
       for (const message of content.map(fieldsOf)) {
         learn(textOf(message['user']), profileName(message));
         for (const [, id = '', name = ''] of textOf(message['text']).matchAll(NAMED_MENTION)) learn(id, name);
@@ -132,70 +137,74 @@ export class SlackMessages {
   }
 
   async readRoom(roomIndex: number, room: RoomDays, into: LineSink, names: Names): Promise<void> {
-    /** The line numbers of thread roots by timestamp, and of files by ID. */
-    const parents = new Map<string, number>();
-    /** The threads whose root is not imported, by timestamp. Their first reply takes its place. */
+    /** The line number of each thread's root, by the thread's timestamp. */
+    const threadRoots = new Map<string, number>();
+    /** The number of the line that shared each file, by file ID. */
+    const fileLines = new Map<string, number>();
+    /** The timestamps of the threads whose root is not imported. Their first reply becomes the root. */
     const rootless = new Set<string>();
-    let seen = new Set<string>();
-    for await (const { day, content } of this.#read(room.days, this.#notes)) {
-      const seenBefore = seen;
-      seen = new Set();
-      for (const { message, time, position } of this.#sorted(content, day)) {
-        const file = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
+    let seenToday = new Set<string>();
+    for await (const { day, content } of this.#readDays(room.days, this.#notes)) {
+      const seenOnPreviousDay = seenToday;
+      seenToday = new Set();
+      for (const { message, time, position } of this.#sortedByTime(content, day)) {
+        const fileId = textOf(fieldsOf(message['file'] ?? listOf(message['files'])[0])['id']);
         // Some exports repeat messages, and some have timestamps in whole seconds.
-        const key = `${time} ${textOf(message['user'])} ${file} ${textOf(message['text'])}`;
-        const isRepeated = seen.has(key) || seenBefore.has(key);
-        seen.add(key);
+        const key = `${time} ${textOf(message['user'])} ${fileId} ${textOf(message['text'])}`;
+        const isRepeated = seenToday.has(key) || seenOnPreviousDay.has(key);
+        seenToday.add(key);
         if (isRepeated) continue;
         const thread = textOf(message['thread_ts']);
         // A comment on a file becomes a reply to the line with that file, and does not repeat the file.
-        const commentedLine = message['subtype'] === 'file_comment' ? parents.get(file) : undefined;
+        const commentedLine = message['subtype'] === 'file_comment' ? fileLines.get(fileId) : undefined;
         const ownContent = commentedLine === undefined ? message : { ...message, file: undefined, files: [] };
         const lines = this.#linesOf(ownContent, time, room, names, `${day}, message ${position}`);
         const isReply = thread !== '' && thread !== time;
-        if (isReply && !parents.has(thread)) rootless.add(thread);
+        const rootLine = isReply ? threadRoots.get(thread) : undefined;
+        const replacesRoot = isReply && rootLine === undefined;
+        if (replacesRoot) rootless.add(thread);
         const inThread: Partial<ArchiveLine> = {
           ...(isReply && !BROADCAST_SUBTYPES.test(textOf(message['subtype'])) && { isComment: true }),
           ...(rootless.has(thread) && { missingRootMs: millisecondsOf(thread) }),
         };
-        const replyTo = commentedLine ?? (isReply ? parents.get(thread) : undefined) ?? -1;
-        const first = addMessage(
+        const replyTo = commentedLine ?? rootLine ?? -1;
+        const firstLine = addMessage(
           into,
           roomIndex,
           lines.map((line) => ({ ...line, ...inThread })),
           replyTo,
         );
-        if (first === -1) continue;
-        if (thread === time || (isReply && !parents.has(thread))) parents.set(thread, first);
-        if (file !== '' && commentedLine === undefined) parents.set(file, first);
+        // A skipped message has no line.
+        if (firstLine === -1) continue;
+        if (thread === time || replacesRoot) threadRoots.set(thread, firstLine);
+        if (fileId !== '' && commentedLine === undefined) fileLines.set(fileId, firstLine);
       }
     }
   }
 
   /** Reads small files ahead, because an export has around ten thousand, and each takes several disk round trips. */
-  async *#read(
+  async *#readDays(
     days: readonly string[],
     notes: ArchiveNotes,
   ): AsyncGenerator<{ readonly day: string; readonly content: readonly unknown[] }> {
     const pendingReads: Promise<readonly unknown[]>[] = [];
-    let next = 0;
+    let nextIndex = 0;
     const isSmall = (at: number): boolean => (this.#files.sizeOf(days[at] ?? '') ?? 0) < SMALL_BYTES;
     for (const [at, day] of days.entries()) {
-      for (
-        ;
-        next < days.length && next < at + READ_AHEAD_FILES && (next === at || isSmall(next));
-        next += 1
-      ) {
-        const read = readList(this.#files, days[next] ?? '', this.#maxBytes, notes);
-        // A failure is thrown when its turn comes, and must not count as unhandled before.
+      const windowEnd = Math.min(days.length, at + READ_AHEAD_FILES);
+      // A large file is read only when it is the current one.
+      while (nextIndex < windowEnd && (nextIndex === at || isSmall(nextIndex))) {
+        const read = readList(this.#files, days[nextIndex] ?? '', this.#maxBytes, notes);
+        // A failure is thrown when the file is awaited, and must not count as unhandled before that.
         read.catch(() => undefined);
         pendingReads.push(read);
+        nextIndex += 1;
       }
       yield { day, content: (await pendingReads.shift()) ?? [] };
     }
   }
 
-  *#sorted(
+  *#sortedByTime(
     messages: readonly unknown[],
     day: string,
   ): Iterable<{ readonly message: Fields; readonly time: string; readonly position: number }> {
@@ -245,13 +254,14 @@ export class SlackMessages {
     // An app that posts for a person adds its `bot_id` to that person's message.
     const isApp = textOf(message['bot_id']) !== '' && person === undefined;
     const isBot = subtype === 'bot_message' || user === SLACKBOT || person?.standing === 'bot' || isApp;
+    const userKind = isObject(message['edited']) ? 'edited' : 'text';
     return linesOfMessage({
       atMs: millisecondsOf(time),
       by: isBot ? '' : textOf(user),
       from: isBot
         ? botName(message, person)
         : (person?.name ?? (profileName(message) || textOf(user) || 'somebody')),
-      kind: isBot ? 'notice' : isObject(message['edited']) ? 'edited' : 'text',
+      kind: isBot ? 'notice' : userKind,
       fileKind: isBot ? 'notice' : 'text',
       texts,
       files,
@@ -272,23 +282,23 @@ export class SlackMessages {
 
   /** Yields the files of a message. An externally hosted file is yielded as a link text. */
   *#filesOf(message: Fields): Generator<ArchiveFile | string> {
-    for (const one of [...listOf(message['files']), message['file']]) {
-      if (!isObject(one)) continue;
-      const id = textOf(one['id']);
-      const mode = textOf(one['mode']);
-      const access = textOf(one['file_access']);
-      const url = textOf(one['url_private_download']) || textOf(one['url_private']);
-      const inArchive = this.#attached.get(id);
+    for (const file of [...listOf(message['files']), message['file']]) {
+      if (!isObject(file)) continue;
+      const id = textOf(file['id']);
+      const mode = textOf(file['mode']);
+      const access = textOf(file['file_access']);
+      const url = textOf(file['url_private_download']) || textOf(file['url_private']);
+      const bundledPath = this.#bundledFilePaths.get(id);
       if (['canvas', 'quip', 'list'].includes(mode)) this.#notes.addUnsupported('canvases');
-      else if (inArchive !== undefined) yield { ...fileIn(one, id), from: 'archive', at: inArchive };
+      else if (bundledPath !== undefined) yield { ...fileIn(file, id), from: 'archive', at: bundledPath };
       else if (
         ['tombstone', 'hidden_by_limit'].includes(mode) ||
         ['access_denied', 'file_not_found'].includes(access)
       )
         this.#notes.addUnsupported('files that Slack no longer has');
       else if (!url.startsWith('https://')) this.#notes.addUnsupported('files without a URL');
-      else if (mode === 'external') yield `${textOf(one['title'])} ${url}`.trim();
-      else yield { ...fileIn(one, id), from: 'web', at: url };
+      else if (mode === 'external') yield `${textOf(file['title'])} ${url}`.trim();
+      else yield { ...fileIn(file, id), from: 'web', at: url };
     }
   }
 

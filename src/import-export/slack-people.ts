@@ -2,7 +2,10 @@ import { fieldsOf, nameOf, textOf, textsOf, type ArchivePerson, type Fields } fr
 
 export const SLACKBOT = 'USLACKBOT';
 
-/** Distinguishes the members of the exported workspace or organization from guests and from people of other companies. */
+/**
+ * Classifies the users of a Slack export. A regular member of the exported workspace or organization is
+ * `here`. The others are bots, deactivated (`left`), guests or external.
+ */
 export class UserClassifier {
   /** The ID of the exported workspace. Empty if no user has one. */
   readonly team: string;
@@ -12,24 +15,24 @@ export class UserClassifier {
 
   /** @param workspaces the users of each workspace in an Enterprise Grid export. */
   constructor(users: readonly Fields[], workspaces: readonly (readonly Fields[])[], isOrganization: boolean) {
-    const own = typicalMember(users);
-    this.team = teamOf(own);
+    const typical = typicalMember(users);
+    this.team = teamOf(typical);
     this.#teams = new Set([this.team, ...workspaces.map((it) => teamOf(typicalMember(it)))]);
-    this.#organization = isOrganization ? textOf(enterpriseOf(own)['enterprise_id']) : '';
+    this.#organization = isOrganization ? textOf(enterpriseOf(typical)['enterprise_id']) : '';
   }
 
   /** Null if the record has no ID or no name. */
   personOf(user: Fields): ArchivePerson | null {
     const id = textOf(user['id']);
     const profile = fieldsOf(user['profile']);
-    const shown = [profile['display_name'], profile['real_name'], user['real_name']];
-    const displayName = shown.map(nameOf).find((it) => it.trim() !== '') ?? '';
+    const nameCandidates = [profile['display_name'], profile['real_name'], user['real_name']];
+    const displayName = nameCandidates.map(nameOf).find((it) => it.trim() !== '') ?? '';
     const name = nameOf(user['name']) || displayName;
     if (id === '' || name === '') return null;
-    return { id, name, displayName, mail: textOf(profile['email']), standing: this.#statusOf(user) };
+    return { id, name, displayName, mail: textOf(profile['email']), standing: this.#categoryOf(user) };
   }
 
-  #statusOf(user: Fields): ArchivePerson['standing'] {
+  #categoryOf(user: Fields): ArchivePerson['standing'] {
     if (user['id'] === SLACKBOT || hasFlag(user, 'is_bot', 'is_app_user', 'is_workflow_bot')) return 'bot';
     if (hasFlag(user, 'deleted', 'is_forgotten', 'suspended')) return 'left';
     if (isGuest(user)) return 'guest';

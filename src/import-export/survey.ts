@@ -8,7 +8,10 @@ import { openSlack, slackFolder } from './slack-export.ts';
 import { grown } from '../base/memory.ts';
 import { visibleText } from '../chat/text/visible-text.ts';
 
-/* Opens an export, and reads all its lines once. The result is a `Survey`: the lines sorted by time, and statistics for the report. */
+/*
+ * Opens an export (`Archive`), and reads all its lines (messages) once. The result is a `Survey`: the lines
+ * sorted by time, and statistics for the report.
+ */
 
 /**
  * Opens an export of another chat or of `conclave export`. It can be a zip, a folder or a single file.
@@ -21,9 +24,10 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
     const names = [...files.names];
     const hasDays = names.some((name) => /\d{4}-\d\d-\d\d\.json$|\.jsonl$/.test(name));
     if (!hasDays && names.some((name) => SLACKDUMP.test(name))) throw slackdumpArchive(path);
-    const [folder, file] = [slackFolder(files), mattermostFile(files)];
+    const folder = slackFolder(files);
+    const file = mattermostFile(files);
     // The shallower match wins. Deeper files are attachments, which may be named like a file of the other format.
-    if (folder !== null && (file === null || levelsIn(folder) <= levelsIn(file)))
+    if (folder !== null && (file === null || pathDepth(folder) <= pathDepth(file)))
       return await openSlack(files, folder, maxBytes);
     if (file !== null) return await openMattermost(files, file, maxBytes);
     const [inner] = names.filter((name) => /\.(?:zip|tar|t?gz)$/i.test(name));
@@ -41,7 +45,7 @@ export async function openArchive(path: string, maxBytes: number): Promise<Archi
 /** slackdump's database, or a conversation in its `dump` or `chunk` format. */
 const SLACKDUMP = /(?:^|\/)(?:slackdump\.sqlite|[CDG][A-Z0-9]{6,}(?:-[\d.]+)?\.json(?:\.gz)?)$/;
 
-const levelsIn = (name: string): number => name.split('/').length;
+const pathDepth = (name: string): number => name.split('/').length;
 
 /** Texts are written in chunks of this size. */
 const WRITE_BYTES = 1_048_576;
@@ -59,7 +63,10 @@ export interface SortedLine extends ArchiveLine {
   readonly replyToMs: number;
 }
 
-/** The lines of one room in one period, as a range of positions in the sorted order. */
+/**
+ * The lines of one room in one period, as a range of positions in the sorted order. A period is one or more
+ * months, and the import sends all rooms of a period before the next.
+ */
 export interface LineRange {
   readonly room: number;
   readonly start: number;
@@ -89,7 +96,7 @@ export class LineStore implements LineSink {
   /** The length of a period in months. It is longer if there are few messages. */
   #months = 1;
   /** Line numbers, sorted by period, then by room, then by time. */
-  #order = new Uint32Array(0);
+  #sorted = new Uint32Array(0);
 
   readonly #readBuffer = Buffer.alloc(READ_BYTES);
   #readFrom = 0;
@@ -142,14 +149,19 @@ export class LineStore implements LineSink {
   finish(): void {
     this.#flush();
     const count = this.#count;
-    const [rooms, times] = [this.#rooms, this.#times];
+    const rooms = this.#rooms;
+    const times = this.#times;
     const byTime = Uint32Array.from({ length: count }, (_, number) => number).sort(
       (a, b) => (rooms[a] ?? 0) - (rooms[b] ?? 0) || (times[a] ?? 0) - (times[b] ?? 0) || a - b,
     );
-    let [room, latest, month, rangeCount] = [-1, 0, 0, 0];
+    let room = -1;
+    let latest = 0;
+    let month = 0;
+    let rangeCount = 0;
     for (const number of byTime) {
       const isNewRoom = rooms[number] !== room;
-      if (isNewRoom) [room, latest] = [rooms[number] ?? 0, 0];
+      room = rooms[number] ?? 0;
+      if (isNewRoom) latest = 0;
       // Make times strictly increasing within a conversation.
       latest = Math.max(latest + 1, times[number] ?? 0);
       times[number] = latest;
@@ -161,7 +173,7 @@ export class LineStore implements LineSink {
     this.#months = Math.max(1, Math.ceil((this.#targetRangeLines * rangeCount) / Math.max(1, count)));
     const periods = new Uint32Array(count);
     for (const number of byTime) periods[number] = this.#periodOf(times[number] ?? 0);
-    this.#order = byTime.sort(
+    this.#sorted = byTime.sort(
       (a, b) =>
         (periods[a] ?? 0) - (periods[b] ?? 0) ||
         (rooms[a] ?? 0) - (rooms[b] ?? 0) ||
@@ -190,16 +202,16 @@ export class LineStore implements LineSink {
 
   /** The time of the line at this position in the sorted order. Times are unique within a room. */
   timeAt(position: number): number {
-    return this.#times[this.#order[position] ?? 0] ?? 0;
+    return this.#times[this.#sorted[position] ?? 0] ?? 0;
   }
 
   #roomAt(position: number): number {
-    return this.#rooms[this.#order[position] ?? 0] ?? 0;
+    return this.#rooms[this.#sorted[position] ?? 0] ?? 0;
   }
 
   /** The line at this position in the sorted order. */
   lineAt(position: number): SortedLine {
-    const number = this.#order[position] ?? 0;
+    const number = this.#sorted[position] ?? 0;
     const [by, from, kind, text, reactions, file, isPinned, isComment, missingRootMs] = JSON.parse(
       this.#bytesAt(this.#starts[number] ?? 0, this.#sizes[number] ?? 0).toString(),
     ) as [
