@@ -1,4 +1,4 @@
-/** Where a node listens and is reached: `127.0.0.1:6666`, `chat.example:6666`, `[::1]:6666`. */
+/** The address on which a node listens: `127.0.0.1:6666`, `chat.example:6666`, `[::1]:6666`. */
 export interface Address {
   /** A name or an IP address; an IPv6 address without its brackets. */
   readonly host: string;
@@ -40,7 +40,7 @@ export function dialAddress(address: Address): Address {
 }
 
 /** Common mistakes in an address, each with a description of the correction and a function that applies it. */
-const CORRECTIONS: readonly (readonly [how: string, mend: (text: string) => string])[] = [
+const CORRECTIONS: readonly (readonly [description: string, correct: (text: string) => string])[] = [
   ['without the space', (text) => text.trim().replace(/\s*:\s*(\d+)$/, ':$1')],
   ['without the text before the host', (text) => text.replace(/^[a-z][a-z0-9+.-]*:\/\/(?=.)/i, '')],
   ['without the text after the port', (text) => text.replace(/(:\d+)[/?#].*$/, '$1')],
@@ -49,15 +49,15 @@ const CORRECTIONS: readonly (readonly [how: string, mend: (text: string) => stri
     (text) => text.replace(/^([0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*):(\d+)$/i, '[$1]:$2'),
   ],
   ['without the dot after the host', (text) => text.replace(/\.(:\d+)$/, '$1')],
-  ['with the host in ASCII', inAscii],
+  ['with the host in ASCII', toPunycode],
 ];
 
 /** The error text that follows the name of an invalid address: `must be host:port, …`. If the value is nearly valid, the text suggests a correction. */
-export function addressRule(written: unknown, example = 'such as "127.0.0.1:6666" or "[::1]:6666"'): string {
+export function addressRule(input: unknown, example = 'such as "127.0.0.1:6666" or "[::1]:6666"'): string {
   const rule = 'must be host:port';
-  if (typeof written !== 'string') return `${rule}, ${example}`;
-  const { text, how } = correctedAddress(written);
-  if (parseAddress(text) !== undefined && text !== written) return `${rule}: "${text}", ${how.join(' and ')}`;
+  if (typeof input !== 'string') return `${rule}, ${example}`;
+  const { text, how } = correctedAddress(input);
+  if (parseAddress(text) !== undefined && text !== input) return `${rule}: "${text}", ${how.join(' and ')}`;
   // The pattern matches a port that is too large.
   return /.:\d*[6-9]\d{4,}$|.:\d{6,}$/.test(text)
     ? `${rule} with a port of at most 65535`
@@ -65,12 +65,12 @@ export function addressRule(written: unknown, example = 'such as "127.0.0.1:6666
 }
 
 /** Guesses the intended address, and lists the corrections. The result may still be invalid. */
-export function correctedAddress(written: string): {
+export function correctedAddress(input: string): {
   readonly text: string;
   readonly how: readonly string[];
 } {
   const how: string[] = [];
-  let text = written;
+  let text = input;
   for (const [description, correct] of CORRECTIONS) {
     const corrected = correct(text);
     if (corrected !== text) how.push(description);
@@ -80,7 +80,7 @@ export function correctedAddress(written: string): {
 }
 
 /** Converts the host to Punycode, as DNS requires. `bücher.example:80` becomes `xn--bcher-kva.example:80`. */
-function inAscii(text: string): string {
+function toPunycode(text: string): string {
   const [, host = '', port = ''] = /^(.*[^\0-\x7f].*)(:\d+)$/.exec(text) ?? [];
   const url = `http://${host}/`;
   return host !== '' && URL.canParse(url) ? new URL(url).hostname + port : text;

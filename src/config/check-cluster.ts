@@ -1,9 +1,12 @@
+/* Checks the constraints between the keys of a configuration file, and turns schema errors into messages. */
+
 import { z } from 'zod';
 import { formatAddress, isWildcardHost, parseAddress, type Address } from './address.ts';
 import { ClusterFileSchema, type ClusterFile } from './cluster-schema.ts';
 import { formatKeyPath, valueAt, type KeyPath } from './config-error.ts';
 import { echo } from '../chat/text/visible-text.ts';
 
+/** `what` is the error message without the key. */
 interface Contradiction {
   readonly path: KeyPath;
   readonly what: string;
@@ -11,7 +14,7 @@ interface Contradiction {
 
 export const ENDPOINTS = ['peer', 'client', 'http', 'clientTls', 'https', 'irc', 'ircTls'] as const;
 
-/** Finds the first place where the keys of a well-formed file contradict each other. */
+/** Finds the first contradiction between the keys of a file that matches the schema. */
 export function findContradiction(file: ClusterFile): Contradiction | undefined {
   return (
     checkIds(file) ??
@@ -111,15 +114,13 @@ const isLoopbackHost = (host: string): boolean => /^(localhost|127\..*|\[?::1\]?
 function checkCertificate({ nodes, tls }: ClusterFile): Contradiction | undefined {
   const missing = (['certFile', 'keyFile'] as const).find((key) => tls[key] === null);
   if (missing === undefined) return undefined;
-  const needs =
-    tls.certFile !== null || tls.keyFile !== null
-      ? 'certFile and keyFile must be set together'
-      : nodes.some(({ clientTls, https, ircTls }) => (clientTls ?? https ?? ircTls) !== undefined)
-        ? 'clientTls, https and ircTls need a certificate'
-        : null;
-  return needs === null
-    ? undefined
-    : { path: ['tls', missing], what: `is missing, and ${needs}. Set it to the path of a PEM file.` };
+  const hasOneFile = tls.certFile !== null || tls.keyFile !== null;
+  const usesTls = nodes.some(({ clientTls, https, ircTls }) => (clientTls ?? https ?? ircTls) !== undefined);
+  if (!hasOneFile && !usesTls) return undefined;
+  const reason = hasOneFile
+    ? 'certFile and keyFile must be set together'
+    : 'clientTls, https and ircTls need a certificate';
+  return { path: ['tls', missing], what: `is missing, and ${reason}. Set it to the path of a PEM file.` };
 }
 
 function checkTimings(file: ClusterFile): Contradiction | undefined {
@@ -186,12 +187,9 @@ function explainUnknownKey(path: KeyPath, key: string): Explanation {
   const known = keysAt(path);
   const near = nearestKey(key, known);
   const elsewhere = allKeyPaths().find((candidate) => candidate.at(-1) === key);
+  const suggestion = near ?? elsewhere?.join('.');
   const hint =
-    near !== undefined
-      ? `did you mean "${near}"?`
-      : elsewhere !== undefined
-        ? `did you mean "${elsewhere.join('.')}"?`
-        : `valid keys here: ${known.join(', ')}.`;
+    suggestion === undefined ? `valid keys here: ${known.join(', ')}.` : `did you mean "${suggestion}"?`;
   return { key: formatKeyPath([...path, echo(key)]), what: `is not a known key; ${hint}` };
 }
 
@@ -229,13 +227,13 @@ function shorten(value: unknown): string {
 /** The key that was probably meant, ignoring case; undefined if none is close. */
 export function nearestKey(typed: string, known: readonly string[]): string | undefined {
   let nearest: string | undefined;
-  let fewest = Math.max(2, Math.floor(typed.length / 3)) + 1;
+  let fewestEdits = Math.max(2, Math.floor(typed.length / 3)) + 1;
   for (const candidate of known) {
     const edits = editDistance(typed.toLowerCase(), candidate.toLowerCase());
     // A key is not close if all of its letters would have to change, however short it is.
-    if (edits < fewest && edits < candidate.length) {
+    if (edits < fewestEdits && edits < candidate.length) {
       nearest = candidate;
-      fewest = edits;
+      fewestEdits = edits;
     }
   }
   return nearest;
@@ -247,8 +245,8 @@ function editDistance(from: string, to: string): number {
   for (let row = 1; row <= from.length; row += 1) {
     const current = [row];
     for (let column = 1; column <= to.length; column += 1) {
-      const exchange = (previous[column - 1] ?? 0) + (from[row - 1] === to[column - 1] ? 0 : 1);
-      current.push(Math.min(exchange, (previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1));
+      const substitution = (previous[column - 1] ?? 0) + (from[row - 1] === to[column - 1] ? 0 : 1);
+      current.push(Math.min(substitution, (previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1));
     }
     previous = current;
   }

@@ -17,7 +17,7 @@ export interface ClusterConfig {
   readonly openAccounts: ClusterFile['openAccounts'];
   readonly timings: Readonly<ClusterFile['timings']>;
   readonly limits: Readonly<ClusterFile['limits']>;
-  /** The limits per client address. */
+  /** The abuse limits, which apply per client address. `strangers` is their key in the configuration file. */
   readonly strangers: Readonly<ClusterFile['strangers']>;
   readonly log: Readonly<ClusterFile['log']>;
   readonly storage: Readonly<ClusterFile['storage']>;

@@ -1,3 +1,5 @@
+/* The schema of `cluster.config.json`. Its descriptions are published in `cluster.schema.json`. */
+
 import { z } from 'zod';
 import {
   LimitsSchema,
@@ -10,21 +12,21 @@ import {
 } from './limits-schema.ts';
 
 const fileError = 'must be the path of a file';
-const pathOf = (description: string) =>
+const optionalPath = (description: string) =>
   z.string({ error: fileError }).min(1, { error: fileError }).nullable().default(null).describe(description);
 
 /** The secret that authenticates a cluster's nodes and operators. */
-export const SecretFileSchema = pathOf(
+export const SecretFileSchema = optionalPath(
   'Path of the cluster secret, which conclave init creates. The file must be the same on every machine. The secret encrypts traffic between nodes and authenticates operators. A relative path starts from this file.',
 );
 
 /** The certificate that a node presents to clients. */
 export const TlsSchema = z
   .strictObject({
-    certFile: pathOf(
+    certFile: optionalPath(
       'Path of the certificate chain (PEM) for clientTls, https and ircTls. It is reloaded when it changes. A relative path starts from this file.',
     ),
-    keyFile: pathOf("Path of the certificate's private key (PEM)."),
+    keyFile: optionalPath("Path of the certificate's private key (PEM)."),
   })
   .describe("This machine's TLS certificate for clients.");
 
@@ -137,6 +139,7 @@ export const ClusterFileSchema = z
     openAccounts: OpenAccountsSchema,
     timings: TimingsSchema.prefault({}),
     limits: LimitsSchema.prefault({}),
+    // The abuse limits.
     strangers: StrangersSchema.prefault({}),
     log: LogSchema.prefault({}),
     storage: StorageSchema.prefault({}),

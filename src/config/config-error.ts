@@ -1,3 +1,8 @@
+/*
+ * The error for an unusable configuration, and the functions that read and parse the file with helpful
+ * messages.
+ */
+
 import { readFileSync } from 'node:fs';
 import { parse, printParseErrorCode, visit, type ParseError } from 'jsonc-parser';
 import { echo, visibleText } from '../chat/text/visible-text.ts';
@@ -109,12 +114,12 @@ const PARSE_ERROR_TEXTS: Readonly<Record<string, string>> = {
  * @param advice advice that is appended to the error message.
  * @throws {ConfigError} with the line and column.
  */
-export function parseJson(written: string, file: string, advice = ''): unknown {
-  const text = written.replace(/^\uFEFF/, '');
+export function parseJson(source: string, file: string, advice = ''): unknown {
+  const text = source.replace(/^\uFEFF/, '');
   const { value, error } = parseLeniently(text);
   if (error !== undefined)
     throw new ConfigError({ file, key: null, what: `${explain(error, text)} ${advice}`.trimEnd() });
-  refuseRepeatedKeys(text, file);
+  rejectRepeatedKeys(text, file);
   try {
     // Prefer `JSON.parse`, which unlike the lenient parser treats `__proto__` like any other key.
     return JSON.parse(text) as unknown;
@@ -123,7 +128,7 @@ export function parseJson(written: string, file: string, advice = ''): unknown {
   }
 }
 
-function refuseRepeatedKeys(text: string, file: string): void {
+function rejectRepeatedKeys(text: string, file: string): void {
   const linesOfKeys: Map<string, number>[] = [];
   visit(text, {
     onObjectBegin: () => void linesOfKeys.push(new Map()),

@@ -1,3 +1,5 @@
+/* Locates Conclave's installation folder, and resolves the path of the data folder. */
+
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,7 +8,7 @@ import { IDENTITY_FILE } from '../disk/disk.ts';
 import { UNREADABLE } from './config-error.ts';
 
 /** The folder of Conclave's `package.json`. It is searched for, because this code may run from source or from a bundle. */
-export const PROGRAM_FOLDER = rootAbove(dirname(fileURLToPath(import.meta.url)));
+export const PROGRAM_FOLDER = findPackageRoot(dirname(fileURLToPath(import.meta.url)));
 
 /** Resolves a file that ships with Conclave, relative to the folder of `package.json`. */
 export const programFile = (name: string): string => join(PROGRAM_FOLDER, name);
@@ -31,8 +33,8 @@ function realPath(path: string): string {
   }
 }
 
-function rootAbove(folder: string): string {
-  return existsSync(join(folder, 'package.json')) ? folder : rootAbove(dirname(folder));
+function findPackageRoot(folder: string): string {
+  return existsSync(join(folder, 'package.json')) ? folder : findPackageRoot(dirname(folder));
 }
 
 /** A resolved data folder, or why the path is ambiguous. `why` completes a sentence that begins with the setting's key. */
@@ -52,18 +54,18 @@ const SHELL_WORD = /^~[^/]*|\$\w+|\$\{[^}]*\}/;
 /**
  * Resolves a data path. A leading `~`, `$HOME` or `${HOME}` means the home folder. If a folder with that literal name holds node data, it is used
  * instead, because Conclave 0.1.0 expanded nothing.
- * @param from the base of a relative path.
+ * @param baseFolder the base of a relative path.
  */
-export function findDataFolder(written: string, from: string): DataFolder {
-  const literal = resolve(from, written);
-  if (HOME.test(written)) return inHome(written, literal);
-  const [word] = SHELL_WORD.exec(written) ?? [];
+export function findDataFolder(configuredPath: string, baseFolder: string): DataFolder {
+  const literal = resolve(baseFolder, configuredPath);
+  if (HOME.test(configuredPath)) return resolveInHome(configuredPath, literal);
+  const [word] = SHELL_WORD.exec(configuredPath) ?? [];
   if (word !== undefined && !existsSync(literal))
     return {
       kind: 'unclear',
       why: `${word} is not expanded; only a leading ~ or $HOME is. Write the full path`,
     };
-  if (written.includes(UNREADABLE) && !existsSync(literal))
+  if (configuredPath.includes(UNREADABLE) && !existsSync(literal))
     return {
       kind: 'unclear',
       why: 'the file is not saved as UTF-8, so this path cannot be read; save it as UTF-8',
@@ -71,9 +73,9 @@ export function findDataFolder(written: string, from: string): DataFolder {
   return { kind: 'folder', path: literal, notice: null };
 }
 
-function inHome(written: string, literal: string): DataFolder {
+function resolveInHome(configuredPath: string, literal: string): DataFolder {
   const home = homeFolder();
-  const path = home === null ? null : join(home, written.replace(HOME, ''));
+  const path = home === null ? null : join(home, configuredPath.replace(HOME, ''));
   if (hasNodeData(literal)) {
     const advice =
       path === null ? '' : ` To use the home folder, stop all nodes and move the data to ${path}.`;

@@ -14,11 +14,14 @@ import { ConfigError, RepeatedKeyError, readText } from './config-error.ts';
 import { findDataFolder } from './folders.ts';
 import { joinedFilePath, loadConfig, resolveConfig, resolveJoined } from './load-config.ts';
 
-const ABOUT =
+const FILE_NOTE =
   'The last valid settings of this node. It starts with them while its configuration file has an error. Do not edit.';
 
-/** `file` is the configuration that `text` was read from. `folder` is the node's data folder, so that a copied folder is recognized. */
-const Saved = z.object({
+/**
+ * The contents of the saved file. `file` is the configuration that `text` was read from. `folder` is the
+ * node's data folder, so that a copied folder is recognized.
+ */
+const SavedSchema = z.object({
   file: z.string(),
   folder: z.string(),
   text: z.string(),
@@ -30,11 +33,11 @@ export const savedSettingsFile = (nodeFolder: string): string =>
   join(nodeFolder, NOTES_FOLDER, 'settings.json');
 
 /** Saves settings durably. If the write fails, it deletes the older settings, which might be less restrictive, and throws. */
-export function saveSettings(saved: z.output<typeof Saved>): void {
+export function saveSettings(saved: z.output<typeof SavedSchema>): void {
   const path = savedSettingsFile(saved.folder);
-  const contents = `${JSON.stringify({ about: ABOUT, ...saved }, null, 2)}\n`;
+  const contents = `${JSON.stringify({ about: FILE_NOTE, ...saved }, null, 2)}\n`;
   // If nothing has changed, only update the modification time, by which the newest saved settings are chosen.
-  if (textOf(path) === contents) return utimesSync(path, new Date(), new Date());
+  if (readOrEmpty(path) === contents) return utimesSync(path, new Date(), new Date());
   try {
     if (!existsSync(dirname(path))) {
       // Not recursive, so that a deleted data folder is not recreated.
@@ -48,16 +51,19 @@ export function saveSettings(saved: z.output<typeof Saved>): void {
   }
 }
 
-interface Search {
+interface SearchOptions {
   /** If omitted, any node on this machine matches. */
   readonly node?: string | undefined;
   /** The folder that `--data` names. */
   readonly dataDir?: string | undefined;
 }
 
-/** The last valid settings of a node that ran with this configuration file, with `fault` set. Null if none are found. */
-export function lastValidConfig(fault: ConfigError, search: Search = {}): ClusterConfig | null {
-  const text = textOf(fault.file);
+/**
+ * The last valid settings of a node that ran with this configuration file. Their `fault` is the file's error.
+ * Null if none are found.
+ */
+export function lastValidConfig(fault: ConfigError, search: SearchOptions = {}): ClusterConfig | null {
+  const text = readOrEmpty(fault.file);
   const dataDirs = search.dataDir === undefined ? possibleDataDirs(text, fault.file) : [search.dataDir];
   const config =
     newestSaved(fault.file, dataDirs, search.node) ??
@@ -75,14 +81,14 @@ export const savedConfig = ({ file, dataDir }: ClusterConfig, node: string): Clu
 /** The folder that a node last used with this file, if it is about to start in a new one. That can mean a typo in `dataDir`. */
 export function abandonedFolder({ file, dataDir }: ClusterConfig, node: string): string | null {
   if (existsSync(join(dataDir, node))) return null;
-  const siblings = namesIn(dirname(dataDir)).map((name) => join(dirname(dataDir), name));
-  const last = newestSaved(file, [...usualDataDirs(file), ...siblings], node);
+  const siblings = listFolder(dirname(dataDir)).map((name) => join(dirname(dataDir), name));
+  const last = newestSaved(file, [...defaultDataDirs(file), ...siblings], node);
   return last === null ? null : join(last.dataDir, node);
 }
 
 function newestSaved(file: string, dataDirs: readonly string[], node?: string): ClusterConfig | null {
   const found = [...new Set(dataDirs)].flatMap((dataDir) =>
-    (node === undefined ? namesIn(dataDir) : [node]).flatMap((id) => readSaved(file, dataDir, id) ?? []),
+    (node === undefined ? listFolder(dataDir) : [node]).flatMap((id) => readSaved(file, dataDir, id) ?? []),
   );
   // Without a node ID, the caller needs the list of nodes that `up` starts. Only a configuration file has that list, not `joined.json`.
   const usable = found.filter(({ config }) => node !== undefined || config.origin === 'file');
@@ -98,7 +104,7 @@ export function readSaved(
   try {
     const folder = join(dataDir, node);
     const path = savedSettingsFile(folder);
-    const saved = Saved.parse(JSON.parse(readFileSync(path, 'utf8')));
+    const saved = SavedSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
     const isJoined = saved.file === joinedFilePath(dataDir, nodeId(node));
     if (saved.folder !== folder || (saved.file !== file && !isJoined)) return null;
     const config = isJoined
@@ -114,7 +120,7 @@ export function readSaved(
  * Resolves a file with a repeated key by using the key's last value, if the node has run before. Releases up to 0.5.1 did that and saved no settings,
  * and their nodes must start after an upgrade.
  */
-function withLastOfRepeated(text: string, file: string, search: Search): ClusterConfig | null {
+function withLastOfRepeated(text: string, file: string, search: SearchOptions): ClusterConfig | null {
   try {
     const lastValues = JSON.stringify(parse(text));
     const isJoined = search.dataDir !== undefined && dirname(dirname(file)) === search.dataDir;
@@ -133,9 +139,9 @@ function withLastOfRepeated(text: string, file: string, search: Search): Cluster
 const MAX_WORDS = 2_000;
 
 /**
- * Guesses the data folders from a text that may not be valid JSON. Every word is tried as a path, because the typo may be in the key `dataDir`
- * itself.
- * If the text still names a folder, the usual places are not tried. They could hold an abandoned copy, and a node must never start from one.
+ * Guesses the data folders from a text that may not be valid JSON. Every word is tried as a path, because the
+ * typo may be in the key `dataDir` itself. If the text still names a folder, the default folders are not
+ * tried. They could hold an abandoned copy, and a node must never start from one.
  */
 function possibleDataDirs(text: string, file: string): readonly string[] {
   const code = stripComments(text);
@@ -144,21 +150,21 @@ function possibleDataDirs(text: string, file: string): readonly string[] {
     .flatMap((word) => word.trim() || [])
     .slice(0, MAX_WORDS);
   const quoted = code.split('"', MAX_WORDS).filter((word) => word !== '');
-  const named = [...new Set([...words, ...quoted])].flatMap((word) => {
+  const candidates = [...new Set([...words, ...quoted])].flatMap((word) => {
     const found = findDataFolder(word, dirname(file));
     return found.kind === 'folder' ? [found.path] : [];
   });
   const namesFolder = words.some(
     (word, at) => nearestKey(word.slice(0, 20), ['dataDir']) !== undefined && isPath(words[at + 1] ?? ''),
   );
-  return namesFolder ? named : [...named, ...usualDataDirs(file)];
+  return namesFolder ? candidates : [...candidates, ...defaultDataDirs(file)];
 }
 
 const isPath = (word: string): boolean =>
   !/^(\d*|null|true|false)$/.test(word) && !Object.hasOwn(ClusterFileSchema.shape, word);
 
 /** The default data folders, and the one that systemd creates for the unit. */
-const usualDataDirs = (file: string): readonly string[] => [
+const defaultDataDirs = (file: string): readonly string[] => [
   resolve(dirname(file), 'data'),
   resolve('data'),
   process.env['STATE_DIRECTORY'] ?? '/var/lib/conclave',
@@ -205,7 +211,7 @@ function pick(from: unknown, keys: readonly string[]): Readonly<Record<string, u
 }
 
 /** Returns a file's text, or an empty string unless it is a readable regular file. Reading a pipe could block. */
-function textOf(file: string): string {
+function readOrEmpty(file: string): string {
   try {
     return statSync(file).isFile() ? readText(file) : '';
   } catch {
@@ -213,7 +219,7 @@ function textOf(file: string): string {
   }
 }
 
-function namesIn(folder: string): readonly string[] {
+function listFolder(folder: string): readonly string[] {
   try {
     return readdirSync(folder).slice(0, MAX_WORDS);
   } catch {

@@ -1,4 +1,6 @@
 /*
+ * The schemas of the configuration's limits, timings and abuse limits (the key `strangers`).
+ *
  * To add a setting, follow `strangers.httpProxies`. (Keys of `strangers` are shared through the log: see `shared-settings.ts`.
  * What `apply` reads belongs in the chat's state instead, like `historyDays`.)
  * 1. Declare it with a description and `.optional()`, not `.default()`: joining nodes copy the settings, and 0.3.0 rejects unknown keys.
@@ -274,18 +276,18 @@ export class Networks {
   #parsedFrom: readonly string[] = [];
   #list = new BlockList();
 
-  /** @param written returns the current setting, as a new array after each change. */
-  constructor(written: () => readonly string[]) {
-    this.#getSetting = written;
+  /** @param getSetting returns the current setting, as a new array after each change. */
+  constructor(getSetting: () => readonly string[]) {
+    this.#getSetting = getSetting;
   }
 
   /** Whether the address is in the list. False for a text that is not an IP address. */
   has(address: string): boolean {
-    const written = this.#getSetting();
-    if (written !== this.#parsedFrom) {
-      this.#parsedFrom = written;
+    const setting = this.#getSetting();
+    if (setting !== this.#parsedFrom) {
+      this.#parsedFrom = setting;
       this.#list = new BlockList();
-      for (const network of written) addNetwork(this.#list, network);
+      for (const network of setting) addNetwork(this.#list, network);
     }
     const family = isIP(address);
     return family !== 0 && this.#list.check(address, family === 4 ? 'ipv4' : 'ipv6');
@@ -297,7 +299,10 @@ const proxies = z.array(
   { error: 'must be a list of IP addresses and networks' },
 );
 
-/** Limits for clients that connect from another machine. */
+/**
+ * The abuse limits, for clients that connect from another machine. Their key in the configuration file is
+ * `strangers`.
+ */
 export const StrangersSchema = z
   .strictObject({
     trustedProxies: proxies

@@ -1,4 +1,7 @@
-/* Reads `cluster.config.json`. Its schema is in `cluster-schema.ts` and `limits-schema.ts`. */
+/*
+ * Reads `cluster.config.json`, and reads and writes `joined.json`, which replaces it on a node that joined
+ * with `--join`. The schema is in `cluster-schema.ts` and `limits-schema.ts`.
+ */
 
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -25,7 +28,7 @@ import { LimitsSchema, StrangersSchema, TimingsSchema } from './limits-schema.ts
 
 const FILE_NAME = 'cluster.config.json';
 /** The configuration that ships with Conclave. */
-const OWN_FILE = programFile(FILE_NAME);
+const BUNDLED_FILE = programFile(FILE_NAME);
 
 /**
  * Returns the absolute path of the configuration file, which may not exist. The order of precedence is `--config`, `CONCLAVE_CONFIG`,
@@ -37,10 +40,10 @@ export function configFilePath(
   environment: NodeJS.ProcessEnv = process.env,
 ): string {
   // An empty variable counts as unset.
-  const named = given ?? (environment['CONCLAVE_CONFIG'] || undefined);
-  if (named !== undefined) return resolve(folder, named);
-  const here = resolve(folder, FILE_NAME);
-  return existsSync(here) ? here : OWN_FILE;
+  const explicit = given ?? (environment['CONCLAVE_CONFIG'] || undefined);
+  if (explicit !== undefined) return resolve(folder, explicit);
+  const local = resolve(folder, FILE_NAME);
+  return existsSync(local) ? local : BUNDLED_FILE;
 }
 
 /**
@@ -89,10 +92,13 @@ function keyFiles(
   { secretFile, tls: { certFile, keyFile } }: Pick<ClusterFile, 'secretFile' | 'tls'>,
   file: string,
 ): Pick<ClusterConfig, 'secretFile' | 'tls'> {
-  const at = (path: string): string => resolve(dirname(file), path);
+  const absolute = (path: string): string => resolve(dirname(file), path);
   return {
-    secretFile: secretFile === null ? null : at(secretFile),
-    tls: certFile === null || keyFile === null ? null : { certFile: at(certFile), keyFile: at(keyFile) },
+    secretFile: secretFile === null ? null : absolute(secretFile),
+    tls:
+      certFile === null || keyFile === null
+        ? null
+        : { certFile: absolute(certFile), keyFile: absolute(keyFile) },
   };
 }
 
@@ -119,12 +125,15 @@ function addressAt(text: string, key: string, file: string): Address {
   return address;
 }
 
-const ABOUT =
+const JOINED_FILE_NOTE =
   'Written by "conclave node --join": this node\'s addresses, the members when it joined, and the settings that it copied. ' +
   "You can edit the settings. The cluster's log defines membership.";
-const ADVICE = 'Correct the file, or start this node with --join ADDRESS again to rewrite it.';
+const JOINED_FILE_ADVICE = 'Correct the file, or start this node with --join ADDRESS again to rewrite it.';
 
-/** The settings that a joining node copies from the cluster. They exclude addresses and paths. */
+/**
+ * The settings that a joining node copies from the cluster. They exclude addresses and paths. `strangers` is
+ * the key of the abuse limits.
+ */
 export const SettingsSchema = z.object({
   openAccounts: OpenAccountsSchema,
   timings: TimingsSchema.prefault({}),
@@ -149,7 +158,7 @@ export function joinedFilePath(dataDir: string, node: NodeId): string {
   return join(dataDir, node, JOINED_FILE);
 }
 
-interface Joining {
+interface JoinDetails {
   readonly dataDir: string;
   readonly self: NodeId;
   /** The cluster's members, plus this node if it was not a member yet. */
@@ -160,7 +169,7 @@ interface Joining {
 }
 
 /** Writes `joined.json` durably. @returns the configuration that `loadJoined` will return. */
-export function saveJoined({ dataDir, self, nodes, settings, keys = {} }: Joining): ClusterConfig {
+export function saveJoined({ dataDir, self, nodes, settings, keys = {} }: JoinDetails): ClusterConfig {
   const file = joinedFilePath(dataDir, self);
   const written = nodes.map(({ id, peer, client, http, publicUrl, clientTls, https, irc, ircTls }) => ({
     id,
@@ -176,7 +185,7 @@ export function saveJoined({ dataDir, self, nodes, settings, keys = {} }: Joinin
   const { secretFile = null, tls = null } = keys;
   const ownFiles = { secretFile, tls: tls ?? {} };
   makeFolder(dirname(file));
-  const text = `${JSON.stringify({ about: ABOUT, nodes: written, ...ownFiles, ...settings }, null, 2)}\n`;
+  const text = `${JSON.stringify({ about: JOINED_FILE_NOTE, nodes: written, ...ownFiles, ...settings }, null, 2)}\n`;
   replaceFile(file, text);
   return { file, dataDir, dataDirBy: 'file', nodes, ...settings, secretFile, tls, origin: 'joined', text };
 }
@@ -200,7 +209,7 @@ export function loadJoined(dataDir: string, node: NodeId): ClusterConfig | null 
 
 /** Checks and resolves the text of `joined.json`. */
 export function resolveJoined(text: string, file: string, dataDir: string): ClusterConfig {
-  const parsed = parseJson(text, file, ADVICE);
+  const parsed = parseJson(text, file, JOINED_FILE_ADVICE);
   const checked = JoinedSchema.safeParse(parsed);
   if (!checked.success) throw new ConfigError({ file, ...explainIssues(checked.error.issues, parsed) });
   const { about: _, nodes, secretFile, tls, ...settings } = checked.data;

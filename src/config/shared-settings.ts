@@ -1,6 +1,7 @@
 /*
- * The settings that all nodes must agree on. From version 6 of the chat rules, they are stored in the log,
- * and their keys in the files matter only to a new or restored cluster.
+ * Shared settings are those that all nodes must agree on: public URLs, limits for clients, and the abuse
+ * limits (the key `strangers`). From version 6 of the chat rules, they are stored in the Raft log, and their
+ * keys in the files matter only to a new or restored cluster.
  */
 
 import { parse } from 'jsonc-parser';
@@ -94,8 +95,8 @@ export function withShared(config: ClusterConfig, shared: SharedValues | null): 
     limits,
     openAccounts: OpenAccountsSchema.parse(all['openAccounts']),
     strangers: StrangersSchema.parse(groupOf('strangers', StrangersSchema)),
-    nodes: config.nodes.map((written) => {
-      const { publicUrl: _, ...node } = written;
+    nodes: config.nodes.map((configured) => {
+      const { publicUrl: _, ...node } = configured;
       const publicUrl = publicUrlIn(shared, node.id);
       return publicUrl === undefined ? node : { ...node, publicUrl };
     }),
@@ -160,9 +161,9 @@ export interface IgnoredSetting {
  * values count. Pure.
  */
 export function ignoredIn(config: ClusterConfig, shared: SharedValues): readonly IgnoredSetting[] {
-  const written: unknown = config.origin === 'file' ? parse(config.text ?? '{}') : {};
+  const fileJson: unknown = config.origin === 'file' ? parse(config.text ?? '{}') : {};
   const isWritten = (name: string): boolean =>
-    name.split('.').reduce((group, key) => Object(group)[key], written) !== undefined;
+    name.split('.').reduce((group, key) => Object(group)[key], fileJson) !== undefined;
   const all = withDefaults(shared);
   const valueInForce = (name: string): unknown => {
     const node = nodeIn(name);
@@ -194,14 +195,14 @@ export const settingsArguments = (values: readonly (readonly [name: string, text
  * Builds the response of `/settings` once the log holds the shared settings. They are removed from the node's own, so that a joining node does not
  * copy them into its file.
  */
-export function reportWithShared(settings: object, written: ClusterConfig, shared: SharedValues): object {
+export function reportWithShared(settings: object, fileConfig: ClusterConfig, shared: SharedValues): object {
   const own = Object.entries(settings)
     .filter(([group]) => !isShared(group))
     .map(([group, values]: [string, object]) => [
       group,
       Object.fromEntries(Object.entries(values).filter(([key]) => !isShared(`${group}.${key}`))),
     ]);
-  return { ...Object.fromEntries(own), shared, ignored: ignoredIn(written, shared) };
+  return { ...Object.fromEntries(own), shared, ignored: ignoredIn(fileConfig, shared) };
 }
 
 /** Validates a setting's value, and returns an error message or null. A value of null resets the setting. */
@@ -226,9 +227,9 @@ function unknownSetting(name: string): string {
   if (!['limits', 'strangers'].includes(group) && Object.hasOwn(ClusterFileSchema.shape, group))
     return `${name} is not a shared setting. Change it in the configuration file of each node.`;
   const names = [...SCHEMAS.keys()];
-  const lastOf = (it: string): string => it.split('.').at(-1) ?? '';
-  const near = nearestKey(lastOf(name).slice(0, 100), names.map(lastOf));
-  const suggestions = names.filter((it) => lastOf(it) === near);
+  const lastSegment = (it: string): string => it.split('.').at(-1) ?? '';
+  const near = nearestKey(lastSegment(name).slice(0, 100), names.map(lastSegment));
+  const suggestions = names.filter((it) => lastSegment(it) === near);
   return suggestions.length > 0
     ? `Unknown setting ${name}. Did you mean ${suggestions.join(' or ')}?`
     : `Unknown setting ${name}. The settings are ${names.join(', ')}.`;
